@@ -7,6 +7,7 @@
 //!    all.
 //! 4. The test harness alone, without the default features of its crate, reaches only the pure crates.
 //! 5. A package is built in one version, but for what [`DUPLICATES`] lists: others' trees disagree there.
+//! 6. The tests use every package of the program with the same features, so that it compiles once.
 
 use crate::duplicates::DUPLICATES;
 use serde_json::Value;
@@ -140,18 +141,31 @@ fn heavy_dependencies_are_used_by_the_listed_crates_only() {
     }
 }
 
-/// What a subnet author gets who adds this crate to `[dev-dependencies]` with `default-features = false`.
-#[test]
-fn the_harness_alone_reaches_only_pure_crates() {
+/// The packages that `cargo tree` lists with `options`, each as "name version features".
+fn tree(options: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
-        .args(["tree", "--offline", "--locked", "--package", "taonet-testnet", "--no-default-features"])
-        .args(["--edges", "normal,build", "--prefix", "none", "--format", "{p}"])
+        .args(["tree", "--offline", "--locked", "--prefix", "none", "--format", "{p} {f}"])
+        .args(options)
         .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output()
         .expect("cargo runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let tree = String::from_utf8(output.stdout).expect("text");
-    let names: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
+    String::from_utf8_lossy(&output.stdout).lines().map(|line| line.replace(" (*)", "")).collect()
+}
+
+#[test]
+fn the_tests_compile_no_package_of_the_program_again() {
+    let program = tree(&["--workspace", "--edges", "normal,no-proc-macro"]);
+    let tests = tree(&["--workspace", "--edges", "normal,dev,no-proc-macro"]);
+    let again: Vec<_> = program.difference(&tests).collect();
+    assert!(again.is_empty(), "tests add features to {again:?}; enable the features for the program too");
+}
+
+/// What a subnet author gets who adds this crate to `[dev-dependencies]` with `default-features = false`.
+#[test]
+fn the_harness_alone_reaches_only_pure_crates() {
+    let tree = tree(&["--package", "taonet-testnet", "--no-default-features", "--edges", "normal,build"]);
+    let names: BTreeSet<&str> = tree.iter().filter_map(|line| line.split(' ').next()).collect();
     assert!(PURE.iter().all(|pure| names.contains(pure)), "{names:?}");
     for shell in SHELL_ONLY.iter().chain(&["taonet-node", "taonet-p2p", "librocksdb-sys"]) {
         assert!(!names.contains(shell), "the harness alone would compile {shell}");
