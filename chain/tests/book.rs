@@ -125,7 +125,7 @@ fn the_map_names_existing_functions() {
 #[test]
 fn the_screens_are_those_of_the_commands() {
     let chapter = read("docs/book/explaining.md");
-    let tests = "testnet/src/explain/snapshots/taonet_testnet__explain__tests__";
+    let tests = "testnet/simulator/src/explain/snapshots/taonet_simulator__explain__tests__";
     let taken: Vec<String> = [
         "the_lesson_of_an_epoch_is_the_same_text_every_time",
         "the_lesson_of_an_epoch_is_the_same_text_every_time-2",

@@ -3,7 +3,7 @@
 //! `cargo bench -p taonet-consensus`
 
 /// The in-memory network.
-#[path = "../../testnet/src/sim/mod.rs"]
+#[path = "../../testnet/simulator/src/sim/mod.rs"]
 pub mod sim;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};

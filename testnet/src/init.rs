@@ -142,8 +142,7 @@ impl Origin {
             Origin::Git { url, rev: None } => format!("git = {}", text(url)),
             Origin::Git { url, rev: Some(rev) } => format!("git = {}, rev = {}", text(url), text(rev)),
         };
-        let features = if name == "testnet" { ", default-features = false" } else { "" };
-        format!("{{ {from}{features} }}")
+        format!("{{ {from} }}")
     }
 
     /// The text of the crate's README about it.
@@ -177,7 +176,7 @@ pub struct File {
 pub fn skeleton(name: &Name, origin: &Origin) -> Vec<File> {
     let fill = |text: &str| {
         text.replace("{{subnets}}", &origin.dependency("subnets"))
-            .replace("{{testnet}}", &origin.dependency("testnet"))
+            .replace("{{simulator}}", &origin.dependency("testnet/simulator"))
             .replace("{{origin}}", &origin.about())
             .replace("my-subnet", &name.0)
             .replace("my_subnet", &name.0.replace('-', "_"))
@@ -231,15 +230,9 @@ mod tests {
     #[test]
     fn all_files_are_filled_in_and_taonet_comes_from_its_origin() {
         let table: [(Origin, &str); 3] = [
-            (
-                Origin::Checkout("/check\"out".into()),
-                "{ path = '/check\"out/testnet', default-features = false }",
-            ),
-            (git(None), "{ git = \"https://example.org/taonet\", default-features = false }"),
-            (
-                git(Some("v1")),
-                "{ git = \"https://example.org/taonet\", rev = \"v1\", default-features = false }",
-            ),
+            (Origin::Checkout("/check\"out".into()), "{ path = '/check\"out/testnet/simulator' }"),
+            (git(None), "{ git = \"https://example.org/taonet\" }"),
+            (git(Some("v1")), "{ git = \"https://example.org/taonet\", rev = \"v1\" }"),
         ];
         for (origin, says) in table {
             let files = skeleton(&Name::new("coin-subnet").expect("a name"), &origin);
@@ -249,7 +242,7 @@ mod tests {
                 assert!(path.ends_with("ci.yml") || !text.contains("{{"), "{path}");
             }
             let manifest = &files[0].text;
-            assert!(manifest.contains(&format!("taonet-testnet = {says}\n")), "{manifest}");
+            assert!(manifest.contains(&format!("taonet-simulator = {says}\n")), "{manifest}");
             assert!(manifest.parse::<toml::Table>().is_ok(), "{manifest}");
         }
     }

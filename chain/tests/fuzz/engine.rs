@@ -8,7 +8,7 @@
 //! 3. The tests of all crates include this file, so that "damaged" means the same everywhere.
 
 #[allow(unreachable_pub, reason = "it is public in the simulator")]
-#[path = "../../../testnet/src/sim/random.rs"]
+#[path = "../../../testnet/simulator/src/sim/random.rs"]
 mod random;
 
 pub(crate) use random::Random;

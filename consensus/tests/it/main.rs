@@ -9,5 +9,5 @@ mod storms;
 mod sync;
 
 /// The in-memory network; the crate `testnet` compiles the same files.
-#[path = "../../../testnet/src/sim/mod.rs"]
+#[path = "../../../testnet/simulator/src/sim/mod.rs"]
 pub mod sim;

@@ -9,10 +9,7 @@ use my_subnet::{
 };
 
 use std::error::Error;
-use taonet_testnet::{
-    harness::{Sim, SubnetSetup, TaskRegistry},
-    scenario::{self, SimBackend},
-};
+use taonet_simulator::{harness::{Sim, SubnetSetup, TaskRegistry}, scenario::{self, SimBackend}};
 
 /// The judge of this subnet and the methods of its miners.
 /// The first method is the default.

@@ -1,16 +1,10 @@
 //! `taonet explain`: explains results of the chain from its own state.
 //!
-//! The data comes from a node's public API; [`crate::explain`] works out the explanation.
+//! The data comes from a node's public API; [`taonet_simulator::explain`] works out the explanation.
 
 use super::{
     networks::address,
     ui::{CliError, Outcome, Output},
-};
-use crate::explain::{
-    self, Names, Record, Witness,
-    epoch::{Epoch, NoEpoch, epoch},
-    price::Order,
-    screen,
 };
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -20,6 +14,12 @@ use taonet_node::{
     Client,
     cli::Global,
     client::{BlockingClient, PastState},
+};
+use taonet_simulator::explain::{
+    self, Names, Record, Witness,
+    epoch::{Epoch, NoEpoch, epoch},
+    price::Order,
+    screen,
 };
 use taonet_subnets::amount::Tao;
 

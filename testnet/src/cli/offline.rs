@@ -2,9 +2,7 @@
 
 use super::ui::{CliError, EXIT_USAGE, Outcome, Output};
 use crate::{
-    conformance,
     init::{self, InitError, Name, Origin},
-    lab::{self, Question, answer, kappa},
     screen::program,
 };
 use clap::{Args, Subcommand};
@@ -16,6 +14,7 @@ use std::{
     process::ExitCode,
     sync::Mutex,
 };
+use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Args)]
 pub(super) struct Init {
@@ -103,14 +102,14 @@ impl Conformance {
     /// Runs every file. Exit codes: 0 all passed; 1 some failed; 2 the directory cannot be read.
     pub(super) fn run(self, output: Output) -> Outcome {
         let result = match &self.kind {
-            Vectors::Yuma { dir } => conformance::yuma(dir),
-            Vectors::Econ { dir } => conformance::econ(dir),
+            Vectors::Yuma { dir } => taonet_conformance::yuma(dir),
+            Vectors::Econ { dir } => taonet_conformance::econ(dir),
         };
         let report = result.map_err(|error| {
             CliError::new(error, "Name a folder with the JSON files of the vectors.").exit_code(EXIT_USAGE)
         })?;
         let failures = report.failures.iter().map(|failure| {
-            let conformance::Failure { file, case, field, expected, got } = failure;
+            let taonet_conformance::Failure { file, case, field, expected, got } = failure;
             json!({ "file": file, "case": case, "field": field, "expected": expected, "got": got })
         });
         let failures: Vec<_> = failures.collect();

@@ -6,21 +6,18 @@
 mod files;
 
 use super::ui::{CliError, EXIT_USAGE, Outcome, Output};
-use crate::{
-    scenario::{
-        Checked, Layer, Report, ScenarioError, backend, broken,
-        library::{LIBRARY, bundled},
-        read::{of_change, read},
-        report::{Case, junit},
-        run::{CheckResult, distinct},
-        validate,
-    },
-    screen::Screen,
-};
+use crate::{network::backend, screen::Screen};
 use clap::{Args, Subcommand};
 use files::{Source, cannot_write, sources};
 use serde_json::{Value, json};
 use std::{fs, io::Write, path::PathBuf, process::ExitCode, time::Instant};
+use taonet_simulator::scenario::{
+    Checked, Layer, Report, ScenarioError, broken,
+    library::{LIBRARY, bundled},
+    read::{of_change, read},
+    report::{Case, junit},
+    run::{CheckResult, distinct},
+};
 
 #[derive(Debug, Args)]
 pub(super) struct Scenario {
@@ -144,9 +141,9 @@ fn check(which: &[String], output: Output) -> Outcome {
 /// Checks that a scenario can run on its backend, as it is and with the change that must make it fail.
 fn check_one(text: &str) -> Result<(), ScenarioError> {
     let checked = read(text)?;
-    validate::for_backend(&checked)?;
+    backend::check(&checked)?;
     match broken(&checked) {
-        Some(changed) => validate::for_backend(&changed?).map_err(|error| of_change(text, &error)),
+        Some(changed) => backend::check(&changed?).map_err(|error| of_change(text, &error)),
         None => Ok(()),
     }
 }
@@ -232,7 +229,7 @@ impl Run {
             }
         };
         let result = backend::start(checked)
-            .and_then(|mut stage| crate::scenario::run(checked, &mut *stage, &mut progress))
+            .and_then(|mut backend| taonet_simulator::scenario::run(checked, &mut *backend, &mut progress))
             .map_err(|error| error.to_string());
         Finished { file: job.source.name.clone(), seconds: started.elapsed().as_secs_f64(), result, name }
     }

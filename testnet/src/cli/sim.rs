@@ -3,13 +3,7 @@
 //! Exit codes: 0 no rule was broken; 1 one was, and the error has the command that reproduces it.
 
 use super::ui::{CliError, Outcome, Output};
-use crate::{
-    screen::Screen,
-    sim::{
-        storm::{Failed, HOUR_MS, Report, Storm},
-        trace::COLUMNS,
-    },
-};
+use crate::screen::Screen;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{
@@ -25,6 +19,10 @@ use std::{
     thread,
 };
 use taonet_chain::ConsensusMode;
+use taonet_simulator::sim::{
+    storm::{Failed, HOUR_MS, Report, Storm},
+    trace::COLUMNS,
+};
 
 /// The number of nodes in a storm. With fewer, none may fail; with more, the work grows with their square.
 const NODES: RangeInclusive<i64> = 4..=32;

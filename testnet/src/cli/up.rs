@@ -11,16 +11,11 @@ use super::{
     watch,
 };
 use crate::{
-    harness::{
-        Setup,
-        setup::{SDK_SLOT_MS, SDK_TEMPO},
-    },
     network::{
         Fork, Running, epochs, plan,
         record::{Home, Record},
         time::TimeControl,
     },
-    scenario::read_setup,
     screen::{Screen, program},
 };
 use clap::Args;
@@ -33,6 +28,13 @@ use std::{
 };
 use taonet_chain::{ConsensusMode, genesis::DEV_NETUID};
 use taonet_node::proto::Production;
+use taonet_simulator::{
+    harness::{
+        Setup,
+        setup::{SDK_SLOT_MS, SDK_TEMPO},
+    },
+    scenario::read_setup,
+};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// The hint for an error in a description.

@@ -8,12 +8,12 @@ use super::{
     record::NeuronRecord,
     sdk,
 };
-use crate::harness::keys::{self, KeyName};
 use std::collections::BTreeMap;
 use taonet_chain::{
     DevOptions, Genesis,
     genesis::{GenesisAccount, GenesisAuthority, GenesisNeuron},
 };
+use taonet_simulator::harness::keys::{self, KeyName};
 use taonet_subnets::amount::Tao;
 
 /// A genesis that continues another network, and its subnet.

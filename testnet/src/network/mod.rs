@@ -7,6 +7,7 @@
 //! [`node`] also kills, pauses and restarts nodes, [`links`] makes links slow, lossy or cut, and [`time`] controls the
 //! blocks of a development network.
 
+pub mod backend;
 pub mod epochs;
 mod fork;
 pub mod links;

@@ -17,10 +17,6 @@ use super::{
     record::{NeuronRecord, NodeRecord, Record},
     sdk,
 };
-use crate::harness::{
-    MinerSetup, Setup,
-    keys::{self, KeyName},
-};
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::{
     collections::BTreeMap,
@@ -36,6 +32,10 @@ use taonet_chain::{
     genesis::{DEV_MINERS, DEV_NETUID, DEV_VALIDATORS},
 };
 use taonet_node::{client::Access, config::save_key, telemetry};
+use taonet_simulator::harness::{
+    MinerSetup, Setup,
+    keys::{self, KeyName},
+};
 use taonet_subnets::neurons::{MinerPolicy, tour::Method};
 use tokio::{
     process::Command,

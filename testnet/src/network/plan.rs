@@ -9,7 +9,6 @@ use super::{
     record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record, SCHEMA},
     sdk,
 };
-use crate::harness::Setup;
 use std::{
     collections::BTreeMap,
     fs, io,
@@ -25,6 +24,7 @@ use taonet_node::config::{
     FILE_NAME, NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed, save_key,
 };
 use taonet_p2p::Address;
+use taonet_simulator::harness::Setup;
 
 /// The defaults of a new network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

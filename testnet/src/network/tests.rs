@@ -10,10 +10,6 @@ use super::{
     running::planning_error,
     time::{Absent, Productions, TimeControl, list, remedies},
 };
-use crate::harness::{
-    AccountSetup, MinerSetup, Setup, SubnetSetup, ValidatorSetup,
-    keys::{KeyName, account},
-};
 use rustix::{
     fs::{CWD, FileType, Mode, mknodat},
     process::Signal,
@@ -29,6 +25,10 @@ use std::{
 use taonet_chain::{AccountId, Genesis, Sr25519Keypair};
 use taonet_node::proto::Production;
 use taonet_p2p::{LinkFaults, LinkStatus};
+use taonet_simulator::harness::{
+    AccountSetup, MinerSetup, Setup, SubnetSetup, ValidatorSetup,
+    keys::{KeyName, account},
+};
 use taonet_subnets::neurons::tour::Method;
 use tempfile::TempDir;
 use tokio::net::TcpListener;

@@ -11,8 +11,8 @@ mod engine;
 use engine::{Random, damaged_text, fuzz};
 use serde_json::Value;
 use std::{fs, path::Path};
-use taonet_testnet::{
-    conformance::{Report, econ, yuma},
+use taonet_conformance::{Report, econ, yuma};
+use taonet_simulator::{
     harness::{MinerSetup, Setup, SubnetSetup, ValidatorSetup},
     scenario::{broken, expr, library::LIBRARY, read},
 };

@@ -5,7 +5,7 @@
 //! 2. Nothing of [`BANNED`] is built: each would bring a C library or a second TLS stack.
 //! 3. Only the crates that [`USERS`] names depend on a heavy dependency directly. The pure crates do not reach it at
 //!    all.
-//! 4. The test harness alone, without the default features of its crate, reaches only the pure crates.
+//! 4. The simulator reaches only the pure crates.
 //! 5. A package is built in one version, but for what [`DUPLICATES`] lists: others' trees disagree there.
 //! 6. The tests use every package of the program with the same features, so that it compiles once.
 
@@ -161,14 +161,14 @@ fn the_tests_compile_no_package_of_the_program_again() {
     assert!(again.is_empty(), "tests add features to {again:?}; enable the features for the program too");
 }
 
-/// What a subnet author gets who adds this crate to `[dev-dependencies]` with `default-features = false`.
+/// Subnet authors add the simulator to their `[dev-dependencies]`.
 #[test]
-fn the_harness_alone_reaches_only_pure_crates() {
-    let tree = tree(&["--package", "taonet-testnet", "--no-default-features", "--edges", "normal,build"]);
+fn the_simulator_reaches_only_pure_crates() {
+    let tree = tree(&["--package", "taonet-simulator", "--edges", "normal,build"]);
     let names: BTreeSet<&str> = tree.iter().filter_map(|line| line.split(' ').next()).collect();
     assert!(PURE.iter().all(|pure| names.contains(pure)), "{names:?}");
     for shell in SHELL_ONLY.iter().chain(&["taonet-node", "taonet-p2p", "librocksdb-sys"]) {
-        assert!(!names.contains(shell), "the harness alone would compile {shell}");
+        assert!(!names.contains(shell), "the simulator would compile {shell}");
     }
 }
 

@@ -9,14 +9,12 @@ use crate::home::TAONET;
 use std::{collections::BTreeSet, time::Duration};
 use taonet_node::proto::Head;
 use taonet_p2p::LinkStatus;
-use taonet_testnet::{
-    network::{
-        Options, Running,
-        links::{Change, Faults},
-        node::{self, Node, agree},
-        record::Home,
-    },
-    sim::Random,
+use taonet_simulator::sim::Random;
+use taonet_testnet::network::{
+    Options, Running,
+    links::{Change, Faults},
+    node::{self, Node, agree},
+    record::Home,
 };
 use tempfile::TempDir;
 use tokio::time::timeout;

@@ -68,7 +68,7 @@ impl Subnet {
 
     fn builds_nothing_heavy(&self) {
         let tree = self.cargo(&["tree", "--offline", "--edges", "all", "--prefix", "none"]);
-        assert!(tree.contains("taonet-testnet") && tree.contains("taonet-consensus"), "{tree}");
+        assert!(tree.contains("taonet-simulator") && tree.contains("taonet-consensus"), "{tree}");
         // Cargo has removed the packages that the crate does not use.
         let lock = fs::read_to_string(self.0.join("Cargo.lock")).expect("a lock file");
         assert!(["blake3", "borsh", "ed25519-dalek", "serde_json"].iter().all(|name| lock.contains(name)));

@@ -3,17 +3,17 @@
 use super::{Finished, Job, Run, facts};
 use crate::{
     cli::ui::{CliError, EXIT_USAGE},
-    scenario::{
-        Checked, Report, ScenarioError,
-        library::{LIBRARY, bundled},
-        read::nearest,
-        report::{Page, csv, html},
-    },
     screen::program,
 };
 use std::{
     fs, io,
     path::{Path, PathBuf},
+};
+use taonet_simulator::scenario::{
+    Checked, Report, ScenarioError,
+    library::{LIBRARY, bundled},
+    read::nearest,
+    report::{Page, csv, html},
 };
 
 /// The text of a scenario, and the name of its file or bundled scenario.

@@ -49,6 +49,9 @@ fn a_report_that_cannot_be_written_loses_no_verdict() {
 #[test]
 fn a_scenario_that_cannot_run_is_rejected_before_it_does() {
     check_one(VALID).expect("it is valid");
+    let slow = VALID.replace("authorities = 1", "link = { latency_ms = 100000 }");
+    let error = check_one(&format!("on = \"processes\"\n{slow}")).expect_err("the link is too slow");
+    assert!(error.line == 5 && error.sentence.contains("latency and jitter together"), "{error}");
     let subnet = "[[subnet]]\nname = \"tour\"\nminers = [{ name = \"m\", policy = \"oropt\" }]\n";
     let error = check_one(&(VALID.to_owned() + subnet)).expect_err("no such method").to_string();
     assert_eq!(error, "line 13, column 34: there is no method `oropt`; did you mean `or-opt`?");

@@ -1,0 +1,197 @@
+//! Pools of TAO and alpha (pools.md, and the limits of staking.md sections 3 to 5), and pools of shares in a stake with
+//! their decimal numbers (staking.md section 2).
+
+use crate::{
+    Cases, Outcome,
+    record::{Fields, Recorded, Results, results},
+};
+use std::collections::BTreeMap;
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    pool::{self, DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, PoolError, QuoteWeight, Side},
+    share_pool::{SafeFloat, SharePool},
+};
+
+/// The fee rate at which the largest amounts for a limit were recorded.
+const LIMITS_FEE_RATE: u16 = 33;
+
+/// Checks the steps of a sequence, one case each.
+fn steps(
+    cases: &mut Cases<'_>,
+    name: &str,
+    sequence: &Fields<'_>,
+    mut step: impl FnMut(&Fields<'_>) -> Outcome<Results>,
+) -> Outcome {
+    let steps = sequence.value("steps").as_array().ok_or("a sequence has no steps")?;
+    for (position, item) in steps.iter().enumerate() {
+        cases.item(&format!("{name}.steps[{position}]"), item, &[], &mut step);
+    }
+    Ok(())
+}
+
+/// The initialized pool with the recorded reserves and weight.
+pub(super) fn pool(item: &Fields<'_>) -> Outcome<Pool> {
+    weighted(item, Pool::new(item.get("tao_reserve")?, item.get("alpha_reserve")?))
+}
+
+fn weighted(item: &Fields<'_>, pool: Pool) -> Outcome<Pool> {
+    let weight = QuoteWeight::new(item.get("quote_weight")?);
+    let quote_weight = weight.ok_or("the weight is not between 0.01 and 0.99")?;
+    Ok(Pool { quote_weight, initialised: true, ..pool })
+}
+
+fn side(name: &str) -> Outcome<Side> {
+    match name {
+        "buy" => Ok(Side::Buy),
+        "sell" => Ok(Side::Sell),
+        _ => Err(format!("{name:?} is neither buy nor sell").into()),
+    }
+}
+
+/// A pool of which only the reserve that a trade pays into is recorded, and the side of the trade.
+fn half_pool(item: &Fields<'_>) -> Outcome<(Pool, Side)> {
+    let (side, reserve) = (side(&item.get::<String>("kind")?)?, item.get("reserve_in")?);
+    let pool = match side {
+        Side::Buy => Pool::new(Tao::new(reserve), Alpha::ZERO),
+        Side::Sell => Pool::new(Tao::ZERO, Alpha::new(reserve)),
+    };
+    Ok((weighted(item, pool)?, side))
+}
+
+pub(super) fn remaining_factor(item: &Fields<'_>) -> Outcome<Results> {
+    let (pool, side) = half_pool(item)?;
+    Ok(results! { e_bits: pool.remaining_factor(side, item.get("delta_in")?) })
+}
+
+pub(super) fn amount_to_reach(item: &Fields<'_>) -> Outcome<Results> {
+    let (pool, side) = half_pool(item)?;
+    let amount = pool.amount_to_reach(side, item.get("price_bits")?, item.get("limit_price_bits")?);
+    Ok(results! { delta_in: amount })
+}
+
+pub(super) fn weight_update(item: &Fields<'_>) -> Outcome<Results> {
+    let mut pool = pool(item)?;
+    let accepted = pool.reweigh(item.get("tao_delta")?, item.get("alpha_delta")?);
+    Ok(results! { accepted: accepted, new_quote_weight: pool.quote_weight.quote() })
+}
+
+pub(super) fn init_with_price(item: &Fields<'_>) -> Outcome<Results> {
+    let mut pool = Pool::new(item.get("tao_reserve")?, item.get("alpha_reserve")?);
+    let initialised = pool.init_with_price(item.get("price_bits")?);
+    Ok(results! { initialized: initialised, quote_weight: pool.quote_weight.quote() })
+}
+
+/// Trades, and returns the amounts without their units.
+fn trade(pool: &mut Pool, side: Side, amount: u64, limit: u64, fee_rate: u16) -> Result<[u64; 3], PoolError> {
+    match side {
+        Side::Buy => pool
+            .buy(Tao::new(amount), limit, fee_rate)
+            .map(|trade| [trade.paid_in.units(), trade.paid_out.units(), trade.fee.units()]),
+        Side::Sell => pool
+            .sell(Alpha::new(amount), limit, fee_rate)
+            .map(|trade| [trade.paid_in.units(), trade.paid_out.units(), trade.fee.units()]),
+    }
+}
+
+pub(super) fn swap(item: &Fields<'_>) -> Outcome<Results> {
+    let (mut pool, side) = (pool(item)?, side(&item.get::<String>("kind")?)?);
+    let before = pool.price();
+    let (fee_rate, drop_fees): (u16, bool) = (item.get("fee_rate")?, item.get("drop_fees")?);
+    let fee_rate = if drop_fees { 0 } else { fee_rate };
+    let result = trade(&mut pool, side, item.get("amount")?, item.get("price_limit_rao")?, fee_rate);
+    let [paid_in, paid_out, fee] = result.unwrap_or_default();
+    Ok(results! {
+        price_before_bits: before,
+        result: result.map_or_else(|error| format!("{error:?}"), |_| "Ok".to_owned()),
+        paid_in: paid_in,
+        paid_out: paid_out,
+        fee: fee,
+        alpha_reserve_after: pool.alpha,
+        tao_reserve_after: pool.tao,
+        price_after_bits: pool.price(),
+    })
+}
+
+pub(super) fn limits(item: &Fields<'_>) -> Outcome<Results> {
+    let (origin, destination) = (item.object("origin", pool)?, item.object("destination", pool)?);
+    let add = origin.max_buy(item.get("buy_limit_rao")?, LIMITS_FEE_RATE).map(|amount| amount.write());
+    let remove = origin.max_sell(item.get("sell_limit_rao")?, LIMITS_FEE_RATE).map(|amount| amount.write());
+    let transfer = pool::max_move(&origin, &destination, item.get("move_limit")?, LIMITS_FEE_RATE);
+    // An amount, or the name of the error.
+    let results =
+        [("max_add", add), ("max_remove", remove), ("max_move", transfer.map(|amount| amount.write()))];
+    let written =
+        results.map(|(name, result)| (name, result.unwrap_or_else(|error| format!("{error:?}").into())));
+    Ok(written.into())
+}
+
+/// Buys, sales and injections on one pool.
+pub(super) fn sequence(cases: &mut Cases<'_>, name: &str, sequence: &Fields<'_>) -> Outcome {
+    let (mut pool, fee_rate) = (pool(sequence)?, sequence.get("fee_rate")?);
+    steps(cases, name, sequence, |step| {
+        let operation: String = step.get("op")?;
+        let mut results = if operation == "inject" {
+            let (mut tao, mut alpha) = (step.get("tao")?, step.get("alpha")?);
+            if !pool.reweigh(tao, alpha) {
+                (tao, alpha) = (Tao::ZERO, Alpha::ZERO);
+            }
+            pool.deposit(tao, alpha);
+            results! { injected_tao: tao, injected_alpha: alpha }
+        } else {
+            let side = side(&operation)?;
+            let limit = if side == Side::Buy { DEFAULT_BUY_LIMIT } else { DEFAULT_SELL_LIMIT };
+            let [paid_in, paid_out, fee] = trade(&mut pool, side, step.get("amount")?, limit, fee_rate)?;
+            results! { paid_in: paid_in, paid_out: paid_out, fee: fee }
+        };
+        results.extend(results! {
+            alpha_reserve: pool.alpha,
+            tao_reserve: pool.tao,
+            quote_weight: pool.quote_weight.quote(),
+            price_bits: pool.price(),
+        });
+        Ok(results)
+    })
+}
+
+pub(super) fn safe_float(item: &Fields<'_>) -> Outcome<Results> {
+    let (a, b, c): (SafeFloat, SafeFloat, SafeFloat) = (item.get("a")?, item.get("b")?, item.get("c")?);
+    Ok(results! {
+        a_norm: a,
+        b_norm: b,
+        c_norm: c,
+        a_to_u64: a.to_u64(),
+        add: a.plus(b),
+        sub: a.minus(b),
+        div: a.divided_by(b),
+        a_mul_b_div_c: a.scaled(b, c),
+    })
+}
+
+/// Deposits, withdrawals, dividends and slashes on one pool of shares.
+pub(super) fn share_pool_sequence(cases: &mut Cases<'_>, name: &str, sequence: &Fields<'_>) -> Outcome {
+    let (mut pool, mut shares) = (SharePool::default(), BTreeMap::<u64, SafeFloat>::new());
+    steps(cases, name, sequence, |step| {
+        let (amount, key) = (step.get("amount")?, step.get::<Option<u64>>("key")?);
+        let mut share = key.and_then(|key| shares.get(&key).copied()).unwrap_or_default();
+        match (step.get::<String>("op")?.as_str(), key) {
+            ("add", Some(_)) => share = pool.deposit(share, amount),
+            ("remove", Some(_)) => share = pool.withdraw(share, amount).unwrap_or(share),
+            ("distribute", _) => pool.distribute(amount),
+            ("slash", _) => pool.slash(amount),
+            (operation, _) => {
+                return Err(format!("the operation {operation:?} is not known or needs a key").into());
+            }
+        }
+        shares.extend(key.map(|key| (key, share)));
+        let keys = step.get::<Vec<(u64, SafeFloat, u64)>>("keys")?.into_iter().map(|(key, ..)| {
+            let share = shares.get(&key).copied().unwrap_or_default();
+            (key, share, pool.value_of(share))
+        });
+        Ok(results! {
+            total_value: pool.value,
+            denominator: pool.denominator,
+            keys: keys.collect::<Vec<_>>(),
+            next_1rao_add_ok: pool.accepts(Alpha::new(1)),
+        })
+    })
+}

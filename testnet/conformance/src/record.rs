@@ -1,0 +1,226 @@
+//! How files write inputs and results: [`Fields`] reads a JSON object field by field, [`Recorded`] converts each type.
+
+use super::{Malformed, Outcome};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::{cell::Cell, collections::BTreeMap, collections::BTreeSet};
+use taonet_chain::{
+    AccountId,
+    call::{Identity, SubnetIdentity},
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    fixed::{I32F32, I64F64, I96F32, U64F64, U96F32},
+    share_pool::SafeFloat,
+};
+
+/// Results of a rule by the names that files give them.
+pub(super) type Results = Vec<(&'static str, Value)>;
+
+/// Results as the JSON object of their names.
+pub(super) fn object(results: Results) -> Value {
+    results.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+}
+
+/// `results! { name: value, … }`: [`Results`] from values of [`Recorded`] types.
+macro_rules! results {
+    ($($name:ident: $value:expr),* $(,)?) => {
+        vec![$((stringify!($name), $crate::record::Recorded::write(&$value))),*]
+    };
+}
+
+/// `read!(fields, Type { field, field: "name", …; field = value })`: a struct or enum variant from recorded fields of
+/// the same names, or of the given ones, and from fixed values.
+macro_rules! read {
+    (@name $field:ident) => { stringify!($field) };
+    (@name $field:ident $name:literal) => { $name };
+    (
+        $fields:expr, $($type:ident)::+ {
+            $($field:ident $(: $name:literal)?),* $(,)? $(; $fixed:ident = $value:expr)?
+        }
+    ) => {
+        $($type)::+ {
+            $($field: $fields.get($crate::record::read!(@name $field $($name)?))?,)*
+            $($fixed: $value)?
+        }
+    };
+}
+
+pub(super) use {read, results};
+
+/// The fields of a recorded item. It remembers which were used, so that unknown ones are noticed.
+pub(super) struct Fields<'a> {
+    fields: BTreeMap<&'a str, (&'a Value, Cell<bool>)>,
+    strict: bool,
+}
+
+impl<'a> Fields<'a> {
+    /// The fields of an object, or of an array with these `columns`.
+    pub(super) fn new(value: &'a Value, columns: &[&'a str], strict: bool) -> Outcome<Fields<'a>> {
+        let fields: Vec<(&str, &Value)> = match value {
+            Value::Object(fields) => fields.iter().map(|(name, value)| (name.as_str(), value)).collect(),
+            Value::Array(row) if row.len() == columns.len() => columns.iter().copied().zip(row).collect(),
+            Value::Array(row) => {
+                return Err(format!("invalid length {}, expected {}", row.len(), columns.len()).into());
+            }
+            _ => return Err(format!("invalid type: {value}, expected an object").into()),
+        };
+        let unused = |(name, value)| (name, (value, Cell::new(false)));
+        Ok(Fields { fields: fields.into_iter().map(unused).collect(), strict })
+    }
+
+    /// The value of a field as it is; null if the field is missing.
+    pub(super) fn value(&self, name: &str) -> &'a Value {
+        static NULL: Value = Value::Null;
+        self.fields.get(name).map_or(&NULL, |(value, used)| {
+            used.set(true);
+            value
+        })
+    }
+
+    /// The value of a field.
+    pub(super) fn get<T: Recorded>(&self, name: &str) -> Outcome<T> {
+        let value = self.value(name);
+        let is_missing = !self.fields.contains_key(name);
+        T::read(value).map_err(|Malformed(reason)| match value {
+            _ if is_missing => format!("missing field `{name}`").into(),
+            Value::Array(_) | Value::Object(_) => format!("{name}: {reason}").into(),
+            _ => format!("{name} is {value}: {reason}").into(),
+        })
+    }
+
+    /// Reads a field that is an object.
+    pub(super) fn object<T>(&self, name: &str, read: impl FnOnce(&Fields<'a>) -> Outcome<T>) -> Outcome<T> {
+        self.nested(self.value(name), read)
+    }
+
+    /// Reads a field that is a list of objects.
+    pub(super) fn list<T>(&self, name: &str, read: impl Fn(&Fields<'a>) -> Outcome<T>) -> Outcome<Vec<T>> {
+        let list = self.value(name).as_array().ok_or_else(|| format!("{name} is not a list"))?;
+        list.iter().map(|item| self.nested(item, &read)).collect()
+    }
+
+    fn nested<T>(&self, value: &'a Value, read: impl FnOnce(&Fields<'a>) -> Outcome<T>) -> Outcome<T> {
+        let fields = Fields::new(value, &[], self.strict)?;
+        let result = read(&fields)?;
+        fields.finish()?;
+        Ok(result)
+    }
+
+    /// Fails if a field was not used and the file must have no others.
+    pub(super) fn finish(&self) -> Outcome {
+        let mut unused = self.fields.iter().filter(|(_, (_, used))| self.strict && !used.get());
+        unused.next().map_or(Ok(()), |(name, _)| Err(format!("unknown field `{name}`").into()))
+    }
+}
+
+/// A type that files can hold.
+pub(super) trait Recorded: Sized {
+    /// The value that a file means.
+    fn read(value: &Value) -> Outcome<Self>;
+    /// The value as files write it.
+    fn write(&self) -> Value;
+}
+
+macro_rules! recorded {
+    ($($type:ty: |$value:ident| $read:expr, |$this:ident| $write:expr;)*) => { $(
+        impl Recorded for $type {
+            fn read($value: &Value) -> Outcome<Self> {
+                Ok($read)
+            }
+
+            fn write(&self) -> Value {
+                let $this = self;
+                json!($write)
+            }
+        }
+    )* };
+}
+
+macro_rules! recorded_by_serde {
+    ($($type:ty)*) => { recorded! { $($type: |value| <$type>::deserialize(value)?, |this| this;)* } };
+}
+
+macro_rules! recorded_fixed_point {
+    ($($type:ident)*) => {
+        recorded! { $($type: |value| $type::from_bits(Recorded::read(value)?), |this| this.to_bits().write();)* }
+    };
+}
+
+recorded_by_serde! {
+    bool u8 u16 u32 u64 usize i16 i64 String BTreeSet<u16> BTreeSet<u64> Box<Identity> Box<SubnetIdentity>
+}
+recorded_fixed_point! { I32F32 I64F64 I96F32 U64F64 U96F32 }
+recorded! {
+    u128: |value| String::deserialize(value)?.parse()?, |this| this.to_string();
+    i128: |value| String::deserialize(value)?.parse()?, |this| this.to_string();
+    Tao: |value| Tao::new(u64::read(value)?), |this| this.units();
+    Alpha: |value| Alpha::new(u64::read(value)?), |this| this.units();
+    [u8; 32]: |value| hex::FromHex::from_hex(String::deserialize(value)?)?, |this| hex::encode(this);
+    // Mantissa and exponent.
+    SafeFloat: |value| {
+        let (mantissa, exponent) = Recorded::read(value)?;
+        SafeFloat::new(mantissa, exponent).ok_or("the mantissa exceeds 10^21")?
+    }, |this| (this.mantissa(), this.exponent()).write();
+    AccountId: |value| account(u64::read(value)?), |this| account_number(this);
+}
+
+impl<T: Recorded> Recorded for Option<T> {
+    fn read(value: &Value) -> Outcome<Self> {
+        if value.is_null() { Ok(None) } else { T::read(value).map(Some) }
+    }
+
+    fn write(&self) -> Value {
+        self.as_ref().map_or(Value::Null, T::write)
+    }
+}
+
+impl<T: Recorded> Recorded for Vec<T> {
+    fn read(value: &Value) -> Outcome<Self> {
+        value.as_array().ok_or_else(|| format!("{value} is not a list"))?.iter().map(T::read).collect()
+    }
+
+    fn write(&self) -> Value {
+        self.iter().map(T::write).collect()
+    }
+}
+
+macro_rules! recorded_tuple {
+    ($($type:ident $position:tt),*) => {
+        impl<$($type: Recorded),*> Recorded for ($($type,)*) {
+            fn read(value: &Value) -> Outcome<Self> {
+                let columns = [$($position),*].len();
+                match value.as_array() {
+                    Some(row) if row.len() == columns => Ok(($($type::read(&row[$position])?,)*)),
+                    _ => Err(format!("{value} does not have {columns} columns").into()),
+                }
+            }
+
+            fn write(&self) -> Value {
+                Value::Array(vec![$(self.$position.write()),*])
+            }
+        }
+    };
+}
+
+recorded_tuple! { A 0, B 1 }
+recorded_tuple! { A 0, B 1, C 2 }
+recorded_tuple! { A 0, B 1, C 2, D 3 }
+
+/// The first byte of every account of a run.
+const ACCOUNT_MARK: u8 = 1;
+
+/// The account that a run names by a small number: the number, big endian, so that both have the same order. The first
+/// byte keeps it apart from the zero account.
+pub(super) fn account(number: u64) -> AccountId {
+    let mut bytes = [0; 32];
+    bytes[0] = ACCOUNT_MARK;
+    bytes[24..].copy_from_slice(&number.to_be_bytes());
+    AccountId(bytes)
+}
+
+/// The number of an account; the largest number for an account that runs cannot name, such as a subnet's own.
+fn account_number(named: &AccountId) -> u64 {
+    let number = named.0[24..].iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
+    if account(number) == *named { number } else { u64::MAX }
+}

@@ -1,0 +1,388 @@
+//! The participants of a network: validators, miners and traders with their keys.
+//!
+//! Rules:
+//! 1. After each block a participant sees what a process of its own would see ([`taonet_chain::roles`]), and requests
+//!    of its state machine become calls. Real processes use the same state machines and the same translation.
+//! 2. Validators ask miners, and get their answers, within a block. Answers are missing if a miner is offline or takes
+//!    longer than validators wait. Miners check who asks, as real ones do.
+//! 3. Nothing depends on the order in which participants see a block: a miner counts the questions of each validator
+//!    separately, and answers them as of the block that the validator has seen. So nodes that get blocks at different
+//!    times lead to the same answers.
+//! 4. Randomness is a hash of the participant, the network and the height.
+
+use super::{
+    SetupError,
+    keys::{Directory, KeyName, VALIDITY_BLOCKS, hot, key},
+    setup::{MinerSetup, Setup, SubnetSetup},
+    tasks::{AnyJudge, AnyMiner, AnyTask, Text},
+};
+use std::{
+    collections::BTreeMap,
+    net::{Ipv4Addr, SocketAddr},
+};
+use taonet_chain::{
+    AccountId, Call, Domain, Hash, Keypair, Receipt, beacon,
+    ledger::stakes,
+    roles::{Ballot, Rules, Subnet, axon_info, rows},
+    state::StateRead,
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    neurons::{
+        Caller, MinerPolicy, MinerRole, TraderAction, TraderPolicy, TraderView, Uid, ValidatorAction,
+        ValidatorEvent, ValidatorRole,
+    },
+};
+
+/// The first port that miners publish. Nothing listens there: questions do not leave the process.
+const FIRST_PORT: u16 = 9_000;
+
+/// A participant that acts: a neuron by its netuid and its position in the description, or a trader by its position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Actor {
+    Validator(u16, usize),
+    Miner(u16, usize),
+    Trader(usize),
+}
+
+impl Setup {
+    /// All participants that act, with their names.
+    pub(super) fn actors(&self) -> Vec<(Actor, &str)> {
+        let mut actors = Vec::new();
+        for (netuid, subnet) in (1..).zip(&self.subnets) {
+            let validators = subnet.validators.iter().enumerate();
+            actors.extend(validators.map(|(at, one)| (Actor::Validator(netuid, at), one.name.as_str())));
+            let miners = subnet.miners.iter().enumerate();
+            actors.extend(miners.map(|(at, one)| (Actor::Miner(netuid, at), one.name.as_str())));
+        }
+        let trades = self.accounts.iter().flat_map(|one| one.trades.iter().map(|_| one.name.as_str()));
+        actors.extend(trades.enumerate().map(|(at, name)| (Actor::Trader(at), name)));
+        actors
+    }
+}
+
+/// A call that a participant wants to submit.
+pub(super) struct Request {
+    pub(super) actor: Actor,
+    pub(super) key: Keypair,
+    pub(super) call: Call,
+}
+
+/// A block and the state after it.
+#[derive(Clone, Copy)]
+pub(super) struct BlockView<'a> {
+    pub(super) genesis: Hash,
+    pub(super) height: u64,
+    pub(super) block: Hash,
+    pub(super) state: &'a dyn StateRead,
+}
+
+/// All participants of a network.
+#[derive(Clone)]
+pub(super) struct Participants {
+    subnets: Vec<Neurons>,
+    traders: Vec<Trader>,
+    /// Submitted transactions that are in no block yet, with the last height that may execute them.
+    awaited: BTreeMap<Hash, (Actor, u64)>,
+}
+
+/// The neurons of one subnet.
+#[derive(Clone)]
+struct Neurons {
+    netuid: u16,
+    timeout_ms: u64,
+    validators: Vec<Validator>,
+    miners: Vec<Miner>,
+    /// The positions of the miners by hotkey.
+    positions: BTreeMap<AccountId, usize>,
+}
+
+#[derive(Clone)]
+struct Validator {
+    key: Keypair,
+    role: ValidatorRole<Text, Box<dyn AnyJudge>>,
+}
+
+#[derive(Clone)]
+struct Miner {
+    key: Keypair,
+    /// The key that pays for its registration, and the block after which it registers.
+    joins: Option<(Keypair, u64)>,
+    role: MinerRole,
+    policy: MinerPolicy,
+    methods: BTreeMap<String, Box<dyn AnyMiner>>,
+    /// The number of questions from each validator.
+    questions: BTreeMap<AccountId, u64>,
+}
+
+#[derive(Clone)]
+struct Trader {
+    key: Keypair,
+    netuid: u16,
+    hotkey: AccountId,
+    policy: TraderPolicy,
+}
+
+impl Participants {
+    /// The participants of a description. Subnets that are not in `tasks` work on the built-in task.
+    pub(super) fn new(
+        directory: &Directory,
+        tasks: &BTreeMap<String, AnyTask>,
+    ) -> Result<Participants, SetupError> {
+        tasks.keys().try_for_each(|subnet| directory.netuid(subnet).map(drop))?;
+        let tour = AnyTask::tour();
+        let Setup { subnets, accounts, .. } = &directory.setup;
+        let mut traders = Vec::new();
+        for (account, trade) in
+            accounts.iter().flat_map(|one| one.trades.iter().map(move |trade| (one, trade)))
+        {
+            let netuid = directory.netuid(&trade.subnet)?;
+            let subnet = &subnets[usize::from(netuid) - 1];
+            let with = trade.with.as_deref().or_else(|| subnet.neurons().next()).unwrap_or(&subnet.owner);
+            let (key, hotkey) = (key(&account.name, KeyName::Cold)?, hot(with)?);
+            traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
+        }
+        let neurons = |(netuid, subnet): (u16, &SubnetSetup)| {
+            Neurons::new(netuid, subnet, tasks.get(&subnet.name).unwrap_or(&tour))
+        };
+        let subnets = (1..).zip(subnets).map(neurons).collect::<Result<_, _>>()?;
+        Ok(Participants { subnets, traders, awaited: BTreeMap::new() })
+    }
+
+    /// Shows a block to those participants for which `acts` holds. Returns their requests, in the order of the
+    /// description.
+    pub(super) fn on_block(&mut self, view: BlockView<'_>, acts: impl Fn(Actor) -> bool) -> Vec<Request> {
+        let mut requests = Vec::new();
+        for neurons in &mut self.subnets {
+            neurons.on_block(view, &acts, &mut requests);
+        }
+        let traders = self.traders.iter().enumerate().map(|(at, trader)| (Actor::Trader(at), trader));
+        requests.extend(traders.filter(|(actor, _)| acts(*actor)).filter_map(|(actor, trader)| {
+            let (key, call) = trader.on_block(view)?;
+            Some(Request { actor, key, call })
+        }));
+        requests
+    }
+
+    /// Records the transaction of a request that was submitted after a height; `None` if it was refused.
+    pub(super) fn submitted(&mut self, actor: Actor, transaction: Option<Hash>, height: u64) {
+        match transaction {
+            Some(id) => drop(self.awaited.insert(id, (actor, height.saturating_add(VALIDITY_BLOCKS)))),
+            None => self.settled(actor, false),
+        }
+    }
+
+    /// Tells those participants for which `acts` holds what happened to their requests by the block at `height`.
+    pub(super) fn settle(&mut self, height: u64, receipts: &[Receipt], acts: impl Fn(Actor) -> bool) {
+        let mut settled = Vec::new();
+        self.awaited.retain(|id, (actor, until)| {
+            let receipt = receipts.iter().find(|receipt| receipt.transaction == *id);
+            let result =
+                receipt.map(|receipt| receipt.result.is_ok()).or((*until <= height).then_some(false));
+            let result = result.filter(|_| acts(*actor));
+            settled.extend(result.map(|accepted| (*actor, accepted)));
+            result.is_none()
+        });
+        settled.into_iter().for_each(|(actor, accepted)| self.settled(actor, accepted));
+    }
+
+    fn settled(&mut self, actor: Actor, accepted: bool) {
+        if let Actor::Validator(netuid, at) = actor
+            && let Some(neurons) = self.subnets.get_mut(usize::from(netuid) - 1)
+        {
+            // A validator requests nothing new before the next block.
+            neurons.validators[at].role.step(ValidatorEvent::WeightsSettled { accepted }, &mut Vec::new());
+        }
+    }
+}
+
+impl Neurons {
+    fn new(netuid: u16, setup: &SubnetSetup, task: &AnyTask) -> Result<Neurons, SetupError> {
+        let miner = |(at, one): (u16, &MinerSetup)| Miner::new(FIRST_PORT.saturating_add(at), one, task);
+        let miners: Vec<Miner> = (0..).zip(&setup.miners).map(miner).collect::<Result<_, _>>()?;
+        let positions = miners.iter().enumerate().map(|(at, miner)| (miner.key.account(), at)).collect();
+        let mut validators = Vec::new();
+        for one in &setup.validators {
+            let policy = one.policy.clone().try_map(|name| hot(&name).map(|hotkey| hotkey.0))?;
+            let role = ValidatorRole::new(task.judge(&one.name), policy);
+            validators.push(Validator { key: key(&one.name, KeyName::Hot)?, role });
+        }
+        Ok(Neurons { netuid, timeout_ms: setup.patience_ms, validators, miners, positions })
+    }
+
+    fn on_block(&mut self, view: BlockView<'_>, acts: &impl Fn(Actor) -> bool, requests: &mut Vec<Request>) {
+        let netuid = self.netuid;
+        let validators = (0..self.validators.len()).map(|at| Actor::Validator(netuid, at));
+        let all = validators.chain((0..self.miners.len()).map(|at| Actor::Miner(netuid, at)));
+        let actors: Vec<Actor> = all.filter(|actor| acts(*actor)).collect();
+        if actors.is_empty() {
+            return;
+        }
+        let Some(subnet) = Subnet::read(view.state, view.height, netuid) else { return };
+        let rules = Rules::read(view.state, netuid);
+        for actor in actors {
+            let calls = match actor {
+                Actor::Validator(_, at) => [self.validate(at, view, &subnet, &rules), None],
+                Actor::Miner(_, at) => {
+                    let miner = &mut self.miners[at];
+                    [miner.registration(netuid, view.height), miner.serve(netuid, &subnet)]
+                }
+                Actor::Trader(_) => [None, None],
+            };
+            requests.extend(calls.into_iter().flatten().map(|(key, call)| Request { actor, key, call }));
+        }
+    }
+
+    /// Shows a block to a validator, which may ask miners, and may have weights to set.
+    fn validate(
+        &mut self,
+        at: usize,
+        view: BlockView<'_>,
+        subnet: &Subnet,
+        rules: &Rules,
+    ) -> Option<(Keypair, Call)> {
+        let Neurons { netuid, timeout_ms, validators, miners, positions } = self;
+        let (netuid, Validator { key, role }) = (*netuid, &mut validators[at]);
+        let hotkey = key.account();
+        let others = if role.policy().reads_others() { rows(view.state, netuid) } else { Vec::new() };
+        let seen = subnet.validator_view(rules, &hotkey, view.block, others);
+        let asker = (hotkey, subnet.asker(&hotkey));
+        let mut actions = Vec::new();
+        role.step(ValidatorEvent::Committed(seen), &mut actions);
+        let mut weights = None;
+        while let Some(action) = actions.pop() {
+            match action {
+                ValidatorAction::Ask { round, challenge, miners: uids } => {
+                    let answer = |uid: &Uid| {
+                        let neuron = subnet.neurons.get(usize::from(*uid))?;
+                        let miner = &mut miners[*positions.get(&neuron.hotkey)?];
+                        miner.answer(subnet.height, asker, *timeout_ms, &challenge)
+                    };
+                    let answers = uids.iter().map(answer).collect();
+                    role.step(ValidatorEvent::Answered { round, answers }, &mut actions);
+                }
+                ValidatorAction::SetWeights(new) => weights = Some(new),
+            }
+        }
+        let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights: weights? };
+        let call = match subnet.sealed_to(rules) {
+            None => ballot.open(),
+            Some(round) => {
+                let place = ("ballot", hotkey, view.genesis, netuid, view.height);
+                let entropy = Hash::of_value(Domain::SEED, &place);
+                ballot.sealed(round, &beacon::round_key(&view.genesis, round), &entropy.0)
+            }
+        };
+        Some((key.clone(), call))
+    }
+}
+
+impl Miner {
+    fn new(port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, SetupError> {
+        let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
+        let method = |name: &str| Ok((name.to_owned(), task.miner(name)?));
+        Ok(Miner {
+            key: key(&setup.name, KeyName::Hot)?,
+            joins: setup
+                .joins
+                .map(|block| key(owner, KeyName::Cold).map(|payer| (payer, block)))
+                .transpose()?,
+            role: MinerRole::new(SocketAddr::from((Ipv4Addr::LOCALHOST, port))),
+            policy: setup.policy.clone(),
+            methods: setup.policy.methods().map(method).collect::<Result<_, SetupError>>()?,
+            questions: BTreeMap::new(),
+        })
+    }
+
+    /// Its answer as of a height, if it gives one in time.
+    fn answer(
+        &mut self,
+        height: u64,
+        (hotkey, neuron): (AccountId, Option<Caller>),
+        timeout_ms: u64,
+        challenge: &str,
+    ) -> Option<String> {
+        if self.policy.is_offline(height) {
+            return None;
+        }
+        self.role.admit(neuron).ok()?;
+        let questions = self.questions.entry(hotkey).or_default();
+        *questions += 1;
+        if !self.policy.answers(*questions, timeout_ms) {
+            return None;
+        }
+        self.methods.get_mut(self.policy.method_at(height))?.answer(challenge)
+    }
+
+    /// Its registration, if it is due after this height.
+    fn registration(&self, netuid: u16, height: u64) -> Option<(Keypair, Call)> {
+        let (payer, _) = self.joins.as_ref().filter(|(_, block)| *block == height)?;
+        Some((payer.clone(), Call::BurnedRegister { netuid, hotkey: self.key.account() }))
+    }
+
+    /// The publication of its address, if it is needed.
+    fn serve(&mut self, netuid: u16, subnet: &Subnet) -> Option<(Keypair, Call)> {
+        if self.policy.is_offline(subnet.height) {
+            return None;
+        }
+        let axon = axon_info(self.role.committed(&subnet.miner_view(&self.key.account()))?);
+        Some((self.key.clone(), Call::ServeAxon { netuid, axon }))
+    }
+}
+
+impl Trader {
+    fn on_block(&self, view: BlockView<'_>) -> Option<(Keypair, Call)> {
+        let (hotkey, netuid) = (self.hotkey, self.netuid);
+        let alpha = stakes::stake(view.state, netuid, &hotkey, &self.key.account()).units();
+        let call = match self.policy.committed(TraderView { height: view.height, alpha })? {
+            TraderAction::Buy(rao) => Call::AddStake { hotkey, netuid, amount: Tao::new(rao) },
+            TraderAction::Sell(alpha) => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(alpha) },
+        };
+        Some((self.key.clone(), call))
+    }
+}
+
+/// A described network whose nodes and neurons are processes.
+pub struct RemoteChain {
+    directory: Directory,
+    participants: Participants,
+}
+
+impl RemoteChain {
+    /// The network of a description.
+    ///
+    /// # Errors
+    /// The description is not a network.
+    pub fn new(setup: Setup) -> Result<RemoteChain, super::HarnessError> {
+        let directory = Directory::new(setup)?;
+        let participants = Participants::new(&directory, &BTreeMap::new())?;
+        Ok(RemoteChain { directory, participants })
+    }
+
+    /// The description.
+    pub fn setup(&self) -> &Setup {
+        &self.directory.setup
+    }
+
+    /// The network after the block at `height`, which left this state.
+    pub fn view<'a>(&'a self, state: &'a dyn StateRead, height: u64) -> super::View<'a> {
+        super::View { directory: &self.directory, state, height }
+    }
+
+    /// The key with which a participant signs a call ([`super::keys`]).
+    ///
+    /// # Errors
+    /// The name is invalid.
+    pub fn signer(&self, who: &str, call: &Call) -> Result<Keypair, super::HarnessError> {
+        Ok(self.directory.signer(who, call)?)
+    }
+
+    /// The calls after this block that no process makes: registrations of miners that join later, and trades.
+    pub fn due_calls(&self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
+        let view = BlockView { genesis: self.directory.id, height, block: Hash::ZERO, state };
+        let Participants { subnets, traders, .. } = &self.participants;
+        let miners = subnets.iter().flat_map(|one| one.miners.iter().map(|miner| (one.netuid, miner)));
+        let registrations = miners.filter_map(|(netuid, miner)| miner.registration(netuid, height));
+        registrations.chain(traders.iter().filter_map(|trader| trader.on_block(view))).collect()
+    }
+}

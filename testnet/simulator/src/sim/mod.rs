@@ -1,0 +1,38 @@
+//! A network in one process: virtual time, one seed, real signatures and real execution.
+//!
+//! Rules:
+//! 1. Nodes are [`taonet_consensus::Replica`]s on a [`Disk`] in memory. Their actions become events in one queue.
+//! 2. Events at the same time happen in the order in which they were added, and every random choice draws from one
+//!    generator. Two runs with the same seed therefore have the same [`World::digest`], on every machine and in every
+//!    build.
+//! 3. [`checks`] run all the time: a run ends at the first [`Violation`].
+//! 4. Links can be slow, lossy or cut ([`Link`]), disks can fail at any call ([`Disk`]), and authorities can be
+//!    Byzantine ([`byzantine`]) or run twice ([`Options::twin`]).
+//!
+//! ```
+//! use taonet_simulator::sim::{Options, World};
+//! let mut world = World::new(Options::calm(4).observers(1), 7)?;
+//! world.cut(0, 4)?;              // messages from node 0 no longer reach the observer
+//! world.crash_at_call(1, 3, 0);  // node 1 fails at its third store call, and loses what was not synced
+//! let done = world.run_until(60_000, |world| world.highest() >= 5)?;
+//! assert!(done && !world.is_up(1));
+//! # Ok::<(), taonet_simulator::sim::Violation>(())
+//! ```
+
+pub mod byzantine;
+pub mod checks;
+pub mod disk;
+pub mod links;
+pub mod load;
+pub mod node;
+pub mod random;
+pub mod storm;
+pub mod trace;
+pub mod world;
+
+pub use checks::Violation;
+pub use disk::Disk;
+pub use links::Link;
+pub use node::Options;
+pub use random::Random;
+pub use world::World;

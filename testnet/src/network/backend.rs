@@ -1,0 +1,424 @@
+//! The backend that runs a scenario on real nodes and neurons.
+//!
+//! Rules:
+//! 1. The network's time is held. The nodes may start one more height ([`Production::Manual`]), agree on it as usual,
+//!    and then wait. So an action follows the same block as on the other backends. Timeouts, votes and links are real.
+//! 2. Facts are read from the node that had the block first. Its whole state is read and must have the state root of
+//!    the block.
+//! 3. Neurons are processes that react to blocks as they arrive, so the block of their transactions differs from run to
+//!    run, and so do state roots.
+//! 4. Before block 1, as on the other backends, miners have seen block 0: their addresses wait in the mempool.
+
+use crate::network::{
+    NetworkError, Options, Running,
+    links::{Change, Faults, Quorum},
+    node,
+    record::Home,
+};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    fs,
+    path::Path,
+    time::Duration,
+};
+use taonet_chain::{
+    AccountId, Call, Hash, Keypair,
+    state::{Changes, MemoryState, tree::Tree},
+};
+use taonet_node::{
+    ApiError, Client, Signer,
+    proto::{Production, ReadStateRequest},
+};
+use taonet_p2p::LinkFaults;
+use taonet_simulator::{
+    harness::{
+        MinerSetup, RemoteChain, Setup, View,
+        keys::{self, KeyName},
+    },
+    scenario::{
+        Backend, BackendError, Checked, ScenarioError, backend,
+        file::{Action, Layer, LinkSettings, Scenario},
+        validate,
+    },
+};
+use tokio::{
+    runtime::{Builder, Runtime},
+    task::JoinSet,
+    time::{sleep, timeout},
+};
+
+/// How long the nodes may take for one block, besides its slot: many times what a busy computer needs.
+const BLOCK_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How often nodes are asked whether the miners have published their addresses.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Entries of a state that are read at a time.
+const PAGE: u32 = 4_096;
+
+/// The largest number of events in the trace.
+const TRACE_LINES: usize = 1_000;
+
+/// The last bytes of each log that belong to the report of a failure.
+const LOG_BYTES: usize = 1 << 20;
+
+/// Checks that a scenario can run on the backend that it names.
+///
+/// # Errors
+/// The first part of the scenario that the backend cannot run.
+pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
+    if checked.scenario.on == Layer::Processes {
+        validate::links(checked, |link| {
+            link_of(link).check().map_err(|error| format!("{error}, where nodes are processes"))
+        })?;
+    }
+    validate::for_backend(checked)
+}
+
+/// Starts the network of a scenario on the backend that it names.
+///
+/// # Errors
+/// If the backend cannot run the scenario, or the network does not start.
+pub fn start(checked: &Checked) -> Result<Box<dyn Backend>, BackendError> {
+    if checked.scenario.on != Layer::Processes {
+        return backend::start(checked);
+    }
+    check(checked).map_err(BackendError::of)?;
+    Ok(Box::new(ProcessBackend::new(&checked.scenario)?))
+}
+
+/// A network of processes as a backend.
+pub struct ProcessBackend {
+    chain: RemoteChain,
+    network: Running,
+    runtime: Runtime,
+    /// The links at the start, and now.
+    initial_links: Faults,
+    links: Faults,
+    head: Head,
+    /// The time of block 1, in milliseconds since the Unix epoch.
+    started_ms: u64,
+    /// The last block of each node.
+    heights: Vec<u64>,
+    trace: VecDeque<String>,
+}
+
+/// The network after its last block.
+#[derive(Default)]
+struct Head {
+    height: u64,
+    root: Hash,
+    timestamp_ms: u64,
+    state: MemoryState,
+    /// The node that had the block first.
+    node: usize,
+}
+
+impl ProcessBackend {
+    /// Starts the network of a scenario.
+    ///
+    /// # Errors
+    /// If the scenario describes an invalid network, or a process fails.
+    pub fn new(scenario: &Scenario) -> Result<ProcessBackend, BackendError> {
+        let runtime = Builder::new_current_thread().enable_all().build().map_err(BackendError::of)?;
+        let setup = scenario.setup();
+        let chain = RemoteChain::new(setup.clone()).map_err(BackendError::of)?;
+        let options = Options { held: true, ..Options::of(setup) };
+        let network = runtime.block_on(Running::start(&Home::find(), &options)).map_err(BackendError::of)?;
+        let nodes = network.nodes.len();
+        let links = Faults::uniform(scenario.seed, nodes, &change(&scenario.network.link));
+        let mut backend = ProcessBackend {
+            chain,
+            network,
+            runtime,
+            initial_links: links.clone(),
+            links,
+            head: Head::default(),
+            started_ms: 0,
+            heights: vec![0; nodes],
+            trace: VecDeque::new(),
+        };
+        backend.set_links()?;
+        backend.wait_for_miners()?;
+        let genesis = backend.runtime.block_on(state_after(backend.client(), 0));
+        backend.head.state = genesis.map_err(BackendError::of)?;
+        backend.send_for_participants();
+        Ok(backend)
+    }
+
+    /// The client of the node from which facts are read; if it is down, of the first running node.
+    fn client(&self) -> &Client {
+        let nodes = &self.network.nodes;
+        let index = if self.is_up(self.head.node) { self.head.node } else { self.up().next().unwrap_or(0) };
+        &nodes[index].client
+    }
+
+    fn is_up(&self, node: usize) -> bool {
+        let record = self.network.record.nodes.get(node);
+        record.and_then(|record| record.process).is_some_and(|process| process.is_running())
+    }
+
+    fn up(&self) -> impl Iterator<Item = usize> {
+        (0..self.network.nodes.len()).filter(|node| self.is_up(*node))
+    }
+
+    fn set_links(&self) -> Result<(), BackendError> {
+        self.runtime.block_on(self.network.set_links(&self.links)).map_err(BackendError::of)
+    }
+
+    /// Rule 4.
+    fn wait_for_miners(&self) -> Result<(), BackendError> {
+        let expected = first_miners(self.chain.setup());
+        let waiting = async {
+            while !self.have_published(&expected).await.map_err(BackendError::of)? {
+                let mut neurons = self.network.record.neurons.iter();
+                let is_running = |process: crate::network::process::Process| process.is_running();
+                if let Some(ended) = neurons.find(|neuron| !neuron.process.is_some_and(is_running)) {
+                    let error = NetworkError::new(&ended.name, "the process ended", &ended.log);
+                    return Err(BackendError::of(error));
+                }
+                sleep(POLL_INTERVAL).await;
+            }
+            Ok(())
+        };
+        let late = format!("not all of {} miners published an address in {BLOCK_TIMEOUT:?}", expected.len());
+        self.runtime
+            .block_on(async { timeout(BLOCK_TIMEOUT, waiting).await })
+            .unwrap_or(Err(BackendError(late)))
+    }
+
+    /// Whether a transaction of each miner waits at the node that it uses, which changes its next nonce there.
+    async fn have_published(&self, miners: &[AccountId]) -> Result<bool, ApiError> {
+        for miner in miners {
+            let mut nonce = 0;
+            for node in &self.network.nodes {
+                nonce = nonce.max(node.client.prepare(miner).await?.nonce);
+            }
+            if nonce == 0 {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Lets the nodes start the next height, and returns the node that had the block first.
+    fn produce(&self, height: u64) -> Result<usize, BackendError> {
+        let slot = Duration::from_millis(self.network.record.slot_ms);
+        let made = async {
+            let mut waiting = JoinSet::new();
+            for node in self.up() {
+                let client = self.network.nodes[node].client.clone();
+                // A node that goes down now is left out; the block shows whether the others can continue without it.
+                if client.produce(Production::Manual, height).await.is_ok() {
+                    waiting.spawn(async move { client.wait_for_height(height).await.map(|_| node) });
+                }
+            }
+            while let Some(ended) = waiting.join_next().await {
+                if let Ok(Ok(node)) = ended {
+                    return Some(node);
+                }
+            }
+            None
+        };
+        let first = self.runtime.block_on(async { timeout(BLOCK_TIMEOUT + slot, made).await });
+        first.ok().flatten().ok_or_else(|| self.no_block(height))
+    }
+
+    fn no_block(&self, height: u64) -> BackendError {
+        let asked = async {
+            let mut statuses = Vec::new();
+            for (index, node) in self.network.nodes.iter().enumerate() {
+                statuses.push(if self.is_up(index) { node.client.status().await.ok() } else { None });
+            }
+            statuses
+        };
+        let quorum = Quorum::of(&self.network.record, &self.runtime.block_on(asked));
+        BackendError(format!("block {height} was not made in {BLOCK_TIMEOUT:?}: {quorum}"))
+    }
+
+    /// Rule 2: reads the block, and the state after it.
+    fn read_block(&mut self, node: usize, height: u64) -> Result<(), BackendError> {
+        let client = &self.network.nodes[node].client;
+        let read = async {
+            Ok::<_, ApiError>((client.raw_block(height).await?, state_after(client, height).await?))
+        };
+        let (block, state) = self.runtime.block_on(read).map_err(BackendError::of)?;
+        let header = block.committed.block.header;
+        let root = Tree::of(&state).root();
+        if header.state_root != root {
+            let name = &self.network.record.nodes[node].name;
+            let expected = header.state_root;
+            let message = format!("{name} has state root {root} after block {height}, expected {expected}");
+            return Err(BackendError(message));
+        }
+        if height == 1 {
+            self.started_ms = header.timestamp_ms;
+        }
+        self.trace.extend(block.events.iter().map(|event| format!("{height} {event:?}")));
+        let surplus = self.trace.len().saturating_sub(TRACE_LINES);
+        self.trace.drain(..surplus);
+        self.head = Head { height, root, timestamp_ms: header.timestamp_ms, state, node };
+        for node in self.up().collect::<Vec<_>>() {
+            if let Ok(status) = self.runtime.block_on(self.network.nodes[node].client.status()) {
+                self.heights[node] = status.height;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends the registrations and trades that are due now. One that is refused has no effect, as on other backends.
+    fn send_for_participants(&mut self) {
+        for (key, call) in self.chain.due_calls(&self.head.state, self.head.height) {
+            if let Err(error) = self.submit(vec![(key, call)]) {
+                self.trace.push_back(format!("{} refused: {error}", self.head.height));
+            }
+        }
+    }
+
+    /// Submits calls one after the other.
+    fn submit(&self, calls: Vec<(Keypair, Call)>) -> Result<(), BackendError> {
+        let client = self.client();
+        let mut signers = BTreeMap::<AccountId, Signer>::new();
+        for (key, call) in calls {
+            let signer = signers.entry(key.account()).or_insert_with(|| client.signer(key));
+            self.runtime.block_on(signer.submit(call)).map_err(BackendError::of)?;
+        }
+        Ok(())
+    }
+
+    fn node(&self, name: &str) -> Result<usize, BackendError> {
+        let position = self.network.record.nodes.iter().position(|node| node.name == name);
+        position.ok_or_else(|| BackendError(format!("unknown node `{name}`")))
+    }
+
+    fn restart(&mut self, name: &str) -> Result<(), BackendError> {
+        let node = self.node(name)?;
+        if self.is_up(node) {
+            return Err(BackendError(format!("{name} is already running")));
+        }
+        let restarted = self.runtime.block_on(node::restart(&mut self.network.record, node));
+        self.network.nodes[node] = restarted.map_err(BackendError::of)?;
+        Ok(())
+    }
+}
+
+/// The whole state after a block.
+async fn state_after(client: &Client, height: u64) -> Result<MemoryState, ApiError> {
+    let (mut state, mut from) = (MemoryState::default(), Vec::new());
+    loop {
+        let page = client.state_page(ReadStateRequest { height, from, to: Vec::new(), limit: PAGE }).await?;
+        let entries = page.entries.into_iter().map(|entry| (entry.key, Some(entry.value)));
+        state.apply(&entries.collect::<Changes>());
+        if page.next.is_empty() {
+            return Ok(state);
+        }
+        from = page.next;
+    }
+}
+
+/// The built-in miners that publish their addresses before block 1.
+fn first_miners(setup: &Setup) -> Vec<AccountId> {
+    let miners = setup.subnets.iter().flat_map(|subnet| &subnet.miners);
+    let is_first =
+        |miner: &&MinerSetup| miner.command.is_none() && miner.joins.is_none() && !miner.policy.is_offline(0);
+    miners.filter(is_first).filter_map(|miner| keys::account(&miner.name, KeyName::Hot)).collect()
+}
+
+/// The settings of a link in the form that nodes accept.
+fn link_of(link: &LinkSettings) -> LinkFaults {
+    // More than 100 % is refused like 100 %.
+    let loss_ppm = u32::try_from(link.loss_percent.saturating_mul(10_000)).unwrap_or(u32::MAX);
+    let (latency, jitter) = (Duration::from_millis(link.latency_ms), Duration::from_millis(link.jitter_ms));
+    LinkFaults { latency, jitter, loss_ppm, ..LinkFaults::default() }
+}
+
+fn change(link: &LinkSettings) -> Change {
+    let LinkFaults { latency, jitter, loss_ppm, .. } = link_of(link);
+    Change { passage: None, latency: Some(latency), jitter: Some(jitter), loss_ppm: Some(loss_ppm) }
+}
+
+/// The end of a log.
+fn tail(log: &Path) -> String {
+    let bytes = fs::read(log).unwrap_or_default();
+    String::from_utf8_lossy(&bytes[bytes.len().saturating_sub(LOG_BYTES)..]).into_owned()
+}
+
+impl Backend for ProcessBackend {
+    fn layer(&self) -> Layer {
+        Layer::Processes
+    }
+
+    fn setup(&self) -> &Setup {
+        self.chain.setup()
+    }
+
+    fn advance(&mut self) -> Result<(), BackendError> {
+        let next = self.head.height + 1;
+        let node = self.produce(next)?;
+        self.read_block(node, next)?;
+        self.send_for_participants();
+        Ok(())
+    }
+
+    fn send(&mut self, calls: Vec<(String, Call)>) -> Result<(), BackendError> {
+        let signed = |(who, call): (String, Call)| {
+            let key = self.chain.signer(&who, &call).map_err(BackendError::of)?;
+            Ok((key, call))
+        };
+        self.submit(calls.into_iter().map(signed).collect::<Result<_, BackendError>>()?)
+    }
+
+    fn fault(&mut self, action: &Action) -> Result<(), BackendError> {
+        let nodes = self.network.nodes.len();
+        match action {
+            Action::Partition(groups) => {
+                let group = |names: &Vec<String>| names.iter().map(|name| self.node(name)).collect();
+                let groups: Vec<Vec<usize>> = groups.iter().map(group).collect::<Result<_, _>>()?;
+                let alone = (0..nodes).filter(|node| !groups.iter().any(|group| group.contains(node)));
+                let alone: Vec<Vec<usize>> = alone.map(|node| vec![node]).collect();
+                self.links.partition(&[groups, alone].concat(), nodes);
+            }
+            Action::Heal => self.links = self.initial_links.clone(),
+            Action::Link { from, to, link } => {
+                let (from, to) = (self.node(from)?, self.node(to)?);
+                self.links.change(from, to, &change(link));
+                self.links.change(to, from, &change(link));
+            }
+            Action::Crash(name) => {
+                let node = &self.network.record.nodes[self.node(name)?];
+                return node::kill(node).map_err(BackendError::of);
+            }
+            Action::Start(name) => return self.restart(name),
+            _ => {}
+        }
+        self.set_links()
+    }
+
+    fn view(&self) -> Result<View<'_>, BackendError> {
+        Ok(self.chain.view(&self.head.state, self.head.height))
+    }
+
+    fn root(&self) -> Hash {
+        self.head.root
+    }
+
+    fn seconds(&self) -> f64 {
+        self.head.timestamp_ms.saturating_sub(self.started_ms) as f64 / 1_000.0
+    }
+
+    fn nodes(&self) -> Vec<(String, u64)> {
+        let names = self.network.record.nodes.iter().map(|node| node.name.clone());
+        names.zip(self.heights.iter().copied()).collect()
+    }
+
+    fn logs(&self) -> Vec<(String, String)> {
+        let record = &self.network.record;
+        let nodes = record.nodes.iter().map(|node| (&node.name, &node.log));
+        let neurons = record.neurons.iter().map(|neuron| (&neuron.name, &neuron.log));
+        nodes.chain(neurons).map(|(name, log)| (name.clone(), tail(log))).collect()
+    }
+
+    fn trace(&self) -> Vec<String> {
+        self.trace.iter().cloned().collect()
+    }
+}
