@@ -34,7 +34,9 @@ pub(super) struct Restore {
     manifest: Box<SnapshotManifest>,
     /// The verified authorities on the way to the header; `None` until the trusted header has arrived.
     light: Option<LightChain>,
-    /// All known changes of authorities.
+    /// The head of this node at the beginning; `None` if the verification starts at the trusted header instead.
+    start: Option<u64>,
+    /// The verified changes of authorities since then.
     turns: Vec<AuthoritySetChange>,
     /// The missing chunks; `None` until the header is verified.
     missing: Option<BTreeSet<u16>>,
@@ -173,9 +175,9 @@ impl<S: Store> Replica<S> {
         let is_trusted = self.config.trust.is_some_and(|(height, _)| height > chain.head.height);
         let light = (!is_trusted)
             .then(|| LightChain::at(chain.network, chain.head.height, chain.head.authorities.clone()));
-        let turns = if is_trusted { Vec::new() } else { chain.store.authority_set_changes(0, usize::MAX) };
-        let (missing, pieces) = (None, Pieces::default());
-        self.restore = Some(Restore { since, bytes: 0, manifest, light, turns, missing, pieces });
+        let (turns, missing, pieces) = (Vec::new(), None, Pieces::default());
+        let start = light.as_ref().map(LightChain::height);
+        self.restore = Some(Restore { since, bytes: 0, manifest, light, start, turns, missing, pieces });
         self.continue_restore(from)
     }
 
@@ -229,10 +231,14 @@ impl<S: Store> Replica<S> {
 
     /// The snapshot is complete: the chain continues from its header.
     fn install(&mut self) {
-        let Some(Restore { manifest, turns, .. }) = self.restore.take() else { return };
+        let Some(Restore { manifest, start, turns, .. }) = self.restore.take() else { return };
         let head = manifest.head();
         let (guard, log) = self.next_guard(&head);
-        self.chain.store.install(&turns, &log);
+        // The stored changes can be many, and anybody can send a manifest. So they are read only now.
+        let mut all = self.chain.store.authority_set_changes(0, usize::MAX);
+        all.retain(|change| Some(change.height()) <= start);
+        all.extend(turns);
+        self.chain.store.install(&all, &log);
         self.chain.tree = Tree::of(&self.chain.store);
         self.next = NextHeight::default();
         self.outgoing.push(Outgoing::Restored(head.clone()));

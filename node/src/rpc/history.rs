@@ -196,9 +196,7 @@ pub(super) fn authority_set_changes(
     if turns.first().map(AuthoritySetChange::height) != Some(from)
         && let Some(block) = view.block(from)?
     {
-        let before =
-            view.authority_set_changes(0, usize::MAX)?.into_iter().take_while(|turn| turn.height() < from);
-        let authorities = before.last().map(|turn| turn.authorities);
+        let authorities = view.last_authority_set_change(from)?.map(|turn| turn.authorities);
         turns.splice(
             0..0,
             authorities.map(|authorities| AuthoritySetChange { certified: (&block).into(), authorities }),

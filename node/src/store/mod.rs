@@ -278,13 +278,7 @@ impl Store for RocksStore {
     }
 
     fn last_authority_set_change(&self, height: u64) -> Option<AuthoritySetChange> {
-        let mode = IteratorMode::From(&height.to_be_bytes(), Direction::Reverse);
-        let read = self.database.column(Column::Turns).and_then(|turns| {
-            let Some(entry) = self.database.db.iterator_cf(turns, mode).next() else { return Ok(None) };
-            let (_, value) = entry.map_err(|error| self.database.failed(&error))?;
-            self.database.decode(Column::Turns, &value).map(Some)
-        });
-        read.unwrap_or_else(|error| fatal(error))
+        self.reader().read(|view| view.last_authority_set_change(height)).unwrap_or_else(|error| fatal(error))
     }
 
     fn chunk(&self, index: u16, from: &[u8]) -> Box<dyn Iterator<Item = StateEntry> + '_> {

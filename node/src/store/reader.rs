@@ -104,6 +104,15 @@ impl View<'_> {
         entries.map(turn).collect()
     }
 
+    /// The last change of authorities up to a height.
+    pub fn last_authority_set_change(&self, height: u64) -> Result<Option<AuthoritySetChange>, StoreError> {
+        let turns = self.database.column(Column::Turns)?;
+        let mode = IteratorMode::From(&height.to_be_bytes(), Direction::Reverse);
+        let Some(entry) = self.snapshot.iterator_cf(turns, mode).next() else { return Ok(None) };
+        let (_, value) = entry.map_err(|error| self.database.failed(&error))?;
+        self.database.decode(Column::Turns, &value).map(Some)
+    }
+
     /// The entries of the state from a key on, in ascending order of their keys.
     pub fn entries_from(&self, key: &[u8]) -> Result<impl Iterator<Item = Entry> + '_, StoreError> {
         let state = self.database.column(Column::State)?;
