@@ -10,21 +10,23 @@
 //! Rules for fees:
 //! 4. A fee is paid in TAO to the author of the block, and stays paid when the call fails.
 //! 5. If the signer has too little TAO, and its call takes alpha out of exactly one stake, that stake pays: alpha
-//!    worth the fee is sold without the pool's fee, and the author gets the TAO. Locked alpha cannot pay. A tip is
-//!    always paid in TAO.
+//!    worth the fee is sold without the pool's fee, and the author gets the TAO. Locked or slashable stake cannot
+//!    pay. A tip is always paid in TAO.
 //! 6. A fee worth less than one unit of alpha takes the whole stake. A stake worth less than the fee cannot pay.
-//! 7. The cost of entries that a call moves is paid in TAO. If the signer cannot pay it, the call fails. But a call
-//!    that takes alpha out of stake costs at most the signer's balance, so that stake can always be withdrawn.
+//! 7. The cost of entries that a call moves is added to the fee, also if a stake pays. Other calls fail if the signer
+//!    has too little TAO for it. But an announced coldkey swap costs at most the signer's balance: the announcement had
+//!    a price, and the mempool must know without counting that the swap will succeed.
 //! 8. A transaction that would not even fit into an empty block is rejected, because nobody would ever pay for it.
 
 use crate::{
     block::BlockContext,
+    call::Call,
     calls,
     crypto::AccountId,
     error::{CallError, Code, errors},
     event::Event,
     ledger::{
-        accounts, blocks, issuance, locks,
+        accounts, authorities, blocks, issuance, locks,
         params::{self, Limits, Settings},
         pools::{self, Position},
         stakes, subnets, swaps,
@@ -128,8 +130,9 @@ pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body)
     let Limits { block_cost, fee_per_cost, .. } = settings.limits;
     let room = block_cost.saturating_sub(body.cost());
     let left = accounts::balance(state, &body.signer).saturating_sub(fee(&settings, body));
+    let is_swap = matches!(body.call, Call::SwapColdkeyAnnounced { .. });
     let payable = match left.units().checked_div(fee_per_cost.units()) {
-        Some(units) if body.call.stake_taken().is_none() => units,
+        Some(units) if body.call.stake_taken().is_none() && !is_swap => units,
         _ => u64::MAX,
     };
     match calls::count_entries(state, block, &body.signer, &body.call, room.min(payable)) {
@@ -248,18 +251,17 @@ pub(crate) fn check(
 /// # Errors
 /// The first check that fails.
 pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Result<(), InvalidTransaction> {
-    let needed = fee(&params::settings(state), body);
+    let block = BlockContext { number: height, author: None, parent_hash: Default::default() };
+    let mut needed = fee(&params::settings(state), body);
+    if body.call.stake_taken().is_some() {
+        needed = with_entries(state, body, needed, cost_of_entries(state, &block, body));
+    }
     let balance = accounts::balance(state, &body.signer);
     if balance < needed && alpha_due(state, height, body, needed.saturating_sub(body.tip)).is_none() {
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
     if must_succeed(state, body) && body.nonce == accounts::nonce(state, &body.signer) {
-        let block = BlockContext { number: height, author: None, parent_hash: Default::default() };
-        let result = match cost_of_entries(state, &block, body).error {
-            Some(error) => Err(error),
-            None => calls::try_call(state, &block, &body.signer, &body.call),
-        };
-        result.map_err(InvalidTransaction::Call)?;
+        calls::try_call(state, &block, &body.signer, &body.call).map_err(InvalidTransaction::Call)?;
     }
     Ok(())
 }
@@ -293,20 +295,13 @@ pub(crate) fn pay(
     Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
 }
 
-/// Takes the cost of the entries of a call, or what is left of the signer's balance; returns what the author got.
-pub(crate) fn pay_for_entries(
-    state: &mut Overlay<'_>,
-    block: &BlockContext,
-    body: &Body,
-    entries: EntryCost,
-) -> Tao {
-    let due = params::settings(state).limits.fee_per_cost.saturating_mul(entries.units);
-    let due = due.min(accounts::balance(state, &body.signer));
-    if due.is_zero() || accounts::withdraw(state, &body.signer, due).is_err() {
-        return Tao::ZERO;
+/// Adds the cost of the entries of a call to its fee (rule 7).
+pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries: EntryCost) -> Tao {
+    if entries.units == 0 {
+        return fee;
     }
-    give(state, author(block), due);
-    due
+    let all = params::settings(state).limits.fee_per_cost.saturating_mul(entries.units).saturating_add(fee);
+    if body.call.stake_taken().is_some() { all } else { all.min(accounts::balance(state, &body.signer)) }
 }
 
 fn author(block: &BlockContext) -> AccountId {
@@ -327,7 +322,8 @@ fn alpha_due(state: &dyn StateRead, now: u64, body: &Body, needed: Tao) -> Optio
     let mut staked = stakes::netuids_of_stake(state, hotkey, &coldkey)
         .filter(|netuid| subnets.contains(netuid) && has_stake(netuid));
     let netuid = staked.next().filter(|_| staked.next().is_none())?;
-    if subnets::is_dissolving(state, netuid) {
+    let is_slashable = netuid == subnets::ROOT && authorities::is_slashable(state, hotkey, &coldkey, now);
+    if subnets::is_dissolving(state, netuid) || is_slashable {
         return None;
     }
     let pool = subnets::state_of(state, netuid)?.pool;

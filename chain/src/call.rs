@@ -257,8 +257,9 @@ calls! {
     127 reset_coldkey_swap ResetColdkeySwap { coldkey: AccountId } costs 100, DuringSwap;
     /// Replaces a coldkey at once; for the sudo account.
     128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId } costs 20_000;
-    /// Publishes a commitment of the signer, a hotkey.
-    129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> } costs 200, Free;
+    /// Publishes a commitment of the signer, a hotkey. A reset of bonds writes the row of every validator.
+    129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
+        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 }, Free;
 
     // Authorities; this network's own.
 
@@ -298,6 +299,18 @@ impl Call {
             // A longer certificate would be ignored.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
             _ => self.has(Flag::Free),
+        }
+    }
+
+    /// The memory of its lists whose items can be encoded in one byte. Queues count it besides the encoded bytes.
+    pub fn extra_memory(&self) -> usize {
+        match self {
+            Call::Batch { calls, .. } => {
+                calls.iter().map(|call| size_of::<(Inner, Call)>() + call.call().extra_memory()).sum()
+            }
+            Call::SetCommitment { fields, .. } => size_of_val(fields.as_slice()),
+            Call::DevImpersonate { call, .. } => call.call().extra_memory(),
+            _ => 0,
         }
     }
 

@@ -111,14 +111,14 @@ pub fn build(
 /// Transactions that wait for a block.
 pub trait Waiting {
     /// The next transaction, best first. `was_taken` says whether the block took the last one. If it did not, no later
-    /// transaction of the same signer can be in this block. `takes_free` says whether there is room for free calls,
-    /// which are executed to find out whether they are valid.
-    fn next(&mut self, was_taken: bool, takes_free: bool) -> Option<Transaction>;
+    /// transaction of the same signer can be in this block. Transactions for which `may_fit` is false are skipped
+    /// unchecked, because nobody would pay for the check.
+    fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction>;
 }
 
 /// No transactions.
 impl Waiting for () {
-    fn next(&mut self, _: bool, _: bool) -> Option<Transaction> {
+    fn next(&mut self, _: bool, _: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
         None
     }
 }

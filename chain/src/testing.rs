@@ -32,6 +32,15 @@ pub(crate) fn dev_state() -> MemoryState {
     chain().state
 }
 
+/// Changes the state of a chain without a block.
+pub(crate) fn change(chain: &mut MemoryChain, change: impl FnOnce(&mut Overlay<'_>)) {
+    let mut state = Overlay::new(&chain.state);
+    change(&mut state);
+    let changes = state.into_changes();
+    chain.state.apply(&changes);
+    chain.tree.apply(chain.tree.preview(&changes));
+}
+
 /// The next transaction of a signer, not yet signed.
 pub(crate) fn body(chain: &MemoryChain, signer: &str, call: Call) -> Body {
     let nonce = accounts::nonce(&chain.state, &account(signer));

@@ -9,6 +9,10 @@
 //!    lowest. So higher tips win, and one account with many transactions cannot keep out the first one of another.
 //! 4. An account must have the TAO for all fees and tips of its waiting transactions together.
 //! 5. A transaction replaces the waiting one with the same nonce if its tip is at least a tenth higher.
+//! 6. A free call cannot be checked before its nonce is the next one. So it waits for a missing nonce only if its
+//!    signer is a neuron.
+//! 7. A node that never proposes does not notice that a transaction became invalid, or that no proposer has it. So a
+//!    nearly full pool checks some accounts again after each block ([`Mempool::recheck`]).
 
 mod queue;
 
@@ -22,7 +26,7 @@ use taonet_chain::{
     AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, admit, admit_verified,
     check_body, check_execution,
     execute::Waiting,
-    ledger::{accounts, params::settings},
+    ledger::{accounts, neurons, params::settings},
     state::StateRead,
 };
 use taonet_subnets::amount::Tao;
@@ -35,6 +39,9 @@ pub const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 /// The maximum number of waiting transactions of one account: enough for a burst.
 pub const MAX_PER_ACCOUNT: usize = 64;
+
+/// The maximum number of accounts that a nearly full mempool checks again after a block: more than can fill it.
+const MAX_RECHECKED: usize = 320;
 
 /// Why the mempool rejects a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -166,14 +173,15 @@ impl Mempool {
         height: u64,
         transaction: Transaction,
     ) -> Result<Hash, MempoolError> {
-        let entry = Entry::new(transaction);
-        if entry.size > MAX_TRANSACTION_BYTES {
+        if transaction.size() > MAX_TRANSACTION_BYTES {
             return Err(MempoolError::Invalid(InvalidTransaction::TooLarge));
         }
+        let entry = Entry::new(transaction);
         if self.known.contains(&entry.id) {
             return Err(MempoolError::Known);
         }
         check_body(state, height, &entry.transaction).map_err(MempoolError::Invalid)?;
+        self.check_gap(state, &entry)?;
         self.check_account(state, &entry)?;
         self.check_room(state, &entry)?;
         if !entry.transaction.verify() {
@@ -234,6 +242,39 @@ impl Mempool {
             let left = self.transactions().map(|transaction| transaction.body.valid_until);
             self.first_expiry = left.min().unwrap_or(u64::MAX);
         }
+    }
+
+    /// If the pool is nearly full, checks the first transaction of the accounts that were not checked for longest.
+    /// Removes the invalid ones, so that their accounts rank lowest, and returns the others to be broadcast again.
+    pub fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
+        let mut valid = Vec::new();
+        if self.len() < self.max_count - self.max_count / 8
+            && self.bytes < self.max_bytes - self.max_bytes / 8
+        {
+            return valid;
+        }
+        let ready = self.accounts.iter().filter(|(_, queue)| queue.entries.contains_key(&queue.next));
+        let mut ready: Vec<_> = ready.map(|(account, queue)| (queue.checked, *account, queue.next)).collect();
+        ready.sort_unstable();
+        for (_, account, nonce) in ready.into_iter().take(MAX_RECHECKED) {
+            self.change(account, |queue| queue.checked = height);
+            match self.get(&account, nonce).map(|entry| &entry.transaction) {
+                Some(first) if admit_verified(state, height, first).is_ok() => valid.push(first.clone()),
+                _ => drop(self.remove(&account, nonce)),
+            }
+        }
+        valid
+    }
+
+    /// Rule 6.
+    fn check_gap(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), MempoolError> {
+        if entry.transaction.body.call.is_free() {
+            let next = self.next_nonce(state, &entry.account());
+            if entry.nonce() > next && neurons::registrations(state, &entry.account()).is_empty() {
+                return Err(MempoolError::Invalid(InvalidTransaction::NonceAhead(next)));
+            }
+        }
+        Ok(())
     }
 
     /// Whether the account may have this transaction waiting, and has the TAO for it and all its others.
@@ -329,14 +370,14 @@ impl Selection<'_> {
 }
 
 impl Waiting for Selection<'_> {
-    fn next(&mut self, was_taken: bool, takes_free: bool) -> Option<Transaction> {
+    fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
         if let Some(Next { account, nonce, position, .. }) = self.last.take().filter(|_| was_taken) {
             let following = nonce.checked_add(1);
             self.next.extend(following.and_then(|next| self.pool.next(&account, next, position.0 + 1)));
         }
         while let Some(next) = self.next.pop() {
             let Some(entry) = self.pool.get(&next.account, next.nonce) else { continue };
-            if entry.transaction.body.call.is_free() && !takes_free {
+            if !may_fit(&entry.transaction) {
                 continue;
             }
             match admit_verified(self.state, self.height, &entry.transaction) {

@@ -1,8 +1,8 @@
 //! The messages between nodes, and their limits.
 //!
 //! Rules:
-//! 1. A message is its borsh encoding, with at most [`MAX_MESSAGE_BYTES`]. Any bytes decode to a message or an error,
-//!    and decoding never needs much more memory than the bytes.
+//! 1. A message is its borsh encoding, with at most [`MAX_MESSAGE_BYTES`]. Any bytes decode to a message or an error.
+//!    Some calls need a hundred times their bytes in memory, which queues count ([`Message::extra_memory`]).
 //! 2. Transactions, proposals and votes are for all nodes and travel by gossip. Everything else goes to one peer: a
 //!    status, a request, or the response to one of these.
 //! 3. Decoding verifies nothing: signatures, certificates and contents are checked by the replica.
@@ -142,6 +142,19 @@ impl Message {
         }
         let message = Message::try_from_slice(bytes).map_err(|_| DecodeError::Malformed)?;
         if message.within_limits() { Ok(message) } else { Err(DecodeError::TooMany) }
+    }
+
+    /// The memory that its calls need besides their encoded bytes.
+    pub fn extra_memory(&self) -> usize {
+        let of_one = |transaction: &Transaction| transaction.body.call.extra_memory();
+        match self {
+            Message::Transaction(transaction) => of_one(transaction),
+            Message::Proposal(proposed) => proposed.block.transactions.iter().map(of_one).sum(),
+            Message::Blocks(blocks) => {
+                blocks.iter().flat_map(|next| &next.block.transactions).map(of_one).sum()
+            }
+            _ => 0,
+        }
     }
 
     /// The priority of the message.

@@ -35,7 +35,7 @@ pub const LIFE: u64 = 500;
 pub const MAX_SET_CHANGES: usize = 32;
 
 /// The longest chunk that can be received. A malicious server can make a node keep this much in memory before the
-/// chunk turns out to be wrong. Chunks are about equally long, so this is enough for a state of 128 GB.
+/// chunk turns out to be wrong. Chunks are about equally long, so this is enough for a state of 50 GB.
 pub const MAX_CHUNK_BYTES: usize = 128 * 1024 * 1024;
 
 /// The longest key in a request, which the response repeats: many times the length of any key of the state.
@@ -43,6 +43,9 @@ pub const MAX_KEY_BYTES: usize = 1_024;
 
 /// The encoded length of an entry besides its key and value.
 const ENTRY_BYTES: usize = 8;
+
+/// The memory of an entry besides its encoded length: two vectors and their allocations.
+const ENTRY_MEMORY: usize = 80;
 
 /// The description of a snapshot, which is enough to verify its chunks.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -127,7 +130,7 @@ impl Pieces {
     /// the chunk becomes longer than [`MAX_CHUNK_BYTES`].
     pub(crate) fn add(&mut self, entries: Vec<Entry>) -> bool {
         for (key, value) in entries {
-            self.bytes = self.bytes.saturating_add(size(&key, &value));
+            self.bytes = self.bytes.saturating_add(size(&key, &value) + ENTRY_MEMORY);
             match self.entries.last_mut() {
                 Some((last, begun)) if *last == key => begun.extend(value),
                 Some((last, _)) if *last > key => return false,
@@ -276,7 +279,10 @@ mod tests {
         assert!(pieces.add(vec![(vec![5], vec![2]), (vec![6], vec![])]));
         assert_eq!(pieces.position(), Position { key: vec![6], bytes: 0 });
         assert!(!pieces.clone().add(vec![(vec![4], vec![])]), "backwards");
-        assert!(pieces.clone().add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES - 100])]));
+        assert!(pieces.clone().add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES - 1_000])]));
+        let short = (8..28).map(|key| (vec![key], Vec::new()));
+        let entries = [(vec![7], vec![0; MAX_CHUNK_BYTES - 1_000])].into_iter().chain(short);
+        assert!(!pieces.clone().add(entries.collect()), "short entries need more memory than bytes");
         assert!(!pieces.add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES])]), "too long");
     }
 }

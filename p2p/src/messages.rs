@@ -155,8 +155,9 @@ impl SwarmLoop {
         // The peer may have disconnected in the meantime.
         let Some(from) = self.peers.node(&peer) else { return false };
         let (lane, id) = (message.lane(), gossip.map(|(id, _)| id));
+        let memory = bytes + message.extra_memory();
         let event = Event::Received { from, message, id: id.clone().map(GossipId) };
-        let is_delivered = self.events.push(lane, event, bytes);
+        let is_delivered = self.events.push(lane, event, memory);
         if is_delivered {
             self.metrics.received(lane, bytes);
         } else {

@@ -129,7 +129,7 @@ impl Drop for Events {
 pub(crate) struct EventSender(Arc<Shared>);
 
 impl EventSender {
-    /// Adds an event of `bytes` received bytes. Returns `false` if the lane is full and the event is dropped. The
+    /// Adds an event of `bytes` in memory. Returns `false` if the lane is full and the event is dropped. The
     /// agreement lane always takes it; the loop checks [`EventSender::has_room`] before it polls the network.
     pub(crate) fn push(&self, lane: Lane, event: Event, bytes: usize) -> bool {
         let mut queue = self.0.queue();

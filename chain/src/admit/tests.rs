@@ -11,7 +11,7 @@ use crate::{
     },
     memory::MemoryChain,
     state::Overlay,
-    testing::{account, body, key},
+    testing::{account, body, change, key},
     violations,
 };
 use taonet_subnets::amount::{Alpha, Tao};
@@ -184,4 +184,23 @@ fn without_one_stake_to_take_it_from_there_is_no_fee() {
         let (block, _) = chain.build(chain.draft(vec![transaction]));
         assert!(block.transactions.is_empty(), "{call:?}");
     }
+}
+
+#[test]
+fn stake_pays_for_entries_as_well() {
+    let burn = Call::BurnAlpha { hotkey: account("//val-b"), amount: Alpha::new(1), netuid: 1 };
+    let [mut chain, short] = [Alpha::whole(10), Alpha::new(200_000)].map(|alpha| {
+        let (mut chain, coldkey) = (chain_with(alpha), account(POOR));
+        change(&mut chain, |state| {
+            (1..=215).for_each(|byte| stakes::own(state, &AccountId([byte; 32]), &coldkey));
+        });
+        chain
+    });
+    // 200 units for the call, and 4 for each of the 200 hotkeys above 16.
+    let needed = Tao::new(500_000);
+    let transaction = poor(&chain, burn.clone(), Tao::ZERO);
+    let (receipt, _) = execute(&mut chain, transaction);
+    assert!(receipt.result.is_ok() && needed.units() - receipt.fee.units() < 10, "{receipt:?}");
+    let refusal = InvalidTransaction::CannotPayFee { needed, balance: Tao::ZERO };
+    assert_eq!(admit::admit(&short.state, 1, &poor(&short, burn, Tao::ZERO)), Err(refusal));
 }

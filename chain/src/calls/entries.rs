@@ -23,7 +23,7 @@ use std::collections::BTreeSet;
 const PER_HOTKEY: u64 = 4;
 
 /// The number of a signer's hotkeys that the constant costs cover.
-const FEW_HOTKEYS: usize = 16;
+pub(super) const FEW_HOTKEYS: usize = 16;
 
 /// The number of dividends, of all hotkeys of a signer together, that the constant costs cover.
 const FEW_DIVIDENDS: usize = 256;
@@ -62,8 +62,27 @@ impl Bill {
     }
 
     /// Whether the sum is above the bound, so that further entries need not be read.
-    const fn is_over(&self) -> bool {
+    pub(super) const fn is_over(&self) -> bool {
         self.sum > self.most
+    }
+}
+
+/// Whether the entries of a call can take a large part of a block.
+pub(crate) fn can_have_many_entries(call: &Call) -> bool {
+    match call {
+        Call::SwapHotkey { .. }
+        | Call::SwapHotkeyV2 { .. }
+        | Call::AnnounceColdkeySwap { .. }
+        | Call::SwapColdkeyAnnounced { .. }
+        | Call::SwapColdkey { .. }
+        | Call::RegisterNetwork { .. }
+        | Call::RegisterNetworkWithIdentity { .. }
+        | Call::DissolveNetwork { .. }
+        | Call::ClaimRoot { .. }
+        | Call::UnstakeAll { .. }
+        | Call::UnstakeAllAlpha { .. } => true,
+        Call::DevImpersonate { call, .. } => can_have_many_entries(call.call()),
+        _ => false,
     }
 }
 

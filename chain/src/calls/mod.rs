@@ -25,6 +25,7 @@ pub(crate) use create::{check_price_signed, create_subnet, free_symbol, lock_cos
 pub use dispatch::dispatch;
 pub(crate) use dispatch::{check_development, try_call};
 pub(crate) use dissolve::continue_dissolution;
+pub(crate) use entries::can_have_many_entries;
 pub use entries::count_entries;
 pub use stake::least_stake;
 pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES};

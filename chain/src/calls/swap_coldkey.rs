@@ -28,6 +28,9 @@ const PER_WATERMARK: u64 = 10;
 /// Adds the stakes of a coldkey, which a swap moves, to `bill`.
 pub(super) fn count(state: &dyn StateRead, old: &AccountId, bill: &mut Bill) {
     for hotkey in stakes::staking_hotkeys(state, old) {
+        if bill.is_over() {
+            break;
+        }
         bill.add(PER_SHARE, stakes::netuids_of_stake(state, &hotkey, old));
         // Others decide where the hotkeys have rates. A rate without a watermark costs only the look at it.
         let rates = claims::rates(state, &hotkey);
@@ -66,7 +69,7 @@ fn pending(state: &dyn StateRead, origin: &AccountId) -> Result<Announcement, Ca
     swaps::announcement(state, origin).ok_or(CallError::ColdkeySwapAnnouncementNotFound)
 }
 
-/// Checks that `origin` can be replaced by `new` now, except for its locks.
+/// Checks that `origin` can be replaced by `new` now.
 pub(super) fn check_announced(
     state: &dyn StateRead,
     now: u64,
@@ -76,7 +79,8 @@ pub(super) fn check_announced(
     let pending = pending(state, origin)?;
     ensure(coldkey_hash(new) == pending.new_coldkey_hash, CallError::AnnouncedColdkeyHashDoesNotMatch)?;
     ensure(now >= pending.executable_at, CallError::ColdkeySwapTooEarly)?;
-    check_successor(state, now, origin, new)
+    check_successor(state, now, origin, new)?;
+    locks::check_swap(state, origin, new, now)
 }
 
 /// Replaces `origin` by the coldkey that it announced.

@@ -12,8 +12,14 @@
 //! 6. Anybody can register a hotkey on root, stake to it and lock for it. So neither a slot there that its owner did
 //!    not ask for, nor the stake of others, can prevent a swap. A swap with `keep_stake` always fits into a block: if
 //!    there are too many locks to move, they stay as well.
+//! 7. Swaps cannot fill the list of hotkeys of a staker. On all subnets the new hotkey replaces the old one there. On
+//!    one subnet the stake of a coldkey whose list is half full stays with the old hotkey.
 
-use super::{entries::Bill, prelude::*};
+use super::{
+    entries::{Bill, FEW_HOTKEYS},
+    prelude::*,
+};
+use std::collections::BTreeSet;
 
 /// The cost of moving a stake: its share, its place in the order of shares, and the staker's list of hotkeys.
 const PER_STAKE: u64 = 30;
@@ -29,6 +35,9 @@ const PER_NEURON: u64 = 3;
 
 /// The cost of changing a request for a child.
 const PER_REQUEST: u64 = 5;
+
+/// The cost of changing the children of a parent.
+const PER_PARENT: u64 = 10;
 
 /// The maximum number of locks that move if the stake stays.
 const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
@@ -61,15 +70,32 @@ pub(super) fn count(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &
         if neurons::uid(state, netuid, swap.old).is_some() {
             bill.add(PER_NEURON, 0..neurons::count(state, netuid));
         }
+        bill.add(PER_PARENT, children::parents(state, netuid, swap.old));
         bill.add(PER_REQUEST, children::requests_for(state, netuid, swap.old));
         if swap.moves_locks(state, netuid) {
             bill.add(PER_LOCK, locks::lockers(state, netuid, swap.old));
         }
         if !swap.keep_stake {
-            let watermarks = if netuid == ROOT { rates } else { 0 };
-            bill.add(PER_STAKE.saturating_add(watermarks), stakes::holders(state, netuid, swap.old));
-            bill.add(watermarks, stakes::holders(state, netuid, swap.new));
+            count_stakers(state, netuid, swap, if netuid == ROOT { rates } else { 0 }, bill);
         }
+    }
+}
+
+/// Adds the stakers on a subnet to `bill`; `watermarks` is the cost of the watermarks of each.
+fn count_stakers(state: &dyn StateRead, netuid: u16, swap: &Swap<'_>, watermarks: u64, bill: &mut Bill) {
+    let mut former = BTreeSet::new();
+    if netuid == ROOT {
+        bill.add(1, claims::former_stakers(state, swap.old).map(|coldkey| former.extend(coldkey)));
+    }
+    let stakers = || stakes::holders(state, netuid, swap.old).chain(former.iter().copied());
+    bill.add(PER_STAKE.saturating_add(watermarks), stakers());
+    bill.add(watermarks, stakes::holders(state, netuid, swap.new));
+    if swap.netuid.is_some() {
+        bill.add(
+            1,
+            stakers()
+                .flat_map(|coldkey| stakes::staking_hotkeys(state, &coldkey).into_iter().skip(FEW_HOTKEYS)),
+        );
     }
 }
 
@@ -175,19 +201,25 @@ fn swap_on(state: &mut Overlay<'_>, netuid: u16, swap: &Swap<'_>, now: u64) -> R
     }
     if !keep_stake {
         if netuid == ROOT {
-            move_claims(state, old, new);
+            move_claims(state, old, new, swap.netuid.is_none());
             authorities::swap_hotkey(state, old, new);
         }
         stakes::keep_take(state, old, new);
-        stakes::move_stakes(state, netuid, old, new);
+        stakes::move_stakes(state, netuid, old, new, swap.netuid.is_none());
     }
     Ok(())
 }
 
 /// Moves the claims of root's stakers. The stakers of the new hotkey get nothing of the old one's dividends.
-fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
+fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId, replaces: bool) {
     let others = stakes::stakers(state, ROOT, new);
-    for (coldkey, _) in stakes::stakers(state, ROOT, old) {
+    let former = claims::former_stakers(state, old).flatten();
+    for coldkey in stakes::holders(state, ROOT, old).chain(former).collect::<BTreeSet<_>>() {
+        if !stakes::follow_swap(state, &coldkey, old, new, replaces) {
+            // The rates move without this stake, so for its dividends it counts as unstaked.
+            let stake = stakes::root_stake_of(state, old, &coldkey);
+            claims::root_stake_removed(state, old, &coldkey, stake);
+        }
         claims::move_watermarks(state, (old, &coldkey), (new, &coldkey));
     }
     claims::move_rates(state, old, new);

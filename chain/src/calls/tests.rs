@@ -5,6 +5,7 @@
 mod development;
 mod dissolve;
 mod draw;
+mod entries;
 mod governance;
 mod keys;
 mod locking;

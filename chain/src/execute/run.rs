@@ -4,6 +4,8 @@
 //! 1. Bytes and cost are both limited. The cost of a transaction is the work of its call or, if that is more, its
 //!    bytes, plus the entries that it moves ([`crate::admit::cost_of_entries`]).
 //! 2. Free calls get half of a block, so that transactions with a fee always have the other half.
+//! 3. Nobody pays for counting the entries of a call that then does not fit. When a proposer has counted half a block
+//!    of those, the calls that can have many entries wait for the next block.
 
 use super::{BlockError, MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
@@ -22,6 +24,7 @@ use crate::{
     transaction::{MAX_TRANSACTION_BYTES, Transaction},
     vote::{Evidence, Network},
 };
+use taonet_subnets::amount::Tao;
 
 /// A block during its execution.
 pub(super) struct Run<'a> {
@@ -32,6 +35,8 @@ pub(super) struct Run<'a> {
     events: Vec<Event>,
     receipts: Vec<Receipt>,
     room: Room,
+    /// The cost of the calls that were counted and did not fit.
+    unpaid: u64,
 }
 
 impl<'a> Run<'a> {
@@ -49,6 +54,7 @@ impl<'a> Run<'a> {
             events: missed.into_iter().collect(),
             receipts: Vec::new(),
             room,
+            unpaid: 0,
         }
     }
 
@@ -108,30 +114,52 @@ impl<'a> Run<'a> {
         let mut kept: Vec<Transaction> = Vec::new();
         kept.extend(first.into_iter().filter(|transaction| self.try_transaction(transaction)));
         let mut was_taken = true;
-        while let Some(transaction) = waiting.next(was_taken, self.room.takes_free()) {
+        // In a nearly full block, the first transaction that is not taken ends the search.
+        while let Some(transaction) =
+            waiting.next(was_taken, &|next| self.room.is_nearly_full() || self.may_fit(next))
+        {
             was_taken = self.try_transaction(&transaction);
             if was_taken {
                 kept.push(transaction);
-            } else if self.room.is_nearly_full() && self.room.after(&transaction, 0).is_none() {
+            } else if self.room.is_nearly_full() {
                 break;
             }
         }
         kept
     }
 
+    /// Whether a transaction is worth any read of the state.
+    fn may_fit(&self, transaction: &Transaction) -> bool {
+        let must_wait = self.unpaid > self.settings.limits.block_cost / 2
+            && calls::can_have_many_entries(&transaction.body.call);
+        !must_wait && self.room.after(transaction, 0).is_some()
+    }
+
     /// Executes a transaction if it is valid and fits; returns whether it did.
     fn try_transaction(&mut self, transaction: &Transaction) -> bool {
-        // Counting entries takes time, which is wasted if not even the call fits.
-        if self.room.after(transaction, 0).is_none() {
+        if !self.may_fit(transaction) {
             return false;
         }
+        let Ok(fee) = self.check(transaction) else { return false };
         let entries = admit::cost_of_entries(&self.state, &self.block, &transaction.body);
-        let Some(room) = self.room.after(transaction, entries.units) else { return false };
-        let is_executed = self.transaction(transaction, entries).is_ok();
-        if is_executed {
+        let room = self.room.after(transaction, entries.units);
+        if let Some(room) = room
+            && self.transaction(transaction, fee, entries).is_ok()
+        {
             self.room = room;
+            return true;
         }
-        is_executed
+        if room.is_none() || entries.error.is_some() {
+            self.unpaid =
+                self.unpaid.saturating_add(transaction.body.call.cost()).saturating_add(entries.units);
+        }
+        false
+    }
+
+    /// The checks that take little time; returns the fee.
+    fn check(&self, transaction: &Transaction) -> Result<Tao, InvalidTransaction> {
+        admit::check_birth(&self.state, self.block.number, transaction)?;
+        admit::check(&self.state, self.block.number, &transaction.body, 0)
     }
 
     /// Executes all transactions. `is_checked` returns whether the signature of a transaction is known to be valid.
@@ -147,7 +175,9 @@ impl<'a> Run<'a> {
             let entries = admit::cost_of_entries(&self.state, &self.block, &transaction.body);
             let room = self.room.after(transaction, entries.units);
             self.room = room.ok_or(BlockError::TooMuch)?;
-            self.transaction(transaction, entries).map_err(|error| BlockError::Transaction(index, error))?;
+            self.check(transaction)
+                .and_then(|fee| self.transaction(transaction, fee, entries))
+                .map_err(|error| BlockError::Transaction(index, error))?;
         }
         Ok(())
     }
@@ -157,16 +187,15 @@ impl<'a> Run<'a> {
     fn transaction(
         &mut self,
         transaction: &Transaction,
+        fee: Tao,
         entries: EntryCost,
     ) -> Result<(), InvalidTransaction> {
         let body = &transaction.body;
-        admit::check_birth(&self.state, self.block.number, transaction)?;
-        let needed = admit::check(&self.state, self.block.number, body, 0)?;
+        let needed = admit::with_entries(&self.state, body, fee, entries);
         let (block, must_succeed) = (self.block, admit::must_succeed(&self.state, body));
         let (fee, of_fee, result) = self.state.attempt(|state| {
             accounts::count_transaction(state, &body.signer);
             let (paid, of_fee) = admit::pay(state, &block, body, needed)?;
-            let paid = paid.saturating_add(admit::pay_for_entries(state, &block, body, entries));
             let result = match entries.error {
                 Some(error) => Err(error),
                 None => calls::check_price_signed(state, body)
@@ -232,11 +261,5 @@ impl Room {
     fn is_nearly_full(&self) -> bool {
         let Limits { block_bytes, block_cost, .. } = self.limits;
         !self.all.with(block_bytes / 50, block_cost / 50).fits(&self.limits, 1)
-    }
-
-    /// Whether more than a fiftieth of the room for free calls is left.
-    fn takes_free(&self) -> bool {
-        let Limits { block_bytes, block_cost, .. } = self.limits;
-        self.free.with(block_bytes / 100, block_cost / 100).fits(&self.limits, 2)
     }
 }

@@ -90,6 +90,20 @@ pub fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
     })
 }
 
+/// The coldkeys that unstaked from a hotkey and are still owed dividends, which needs `payout_rule` `fair`. There is
+/// one item for each watermark that is read.
+pub(crate) fn former_stakers(
+    state: &dyn StateRead,
+    hotkey: &AccountId,
+) -> impl Iterator<Item = Option<AccountId>> {
+    let rates = if params::network(state).pays_fairly() { rates(state, hotkey) } else { Vec::new() };
+    let watermarks =
+        rates.into_iter().flat_map(move |(netuid, _)| ROOT_CLAIMED.iter_from(state, &(netuid, *hotkey)));
+    watermarks.map(move |((.., coldkey), watermark)| {
+        (watermark < 0 && stakes::share(state, ROOT, hotkey, &coldkey).is_zero()).then_some(coldkey)
+    })
+}
+
 /// Whether a stake has a watermark on a subnet.
 pub(crate) fn has_watermark(
     state: &dyn StateRead,

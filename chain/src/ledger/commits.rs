@@ -9,6 +9,7 @@
 //! 4. Targets that registered after a hotkey's oldest open commit get no weight from it ([`oldest_open`]).
 
 use super::{
+    neurons::Neuron,
     params, subnets,
     tables::{HASH_COMMITS, SEALED, TIMELOCKED, WAITING},
 };
@@ -84,16 +85,24 @@ pub(crate) fn epochs_of(waiting: &BTreeSet<(u16, u64)>, index: u16) -> impl Iter
     waiting.range((index, 0)..=(index, u64::MAX)).map(|(_, epoch)| *epoch)
 }
 
-/// The block of each hotkey's oldest commit that can still be revealed, in a mechanism whose epoch counter is `epoch`.
+/// The block of each neuron's oldest commit that can still be revealed, in a mechanism whose epoch counter is `epoch`.
 pub fn oldest_open(
     state: &dyn StateRead,
     index: u16,
+    neurons: &[Neuron],
     epoch: u64,
     reveal_period: u64,
 ) -> BTreeMap<AccountId, u64> {
     let mut times = BTreeMap::<AccountId, (Vec<CommitTime>, Vec<CommitTime>)>::new();
-    for ((_, hotkey), commits) in HASH_COMMITS.iter_from(state, &index) {
-        times.entry(hotkey).or_default().0.extend(commits.iter().map(HashCommit::time));
+    // Commits outlive the slots of their hotkeys, so the table can be much longer than the list of neurons.
+    if HASH_COMMITS.iter_from(state, &index).next().is_some() {
+        for Neuron { hotkey, .. } in neurons {
+            times
+                .entry(*hotkey)
+                .or_default()
+                .0
+                .extend(by_hash(state, index, hotkey).iter().map(HashCommit::time));
+        }
     }
     for epoch in epochs_of(&waiting(state), index) {
         for Timelocked { hotkey, block, .. } in timelocked(state, index, epoch) {

@@ -191,7 +191,7 @@ fn ballots(state: &dyn StateRead, netuid: u16, index: u16, all: &[neurons::Neuro
     let rules = params::subnet(state, netuid);
     let oldest = if rules.commit_reveal_enabled {
         let epoch = subnets::state_of(state, netuid).unwrap_or_default().clock.epoch_index;
-        commits::oldest_open(state, index, epoch, rules.reveal_period)
+        commits::oldest_open(state, index, all, epoch, rules.reveal_period)
     } else {
         BTreeMap::new()
     };

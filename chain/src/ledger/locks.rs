@@ -296,6 +296,19 @@ pub(crate) fn transfer(
     Ok(())
 }
 
+/// Checks that the successor of a coldkey accepts its locks.
+pub(crate) fn check_swap(
+    state: &dyn StateRead,
+    old: &AccountId,
+    new: &AccountId,
+    now: u64,
+) -> Result<(), CallError> {
+    ensure(
+        accepts_locked_alpha(state, new) || !has_mass(state, old, now),
+        CallError::AccountRejectsLockedAlpha,
+    )
+}
+
 /// Moves all locks of a swapped coldkey to the new one, and whether they are perpetual. Two locks on a subnet become
 /// one, with the hotkey and the mode of the larger: others can give locked stake to a coldkey that accepts it, and
 /// must not decide about its own lock.
@@ -305,8 +318,7 @@ pub(crate) fn swap_coldkey(
     new: &AccountId,
     now: u64,
 ) -> Result<(), CallError> {
-    let is_accepted = accepts_locked_alpha(state, new) || !has_mass(state, old, now);
-    ensure(is_accepted, CallError::AccountRejectsLockedAlpha)?;
+    check_swap(state, old, new, now)?;
     for netuid in subnets::netuids(state) {
         let held = lock_at(state, netuid, old, now);
         let perpetual = is_perpetual(state, netuid, old);

@@ -345,9 +345,36 @@ fn put_share(state: &mut Overlay<'_>, key: &ShareKey, share: SafeFloat) {
     }
 }
 
-/// Moves all stakes with a hotkey on a subnet to another hotkey.
-pub(crate) fn move_stakes(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
+/// Adds the new hotkey of a swap to the list of a staker: in the place of the old one if it `replaces` that on all
+/// subnets, or else if the list is less than half full. Returns whether the list has it.
+pub(crate) fn follow_swap(
+    state: &mut Overlay<'_>,
+    coldkey: &AccountId,
+    old: &AccountId,
+    new: &AccountId,
+    replaces: bool,
+) -> bool {
+    if replaces && STAKING.contains(state, &(*coldkey, *old)) {
+        STAKING.remove(state, &(*coldkey, *old));
+    } else if !has_room(state, coldkey, new, MAX_HOTKEYS / 2) {
+        return false;
+    }
+    note_staking(state, coldkey, new);
+    true
+}
+
+/// Moves the stakes with a hotkey on a subnet to another hotkey, for the coldkeys that can [`follow_swap`].
+pub(crate) fn move_stakes(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    old: &AccountId,
+    new: &AccountId,
+    replaces: bool,
+) {
     for coldkey in holders(state, netuid, old).collect::<Vec<AccountId>>() {
+        if !follow_swap(state, &coldkey, old, new, replaces) {
+            continue;
+        }
         // Each departure changes the value of the others' shares a little, so it is known only now.
         let value = leave(state, netuid, old, &coldkey);
         increase(state, netuid, new, &coldkey, value);

@@ -187,6 +187,7 @@ tables! {
     ACCEPT_LOCKED_ALPHA: Table<AccountId, ()> = 93, "The coldkeys that accept stake with the lock of others.";
     HOTKEY_LOCKS: Table<(u16, AccountId, u8), Lock> = 94, "The sum of the locks for a hotkey, by mode.", counted;
     OWNER_LOCKS: Table<(u16, u8), Lock> = 95, "The sum of the locks for the subnet owner's hotkey, by mode.", counted;
+    LOCK_ORDER: Table<(u16, u64, (AccountId, u8)), ()> = 96, "The sums for hotkeys, the largest first.", counted;
 
     // children.rs
     CHILDREN: Table<(u16, AccountId), Vec<Link>> = 100, "The hotkeys to which a hotkey lends stake weight.", counted;

@@ -2,7 +2,7 @@
 
 use super::{
     Changes, MemoryState, Overlay, StateRead,
-    tree::{CHUNK, DEPTH, Tree, place},
+    tree::{CHUNK, DEPTH, MAX_PROOF_ENTRIES, Tree, bucket_of, inner, leaf, place},
 };
 use proptest::prelude::*;
 use std::collections::BTreeSet;
@@ -129,5 +129,24 @@ fn every_node_has_its_own_place_and_every_path_is_in_four_chunks() {
     for leaf in leaves..2 * leaves {
         let chunks: BTreeSet<usize> = (0..=DEPTH).map(|level| place(leaf >> level) / CHUNK).collect();
         assert_eq!(chunks.len(), 4, "{leaf}");
+    }
+}
+
+#[test]
+fn a_proof_of_a_bucket_that_others_filled_is_accepted() {
+    let tree = Tree::of(&state_of(&[[(b"a".to_vec(), Some(b"1".to_vec()))].into()]));
+    for (others, is_accepted) in [(100_000, true), (MAX_PROOF_ENTRIES, false)] {
+        let mut proof = tree.prove(b"a");
+        let (key, value) = proof.entries[0];
+        for number in 0..others as u64 {
+            let mut other = key;
+            other.0[24..].copy_from_slice(&number.to_be_bytes());
+            proof.entries.push((other, value));
+        }
+        proof.entries.sort();
+        let root = proof.siblings.iter().enumerate().fold(leaf(&proof.entries), |node, (level, sibling)| {
+            if (bucket_of(&key) >> level) & 1 == 0 { inner(&node, sibling) } else { inner(sibling, &node) }
+        });
+        assert_eq!(proof.verify(&root, b"a", Some(b"1")), is_accepted, "{others}");
     }
 }

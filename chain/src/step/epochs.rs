@@ -46,6 +46,10 @@ use taonet_subnets::{
 /// The number of blocks after its creation in which a subnet cannot change its owner: a year of 365.25 days.
 pub(super) const SAFE_BLOCKS: u64 = 2_629_800;
 
+/// The maximum number of timelocked commits that a block opens on subnets without an epoch in it; the others wait for
+/// the next block. Otherwise the commits of all subnets could be sealed to one round, whose block would take seconds.
+const MAX_OPENED_LATE: usize = 256;
+
 /// The sum of all conviction must reach alpha out divided by this.
 const QUORUM: u64 = 10;
 
@@ -150,17 +154,22 @@ pub(super) fn open_timelocked(
     let deferred = deferred(state, live, network, block.number);
     let beacon = LocalBeacon { genesis: params::settings(state).genesis, height: block.number };
     let mut events = Vec::new();
+    let (mut on_time, mut late) = (usize::MAX, MAX_OPENED_LATE);
     for live in live.iter().filter(|live| !deferred.contains(&live.netuid)) {
-        events.extend(open_subnet(state, live, &waiting, &beacon));
+        let has_epoch = live.subnet.clock.counters(live.params.tempo).due(block.number);
+        let room = if has_epoch { &mut on_time } else { &mut late };
+        events.extend(open_subnet(state, live, &waiting, &beacon, room));
     }
     events
 }
 
+/// Opens at most `room` commits of a subnet, and subtracts them.
 fn open_subnet(
     state: &mut Overlay<'_>,
     Live { netuid, params, subnet }: &Live,
     waiting: &BTreeSet<(u16, u64)>,
     beacon: &LocalBeacon,
+    room: &mut usize,
 ) -> Vec<Event> {
     let now = subnet.clock.counters(params.tempo).epoch_of_transactions(beacon.height);
     let Some(due) = now.checked_sub(params.reveal_period) else { return Vec::new() };
@@ -171,10 +180,11 @@ fn open_subnet(
             let mut kept = Vec::new();
             let opened = if epoch == due { commits::timelocked(state, index, epoch) } else { Vec::new() };
             for commit in opened {
-                if commit.round > beacon.height {
+                if commit.round > beacon.height || *room == 0 {
                     kept.push(commit);
                     continue;
                 }
+                *room -= 1;
                 let sealed = commits::sealed(state, index, epoch, &commit);
                 match beacon.open(commit.round, &sealed) {
                     Opened::NotYet => kept.push(commit),

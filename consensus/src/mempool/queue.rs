@@ -8,6 +8,7 @@ use taonet_chain::{AccountId, Hash, Transaction};
 pub(super) struct Entry {
     pub(super) transaction: Transaction,
     pub(super) id: Hash,
+    /// Its bytes in memory.
     pub(super) size: usize,
     /// Tip in RAO per 1,024 bytes; 0 for free calls. Validators have no TAO for tips, so nobody may push them back.
     pub(super) tip_per_kib: u64,
@@ -15,7 +16,7 @@ pub(super) struct Entry {
 
 impl Entry {
     pub(super) fn new(transaction: Transaction) -> Entry {
-        let (id, size) = (transaction.id(), transaction.size());
+        let (id, size) = (transaction.id(), transaction.size() + transaction.body.call.extra_memory());
         let tip = if transaction.body.call.is_free() { 0 } else { transaction.body.tip.units() };
         let tip_per_kib = tip.saturating_mul(1_024).checked_div(size as u64).unwrap_or(0);
         Entry { transaction, id, size, tip_per_kib }
@@ -87,6 +88,8 @@ pub(super) struct Queue {
     pub(super) entries: BTreeMap<u64, Entry>,
     /// The account's next nonce, as far as is known.
     pub(super) next: u64,
+    /// The height at which its first transaction was last checked again; 0 for never.
+    pub(super) checked: u64,
 }
 
 impl Queue {

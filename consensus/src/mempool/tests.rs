@@ -3,8 +3,8 @@
 use super::*;
 use proptest::prelude::*;
 use taonet_chain::{
-    Body, Call, Keypair, Proof,
-    call::{AxonInfo, Identity},
+    BatchMode, Body, Call, Inner, Keypair, Proof,
+    call::{AxonInfo, Field, Identity},
     genesis::{DevOptions, Genesis},
     memory::MemoryChain,
     state::MemoryState,
@@ -48,7 +48,7 @@ fn tips(transactions: &[Transaction]) -> Vec<(u64, u64)> {
 /// All that a block that never fills is offered.
 fn offered(pool: &mut Mempool, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
     let mut offer = pool.offer(state, height);
-    let all = std::iter::from_fn(|| offer.next(true, true)).collect();
+    let all = std::iter::from_fn(|| offer.next(true, &|_| true)).collect();
     let stale = offer.into_stale();
     pool.forget(stale);
     all
@@ -126,7 +126,9 @@ fn an_account_offers_no_more_after_a_transaction_that_was_not_taken() {
     let mut offer = pool.offer(&state, 1);
     let offered: Vec<_> = [true, false, true, true]
         .iter()
-        .map(|was_taken| offer.next(*was_taken, true).map(|next| (next.body.tip.units(), next.body.nonce)))
+        .map(|was_taken| {
+            offer.next(*was_taken, &|_| true).map(|next| (next.body.tip.units(), next.body.nonce))
+        })
         .collect();
     assert_eq!(offered, [Some((900, 0)), Some((5, 0)), Some((5, 1)), None]);
 }
@@ -145,7 +147,10 @@ fn a_block_without_room_for_free_calls_is_offered_none() {
     }
     for (takes_free, expected) in [(true, 2), (false, 1)] {
         let mut offer = pool.offer(&state, 1);
-        assert_eq!(std::iter::from_fn(|| offer.next(true, takes_free)).count(), expected);
+        assert_eq!(
+            std::iter::from_fn(|| offer.next(true, &|next| takes_free || !next.body.call.is_free())).count(),
+            expected
+        );
         assert_eq!(offer.into_stale(), []);
     }
 }
@@ -393,6 +398,62 @@ fn transactions_that_cannot_be_paid_any_more_take_no_room_in_a_block() {
     }
     let (block, _) = chain.build_from(chain.draft(Vec::new()), &mut pool.offer(&chain.state, 1));
     assert_eq!(block.transactions.len(), 3);
+}
+
+/// A call without a tip.
+fn signed(genesis: &Genesis, uri: &str, nonce: u64, call: Call) -> Transaction {
+    let key = Keypair::from_uri(uri).expect("a constant");
+    Transaction::sign(&key, Body { signer: key.account(), call, ..transfer(genesis, 0, nonce, 0).body })
+}
+
+#[test]
+fn only_free_calls_of_neurons_wait_for_a_missing_nonce() {
+    let (genesis, state) = ledger();
+    let mut pool = Mempool::default();
+    let free = |uri| signed(&genesis, uri, 1, Call::SetCommitment { netuid: 1, fields: Vec::new() });
+    let refusal = MempoolError::Invalid(InvalidTransaction::NonceAhead(0));
+    assert_eq!(pool.insert(&state, 1, free("//nobody")), Err(refusal));
+    pool.insert(&state, 1, free("//m1")).expect("gossip can change the order");
+    pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).expect("it is good");
+    pool.insert(&state, 1, free("//Alice")).expect("no nonce is missing");
+}
+
+#[test]
+fn a_transaction_takes_as_much_room_as_it_needs_memory() {
+    let (genesis, state) = ledger();
+    let calls = vec![Inner::new(Call::DisputeColdkeySwap).expect("an ordinary call"); 2_000];
+    let batch = signed(&genesis, "//Eve", 1, Call::Batch { calls, mode: BatchMode::All });
+    let resets = signed(
+        &genesis,
+        "//m1",
+        1,
+        Call::SetCommitment { netuid: 1, fields: vec![Field::ResetBonds; 2_000] },
+    );
+    for transaction in [batch, resets] {
+        assert!(transaction.size() < 3_000);
+        assert!(crate::Message::Transaction(transaction.clone()).extra_memory() > 50_000);
+        assert_eq!(bounded(100, 50_000).insert(&state, 1, transaction.clone()), Err(MempoolError::Full));
+        bounded(100, 500_000).insert(&state, 1, transaction).expect("there is room");
+    }
+}
+
+#[test]
+fn a_node_that_never_proposes_drops_invalid_transactions_and_repeats_valid_ones() {
+    let (genesis, _) = ledger();
+    let mut chain = MemoryChain::new(&genesis).expect("a preset");
+    let mut pool = bounded(4, MAX_BYTES);
+    for (account, nonce) in [(0, 1), (0, 2), (0, 3), (1, 0)] {
+        pool.insert(&chain.state, 1, transfer(&genesis, account, nonce, 9_000)).expect("there is room");
+    }
+    // The first account gives away the TAO that it promised as tips.
+    let all = Call::TransferAll { to: AccountId([7; 32]), keep_alive: false };
+    let (block, _) = chain.produce(vec![signed(&genesis, "//Alice", 0, all)]);
+    pool.settle(&block.transactions, 2);
+    assert_eq!(pool.recheck(&chain.state, 2), [transfer(&genesis, 1, 0, 9_000)]);
+    assert_eq!(pool.recheck(&chain.state, 2), [], "a pool with room repeats nothing");
+    for account in 2..5 {
+        pool.insert(&chain.state, 2, transfer(&genesis, account, 0, 0)).expect("it replaces one");
+    }
 }
 
 /// What an account's row is worth, said as plainly as possible: the model of the order of ranks.

@@ -294,6 +294,8 @@ impl<S: Store> Replica<S> {
         self.guard = guard;
         let height = self.chain.next_height();
         self.mempool.settle(settled.into_iter().flat_map(|block| &block.transactions), height);
+        let waiting = self.mempool.recheck(&self.chain.store, height);
+        self.outgoing.extend(waiting.into_iter().map(Message::Transaction).map(Outgoing::Broadcast));
         self.drop_evidence(settled.map_or(&[][..], |block| &block.evidence), height);
         if is_received {
             self.follow_chain_clock();

@@ -181,7 +181,7 @@ fn the_next_subnet_of_the_number_inherits_a_little() {
     assert_eq!(subnets::remains(&state, 1), None);
 }
 
-fn stranger(number: usize) -> AccountId {
+pub(super) fn stranger(number: usize) -> AccountId {
     let bytes = number.to_be_bytes();
     AccountId(std::array::from_fn(|at| bytes[at % 8] ^ 0x55))
 }

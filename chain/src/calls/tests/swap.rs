@@ -1,19 +1,17 @@
 //! Swaps of hotkeys and coldkeys.
 
 use super::*;
-use crate::calls::count_entries;
 use crate::ledger::swaps::{self, Announcement, coldkey_hash};
-use std::cell::Cell;
 
-fn hotkey(old: &str, new: &str, netuid: Option<u16>) -> Call {
+pub(super) fn hotkey(old: &str, new: &str, netuid: Option<u16>) -> Call {
     Call::SwapHotkey { hotkey: account(old), new_hotkey: account(new), netuid }
 }
 
-fn announce(new: &str) -> Call {
+pub(super) fn announce(new: &str) -> Call {
     Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&account(new)) }
 }
 
-fn swap_to(new: &str) -> Call {
+pub(super) fn swap_to(new: &str) -> Call {
     Call::SwapColdkeyAnnounced { new_coldkey: account(new) }
 }
 
@@ -491,61 +489,4 @@ fn a_swap_moves_every_stake_and_makes_none() {
         assert!(left.units() <= 4 && before.abs_diff(moved.units()) <= 4, "{small} {large}: {left} {moved}");
         assert_eq!(stakes::stakers(&state, 1, &old), []);
     }
-}
-
-#[test]
-fn reading_many_dividends_costs_more() {
-    let base = dev_state();
-    let mut state = Overlay::new(&base);
-    with_network(&mut state, |network| network.payout_rule = 1);
-    let (hotkey, eve) = (account("//hot"), account("//Eve"));
-    stakes::increase(&mut state, 1, &hotkey, &eve, Alpha::whole(1));
-    stakes::increase(&mut state, ROOT, &hotkey, &account("//Dave"), Alpha::whole(1));
-    let claim = Call::ClaimRoot { subnets: [1].into() };
-    for (rates, expected) in [(256, 0), (300, 88)] {
-        for netuid in 0..rates {
-            claims::credit(&mut state, netuid, &hotkey, Alpha::new(1));
-        }
-        for call in [&announce("//fresh"), &claim] {
-            assert_eq!(count_entries(&state, &block(1), &eve, call, 1_000), Ok(expected), "{call:?}");
-        }
-    }
-}
-
-/// A state that counts how often it is read.
-struct Counted<'a>(&'a MemoryState, Cell<usize>);
-
-impl StateRead for Counted<'_> {
-    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        self.1.set(self.1.get() + 1);
-        self.0.get(key)
-    }
-    fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        Box::new(self.0.scan_from(prefix, from).inspect(|_| self.1.set(self.1.get() + 1)))
-    }
-}
-
-#[test]
-fn entries_of_others_do_not_raise_the_cost_of_a_swap() {
-    let mut base = dev_state();
-    let reads = |base: &MemoryState, signer, swap: &Call| {
-        let counted = Counted(base, Cell::new(0));
-        call(&mut Overlay::new(&counted), 50, signer, swap).expect("works");
-        counted.1.get()
-    };
-    let swaps = [
-        ("//Ferdie", hotkey("//val-b", "//new", None)),
-        ("//Alice", Call::SwapColdkey { old_coldkey: account("//Ferdie"), new_coldkey: account("//new") }),
-    ];
-    let before: Vec<usize> = swaps.iter().map(|(signer, swap)| reads(&base, signer, swap)).collect();
-    let mut state = Overlay::new(&base);
-    for number in 0..1_000u16 {
-        let stranger = AccountId(std::array::from_fn(|at| number.to_be_bytes()[at % 2]));
-        stakes::set_auto_stake(&mut state, &stranger, 1, &account("//val-b"));
-        stakes::own(&mut state, &stranger, &account("//Eve"));
-    }
-    let changes = state.into_changes();
-    base.apply(&changes);
-    let after: Vec<usize> = swaps.iter().map(|(signer, swap)| reads(&base, signer, swap)).collect();
-    assert_eq!(before, after);
 }

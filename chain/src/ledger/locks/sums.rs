@@ -13,12 +13,16 @@ use crate::{
     crypto::AccountId,
     ledger::{
         params, subnets,
-        tables::{HOTKEY_LOCKS, OWNER_LOCKS},
+        tables::{HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS},
     },
     state::{Overlay, StateRead},
 };
 use std::collections::BTreeMap;
 use taonet_subnets::{fixed::U64F64, locks::Lock};
+
+/// The maximum number of sums of locks that count for the conviction on a subnet; the largest count. Every epoch reads
+/// them and nobody pays for it. A full subnet has half as many.
+const MAX_COUNTED_SUMS: usize = 1_024;
 
 /// Both modes: whether the locks are perpetual.
 const MODES: [bool; 2] = [false, true];
@@ -59,6 +63,16 @@ pub(super) fn read(state: &dyn StateRead, class: &Class) -> Option<Lock> {
 fn write(state: &mut Overlay<'_>, class: &Class, lock: Lock) {
     let mode = u8::from(class.terms.perpetual);
     let (role, own) = ((class.netuid, mode), (class.netuid, class.hotkey, mode));
+    if !class.terms.owner {
+        let place = |lock: &Lock| {
+            let size = lock.mass.units().max(lock.conviction.to_u64());
+            (class.netuid, u64::MAX - size, (class.hotkey, mode))
+        };
+        if let Some(old) = read(state, class) {
+            LOCK_ORDER.remove(state, &place(&old));
+        }
+        LOCK_ORDER.set(state, &place(&lock), !is_empty(&lock));
+    }
     match (class.terms.owner, is_empty(&lock)) {
         (true, true) => OWNER_LOCKS.remove(state, &role),
         (true, false) => OWNER_LOCKS.put(state, &role, &lock),
@@ -98,16 +112,16 @@ pub(super) fn subtract(state: &mut Overlay<'_>, class: &Class, lock: &Lock) {
     write(state, class, total);
 }
 
-/// The conviction of every hotkey of a subnet in block `now`.
+/// The conviction in block `now` of the owner hotkey of a subnet, and of the hotkeys with the largest sums.
 pub fn convictions(state: &dyn StateRead, netuid: u16, now: u64) -> BTreeMap<AccountId, U64F64> {
     let mut all = BTreeMap::<AccountId, U64F64>::new();
     let mut count = |hotkey: AccountId, conviction: U64F64| {
         let sum = all.entry(hotkey).or_insert(U64F64::ZERO);
         *sum = sum.add(conviction);
     };
-    for ((_, hotkey, mode), lock) in HOTKEY_LOCKS.iter_from(state, &netuid) {
+    for ((.., (hotkey, mode)), ()) in LOCK_ORDER.iter_from(state, &netuid).take(MAX_COUNTED_SUMS) {
         let class = class(state, netuid, &hotkey, mode != 0).with_role(false);
-        count(hotkey, lock.rolled(now, &class.terms).conviction);
+        count(hotkey, rolled(state, &class, now).conviction);
     }
     if let Some(hotkey) = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey) {
         for perpetual in MODES {
@@ -152,11 +166,12 @@ fn take(state: &mut Overlay<'_>, class: &Class, now: u64) -> Option<Lock> {
 
 /// Forgets the first `most` sums of a subnet; returns whether there may be more.
 pub(super) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
-    HOTKEY_LOCKS.clear_some(state, &netuid, most)
+    HOTKEY_LOCKS.clear_some(state, &netuid, most) | LOCK_ORDER.clear_some(state, &netuid, most)
 }
 
 /// Forgets the sums of a subnet.
 pub(super) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     HOTKEY_LOCKS.clear(state, &netuid);
+    LOCK_ORDER.clear(state, &netuid);
     OWNER_LOCKS.clear(state, &netuid);
 }

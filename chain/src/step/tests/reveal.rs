@@ -14,7 +14,7 @@ use crate::{
         epochs::{SAFE_BLOCKS, change_owner},
         payout::{Shared, share},
     },
-    testing::{account, body, chain, dev_state, key, signed},
+    testing::{account, body, chain, change, dev_state, key, signed},
 };
 use taonet_subnets::{amount::Alpha, fixed::U64F64, yuma::submission::WeightsPayload};
 
@@ -101,6 +101,21 @@ fn what_is_committed_in_an_epoch_is_opened_with_the_next_and_counts_in_it() {
     assert!(incentive[3] > 2 * incentive[4] && incentive[4] > 0, "{incentive:?}");
     assert!(metagraph[1].dividends > 0);
     assert!(commits::waiting(&chain.state).is_empty(), "nothing is left behind");
+}
+
+#[test]
+fn commits_that_open_between_epochs_are_spread_over_blocks() {
+    let mut chain = hidden();
+    change(&mut chain, |state| {
+        for round in [20, 25].repeat(300) {
+            commits::push_timelocked(state, (DEV_NETUID, 0), &AccountId([7; 32]), (1, round), &[]);
+        }
+    });
+    let waiting = [19, 20, 25, 26].map(|height| {
+        go_to(&mut chain, height);
+        commits::timelocked(&chain.state, DEV_NETUID, 0).len()
+    });
+    assert_eq!(waiting, [600, 300, 44, 0]);
 }
 
 #[test]

@@ -383,3 +383,19 @@ fn a_status_tells_what_is_missing_and_the_answer_is_just_that() {
     assert_eq!(later.round(), 3);
     assert_eq!(missing_votes(&later, &status), [vote(0, 3, prevote), vote(1, 3, precommit)]);
 }
+
+#[test]
+fn a_full_mempool_broadcasts_again_after_a_block() {
+    use taonet_chain::{BatchMode, Inner};
+    let mut node = behind(2);
+    let calls = vec![Inner::new(Call::DisputeColdkeySwap).expect("an ordinary call"); 2_499];
+    let call = Call::Batch { calls, mode: BatchMode::All };
+    let (signer, genesis, tip) = (node.id(0), node.network.genesis, Default::default());
+    for nonce in 0..64 {
+        let body = Body { signer, nonce, genesis, valid_from: 0, valid_until: 9, tip, call: call.clone() };
+        node.step(Incoming::Submitted(Transaction::sign(&node.keys[0], body)));
+    }
+    node.receive(1, Message::Blocks(decided_chain(1).1));
+    let is_repeated = |outgoing: &&Outgoing| matches!(outgoing, Outgoing::Broadcast(Message::Transaction(_)));
+    assert_eq!(work(&mut node).iter().filter(is_repeated).count(), 1);
+}

@@ -219,6 +219,11 @@ fn the_stake_that_can_burn_stays_bound() {
     make(&mut chain, &[("//Dave", Call::UnstakeAll { hotkey, min_received: Tao::ZERO })]);
     assert!(held(&chain) >= before);
     assert_eq!((chain.head.height, chain.head.authorities.power(&hotkey)), (8, 0));
+    let mut poor = chain.clone();
+    let all = accounts::balance(&poor.state, &hotkey);
+    crate::testing::change(&mut poor, |state| accounts::withdraw(state, &hotkey, all).expect("it has that"));
+    let transaction = crate::testing::signed(&poor, "//Dave", unstake.clone());
+    assert!(poor.produce(vec![transaction]).0.transactions.is_empty(), "it pays no fees either");
     let mut liar = chain.clone();
     let evidence = double_vote(&liar, "//Dave", 4);
     accuse(&mut liar, vec![evidence]);
