@@ -19,7 +19,7 @@ pub(crate) fn account(uri: &str) -> AccountId {
 
 /// The first byte of the keys of a table.
 pub(crate) fn prefix(table: &str) -> u8 {
-    tables::ALL.iter().find(|info| info.name == table).expect("a table").prefix
+    tables().find(|info| info.name == table).expect("a table").prefix
 }
 
 /// A dev chain at block 0.

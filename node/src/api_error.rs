@@ -5,11 +5,12 @@
 //! 2. On the wire it is the standard `google.rpc.Status` with one [`proto::ErrorDetail`], which every gRPC tool shows.
 //! 3. A status without that detail, such as that of a proxy, still becomes a sentence with a remedy.
 
-use crate::{client::connect_error, error::StoreError, proto};
+use crate::proto;
 use prost::Message;
-use std::fmt;
+use std::{error::Error, fmt, io};
 use taonet_chain::{CallError, Code as Kind, InvalidTransaction};
 use taonet_consensus::MempoolError;
+use tokio_rustls::rustls;
 use tonic::{Code, Status};
 
 /// The type of the detail, as `google.protobuf.Any` names it.
@@ -115,12 +116,6 @@ impl From<MempoolError> for ApiError {
     }
 }
 
-impl From<StoreError> for ApiError {
-    fn from(error: StoreError) -> ApiError {
-        ApiError::new(Kind::Internal, "Storage", &error, &error.remedy())
-    }
-}
-
 impl From<proto::ErrorDetail> for ApiError {
     fn from(detail: proto::ErrorDetail) -> ApiError {
         let proto::ErrorDetail { number, name, code, sentence, remedy } = detail;
@@ -205,6 +200,40 @@ pub(crate) fn quoted(text: &str) -> String {
 pub(crate) fn escaped(text: &str, length: usize) -> String {
     let start: String = text.chars().take(length).flat_map(char::escape_debug).collect();
     if text.chars().nth(length).is_some() { format!("{start}…") } else { start }
+}
+
+/// Why the node at an address cannot be reached: its certificate is not trusted, it does not use TLS, or it does not
+/// answer.
+pub(crate) fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
+    let mut cause = error;
+    loop {
+        match (tls_error(cause), cause.source()) {
+            (Some(rustls::Error::InvalidMessage(_)), _) => {
+                let sentence = format!("the server at {address} does not use TLS");
+                let remedy = "Write http:// if the node serves clients unencrypted, as on this computer.";
+                return ApiError::new(Kind::Unknown, "NoTls", sentence, remedy);
+            }
+            (Some(reason), _) => {
+                let sentence = format!("the certificate of {address} is not trusted: {reason}");
+                let remedy = "Name the node's certificate, or that of its signer, with --ca or in TAONET_CA. It must \
+                              be valid today and for the name in the address.";
+                return ApiError::new(Kind::NotAuthorized, "Untrusted", sentence, remedy);
+            }
+            (None, Some(source)) => cause = source,
+            (None, None) => {
+                let sentence = format!("no node answers at {address}: {cause}");
+                let remedy =
+                    "Check that the network is up (`taonet ls`) and that the address (--rpc) is right.";
+                return ApiError::new(Kind::Unknown, "Unreachable", sentence, remedy);
+            }
+        }
+    }
+}
+
+/// The TLS error that `error` is or contains; it is often wrapped in an I/O error.
+fn tls_error<'e>(error: &'e (dyn Error + 'static)) -> Option<&'e rustls::Error> {
+    let inner = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref);
+    error.downcast_ref().or_else(|| inner.and_then(|inner| inner.downcast_ref()))
 }
 
 #[cfg(test)]

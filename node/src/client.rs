@@ -11,7 +11,6 @@ mod light;
 mod signer;
 
 pub use access::Access;
-pub(crate) use access::connect_error;
 pub use blocking::{BlockingClient, PastState};
 pub use light::{LightClient, LightClientError, VerifiedValue};
 pub use signer::{Signer, Submitted, VALIDITY_BLOCKS};

@@ -14,18 +14,20 @@
 mod clock;
 mod mining;
 
+pub(crate) use mining::ControlStatus;
+
 use crate::{
     error::{Error, StoreError},
     proto::{self, mine_request::Until},
     store::RocksStore,
-    telemetry::Metrics,
+    telemetry::{Metrics, Progress},
 };
 use clock::{Clock, Timers};
 use mining::Mining;
 use std::{
     any::Any,
-    panic::{self, AssertUnwindSafe},
-    sync::Arc,
+    panic,
+    panic::AssertUnwindSafe,
     thread,
     time::{Duration, Instant},
 };
@@ -35,8 +37,7 @@ use taonet_chain::{
     violations,
 };
 use taonet_consensus::{
-    Committed, Config, Control, Incoming, MempoolError, MiningError, Outgoing, Production, Replica, Step,
-    Time, Verdict,
+    Committed, Config, Incoming, MempoolError, MiningError, Outgoing, Production, Replica, Verdict,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -67,35 +68,11 @@ pub(crate) enum Request {
     StateTree { reply: oneshot::Sender<Option<CertifiedTree>> },
 }
 
-/// The state of block production on a development network.
-#[derive(Clone, Debug)]
-pub(crate) struct ControlStatus {
-    pub(crate) control: Control,
-    /// The time that the node's clock shows.
-    pub(crate) clock_ms: Time,
-    pub(crate) head: Head,
-    /// The height in progress; if there is none, the height of the last block.
-    pub(crate) started: u64,
-}
-
 /// A state tree, which proves entries of the state, and the certified header that has its root. A copy of the tree is
 /// cheap and does not change.
 pub(crate) struct CertifiedTree {
     pub(crate) header: CertifiedHeader,
     pub(crate) tree: Tree,
-}
-
-/// The progress of a node after its last step.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Progress {
-    /// The height of the last block.
-    pub height: u64,
-    /// The round of agreement on the next height.
-    pub round: u32,
-    /// Transactions in the mempool.
-    pub mempool: usize,
-    /// Connected peers.
-    pub peers: usize,
 }
 
 /// What a driver needs.
@@ -303,50 +280,9 @@ impl Driver {
                 let _ = reply.send(self.replica.mempool().transactions().cloned().collect());
             }
             Request::Mine { until, progress, reply } => {
-                let allowed = match self.mining {
-                    Some(_) => Err(MiningError::InProgress),
-                    None => self.replica.check_mining(&mining::development_keys()),
-                };
-                if allowed.is_ok() {
-                    self.mining = Some(Mining::new(until, progress, self.replica.store()));
-                }
-                let _ = reply.send(allowed);
+                let _ = reply.send(self.start_mining(until, progress));
             }
         }
-        Ok(())
-    }
-
-    fn control_status(&mut self) -> ControlStatus {
-        let now = self.clock.now();
-        let control = self.replica.control();
-        let agreement = self.replica.agreement();
-        let head = self.replica.head().clone();
-        let started = if agreement.step() == Step::Waiting { head.height } else { agreement.height() };
-        ControlStatus { control, clock_ms: control.clock(now), head, started }
-    }
-
-    /// Mines the next block, and stops mining when the goal is reached.
-    async fn mine(&mut self) -> Result<(), Error> {
-        let Some(mut mining) = self.mining.take() else { return Ok(()) };
-        let mut out = Vec::new();
-        let mined = self.replica.mine(self.clock.now(), &mining.keys, &mut out);
-        let committed = out.iter().find_map(|outgoing| match outgoing {
-            Outgoing::Committed(committed) => Some(Arc::clone(committed)),
-            _ => None,
-        });
-        self.check_invariants()?;
-        self.carry_out(out, Origin::Driver).await?;
-        if let Some(committed) = &committed {
-            mining.count(committed, self.replica.store());
-        }
-        if mined.is_ok() && !mining.is_over(self.replica.store()) {
-            self.mining = Some(mining);
-            return Ok(());
-        }
-        let mut out = Vec::new();
-        self.replica.finish_mining(self.clock.now(), &mut out);
-        self.carry_out(out, Origin::Driver).await?;
-        mining.finish(committed.as_deref()).await;
         Ok(())
     }
 

@@ -6,7 +6,7 @@ use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
 };
-use taonet_chain::{Hash, Violation, execute::BlockError};
+use taonet_chain::{Code, Hash, Violation, execute::BlockError};
 
 /// A call, a query or a command failed.
 pub const EXIT_FAILED: u8 = 1;
@@ -203,6 +203,12 @@ impl StoreError {
             StoreError::InUse { .. } => EXIT_IN_USE,
             _ => EXIT_STORAGE,
         }
+    }
+}
+
+impl From<StoreError> for ApiError {
+    fn from(error: StoreError) -> ApiError {
+        ApiError::new(Code::Internal, "Storage", &error, &error.remedy())
     }
 }
 

@@ -56,7 +56,7 @@ mod fuzzing;
 pub use api_error::ApiError;
 pub use client::{Client, Signer};
 pub use config::{Config, NodeFile};
-pub use driver::Progress;
 pub use error::Error;
 pub use node::{Handle, run, spawn};
 pub use substrate::fork_subnet;
+pub use telemetry::Progress;

@@ -3,13 +3,15 @@
 use crate::{
     api_error::ApiError,
     client::{Access, Client},
-    config::{Config, FILE_NAME, NEVER_SIGNED, TrustedBlock, take_never_signed},
-    driver::{self, MAX_WAITING_REQUESTS, Progress},
+    config::{ApiCredentials, Config, FILE_NAME, NEVER_SIGNED, TrustedBlock, take_never_signed},
+    driver,
+    driver::MAX_WAITING_REQUESTS,
     error::{ConfigError, Error},
-    links,
-    rpc::{self, Context},
-    store::{Checkpoints, Revert, RocksStore},
-    telemetry::Metrics,
+    links, rpc,
+    rpc::{Context, Guard, History, StateReader},
+    store::{Checkpoints, Reader, Revert, RocksStore},
+    substrate,
+    telemetry::{Metrics, Progress},
 };
 use prometheus_client::registry::Registry;
 use std::{future::Future, net::SocketAddr, pin::pin, sync::Arc};
@@ -128,8 +130,33 @@ async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, 
         return Err(end_reason(&mut ended).await);
     }
     tracing::info!("node {} serves clients on {address}", context.name);
-    let server = tokio::spawn(rpc::serve(listener, substrate, context, reader, credentials));
+    let server = tokio::spawn(serve(listener, substrate, context, reader, credentials));
     Ok(Handle { address, substrate_address, access, peer_addresses, progress, stop, ended, reverts, server })
+}
+
+/// Serves the API and the Substrate endpoint until the driver has ended. When this returns, neither uses the database.
+async fn serve(
+    api: TcpListener,
+    substrate: Option<TcpListener>,
+    context: Arc<Context>,
+    reader: Reader,
+    credentials: ApiCredentials,
+) {
+    let (reader, history) = (Arc::new(StateReader::new(reader)), Arc::<History>::default());
+    let token = credentials.token.as_deref();
+    let endpoint = substrate::Endpoint {
+        context: Arc::clone(&context),
+        reader: Arc::clone(&reader),
+        history: Arc::clone(&history),
+        guard: Guard::new(token, substrate.as_ref().is_some_and(rpc::is_local) && token.is_none()),
+    };
+    let substrate = async {
+        if let Some(listener) = substrate {
+            substrate::serve(listener, Arc::new(endpoint)).await;
+        }
+    };
+    tokio::join!(rpc::serve(api, context, Arc::clone(&reader), history, credentials), substrate);
+    reader.close().await;
 }
 
 /// Listens on an address. Returns it with the port that the system chose for port 0.

@@ -6,7 +6,7 @@
 //!    is too long, the process moves its text to `<file>.old`, which it replaces.
 //! 3. Metrics are served at `/metrics` in the Prometheus text format, together with those of the peer-to-peer network.
 
-use crate::{driver::Progress, files};
+use crate::files;
 use prometheus_client::{
     encoding::text::encode,
     metrics::{counter::Counter, gauge::Gauge, histogram::Histogram},
@@ -177,6 +177,19 @@ pub fn resident_bytes() -> u64 {
     let kib =
         status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.parse().ok());
     kib.unwrap_or(0u64).saturating_mul(1024)
+}
+
+/// The progress of a node after its last step.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Progress {
+    /// The height of the last block.
+    pub height: u64,
+    /// The round of agreement on the next height.
+    pub round: u32,
+    /// Transactions in the mempool.
+    pub mempool: usize,
+    /// Connected peers.
+    pub peers: usize,
 }
 
 #[cfg(test)]

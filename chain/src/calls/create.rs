@@ -14,7 +14,7 @@
 
 use super::{dissolve, keys, owner, prelude::*};
 use crate::{
-    ledger::{identities::SubnetIdentity, subnets::Creation},
+    ledger::{identities::SubnetIdentity, registration, subnets::Creation},
     params::SubnetParams,
     transaction::Body,
 };
@@ -102,7 +102,7 @@ pub(super) fn register_network(
     let values = params::new_subnet(state);
     create_subnet(state, netuid, &subnet, &values, Pool::new(tao, Alpha::new(alpha)));
     issuance::stake(state, tao);
-    neurons::append(state, netuid, hotkey, now);
+    registration::append(state, netuid, hotkey, now);
     if let Some(identity) = identity {
         events.extend(owner::store_identity(state, netuid, identity)?);
     }

@@ -25,8 +25,10 @@ use super::{entries::Bill, prelude::*};
 use crate::{
     ledger::{
         accounts::subnet_account,
+        claims::ROOT_RATES_PREFIX,
+        stakes::STAKE_SHARES_PREFIX,
         subnets::{Dissolution, Remains},
-        tables::{self, ROOT_RATES_PREFIX, STAKE_SHARES_PREFIX},
+        tables,
     },
     params::SubnetParams,
 };
@@ -90,7 +92,7 @@ fn is_too_large(state: &dyn StateRead, netuid: u16) -> bool {
 
 fn count_entries(state: &dyn StateRead, netuid: u16, bill: &mut Bill) {
     let [high, low] = netuid.to_be_bytes();
-    for table in tables::ALL.iter().filter(|table| table.is_counted) {
+    for table in tables().filter(|table| table.is_counted) {
         let cost = if table.prefix == STAKE_SHARES_PREFIX { PER_HOLDER } else { PER_ENTRY };
         bill.add(cost, state.scan(&[table.prefix, high, low]));
     }

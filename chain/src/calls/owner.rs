@@ -17,6 +17,7 @@ use crate::{
     ledger::{
         identities::SubnetIdentity,
         params::{OWNER_HOTKEY, SPLIT, TRIGGER, TRIM, check_owner_rate, is_frozen, set_owner_clock},
+        registration,
     },
     params::{MECHANISMS_RATE, ParamId, Rate, Setting},
 };
@@ -122,7 +123,7 @@ pub(super) fn trim(
     ensure(allowed.contains(&max_n), CallError::InvalidValue)?;
     if neurons::count(state, netuid) > usize::from(max_n) {
         let kept = survivors(state, netuid, now, usize::from(max_n))?;
-        neurons::keep(state, netuid, &kept);
+        registration::keep(state, netuid, &kept);
     }
     values.max_allowed_uids = max_n;
     params::put_subnet(state, netuid, &values);

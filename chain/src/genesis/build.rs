@@ -17,7 +17,7 @@ use crate::{
         epochs::{self, Mechanism},
         issuance, neurons,
         params::{self, Settings},
-        pools, stakes,
+        pools, registration, stakes,
         subnets::{self, Creation, ROOT, Subnet},
     },
     params::{NetworkParams, Param, SubnetParams, Who},
@@ -251,7 +251,7 @@ impl GenesisSubnet {
             return Err(GenesisError::new(field, sentence, "Raise max_allowed_uids or list fewer."));
         }
         let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);
-        let uid = neurons::append(state, self.netuid, &neuron.hotkey, registered_at);
+        let uid = registration::append(state, self.netuid, &neuron.hotkey, registered_at);
         match &neuron.history {
             Some(history) => neuron.restore(state, self.netuid, uid, history),
             None => epochs::set_permit(state, self.netuid, uid, neuron.permit),

@@ -7,17 +7,19 @@
 //! 4. All TAO is in accounts: each subnet, root included, has a keyless account that holds the TAO staked there.
 //! 5. A nonce remains when its account is removed, so that no transaction is executed twice.
 
-use super::{
-    issuance,
-    tables::{BALANCES, NONCES},
-};
+use super::issuance;
 use crate::{
     crypto::AccountId,
     error::CallError,
     params::NetworkParams,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use taonet_subnets::amount::Tao;
+
+tables! {
+    BALANCES: Table<AccountId, Tao> = 11, "Free balances.";
+    NONCES: Table<AccountId, u64> = 12, "The number of executed transactions of each account.";
+}
 
 /// The minimum balance of an account.
 pub const EXISTENTIAL_DEPOSIT: Tao = Tao::new(NetworkParams::DEFAULT.existential_deposit);

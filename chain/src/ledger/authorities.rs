@@ -23,21 +23,28 @@ mod jail;
 pub use jail::{JailCause, Sentence, missed_slots, sentence, sentences};
 pub(crate) use jail::{free, is_punishable, is_slashable, note_proposer, punish};
 
-use super::{
-    params,
-    stakes::root_stake,
-    tables::{APPOINTED, AUTHORITIES, CANDIDATES, ERA, TERMS},
-};
+use super::{params, stakes::root_stake};
 use crate::{
     authority::{Authority, AuthorityId, AuthoritySet, ConsensusMode},
     crypto::AccountId,
     event::Event,
     params::NetworkParams,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::cmp::Reverse;
 use taonet_subnets::amount::Tao;
+
+tables! {
+    AUTHORITIES: Table<(), AuthoritySet> = 2, "The authorities that decide the next height.";
+    OFFENSES: Table<AuthorityId, u64> = 3, "The height up to which the offenses of an authority are punished.";
+    APPOINTED: Table<(), AuthoritySet> = 130, "The authorities that governance appointed.";
+    ERA: Table<(), Era> = 131, "The era, and the mode in which authorities are chosen.";
+    CANDIDATES: Table<AccountId, Candidate> = 132, "The candidates for authority.";
+    TERMS: Table<(AuthorityId, u64), u64> = 133, "The terms of authorities: their first and last height.";
+    JAIL: Table<AuthorityId, Sentence> = 134, "Jailed authorities.";
+    MISSED_SLOTS: Table<AuthorityId, u32> = 135, "Slots missed in a row, where they are counted.";
+}
 
 /// The maximum number of candidates: four times the largest set, and few enough to read all of them in a block.
 pub const MAX_CANDIDATES: usize = 512;

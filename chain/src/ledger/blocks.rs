@@ -2,11 +2,14 @@
 //!
 //! A block does not know its own hash, and knows its parent's only while it is executed.
 
-use super::tables::RECENT_BLOCKS;
 use crate::{
     crypto::Hash,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
+
+tables! {
+    RECENT_BLOCKS: Table<u8, Hash> = 24, "The hashes of the last 256 blocks, by the last byte of the height.";
+}
 
 /// The number of blocks whose hash is known.
 pub const KNOWN_BLOCKS: u64 = 256;

@@ -11,19 +11,12 @@
 //! 6. Granting requests and sharing dividends happen in the block step, where nobody pays for the work. So the number
 //!    of parents and of requests is bounded. In a full list a hotkey with more stake replaces the one with the least.
 
-use super::{
-    params, stakes,
-    subnets::{self, ROOT},
-    tables::{
-        CHILDKEY_TAKE_CLOCKS, CHILDKEY_TAKES, CHILDREN, CHILDREN_CLOCKS, NO_AUTO_PARENT, PARENTS,
-        PENDING_CHILDREN,
-    },
-};
+use super::{params, stakes, subnets, subnets::ROOT};
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
     event::Event,
-    state::{Overlay, StateRead, table::Table},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
@@ -33,6 +26,16 @@ use taonet_subnets::{
     fixed::U64F64,
     yuma::stake,
 };
+
+tables! {
+    CHILDREN: Table<(u16, AccountId), Vec<Link>> = 100, "The hotkeys to which a hotkey lends stake weight.", counted;
+    PARENTS: Table<(u16, AccountId), Vec<Link>> = 101, "The hotkeys that lend to a hotkey.", counted;
+    PENDING_CHILDREN: Table<(u16, AccountId), Pending> = 102, "Requested children.", counted;
+    CHILDKEY_TAKES: Table<(u16, AccountId), u16> = 103, "What a child keeps of its parents' dividends.", counted;
+    CHILDREN_CLOCKS: Table<(u16, AccountId), u64> = 104, "When a hotkey last requested children.", counted;
+    CHILDKEY_TAKE_CLOCKS: Table<(u16, AccountId), u64> = 105, "When a childkey take was last set.", counted;
+    NO_AUTO_PARENT: Table<AccountId, ()> = 106, "The root validators that do not lend to new subnets.";
+}
 
 /// The lent fraction, 2^64 - 1 for everything, and the hotkey at the other end.
 pub type Link = (u64, AccountId);

@@ -20,23 +20,30 @@ pub use pay::Claimed;
 pub(crate) use pay::claim;
 
 use super::{
-    params,
-    stakes::{self, ShareKey, root_stake, root_stake_of},
-    subnets::{self, ROOT},
-    tables::{
-        CLAIMANT_COUNT, CLAIMANT_INDICES, CLAIMANT_SWEEP, CLAIMANTS, ROOT_CLAIM_TYPES, ROOT_CLAIMED,
-        ROOT_RATES,
-    },
+    params, stakes,
+    stakes::{ShareKey, SharePlace, root_stake, root_stake_of},
+    subnets,
+    subnets::ROOT,
 };
 use crate::{
     crypto::AccountId,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
     claims,
     fixed::I96F32,
 };
+
+tables! {
+    ROOT_RATES: Table<(AccountId, u16), I96F32> = 80, "Root dividends per unit of root stake; they only grow.";
+    ROOT_CLAIMED: Table<ShareKey, i128> = 81, "The part of the root dividends that a staker cannot claim.", counted;
+    ROOT_CLAIM_TYPES: Table<AccountId, RootClaimType> = 82, "What happens to claimed dividends.";
+    CLAIMANTS: Table<u64, AccountId> = 83, "The coldkeys with automatic claims, numbered without gaps.";
+    CLAIMANT_INDICES: Table<AccountId, u64> = 84, "The number of a coldkey in that list.";
+    CLAIMANT_COUNT: Table<(), u64> = 85, "The length of that list.";
+    CLAIMANT_SWEEP: Table<(), SharePlace> = 86, "The last share that the search for claimants looked at.";
+}
 
 pub use crate::call::RootClaimType;
 
@@ -286,6 +293,9 @@ pub(crate) fn sweep(state: &mut Overlay<'_>) {
         _ => CLAIMANT_SWEEP.remove(state, &()),
     }
 }
+
+/// The number of the table of rates of root dividends.
+pub(crate) const ROOT_RATES_PREFIX: u8 = ROOT_RATES.prefix();
 
 #[cfg(test)]
 mod tests;

@@ -8,18 +8,21 @@
 //!    exist, so that a block with nothing to open reads one key.
 //! 4. Targets that registered after a hotkey's oldest open commit get no weight from it ([`oldest_open`]).
 
-use super::{
-    neurons::Neuron,
-    params, subnets,
-    tables::{HASH_COMMITS, SEALED, TIMELOCKED, WAITING},
-};
+use super::{neurons::Neuron, params, subnets};
 use crate::{
     crypto::{AccountId, Hash},
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_subnets::yuma::submission::{CommitTime, oldest_open_commit};
+
+tables! {
+    HASH_COMMITS: Table<(u16, AccountId), Vec<HashCommit>> = 62, "Weights committed by hash, by index and hotkey.";
+    TIMELOCKED: Table<(u16, u64), Vec<Timelocked>> = 63, "Timelocked commits, by index and epoch.";
+    SEALED: Table<(u16, u64, u32), Vec<u8>> = 64, "The sealed bytes of each timelocked commit.";
+    WAITING: Table<(), BTreeSet<(u16, u64)>> = 65, "The indices and epochs that have timelocked commits.";
+}
 
 pub use taonet_subnets::yuma::submission::MAX_OPEN_COMMITS;
 

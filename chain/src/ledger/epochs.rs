@@ -9,16 +9,10 @@
 //!    zero.
 //! 4. When a subnet is trimmed, everything that is stored by UID follows its neuron.
 
-use super::{
-    children, commits, neurons, params, subnets,
-    tables::{
-        ACTIVE, BONDS, CONSENSUS, DIVIDENDS, EMISSION, INCENTIVE, LAST_UPDATE, MECHANISM_SPLITS, PERMITS,
-        STAKE_WEIGHT, VALIDATOR_TRUST, WEIGHTS,
-    },
-};
+use super::{children, commits, neurons, params, subnets};
 use crate::{
     crypto::AccountId,
-    state::{Overlay, StateRead, table::Table},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
@@ -26,6 +20,22 @@ use taonet_subnets::{
     amount::Alpha,
     yuma::{self, Ballot, Row, mechanisms, submission},
 };
+
+// An index is the number of a mechanism. Vectors have one entry for each UID.
+tables! {
+    WEIGHTS: Table<(u16, u16), Row> = 50, "The weights that validators set, by index and UID.";
+    BONDS: Table<(u16, u16), Row> = 51, "The bonds of validators after the last epoch, by index and UID.";
+    LAST_UPDATE: Table<u16, Vec<u64>> = 52, "When weights were last set, by index.";
+    INCENTIVE: Table<u16, Vec<u16>> = 53, "The share of each miner in the last epoch, by index.";
+    ACTIVE: Table<u16, Vec<bool>> = 54, "Which neurons set weights recently enough to count.";
+    PERMITS: Table<u16, Vec<bool>> = 55, "Which neurons have a validator permit.";
+    STAKE_WEIGHT: Table<u16, Vec<u16>> = 56, "The share of each neuron in all stake.";
+    CONSENSUS: Table<u16, Vec<u16>> = 57, "The consensus weight of each neuron.";
+    DIVIDENDS: Table<u16, Vec<u16>> = 58, "The share of each validator in the last epoch.";
+    VALIDATOR_TRUST: Table<u16, Vec<u16>> = 59, "How much of each validator's row the consensus supports.";
+    EMISSION: Table<u16, Vec<u64>> = 60, "What the last epoch emitted to each neuron: the score for pruning.";
+    MECHANISM_SPLITS: Table<u16, Vec<u16>> = 61, "How mechanisms share the emission, if not evenly.";
+}
 
 /// A mechanism: one of the separate competitions of a subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,16 +9,20 @@
 //!
 //! Deviation: there are no timelocked commitment fields.
 
-use super::{
-    subnets,
-    tables::{COMMITMENT_SPACE, COMMITMENTS, IDENTITIES, SUBNET_IDENTITIES},
-};
+use super::subnets;
 use crate::{
     crypto::AccountId,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
+
+tables! {
+    SUBNET_IDENTITIES: Table<u16, SubnetIdentity> = 35, "The identities of subnets.";
+    IDENTITIES: Table<AccountId, Identity> = 36, "The identities of coldkeys.";
+    COMMITMENTS: Table<(u16, AccountId), Commitment> = 110, "The public commitments of hotkeys.", counted;
+    COMMITMENT_SPACE: Table<(u16, AccountId), Space> = 111, "The bytes that hotkeys published in an epoch.", counted;
+}
 
 pub use crate::call::{Field, Identity, SubnetIdentity};
 

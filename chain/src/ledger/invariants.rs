@@ -18,15 +18,21 @@
 //! The checks read every table completely. Tests run them after calls, and simulations after every height.
 
 use super::{
-    accounts::{self, EXISTENTIAL_DEPOSIT},
+    accounts,
+    accounts::EXISTENTIAL_DEPOSIT,
     authorities,
-    children::Link,
-    claims, epochs, issuance, locks, neurons, stakes,
-    subnets::{self, ROOT, SubnetState},
-    tables::{
-        self, AUTO_STAKE, CHILDREN, CLAIMANT_INDICES, CLAIMANTS, CREATIONS, LOCKERS, OWNED, OWNERS, PARENTS,
-        REMAINS, SHARE_ORDER, STAKE_POOLS, STAKE_SHARES, UIDS,
-    },
+    children::{CHILDREN, Link, PARENTS},
+    claims,
+    claims::{CLAIMANT_INDICES, CLAIMANTS},
+    epochs, issuance, locks,
+    locks::LOCKERS,
+    neurons,
+    neurons::UIDS,
+    stakes,
+    stakes::{AUTO_STAKE, OWNED, OWNERS, SHARE_ORDER, STAKE_POOLS, STAKE_SHARES},
+    subnets,
+    subnets::{CREATIONS, REMAINS, ROOT, SubnetState},
+    tables,
 };
 use crate::{crypto::AccountId, error::errors, state::StateRead};
 use std::collections::BTreeSet;
@@ -240,7 +246,7 @@ fn claimant_violation(state: &dyn StateRead) -> Option<Violation> {
 fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
     let existing: BTreeSet<u16> = subnets::netuids(state).into_iter().collect();
     let mut found = Vec::new();
-    for table in tables::ALL {
+    for table in tables() {
         let of: BTreeSet<u16> =
             state.scan(&[table.prefix]).filter_map(|(key, _)| (table.subnet)(&key)).collect();
         let gone = of.difference(&existing).filter(|netuid| !outlives(state, table.prefix, **netuid));

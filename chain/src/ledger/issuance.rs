@@ -5,10 +5,13 @@
 //! 2. Destroyed (*recycled*) TAO lowers the issuance, so that it can be emitted again.
 //! 3. At all times the issuance is the sum of all balances.
 
-use super::tables::ISSUANCE;
-use crate::state::{Overlay, StateRead};
+use crate::state::{Overlay, StateRead, table::tables};
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_subnets::amount::{MAX_SUPPLY, Tao};
+
+tables! {
+    ISSUANCE: Table<(), Issuance> = 10, "How much TAO exists, and how much of it is staked.";
+}
 
 /// The totals of TAO.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]

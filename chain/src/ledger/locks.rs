@@ -15,14 +15,11 @@ mod sums;
 pub(crate) use sums::swap_roles;
 pub use sums::{convictions, lock_sum};
 
-use super::{
-    params, stakes, subnets,
-    tables::{ACCEPT_LOCKED_ALPHA, LOCKERS, LOCKS, PERPETUAL_LOCKS},
-};
+use super::{params, stakes, subnets};
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_subnets::{
@@ -30,6 +27,17 @@ use taonet_subnets::{
     fixed::U64F64,
     locks::{Lock, LockTerms},
 };
+
+// The mode of a lock says whether it is perpetual.
+tables! {
+    LOCKS: Table<(u16, AccountId), Held> = 90, "The lock of each coldkey.", counted;
+    LOCKERS: Table<(u16, AccountId, AccountId), ()> = 91, "An index of the locks, by hotkey and coldkey.", counted;
+    PERPETUAL_LOCKS: Table<(u16, AccountId), ()> = 92, "The coldkeys whose locks do not decay.", counted;
+    ACCEPT_LOCKED_ALPHA: Table<AccountId, ()> = 93, "The coldkeys that accept stake with the lock of others.";
+    HOTKEY_LOCKS: Table<(u16, AccountId, u8), Lock> = 94, "The sum of the locks for a hotkey, by mode.", counted;
+    OWNER_LOCKS: Table<(u16, u8), Lock> = 95, "The sum of the locks for the subnet owner's hotkey, by mode.", counted;
+    LOCK_ORDER: Table<(u16, u64, (AccountId, u8)), ()> = 96, "The sums for hotkeys, the largest first.", counted;
+}
 
 /// The lock of a coldkey on a subnet, with its hotkey.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]

@@ -1,7 +1,11 @@
 //! The ledger: the tables of the state, and the functions that read and change them.
 //!
-//! Rule: each table has one file that writes it; everyone else calls the functions of that file. `tables.rs` lists all
-//! tables.
+//! Rules:
+//! 1. Each module declares its tables at the top, and only that module writes them. [`keys`] lists all tables.
+//! 2. The number of a table never changes: it is the first byte of its keys, and the state root depends on it.
+//! 3. A table marked `counted` has entries for accounts on a subnet. Dissolving the subnet costs a fee for each entry.
+//! 4. One record per subnet holds everything that changes in every block, and one value holds a whole vector of an
+//!    epoch. So an empty block writes at most two keys per subnet.
 
 pub mod accounts;
 pub mod authorities;
@@ -21,6 +25,40 @@ pub mod registration;
 pub mod stakes;
 pub mod subnets;
 pub mod swaps;
-pub(crate) mod tables;
 
-pub use tables::{Keys, keys};
+pub use crate::state::table::Keys;
+
+use crate::state::table::TableInfo;
+
+macro_rules! modules_with_tables {
+    ($($module:ident),*) => {
+        /// The keys of each table, for tools that list them.
+        pub mod keys {
+            $(pub use super::$module::keys::*;)*
+        }
+
+        /// All tables.
+        pub(crate) fn tables() -> impl Iterator<Item = &'static TableInfo> {
+            [$($module::TABLES),*].into_iter().flatten()
+        }
+    };
+}
+
+modules_with_tables! {
+    params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
+    claims, locks, children, authorities
+}
+
+#[cfg(test)]
+mod tests {
+    use super::tables;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn names_and_numbers_of_tables_are_unique() {
+        let (mut numbers, mut names) = (BTreeSet::new(), BTreeSet::new());
+        for table in tables() {
+            assert!(numbers.insert(table.prefix) && names.insert(table.name), "{}", table.name);
+        }
+    }
+}

@@ -7,16 +7,20 @@
 //! 3. The addresses that a hotkey publishes belong to its slot: they are removed when it is replaced, and move when its
 //!    hotkey is swapped.
 
-use super::{
-    epochs,
-    tables::{AXONS, CERTIFICATES, NEURONS, PROMETHEUS, UIDS},
-};
 use crate::{
     call::{AxonInfo, MAX_CERTIFICATE_BYTES, PrometheusInfo},
     crypto::AccountId,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
+
+tables! {
+    NEURONS: Table<u16, Vec<Neuron>> = 40, "The neurons of each subnet, by UID.", counted;
+    UIDS: Table<(AccountId, u16), u16> = 41, "The UID of a hotkey on a subnet.";
+    AXONS: Table<(u16, AccountId), Axon> = 42, "The addresses of axons.", counted;
+    PROMETHEUS: Table<(u16, AccountId), Prometheus> = 43, "The addresses of Prometheus metrics.", counted;
+    CERTIFICATES: Table<(u16, AccountId), Certificate> = 44, "The certificates of axons.", counted;
+}
 
 /// The holder of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -98,30 +102,27 @@ pub fn certificate(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Op
 }
 
 /// Gives a new slot to a hotkey and returns its UID.
-pub(crate) fn append(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, block: u64) -> u16 {
+pub(super) fn append(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, block: u64) -> u16 {
     let mut all = neurons(state, netuid);
     // Slots are limited far below 65,536.
     let uid = u16::try_from(all.len()).unwrap_or(u16::MAX);
     all.push(Neuron { hotkey: *hotkey, registered_at: block });
     put(state, netuid, &all, uid, hotkey);
-    epochs::reset_slot(state, netuid, uid, block);
     uid
 }
 
 /// Gives an occupied slot to a hotkey.
-pub(crate) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &AccountId, block: u64) {
+pub(super) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &AccountId, block: u64) {
     let mut all = neurons(state, netuid);
     if let Some(slot) = all.get_mut(usize::from(uid)) {
         forget(state, netuid, &slot.hotkey);
         *slot = Neuron { hotkey: *hotkey, registered_at: block };
-        epochs::forget_slot(state, netuid, uid);
         put(state, netuid, &all, uid, hotkey);
-        epochs::reset_slot(state, netuid, uid, block);
     }
 }
 
 /// Keeps the neurons with these UIDs, which ascend, and renumbers them; removes the others.
-pub(crate) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
+pub(super) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     let before = neurons(state, netuid);
     for (uid, neuron) in (0..).zip(&before) {
         match kept.binary_search(&uid) {
@@ -134,7 +135,6 @@ pub(crate) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
         UIDS.put(state, &(neuron.hotkey, netuid), &uid);
     }
     NEURONS.put(state, &netuid, &after);
-    epochs::renumber(state, netuid, kept);
 }
 
 /// Moves the slot and the addresses of a swapped hotkey to the new one.

@@ -1,19 +1,24 @@
 //! The settings of the genesis, the values of all parameters, and when owners last changed them.
 
-use super::{
-    subnets::{self, ROOT},
-    tables::{NETWORK_PARAMS, NEW_SUBNET, OWNER_CLOCKS, SETTINGS, SUBNET_PARAMS},
-};
+use super::{subnets, subnets::ROOT};
 use crate::{
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
     params::{NetworkParams, ParamId, Rate, SubnetParams},
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt;
 use taonet_subnets::amount::Tao;
+
+tables! {
+    SETTINGS: Table<(), Settings> = 1, "What the genesis fixed: identity, limits, fees.";
+    NETWORK_PARAMS: Table<(), NetworkParams> = 20, "The parameters of the network.";
+    SUBNET_PARAMS: Table<u16, SubnetParams> = 21, "The parameters of each subnet.";
+    OWNER_CLOCKS: Table<(u16, u16), u64> = 22, "When the owner of a subnet last changed a parameter.", counted;
+    NEW_SUBNET: Table<(), SubnetParams> = 23, "The parameters of new subnets.";
+}
 
 /// The id for the last change of the owner hotkey, which is rate-limited like a parameter.
 pub(crate) const OWNER_HOTKEY: ParamId = ParamId(900);

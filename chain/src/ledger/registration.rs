@@ -9,22 +9,22 @@
 //! A block does not know its own hash, and knows its parent's only while it is executed. So a mempool, which checks
 //! against the state before that, accepts work on the parent of the newest block and on older ones.
 
-use super::{
-    accounts, blocks, epochs, neurons, params, stakes,
-    subnets::{self, Registrations},
-    tables::USED_WORK,
-};
+use super::{accounts, blocks, epochs, neurons, params, stakes, subnets, subnets::Registrations};
 use crate::{
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
     params::SubnetParams,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use taonet_subnets::{
     amount::Tao,
     fixed::U64F64,
     registration::{BurnRule, NeuronSlot, PruneRule, immortal_uids, neuron_to_prune},
 };
+
+tables! {
+    USED_WORK: Table<(u64, Hash), ()> = 87, "The seals of work that have paid for a registration, by block.";
+}
 
 /// The number of blocks, back from the previous one, on which work can be done.
 pub(crate) const WORK_WINDOW: u64 = 3;
@@ -121,12 +121,12 @@ pub(crate) fn take_place(
     block: u64,
 ) -> u16 {
     match place {
-        Place::Free => neurons::append(state, netuid, hotkey, block),
+        Place::Free => append(state, netuid, hotkey, block),
         Place::Of(uid) => {
             let owner_hotkey = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey);
             let holder = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.hotkey);
             if holder.is_none() || holder != owner_hotkey {
-                neurons::replace(state, netuid, uid, hotkey, block);
+                replace(state, netuid, uid, hotkey, block);
             }
             uid
         }
@@ -154,4 +154,26 @@ pub(crate) fn forget_old_work(state: &mut Overlay<'_>, now: u64) {
     if let Some(old) = now.checked_sub(WORK_WINDOW + 1) {
         USED_WORK.clear(state, &old);
     }
+}
+
+/// Gives a new slot to a hotkey and returns its UID.
+pub(crate) fn append(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, block: u64) -> u16 {
+    let uid = neurons::append(state, netuid, hotkey, block);
+    epochs::reset_slot(state, netuid, uid, block);
+    uid
+}
+
+/// Gives an occupied slot to a hotkey, without the weights, bonds and results of its former holder.
+pub(crate) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &AccountId, block: u64) {
+    if usize::from(uid) < neurons::count(state, netuid) {
+        epochs::forget_slot(state, netuid, uid);
+        neurons::replace(state, netuid, uid, hotkey, block);
+        epochs::reset_slot(state, netuid, uid, block);
+    }
+}
+
+/// Keeps the neurons with these ascending UIDs, and renumbers them in all weights, bonds and results.
+pub(crate) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
+    neurons::keep(state, netuid, kept);
+    epochs::renumber(state, netuid, kept);
 }

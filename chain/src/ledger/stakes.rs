@@ -9,23 +9,29 @@
 //! 6. A coldkey has at most [`MAX_HOTKEYS`] hotkeys, owned or staked to, because unstakes, claims and swaps read all
 //!    of them.
 
-use super::{
-    neurons,
-    subnets::{self, ROOT},
-    tables::{
-        ASSOCIATIONS, AUTO_STAKE, OWNED, OWNERS, SHARE_ORDER, STAKE_POOLS, STAKE_SHARES, STAKING,
-        TAKE_CLOCKS, TAKES,
-    },
-};
+use super::{neurons, subnets, subnets::ROOT};
 use crate::{
     crypto::AccountId,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     share_pool::{SafeFloat, SharePool},
 };
+
+tables! {
+    OWNERS: Table<AccountId, AccountId> = 70, "The coldkey that owns a hotkey.";
+    OWNED: Table<(AccountId, AccountId), ()> = 71, "The hotkeys of each coldkey.";
+    STAKING: Table<(AccountId, AccountId), u32> = 72, "The hotkeys to which a coldkey ever staked, numbered.";
+    TAKES: Table<AccountId, u16> = 73, "The part of dividends that the owner of a hotkey keeps.";
+    STAKE_POOLS: Table<(u16, AccountId), SharePool> = 74, "The share pool of each hotkey.", counted;
+    STAKE_SHARES: Table<ShareKey, SafeFloat> = 75, "The share of each staker in a pool.", counted;
+    AUTO_STAKE: Table<(AccountId, u16), AccountId> = 76, "With which hotkey a coldkey's miners stake their incentive.";
+    TAKE_CLOCKS: Table<AccountId, u64> = 77, "When the take of a hotkey last changed.";
+    SHARE_ORDER: Table<SharePlace, ()> = 78, "All shares in the order in which claims look at them.";
+    ASSOCIATIONS: Table<(), u32> = 79, "The next number for the table of staking hotkeys.";
+}
 
 /// The key of a share: subnet, hotkey, coldkey.
 pub type ShareKey = (u16, AccountId, AccountId);
@@ -445,6 +451,9 @@ pub(crate) fn replace_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &Ac
         }
     }
 }
+
+/// The number of the table of shares.
+pub(crate) const STAKE_SHARES_PREFIX: u8 = STAKE_SHARES.prefix();
 
 #[cfg(test)]
 mod tests;

@@ -6,11 +6,10 @@
 //! 3. [`SubnetState`] is one value, so that a block without transactions writes one key per subnet, and the balance
 //!    of its account as the second.
 
-use super::tables::{CREATION, CREATIONS, DISSOLUTIONS, REMAINS, SUBNET_STATES, SUBNETS};
 use crate::{
     crypto::AccountId,
     params::SubnetParams,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
@@ -21,6 +20,15 @@ use taonet_subnets::{
     pool::Pool,
     yuma::schedule::Counters,
 };
+
+tables! {
+    DISSOLUTIONS: Table<u16, Dissolution> = 25, "Subnets that are dissolved over several blocks.";
+    SUBNETS: Table<u16, Subnet> = 30, "The rarely changing part of each subnet.";
+    SUBNET_STATES: Table<u16, SubnetState> = 31, "The part of each subnet that changes in every block.";
+    CREATION: Table<(), Creation> = 32, "When and at what cost a subnet was last created.";
+    CREATIONS: Table<u16, u64> = 33, "How many subnets have had a netuid.";
+    REMAINS: Table<u16, Remains> = 34, "What the next subnet with a netuid inherits from a dissolved one.";
+}
 
 pub use crate::params::ROOT;
 

@@ -7,17 +7,22 @@
 //! 3. The coldkey cannot pay others by fees either: its tip is at most its fee, and its calls must succeed to enter a
 //!    block.
 
-use super::tables::{COLDKEY_SWAPS, HOTKEY_SWAP_CLOCKS, SUBNET_SWAP_CLOCKS};
 use crate::{
     call::Call,
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
     extrinsic::blake2_256,
-    state::{Overlay, StateRead},
+    state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 use taonet_subnets::amount::Tao;
+
+tables! {
+    HOTKEY_SWAP_CLOCKS: Table<AccountId, u64> = 37, "When a coldkey last swapped a hotkey.";
+    SUBNET_SWAP_CLOCKS: Table<(u16, AccountId), u64> = 38, "When it last did so on one subnet.", counted;
+    COLDKEY_SWAPS: Table<AccountId, Announcement> = 39, "Announced swaps of coldkeys.";
+}
 
 /// The announced swap of a coldkey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]

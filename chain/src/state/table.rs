@@ -232,3 +232,65 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         )
     }
 }
+
+/// A table without its types.
+pub(crate) struct TableInfo {
+    pub(crate) prefix: u8,
+    pub(crate) name: &'static str,
+    /// Reads the subnet out of a raw key; `None` if the keys belong to no subnet.
+    pub(crate) subnet: fn(&[u8]) -> Option<u16>,
+    /// Whether each entry is paid for when its subnet is dissolved.
+    pub(crate) is_counted: bool,
+}
+
+/// The keys of a table, without its values.
+#[derive(Debug)]
+pub struct Keys<K> {
+    prefix: u8,
+    key: PhantomData<fn() -> K>,
+}
+
+impl<K: Key, V> Table<K, V> {
+    /// Its keys.
+    pub(crate) const fn keys(&self) -> Keys<K> {
+        Keys { prefix: self.prefix, key: PhantomData }
+    }
+
+    /// The table without its types.
+    pub(crate) const fn info(&self, name: &'static str, is_counted: bool) -> TableInfo {
+        TableInfo {
+            prefix: self.prefix,
+            name,
+            subnet: |key| K::decode(&mut key.get(1..)?)?.subnet(),
+            is_counted,
+        }
+    }
+}
+
+impl<K: Key> Keys<K> {
+    /// The keys that start with `start`, which must be the first fields of a key, ascending.
+    pub fn list(&self, state: &dyn StateRead, start: &impl Key) -> Vec<K> {
+        let mut raw = vec![self.prefix];
+        start.encode(&mut raw);
+        state.scan(&raw).filter_map(|(key, _)| K::decode(&mut key.get(1..)?)).collect()
+    }
+}
+
+/// Declares the tables of one file of the [`ledger`](crate::ledger), their list `TABLES`, and their `keys`.
+macro_rules! tables {
+    (@is) => { false };
+    (@is counted) => { true };
+    ($($name:ident: Table<$key:ty, $value:ty> = $prefix:literal, $doc:literal $(, $counted:ident)?;)*) => {
+        use $crate::state::table::{Keys, Table, TableInfo};
+
+        $(#[doc = $doc] pub(super) const $name: Table<$key, $value> = Table::new($prefix);)*
+
+        pub(super) const TABLES: &[TableInfo] = &[$($name.info(stringify!($name), tables!(@is $($counted)?))),*];
+
+        pub(super) mod keys {
+            use super::*;
+            $(#[doc = $doc] pub const $name: Keys<$key> = super::$name.keys();)*
+        }
+    };
+}
+pub(crate) use tables;

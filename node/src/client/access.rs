@@ -6,13 +6,20 @@
 //!    certificate authorities of the system are not trusted: a node needs none of them.
 
 use super::Client;
-use crate::api_error::ApiError;
-use std::{error::Error, fmt::Display, fs, io, net::IpAddr, path::PathBuf, time::Duration};
-use taonet_chain::Code;
-use tokio_rustls::rustls::{
-    self,
-    pki_types::{CertificateDer, pem::PemObject},
+use crate::{
+    api_error::{ApiError, connect_error},
+    config::NodeFile,
+    error::ConfigError,
 };
+use std::{
+    fmt::Display,
+    fs,
+    net::IpAddr,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+use taonet_chain::Code;
+use tokio_rustls::rustls::pki_types::{CertificateDer, pem::PemObject};
 use tonic::{
     Request, Status,
     metadata::{Ascii, MetadataValue},
@@ -142,38 +149,15 @@ impl Access {
     }
 }
 
-/// Why the node at an address cannot be reached: its certificate is not trusted, it does not use TLS, or it does not
-/// answer.
-pub(crate) fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
-    let mut cause = error;
-    loop {
-        match (tls_error(cause), cause.source()) {
-            (Some(rustls::Error::InvalidMessage(_)), _) => {
-                let sentence = format!("the server at {address} does not use TLS");
-                let remedy = "Write http:// if the node serves clients unencrypted, as on this computer.";
-                return ApiError::new(Code::Unknown, "NoTls", sentence, remedy);
-            }
-            (Some(reason), _) => {
-                let sentence = format!("the certificate of {address} is not trusted: {reason}");
-                let remedy = "Name the node's certificate, or that of its signer, with --ca or in TAONET_CA. It must \
-                              be valid today and for the name in the address.";
-                return ApiError::new(Code::NotAuthorized, "Untrusted", sentence, remedy);
-            }
-            (None, Some(source)) => cause = source,
-            (None, None) => {
-                let sentence = format!("no node answers at {address}: {cause}");
-                let remedy =
-                    "Check that the network is up (`taonet ls`) and that the address (--rpc) is right.";
-                return ApiError::new(Code::Unknown, "Unreachable", sentence, remedy);
-            }
-        }
+impl NodeFile {
+    /// The address of the API and the credentials for it, for programs that can read the node's directory. The
+    /// certificate must be valid for that address.
+    pub fn api_access(&self, dir: &Path) -> Result<(String, Access), ConfigError> {
+        let scheme = if self.rpc.tls.is_some() { "https" } else { "http" };
+        let ca = self.rpc.tls.as_ref().map(|tls| dir.join(&tls.certificate));
+        let access = Access { token: self.token(dir)?, ca, insecure: self.rpc.insecure };
+        Ok((format!("{scheme}://{}", self.rpc.address), access))
     }
-}
-
-/// The TLS error that `error` is or contains; it is often wrapped in an I/O error.
-fn tls_error<'e>(error: &'e (dyn Error + 'static)) -> Option<&'e rustls::Error> {
-    let inner = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref);
-    error.downcast_ref().or_else(|| inner.and_then(|inner| inner.downcast_ref()))
 }
 
 #[cfg(test)]

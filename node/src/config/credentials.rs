@@ -9,7 +9,6 @@
 //! 3. If the power fails in between, the new node observes first. That is safe.
 
 use super::{Config, ConfigError, FILE_NAME, NodeFile, TlsSettings, read};
-use crate::client::Access;
 use std::{
     fs::{self, File},
     io::{self, Write},
@@ -109,16 +108,7 @@ impl Config {
 }
 
 impl NodeFile {
-    /// The address of the API and the credentials for it, for programs that can read the node's directory. The
-    /// certificate must be valid for that address.
-    pub fn api_access(&self, dir: &Path) -> Result<(String, Access), ConfigError> {
-        let scheme = if self.rpc.tls.is_some() { "https" } else { "http" };
-        let ca = self.rpc.tls.as_ref().map(|tls| dir.join(&tls.certificate));
-        let access = Access { token: self.token(dir)?, ca, insecure: self.rpc.insecure };
-        Ok((format!("{scheme}://{}", self.rpc.address), access))
-    }
-
-    fn token(&self, dir: &Path) -> Result<Option<String>, ConfigError> {
+    pub(crate) fn token(&self, dir: &Path) -> Result<Option<String>, ConfigError> {
         let Some(file) = &self.rpc.token else { return Ok(None) };
         let file = dir.join(file);
         let token = read_secret(&file, "write a token there, such as 32 random hex digits, mode 0600")?;

@@ -1,15 +1,22 @@
 //! Mines blocks as fast as the node can, until a goal is reached (see [`taonet_consensus::control`]).
 
-use crate::proto::{self, mine_request::Until};
-use std::time::{Duration, Instant};
+use super::{Driver, Origin};
+use crate::{
+    error::Error,
+    proto::{self, mine_request::Until},
+};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 use taonet_chain::{
-    DevOptions, Event, Keypair,
+    DevOptions, Event, Head, Keypair,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     keys::DEV_ACCOUNTS,
     ledger::issuance::issuance,
     state::StateRead,
 };
-use taonet_consensus::Committed;
+use taonet_consensus::{Committed, Control, MiningError, Outgoing, Step, Time};
 use taonet_subnets::amount::Tao;
 use tokio::sync::mpsc;
 
@@ -20,16 +27,78 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 const NUMBERED_AUTHORITIES: u16 = 128;
 
 /// The publicly known keys. Every authority of a development network has one of them.
-pub(super) fn development_keys() -> Vec<Keypair> {
+fn development_keys() -> Vec<Keypair> {
     let numbered = (0..NUMBERED_AUTHORITIES).map(DevOptions::authority_uri);
     let neurons = DEV_VALIDATORS.iter().map(|(uri, ..)| *uri).chain(DEV_MINERS.iter().map(|(uri, _)| *uri));
     let named = DEV_ACCOUNTS.into_iter().chain(neurons).map(str::to_owned);
     numbered.chain(named).filter_map(|uri| Keypair::from_uri(&uri).ok()).collect()
 }
 
+/// The state of block production on a development network.
+#[derive(Clone, Debug)]
+pub(crate) struct ControlStatus {
+    pub(crate) control: Control,
+    /// The time that the node's clock shows.
+    pub(crate) clock_ms: Time,
+    pub(crate) head: Head,
+    /// The height in progress; if there is none, the height of the last block.
+    pub(crate) started: u64,
+}
+
+impl Driver {
+    pub(super) fn control_status(&mut self) -> ControlStatus {
+        let now = self.clock.now();
+        let control = self.replica.control();
+        let agreement = self.replica.agreement();
+        let head = self.replica.head().clone();
+        let started = if agreement.step() == Step::Waiting { head.height } else { agreement.height() };
+        ControlStatus { control, clock_ms: control.clock(now), head, started }
+    }
+
+    pub(super) fn start_mining(
+        &mut self,
+        until: Until,
+        progress: mpsc::Sender<proto::Mined>,
+    ) -> Result<(), MiningError> {
+        let allowed = match self.mining {
+            Some(_) => Err(MiningError::InProgress),
+            None => self.replica.check_mining(&development_keys()),
+        };
+        if allowed.is_ok() {
+            self.mining = Some(Mining::new(until, progress, self.replica.store()));
+        }
+        allowed
+    }
+
+    /// Mines the next block, and stops mining when the goal is reached.
+    pub(super) async fn mine(&mut self) -> Result<(), Error> {
+        let Some(mut mining) = self.mining.take() else { return Ok(()) };
+        let mut out = Vec::new();
+        let mined = self.replica.mine(self.clock.now(), &mining.keys, &mut out);
+        let committed = out.iter().find_map(|outgoing| match outgoing {
+            Outgoing::Committed(committed) => Some(Arc::clone(committed)),
+            _ => None,
+        });
+        self.check_invariants()?;
+        self.carry_out(out, Origin::Driver).await?;
+        if let Some(committed) = &committed {
+            mining.count(committed, self.replica.store());
+        }
+        if mined.is_ok() && !mining.is_over(self.replica.store()) {
+            self.mining = Some(mining);
+            return Ok(());
+        }
+        let mut out = Vec::new();
+        self.replica.finish_mining(self.clock.now(), &mut out);
+        self.carry_out(out, Origin::Driver).await?;
+        mining.finish(committed.as_deref()).await;
+        Ok(())
+    }
+}
+
 /// Mining in progress.
 pub(super) struct Mining {
-    pub(super) keys: Vec<Keypair>,
+    keys: Vec<Keypair>,
     until: Until,
     /// The block emission before the halving.
     emission: Tao,
@@ -40,14 +109,14 @@ pub(super) struct Mining {
 }
 
 impl Mining {
-    pub(super) fn new(until: Until, client: mpsc::Sender<proto::Mined>, state: &dyn StateRead) -> Mining {
+    fn new(until: Until, client: mpsc::Sender<proto::Mined>, state: &dyn StateRead) -> Mining {
         let emission = issuance(state).block_emission;
         let keys = development_keys();
         Mining { keys, until, emission, blocks: 0, epochs: 0, client, reported: Instant::now() }
     }
 
     /// Counts a mined block, and sometimes reports to the client; a slow client misses some reports.
-    pub(super) fn count(&mut self, committed: &Committed, state: &dyn StateRead) {
+    fn count(&mut self, committed: &Committed, state: &dyn StateRead) {
         self.blocks += 1;
         // Before the first block nothing has been emitted.
         if self.emission.is_zero() {
@@ -65,7 +134,7 @@ impl Mining {
     }
 
     /// Whether the goal is reached, or the client has left.
-    pub(super) fn is_over(&self, state: &dyn StateRead) -> bool {
+    fn is_over(&self, state: &dyn StateRead) -> bool {
         // At least one block is mined.
         let reached = match &self.until {
             Until::Blocks(count) => self.blocks >= *count,
@@ -76,7 +145,7 @@ impl Mining {
     }
 
     /// Sends the last report.
-    pub(super) async fn finish(self, last: Option<&Committed>) {
+    async fn finish(self, last: Option<&Committed>) {
         if let Some(committed) = last {
             // The client may have left.
             let _ = self.client.send(self.progress(committed, true)).await;

@@ -6,9 +6,10 @@ use super::{
 };
 use crate::{
     api_error::ApiError,
-    driver::Progress,
-    proto::{self, get_block_request::Block},
+    proto,
+    proto::get_block_request::Block,
     store::{Results, View},
+    telemetry::Progress,
 };
 use futures::{Stream, stream};
 use serde_json::Value;

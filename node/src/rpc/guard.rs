@@ -61,7 +61,7 @@ pub(crate) struct Guard {
 }
 
 impl Guard {
-    pub(super) fn new(token: Option<&str>, is_open: bool) -> Guard {
+    pub(crate) fn new(token: Option<&str>, is_open: bool) -> Guard {
         Guard { token: token.map(hashed), is_open }
     }
 

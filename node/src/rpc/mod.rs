@@ -32,11 +32,9 @@ use crate::{
     api_error::ApiError,
     config::ApiCredentials,
     connections::ConnectionLimiter,
-    driver::{self, Progress},
-    proto,
+    driver, proto,
     store::{Checkpoints, Reader, Revert, View},
-    substrate,
-    telemetry::Metrics,
+    telemetry::{Metrics, Progress},
 };
 use axum::{
     Router,
@@ -135,40 +133,25 @@ macro_rules! grpc_service {
 }
 use grpc_service;
 
-/// Serves clients on `listener`, and the tools of the public network on `substrate`, until the driver has ended. When
-/// this returns, the API no longer uses the database.
+/// Serves clients on `listener` until the driver has ended.
 pub(crate) async fn serve(
     listener: TcpListener,
-    substrate: Option<TcpListener>,
     context: Arc<Context>,
-    reader: Reader,
-    credentials: ApiCredentials,
+    reader: Arc<StateReader>,
+    history: Arc<History>,
+    ApiCredentials { token, tls }: ApiCredentials,
 ) {
-    let ApiCredentials { token, tls } = credentials;
-    let limiter = ConnectionLimiter::new(server::CONNECTION_LIMITS);
-    let reader = Arc::new(StateReader::new(reader, Arc::clone(&limiter)));
     let mut progress = context.progress.clone();
     let stop = async move { while progress.changed().await.is_ok() {} };
-    let is_local =
-        |listener: &TcpListener| listener.local_addr().is_ok_and(|address| address.ip().is_loopback());
-    let is_open = |listener| is_local(listener) && token.is_none();
-    let guard = Guard::new(token.as_deref(), is_open(&listener) && tls.is_none());
-    let history = Arc::<History>::default();
-    let endpoint = substrate::Endpoint {
-        context: Arc::clone(&context),
-        reader: Arc::clone(&reader),
-        history: Arc::clone(&history),
-        guard: Guard::new(token.as_deref(), substrate.as_ref().is_some_and(is_open)),
-    };
-    let router = router(context, Arc::clone(&reader), history).await;
-    let router = router.layer(from_fn_with_state(guard, guard::check));
-    let tools = async {
-        if let Some(listener) = substrate {
-            substrate::serve(listener, Arc::new(endpoint)).await;
-        }
-    };
-    tokio::join!(server::serve(listener, tls, router, limiter, stop), tools);
-    reader.close().await;
+    let guard = Guard::new(token.as_deref(), is_local(&listener) && token.is_none() && tls.is_none());
+    let limiter = Arc::clone(&reader.limiter);
+    let router = router(context, reader, history).await.layer(from_fn_with_state(guard, guard::check));
+    server::serve(listener, tls, router, limiter, stop).await;
+}
+
+/// Whether only this computer can reach a listener.
+pub(crate) fn is_local(listener: &TcpListener) -> bool {
+    listener.local_addr().is_ok_and(|address| address.ip().is_loopback())
 }
 
 async fn router(context: Arc<Context>, reader: Arc<StateReader>, history: Arc<History>) -> Router {
@@ -242,13 +225,13 @@ pub(crate) struct StateReader {
 }
 
 impl StateReader {
-    fn new(reader: Reader, limiter: Arc<ConnectionLimiter>) -> StateReader {
+    pub(crate) fn new(reader: Reader) -> StateReader {
         StateReader {
             reader: Mutex::new(Some(reader)),
             waiting: Semaphore::new(MAX_READS),
             running: Arc::new(Semaphore::new(CONCURRENT_READS)),
             streams: Arc::new(Semaphore::new(MAX_STREAMS)),
-            limiter,
+            limiter: ConnectionLimiter::new(server::CONNECTION_LIMITS),
         }
     }
 
@@ -293,7 +276,7 @@ impl StateReader {
     }
 
     /// Ends all reads. When this returns, the API no longer uses the database.
-    async fn close(&self) {
+    pub(crate) async fn close(&self) {
         self.lock().take();
         // All permits are free only when nothing reads.
         let _all = self.running.acquire_many(CONCURRENT_READS as u32).await;

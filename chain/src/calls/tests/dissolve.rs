@@ -109,7 +109,7 @@ fn a_dissolved_subnet_leaves_only_the_inheritance() {
     assert!(neurons::registrations(&state, &account("//m1")).is_empty());
     // No table has an entry for the subnet, except the two that outlive it.
     let kept = [prefix("CREATIONS"), prefix("REMAINS")];
-    for table in tables::ALL {
+    for table in tables() {
         let left = state.scan(&[table.prefix]).filter(|(key, _)| (table.subnet)(key) == Some(1)).count();
         assert_eq!(left, usize::from(kept.contains(&table.prefix)), "{}", table.name);
     }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    ledger::{params::TRIM, subnets::Creation},
+    ledger::{params::TRIM, registration, subnets::Creation},
     query,
 };
 
@@ -477,10 +477,10 @@ fn a_new_neuron_starts_without_weights_in_every_mechanism() {
     two(&mut state);
     call(&mut state, 5, "//val-b", &score(1, &[3, 4], &[1, 1])).expect("works");
     call(&mut state, 5, "//m1", &score(1, &[3], &[1])).expect("works");
-    neurons::replace(&mut state, 1, 3, &account("//new"), 9);
+    registration::replace(&mut state, 1, 3, &account("//new"), 9);
     assert_eq!(epochs::weights(&state, 4_097, 1), [(3, 0), (4, 65_535)]);
     assert!(epochs::weights(&state, 4_097, 3).is_empty());
     assert_eq!(epochs::last_update(&state, 4_097)[3], 9);
-    neurons::append(&mut state, 1, &account("//newer"), 10);
+    registration::append(&mut state, 1, &account("//newer"), 10);
     assert_eq!(epochs::last_update(&state, 4_097)[8], 10);
 }

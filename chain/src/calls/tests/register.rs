@@ -1,7 +1,7 @@
 //! Registrations: by burn, by work, and on root.
 
 use super::*;
-use crate::ledger::registration::WORK_WINDOW;
+use crate::ledger::{registration, registration::WORK_WINDOW};
 use taonet_subnets::registration::historic::Work;
 
 fn register(netuid: u16, hotkey: &str) -> Call {
@@ -288,7 +288,7 @@ fn work_on_each_of_the_last_three_blocks_pays_once() {
     // Even a hotkey that has lost its slot cannot show the same work again.
     with_params(&mut state, |params| params.max_allowed_uids = 11);
     for number in 2..5 {
-        neurons::replace(&mut state, 1, 10, &account("//other"), 5);
+        registration::replace(&mut state, 1, 10, &account("//other"), 5);
         assert_eq!(
             call(&mut state, 5, "//new4", &solved("//new4", 4)),
             Err(CallError::InvalidSeal),

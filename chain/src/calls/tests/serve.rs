@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     AxonInfo, PrometheusInfo, admit,
     call::{Field, MAX_CERTIFICATE_BYTES},
-    ledger::{identities::Commitment, neurons::Certificate},
+    ledger::{identities::Commitment, neurons::Certificate, registration},
 };
 
 const LOOPBACK: u128 = 0x7f00_0001;
@@ -153,7 +153,7 @@ fn publications_end_with_the_slot() {
     publish(&mut state, "//m2");
     assert_eq!((published(&state, "//m1"), published(&state, "//m2")), (3, 3));
     let uid = neurons::uid(&state, 1, &account("//m1")).expect("a slot");
-    neurons::replace(&mut state, 1, uid, &account("//fresh"), 2);
+    registration::replace(&mut state, 1, uid, &account("//fresh"), 2);
     assert_eq!((published(&state, "//m1"), published(&state, "//fresh")), (0, 0));
     neurons::rename(&mut state, 1, &account("//m2"), &account("//newer"));
     assert_eq!((published(&state, "//m2"), published(&state, "//newer")), (0, 3));

@@ -1,7 +1,10 @@
 //! Swaps of hotkeys and coldkeys.
 
 use super::*;
-use crate::ledger::swaps::{self, Announcement, coldkey_hash};
+use crate::ledger::{
+    registration,
+    swaps::{self, Announcement, coldkey_hash},
+};
 
 pub(super) fn hotkey(old: &str, new: &str, netuid: Option<u16>) -> Call {
     Call::SwapHotkey { hotkey: account(old), new_hotkey: account(new), netuid }
@@ -62,7 +65,7 @@ fn errors_of_hotkeys() {
                 "registered",
                 |state| {
                     stakes::own(state, &account("//new"), &account("//Alice"));
-                    neurons::append(state, 1, &account("//new"), 3);
+                    registration::append(state, 1, &account("//new"), 3);
                 },
                 "//Alice",
                 hotkey("//val-a", "//new", None),

@@ -18,21 +18,14 @@
 //!    unless it had four ninths of the power and could stop the network anyway.
 //! 7. While `max_missed_slots` is 0, nothing is counted.
 
-use super::{authorities, era, install, served, served_since};
+use super::{JAIL, MISSED_SLOTS, OFFENSES, authorities, era, install, served, served_since};
 use crate::{
     authority::{AuthorityId, AuthoritySet, ConsensusMode},
     block::BlockContext,
     crypto::{AccountId, Hash},
     error::CallError,
     event::{AuthorityJailed, Event},
-    ledger::{
-        accounts, issuance,
-        params::{self, Limits},
-        pools::{self, Position},
-        stakes,
-        subnets::ROOT,
-        tables::{JAIL, MISSED_SLOTS, OFFENSES},
-    },
+    ledger::{accounts, issuance, params, params::Limits, pools, pools::Position, stakes, subnets::ROOT},
     state::{Overlay, StateRead},
     vote::{Evidence, Network},
 };

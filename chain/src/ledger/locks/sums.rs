@@ -8,13 +8,10 @@
 //!    conviction that it would have gained since its last change, and the decay of its mass (matches subtensor). If
 //!    `exact_lock_sums` is on, the sum is rolled as well.
 
-use super::{Class, class, difference, empty, is_empty, sum};
+use super::{Class, HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS, class, difference, empty, is_empty, sum};
 use crate::{
     crypto::AccountId,
-    ledger::{
-        params, subnets,
-        tables::{HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS},
-    },
+    ledger::{params, subnets},
     state::{Overlay, StateRead},
 };
 use std::collections::BTreeMap;
