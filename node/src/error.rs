@@ -22,21 +22,19 @@ const WIDTH: usize = 100;
 
 /// An error message for people: what is wrong, then what to try, wrapped at [`WIDTH`] characters.
 pub fn report(what: &str, remedy: &str) -> String {
-    wrapped("error: ", what) + &wrapped("try:   ", remedy)
+    wrap("error: ", 7, what) + &wrap("try:   ", 7, remedy)
 }
 
-/// Wraps `text` and indents its lines by the length of `label`. A word that is longer than a line stays whole.
-fn wrapped(label: &str, text: &str) -> String {
-    let mut lines = String::new();
-    let mut line = label.to_owned();
+/// `start` and the words of a text, in lines of at most 100 columns. All but the first are indented.
+pub fn wrap(start: &str, indent: usize, text: &str) -> String {
+    let (mut lines, mut line, mut is_empty) = (String::new(), start.to_owned(), true);
     for word in text.split_whitespace() {
-        if line.len() > label.len() && line.chars().count() + word.chars().count() >= WIDTH {
-            lines += line.trim_end();
-            lines.push('\n');
-            line = " ".repeat(label.len());
+        if !is_empty && line.chars().count() + word.chars().count() >= WIDTH {
+            lines = lines + line.trim_end() + "\n";
+            line = " ".repeat(indent);
         }
-        line += word;
-        line.push(' ');
+        line = line + word + " ";
+        is_empty = false;
     }
     lines + line.trim_end() + "\n"
 }

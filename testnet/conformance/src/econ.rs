@@ -12,12 +12,12 @@ mod run;
 mod state;
 
 use super::{
-    Cases, Error, Outcome, Report,
+    Cases, Outcome, Report,
     record::{Fields, Results, object, read, results},
 };
 use pool::{pool, share_pool_sequence};
 use serde_json::Value;
-use std::path::Path;
+use std::{io, path::Path};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     claims,
@@ -39,7 +39,7 @@ use taonet_subnets::{
 ///
 /// # Errors
 /// If the directory cannot be read or has no JSON file. Errors inside a file are in the report.
-pub fn econ(dir: &Path) -> Result<Report, Error> {
+pub fn econ(dir: &Path) -> io::Result<Report> {
     super::run(dir, true, check_file)
 }
 

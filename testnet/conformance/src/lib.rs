@@ -18,10 +18,7 @@ pub use yuma::yuma;
 
 use record::{Fields, Results};
 use serde_json::Value;
-use std::{
-    fmt, fs, io,
-    path::{Path, PathBuf},
-};
+use std::{fmt, fs, io, path::Path};
 
 /// One difference between a golden vector and this implementation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,16 +74,6 @@ impl fmt::Display for Report {
     }
 }
 
-/// Why nothing could be run at all.
-#[derive(Debug, thiserror::Error)]
-#[allow(missing_docs)]
-pub enum Error {
-    #[error("cannot read the directory {path}: {source}. Give the directory that holds the JSON files.")]
-    Directory { path: PathBuf, source: io::Error },
-    #[error("no JSON file in {path}. Give the directory that holds the JSON files.")]
-    Empty { path: PathBuf },
-}
-
 /// Why a case or a file cannot be run; reported as a failure.
 #[derive(Debug)]
 pub(crate) struct Malformed(String);
@@ -101,8 +88,10 @@ type Outcome<T = ()> = Result<T, Malformed>;
 
 /// Runs all JSON files of `dir` in the order of their names; `check` runs the cases of one file. With `strict`, a case
 /// that has a field without a meaning fails.
-fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outcome) -> Result<Report, Error> {
-    let unreadable = |source| Error::Directory { path: dir.to_owned(), source };
+fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outcome) -> io::Result<Report> {
+    let failed = |what| io::Error::other(format!("{what}. Give the directory that holds the JSON files."));
+    let unreadable =
+        |error: io::Error| failed(format!("cannot read the directory {}: {error}", dir.display()));
     let mut paths = Vec::new();
     for entry in fs::read_dir(dir).map_err(unreadable)? {
         let path = entry.map_err(unreadable)?.path();
@@ -111,7 +100,7 @@ fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outco
         }
     }
     if paths.is_empty() {
-        return Err(Error::Empty { path: dir.to_owned() });
+        return Err(failed(format!("no JSON file in {}", dir.display())));
     }
     paths.sort();
     let mut report = Report::default();

@@ -1,9 +1,9 @@
 //! The golden vectors of the project, and what the runner reports for wrong files.
 
-use super::{Error, Report, econ, yuma};
+use super::{Report, econ, yuma};
 use serde_json::{Value, json};
 use std::{
-    fs,
+    fs, io,
     path::{Path, PathBuf},
 };
 
@@ -18,7 +18,7 @@ fn vectors(kind: &str) -> PathBuf {
 }
 
 /// Runs one file of this content.
-fn report_of(run: fn(&Path) -> Result<Report, Error>, content: &str) -> Report {
+fn report_of(run: fn(&Path) -> io::Result<Report>, content: &str) -> Report {
     let folder = tempfile::tempdir().expect("a temporary folder");
     fs::write(folder.path().join("any_name.json"), content).expect("a writable folder");
     run(folder.path()).expect("the folder has a file")
@@ -89,8 +89,10 @@ fn unknown_parts_of_an_epoch_are_failures() {
 #[test]
 fn a_directory_without_vectors_is_an_error() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    assert!(matches!(yuma(folder.path()), Err(Error::Empty { .. })));
-    assert!(matches!(yuma(&folder.path().join("nowhere")), Err(Error::Directory { .. })));
+    assert!(yuma(folder.path()).is_err_and(|error| error.to_string().starts_with("no JSON file")));
+    assert!(
+        yuma(&folder.path().join("nowhere")).is_err_and(|error| error.to_string().starts_with("cannot read"))
+    );
 }
 
 #[test]

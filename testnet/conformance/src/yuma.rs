@@ -3,11 +3,11 @@
 mod epoch;
 
 use super::{
-    Cases, Error, Malformed, Outcome, Report,
+    Cases, Malformed, Outcome, Report,
     record::{Fields, Results, object, read, results},
 };
 use serde_json::Value;
-use std::path::Path;
+use std::{io, path::Path};
 use taonet_subnets::{
     fixed::I32F32,
     yuma::{
@@ -25,7 +25,7 @@ use taonet_subnets::{
 ///
 /// # Errors
 /// If the directory cannot be read or has no JSON file. Errors inside a file are in the report.
-pub fn yuma(dir: &Path) -> Result<Report, Error> {
+pub fn yuma(dir: &Path) -> io::Result<Report> {
     super::run(dir, false, |cases, root| {
         if root["schema"] != 1 {
             return Err("its schema is not 1, the only one this version understands".into());

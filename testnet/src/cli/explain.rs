@@ -15,11 +15,14 @@ use taonet_node::{
     cli::Global,
     client::{BlockingClient, PastState},
 };
-use taonet_simulator::explain::{
-    self, Names, Record, Witness,
-    epoch::{Epoch, NoEpoch, epoch},
-    price::Order,
-    screen,
+use taonet_simulator::{
+    explain,
+    explain::{
+        ExplainError, Names, Record, Witness,
+        epoch::{Epoch, epoch},
+        price::Order,
+        screen,
+    },
 };
 use taonet_subnets::amount::Tao;
 
@@ -163,11 +166,10 @@ impl OneEpoch {
         self.print(&told, global.into())
     }
 
-    fn no_epoch(&self, error: NoEpoch, before: &PastState<'_>, last: u64) -> CliError {
+    fn no_epoch(&self, error: ExplainError, before: &PastState<'_>, last: u64) -> CliError {
         match error {
-            NoEpoch::Disagrees(what) => disagreement(what),
-            NoEpoch::NoMechanism(..) => CliError::new(error, "Leave out --mechanism for the first one."),
-            NoEpoch::NotThen(..) => {
+            ExplainError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism for the first one."),
+            ExplainError::NoEpoch(..) => {
                 let earlier =
                     subnets::state_of(before, self.netuid).map(|subnet| subnet.clock.last_step_block);
                 let earlier = earlier.filter(|block| *block > 0);
@@ -176,6 +178,7 @@ impl OneEpoch {
                 let hint = format!("{earlier}The last one ran in block {last}. Name one with --block.");
                 CliError::new(error, &hint)
             }
+            _ => disagreement(error),
         }
     }
 

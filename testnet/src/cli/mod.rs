@@ -7,6 +7,7 @@
 
 mod commands;
 mod dev;
+mod exit_code;
 mod explain;
 mod fork;
 mod keys;

@@ -7,6 +7,10 @@
 //! 3. Every error comes with a hint.
 //! 4. No line is wider than [`WIDTH`] columns, unless a word or a cell must stay whole.
 
+pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome};
+pub(super) use taonet_node::error::wrap;
+pub(super) use taonet_simulator::explain::screen::grouped;
+
 use crate::screen::{Screen, WIDTH};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -19,38 +23,6 @@ use std::{
 use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global};
 use tokio::{io::Interest, net::unix::pipe::Sender};
-
-/// The exit code of a command that was used in a wrong way, or that could not do its work.
-pub(super) const EXIT_USAGE: u8 = 2;
-/// The exit code of a command that Ctrl-C ended: 128 and the number of the signal, as in shells.
-pub(super) const EXIT_INTERRUPTED: u8 = 130;
-
-/// The result of a command: its exit code, or an error.
-pub(super) type Outcome = Result<ExitCode, CliError>;
-
-/// Why a command failed, and its exit code.
-#[derive(Debug)]
-pub(super) struct CliError {
-    pub(super) error: ApiError,
-    pub(super) exit_code: u8,
-}
-
-impl CliError {
-    /// An error with exit code 1.
-    pub(super) fn new(message: impl Display, hint: &str) -> CliError {
-        ApiError::new(Code::Unknown, "CommandFailed", message, hint).into()
-    }
-
-    pub(super) fn exit_code(self, exit_code: u8) -> CliError {
-        CliError { exit_code, ..self }
-    }
-}
-
-impl From<ApiError> for CliError {
-    fn from(error: ApiError) -> CliError {
-        CliError { error, exit_code: 1 }
-    }
-}
 
 /// The error as people read it. Log lines below its first line stay as they are.
 impl Display for CliError {
@@ -183,20 +155,6 @@ fn unfold(value: Value) -> Value {
         Value::Object(fields) => Value::Object(fields.into_iter().map(field).collect::<Map<_, _>>()),
         other => other,
     }
-}
-
-/// `start` and the words of a text, in lines of at most [`WIDTH`] columns. All but the first are indented.
-pub(super) fn wrap(start: &str, indent: usize, text: &str) -> String {
-    let (mut lines, mut line, mut is_empty) = (String::new(), start.to_owned(), true);
-    for word in text.split_whitespace() {
-        if !is_empty && length(&line) + length(word) >= WIDTH {
-            lines = lines + line.trim_end() + "\n";
-            line = " ".repeat(indent);
-        }
-        line = line + word + " ";
-        is_empty = false;
-    }
-    lines + line.trim_end() + "\n"
 }
 
 /// How the cells of a column are aligned and shortened.
@@ -346,13 +304,6 @@ pub(super) fn compact(units: u64) -> String {
         1_000_000..100_000_000 => format!("{}.{:02}k", hundredths / 100_000, hundredths / 1_000 % 100),
         _ => format!("{}.{:02}M", hundredths / 100_000_000, hundredths / 1_000_000 % 100),
     }
-}
-
-/// A number with commas between thousands.
-pub(super) fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
-    groups.collect::<Vec<_>>().join(",")
 }
 
 /// A share of 65,535 as a decimal: `0.5000`.

@@ -31,15 +31,13 @@ use taonet_node::{
 };
 use taonet_p2p::LinkFaults;
 use taonet_simulator::{
-    harness::{
-        MinerSetup, RemoteChain, Setup, View,
-        keys::{self, KeyName},
-    },
+    harness::{MinerSetup, RemoteChain, Setup, View, keys, keys::KeyName},
     scenario::{
         Backend, BackendError, Checked, ScenarioError, backend,
-        file::{Action, Layer, LinkSettings, Scenario},
+        file::{Action, Layer, Scenario},
         validate,
     },
+    sim::Link,
 };
 use tokio::{
     runtime::{Builder, Runtime},
@@ -325,14 +323,14 @@ fn first_miners(setup: &Setup) -> Vec<AccountId> {
 }
 
 /// The settings of a link in the form that nodes accept.
-fn link_of(link: &LinkSettings) -> LinkFaults {
+fn link_of(link: &Link) -> LinkFaults {
     // More than 100 % is refused like 100 %.
     let loss_ppm = u32::try_from(link.loss_percent.saturating_mul(10_000)).unwrap_or(u32::MAX);
     let (latency, jitter) = (Duration::from_millis(link.latency_ms), Duration::from_millis(link.jitter_ms));
     LinkFaults { latency, jitter, loss_ppm, ..LinkFaults::default() }
 }
 
-fn change(link: &LinkSettings) -> Change {
+fn change(link: &Link) -> Change {
     let LinkFaults { latency, jitter, loss_ppm, .. } = link_of(link);
     Change { passage: None, latency: Some(latency), jitter: Some(jitter), loss_ppm: Some(loss_ppm) }
 }

@@ -7,7 +7,7 @@
 //! 3. Root dividends that the block claims automatically were set aside earlier, so they are not part of the emission.
 //!    They are listed because the same step claims them.
 
-use super::{Disagreement, Witness, long_decimal, wide_decimal, witness::adds_up};
+use super::{ExplainError, Witness, long_decimal, wide_decimal, witness::adds_up};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -141,7 +141,7 @@ pub struct SetAside {
 ///
 /// # Errors
 /// The parts do not add up.
-pub fn emission(witness: &Witness, state: &dyn StateRead) -> Result<Emission, Disagreement> {
+pub fn emission(witness: &Witness, state: &dyn StateRead) -> Result<Emission, ExplainError> {
     let mut emission =
         Emission { block: witness.block, entries_checked: witness.entries, ..Emission::default() };
     let mut subnets = BTreeMap::new();
@@ -239,7 +239,7 @@ fn price_of(moving_price: I96F32) -> f64 {
     long_decimal(moving_price.convert::<U64F64>())
 }
 
-fn check(emission: &Emission) -> Result<(), Disagreement> {
+fn check(emission: &Emission) -> Result<(), ExplainError> {
     let Emission { block, minted, tao_in, spent, refused, destroyed, .. } = *emission;
     adds_up(format!("the TAO of block {block}"), &[tao_in, spent, refused, destroyed], minted)?;
     emission.subnets.iter().try_for_each(|subnet| {

@@ -7,7 +7,7 @@
 //!    Anything else is a disagreement with the chain.
 
 use super::{
-    Disagreement, Names, Witness, decimal, ratio, wide_decimal,
+    ExplainError, Names, Witness, decimal, ratio, wide_decimal,
     witness::{Ran, adds_up},
 };
 use serde::Serialize;
@@ -233,20 +233,6 @@ pub struct Unearned {
     pub because: &'static str,
 }
 
-/// Why there is no explanation.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoEpoch {
-    /// No epoch of this subnet ran in this block.
-    #[error("no epoch of subnet {0} ran in block {1}")]
-    NotThen(u16, u64),
-    /// The subnet does not have this mechanism.
-    #[error("subnet {0} has no mechanism {1}")]
-    NoMechanism(u16, usize),
-    /// The explanation disagrees with the chain.
-    #[error(transparent)]
-    Disagrees(#[from] Disagreement),
-}
-
 /// Explains one mechanism of the epoch that a subnet ran in a block. `before` is the state before that block.
 ///
 /// # Errors
@@ -257,10 +243,10 @@ pub fn epoch(
     netuid: u16,
     mechanism: usize,
     names: &Names,
-) -> Result<Epoch, NoEpoch> {
+) -> Result<Epoch, ExplainError> {
     let ran = witness.epochs.iter().find(|ran| ran.netuid == netuid);
-    let ran = ran.ok_or(NoEpoch::NotThen(netuid, witness.block))?;
-    let ballots = ran.ballots.get(mechanism).ok_or(NoEpoch::NoMechanism(netuid, mechanism))?;
+    let ran = ran.ok_or(ExplainError::NoEpoch(netuid, witness.block))?;
+    let ballots = ran.ballots.get(mechanism).ok_or(ExplainError::NoMechanism(netuid, mechanism))?;
     let Combined { parts: mechanisms, incentive, .. } = run_again(ran)?;
     let mut steps = Steps::default();
     let output = yuma::epoch_traced(&ran.subnet, ballots, ran.block, at(&mechanisms, mechanism), &mut steps);
@@ -293,7 +279,7 @@ pub fn epoch(
 }
 
 /// Runs an epoch on its recorded input, and compares the result with what it paid.
-fn run_again(ran: &Ran) -> Result<Combined, Disagreement> {
+fn run_again(ran: &Ran) -> Result<Combined, ExplainError> {
     let split = ran.split.as_deref();
     let combined = mechanisms::epochs(&ran.subnet, &ran.ballots, split, ran.block, ran.emission);
     let paid = combined.total.server_emission.iter().zip(&combined.total.validator_emission);
@@ -301,7 +287,7 @@ fn run_again(ran: &Ran) -> Result<Combined, Disagreement> {
         (server, validator) != (earned.incentive.units(), earned.dividend)
     });
     match differs {
-        Some(uid) => Err(Disagreement::Epoch { netuid: ran.netuid, uid }),
+        Some(uid) => Err(ExplainError::Epoch { netuid: ran.netuid, uid }),
         None => Ok(combined),
     }
 }
@@ -440,7 +426,7 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
 
 /// Finds what nobody earned, and what was left by rounding. `idle` is the alpha of mechanisms in which no miner earned
 /// anything.
-fn balance(epoch: &mut Epoch, idle: u64) -> Result<(), Disagreement> {
+fn balance(epoch: &mut Epoch, idle: u64) -> Result<(), ExplainError> {
     epoch.unearned = unearned(epoch, idle);
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
     let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;

@@ -4,7 +4,7 @@
 //! 1. An explanation is not a second model of the chain. A block is executed again on the state before it by the code
 //!    of the chain ([`witness`]), which reports what it does. Epochs run again with a trace.
 //! 2. All results are compared with what the chain has: receipts, events, and every state entry that the block changed.
-//!    An explanation that disagrees with the chain is an error ([`Disagreement`]), never a text.
+//!    An explanation that disagrees with the chain is an error ([`ExplainError`]), never a text.
 //! 3. The parts of an amount add up to the last unit. The remainder of rounding has its own line.
 //! 4. Amounts are integers of base units in the data. Ratios are decimals for reading.
 //!
@@ -21,7 +21,7 @@ pub mod witness;
 #[cfg(test)]
 mod tests;
 
-pub use witness::{Disagreement, Record, Witness, witness};
+pub use witness::{ExplainError, Record, Witness, witness};
 
 use std::collections::BTreeMap;
 use taonet_chain::{

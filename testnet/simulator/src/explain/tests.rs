@@ -1,9 +1,9 @@
 //! Explanations of a real chain in memory: they agree with it, add up, and notice when it is tampered with.
 
 use super::{
-    Disagreement, Names, Record, Witness,
+    ExplainError, Names, Record, Witness,
     emission::{Emission, emission},
-    epoch::{Epoch, NoEpoch, epoch},
+    epoch::{Epoch, epoch},
     price::{Order, price},
     screen, witness,
 };
@@ -118,7 +118,7 @@ fn every_block_is_explained_to_the_last_unit() {
                 epochs += 1;
                 balances_agree(seen, &told);
             }
-            Err(error) => assert_eq!(error, NoEpoch::NotThen(DEV_NETUID, witness.block)),
+            Err(error) => assert_eq!(error, ExplainError::NoEpoch(DEV_NETUID, witness.block)),
         }
     });
     assert_eq!(epochs, 3);
@@ -264,15 +264,15 @@ fn an_explanation_that_disagrees_with_the_chain_is_an_error() {
     let (before, after, record) = (&seen.before, &seen.chain.state, &seen.record);
     let mut fewer = record.clone();
     fewer.events.pop();
-    assert_eq!(again(before, after, &fewer), Disagreement::Events(20));
+    assert_eq!(again(before, after, &fewer), ExplainError::Events(20));
     let mut lighter = record.clone();
     lighter.receipts.clear();
-    assert_eq!(again(before, after, &lighter), Disagreement::Receipts(20));
-    assert!(matches!(again(before, before, record), Disagreement::State { block: 20, .. }));
+    assert_eq!(again(before, after, &lighter), ExplainError::Receipts(20));
+    assert!(matches!(again(before, before, record), ExplainError::State { block: 20, .. }));
     let mut witness = seen.witness();
     witness.epochs[0].emission += 1_000;
     let told = epoch(&witness, before, DEV_NETUID, 0, &Names::dev());
-    assert!(matches!(told, Err(NoEpoch::Disagrees(Disagreement::Epoch { .. }))), "{told:?}");
+    assert!(matches!(told, Err(ExplainError::Epoch { .. })), "{told:?}");
 }
 
 fn account(uri: &str) -> AccountId {
@@ -315,7 +315,7 @@ fn child_keys_and_mechanisms_are_part_of_the_explanation() {
     let witness = seen.witness();
     let of = |mechanism| epoch(&witness, &seen.before, DEV_NETUID, mechanism, &Names::dev());
     let (first, second) = (of(0).expect("an epoch ran"), of(1).expect("it has two"));
-    assert_eq!(of(2), Err(NoEpoch::NoMechanism(DEV_NETUID, 2)));
+    assert_eq!(of(2), Err(ExplainError::NoMechanism(DEV_NETUID, 2)));
     balances_agree(&seen, &first);
     assert_eq!((&first.payments, &first.sums), (&second.payments, &second.sums));
     assert_eq!(first.mechanisms.iter().sum::<u64>(), first.pending.total() - first.pending.owner);

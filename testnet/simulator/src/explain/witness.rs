@@ -65,10 +65,14 @@ pub struct Witness {
     pub receipts: usize,
 }
 
-/// A difference between an explanation and the chain. Either this program or the data of the node is broken.
+/// Why there is no explanation. All variants but the first two mean that this program and the chain disagree.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Disagreement {
+pub enum ExplainError {
+    #[error("no epoch of subnet {0} ran in block {1}")]
+    NoEpoch(u16, u64),
+    #[error("subnet {0} has no mechanism {1}")]
+    NoMechanism(u16, usize),
     /// The block cannot be executed on the state before it.
     #[error("block {0} cannot be executed on the state before it: {1}")]
     Block(u64, BlockError),
@@ -101,7 +105,7 @@ pub fn witness(
     before: &dyn StateRead,
     after: &dyn StateRead,
     record: &Record,
-) -> Result<Witness, Disagreement> {
+) -> Result<Witness, ExplainError> {
     let block = record.block.header.height;
     let (mut notes, ran) = (Vec::new(), RefCell::new(Vec::new()));
     let run_epoch = |state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha| {
@@ -114,16 +118,16 @@ pub fn witness(
         earnings
     };
     let replayed = replay(network, before, &record.block, &run_epoch, &mut notes)
-        .map_err(|error| Disagreement::Block(block, error))?;
+        .map_err(|error| ExplainError::Block(block, error))?;
     if replayed.receipts != record.receipts {
-        return Err(Disagreement::Receipts(block));
+        return Err(ExplainError::Receipts(block));
     }
     if replayed.events != record.events {
-        return Err(Disagreement::Events(block));
+        return Err(ExplainError::Events(block));
     }
     for (key, value) in &replayed.changes {
         if after.get(key) != *value {
-            return Err(Disagreement::State { block, key: key.clone() });
+            return Err(ExplainError::State { block, key: key.clone() });
         }
     }
     Ok(Witness {
@@ -137,7 +141,7 @@ pub fn witness(
 }
 
 /// Checks that the parts of an amount add up.
-pub(super) fn adds_up(what: String, parts: &[u64], whole: u64) -> Result<(), Disagreement> {
+pub(super) fn adds_up(what: String, parts: &[u64], whole: u64) -> Result<(), ExplainError> {
     let (parts, whole) = (parts.iter().map(|part| u128::from(*part)).sum(), whole.into());
-    if parts == whole { Ok(()) } else { Err(Disagreement::Sum { what, parts, whole }) }
+    if parts == whole { Ok(()) } else { Err(ExplainError::Sum { what, parts, whole }) }
 }

@@ -1,7 +1,7 @@
 //! Builders: [`Builder`] makes a description step by step, and [`ClusterBuilder`] adds what only a cluster has.
 
 use super::{
-    Cluster, HarnessError, SetupError, Sim,
+    Cluster, HarnessError, Sim,
     cluster::node_index,
     keys::Directory,
     setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, ValidatorSetup},
@@ -17,7 +17,7 @@ use taonet_subnets::neurons::PolicyError;
 pub struct Builder {
     setup: Setup,
     tasks: BTreeMap<String, AnyTask>,
-    error: Option<SetupError>,
+    error: Option<HarnessError>,
 }
 
 impl Builder {
@@ -114,7 +114,7 @@ impl Builder {
     ///
     /// # Errors
     /// The first error of any step.
-    pub fn setup(self) -> Result<Setup, SetupError> {
+    pub fn setup(self) -> Result<Setup, HarnessError> {
         self.error.map_or(Ok(self.setup), Err)
     }
 
@@ -133,18 +133,18 @@ impl Builder {
     }
 
     fn policy<P: FromStr<Err = PolicyError>>(&mut self, policy: &str) -> Option<P> {
-        policy.parse().map_err(|error| self.fail(SetupError::Policy(error))).ok()
+        policy.parse().map_err(|error| self.fail(HarnessError::Policy(error))).ok()
     }
 
     fn last_subnet(mut self, what: &'static str, change: impl FnOnce(&mut SubnetSetup)) -> Builder {
         match self.setup.subnets.last_mut() {
             Some(subnet) => change(subnet),
-            None => self.fail(SetupError::NoSubnet(what)),
+            None => self.fail(HarnessError::NoSubnet(what)),
         }
         self
     }
 
-    fn fail(&mut self, error: SetupError) {
+    fn fail(&mut self, error: HarnessError) {
         self.error.get_or_insert(error);
     }
 }
@@ -208,7 +208,7 @@ impl ClusterBuilder {
         let actors = directory.setup.actors();
         if let Some(name) = self.seats.keys().find(|name| !actors.iter().any(|(_, other)| other == name)) {
             let known = actors.iter().map(|(_, name)| *name);
-            return Err(SetupError::unknown(name, "the neurons and traders", known).into());
+            return Err(HarnessError::unknown(name, "the neurons and traders", known));
         }
         let mut seats = BTreeMap::new();
         for (index, (actor, name)) in actors.into_iter().enumerate() {

@@ -1,17 +1,14 @@
 //! Errors of descriptions and of tests, with what to do about them.
 
-use crate::{
-    explain::{Disagreement, epoch::NoEpoch},
-    sim::Violation as ClusterViolation,
-};
+use crate::{explain::ExplainError, sim::Violation as ClusterViolation};
 use taonet_chain::{CallError, GenesisError, Receipt, Violation};
 use taonet_consensus::MempoolError;
 use taonet_subnets::neurons::PolicyError;
 
-/// Why a description is not a network.
+/// Why a network cannot be built, or a step of a test failed.
 #[allow(missing_docs)]
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum SetupError {
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum HarnessError {
     /// A name has other characters than those allowed, or too many.
     #[error("invalid name `{0}`: use 1 to 64 letters, digits, dashes and underscores")]
     Name(String),
@@ -36,27 +33,6 @@ pub enum SetupError {
     /// The genesis that follows from the description is invalid.
     #[error(transparent)]
     Genesis(#[from] GenesisError),
-}
-
-impl SetupError {
-    /// An unknown name, with the names that there are.
-    pub(super) fn unknown<'n>(
-        name: &str,
-        kind: &str,
-        known: impl IntoIterator<Item = &'n str>,
-    ) -> SetupError {
-        let known = known.into_iter().collect::<Vec<_>>().join(", ");
-        SetupError::Unknown { name: name.to_owned(), known: format!("{kind} {known}") }
-    }
-}
-
-/// Why a test could not do something.
-#[allow(missing_docs)]
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum HarnessError {
-    /// The description is not a network.
-    #[error(transparent)]
-    Setup(#[from] SetupError),
     /// The mempool refused a transaction.
     #[error("the transaction of {who} was refused: {reason}. {}", reason.remedy())]
     Refused { who: String, reason: MempoolError },
@@ -94,16 +70,25 @@ pub enum HarnessError {
     /// A subnet has not run an epoch yet.
     #[error("no epoch of {0} has run yet; make blocks until one has")]
     NoEpochYet(String),
-    /// There is no epoch to explain.
+    /// An epoch cannot be explained.
     #[error(transparent)]
-    NoEpoch(#[from] NoEpoch),
-    /// An explanation disagrees with the chain. This is a bug.
-    #[error(transparent)]
-    Disagreement(#[from] Disagreement),
+    Explain(#[from] ExplainError),
     /// A node does not exist, or is not up or down as it has to be.
     #[error("node `{0}` is not {1}; nodes are called n0, n1 and so on, authorities first")]
     Node(String, &'static str),
     /// The nodes of a cluster violated a rule of the protocol.
     #[error("{0}")]
     Cluster(#[from] ClusterViolation),
+}
+
+impl HarnessError {
+    /// An unknown name, with the names that there are.
+    pub(super) fn unknown<'n>(
+        name: &str,
+        kind: &str,
+        known: impl IntoIterator<Item = &'n str>,
+    ) -> HarnessError {
+        let known = known.into_iter().collect::<Vec<_>>().join(", ");
+        HarnessError::Unknown { name: name.to_owned(), known: format!("{kind} {known}") }
+    }
 }

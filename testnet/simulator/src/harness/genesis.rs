@@ -7,7 +7,7 @@
 //! 3. The seed is part of the network's name, and block 0 has a fixed time.
 
 use super::{
-    SetupError,
+    HarnessError,
     keys::{cold, hot},
     setup::{Preset, SDK_SLOT_MS, SDK_TEMPO, Setup, SubnetSetup, default_balance},
 };
@@ -24,9 +24,9 @@ impl Setup {
     ///
     /// # Errors
     /// The first error of the description, with what to do about it.
-    pub fn genesis(&self) -> Result<Genesis, SetupError> {
+    pub fn genesis(&self) -> Result<Genesis, HarnessError> {
         if !(1..=128).contains(&self.authorities) {
-            return Err(SetupError::Authorities(self.authorities));
+            return Err(HarnessError::Authorities(self.authorities));
         }
         let mut genesis = self.preset();
         genesis.timestamp_ms = EPOCH_MS;
@@ -83,7 +83,7 @@ impl Setup {
     }
 
     /// The accounts of the preset and of the description, and the default balance for all other participants.
-    fn balances(&self, genesis: &Genesis) -> Result<Vec<GenesisAccount>, SetupError> {
+    fn balances(&self, genesis: &Genesis) -> Result<Vec<GenesisAccount>, HarnessError> {
         unique(self.accounts.iter().map(|account| account.name.as_str()))?;
         let mut balances = BTreeMap::new();
         for name in self.participants() {
@@ -100,12 +100,12 @@ impl Setup {
 
 impl SubnetSetup {
     /// The coldkey that owns one of its neurons, or the coldkey of another participant.
-    fn coldkey_of(&self, name: &str) -> Result<AccountId, SetupError> {
+    fn coldkey_of(&self, name: &str) -> Result<AccountId, HarnessError> {
         let member = self.members().find(|member| member.name == name);
         cold(member.and_then(|member| member.coldkey).unwrap_or(name))
     }
 
-    fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, SetupError> {
+    fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, HarnessError> {
         unique(self.neurons())?;
         let mut params = self.params.clone();
         params.extend(self.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
@@ -136,8 +136,8 @@ impl SubnetSetup {
     }
 }
 
-fn unique<'n>(names: impl IntoIterator<Item = &'n str>) -> Result<(), SetupError> {
+fn unique<'n>(names: impl IntoIterator<Item = &'n str>) -> Result<(), HarnessError> {
     let mut seen = BTreeSet::new();
     let twice = names.into_iter().find(|name| !seen.insert(*name));
-    twice.map_or(Ok(()), |name| Err(SetupError::Twice(name.to_owned())))
+    twice.map_or(Ok(()), |name| Err(HarnessError::Twice(name.to_owned())))
 }

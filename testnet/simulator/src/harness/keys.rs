@@ -9,7 +9,7 @@
 //! 4. `n0`, `n1` and so on are the nodes, unless a participant has that name. Each has one key, with which it votes,
 //!    owns itself and signs its calls.
 
-use super::{HarnessError, Setup, SetupError, SubnetSetup};
+use super::{HarnessError, Setup, SubnetSetup};
 use crate::explain::Names;
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -68,16 +68,16 @@ pub fn node(name: &str, authorities: u16) -> Option<Keypair> {
     Keypair::from_uri(&DevOptions::authority_uri(index)).ok()
 }
 
-pub(super) fn key(name: &str, which: KeyName) -> Result<Keypair, SetupError> {
+pub(super) fn key(name: &str, which: KeyName) -> Result<Keypair, HarnessError> {
     let key = uri(name, which).and_then(|uri| Keypair::from_uri(&uri).ok());
-    key.ok_or_else(|| SetupError::Name(name.to_owned()))
+    key.ok_or_else(|| HarnessError::Name(name.to_owned()))
 }
 
-pub(super) fn cold(name: &str) -> Result<AccountId, SetupError> {
+pub(super) fn cold(name: &str) -> Result<AccountId, HarnessError> {
     Ok(key(name, KeyName::Cold)?.account())
 }
 
-pub(super) fn hot(name: &str) -> Result<AccountId, SetupError> {
+pub(super) fn hot(name: &str) -> Result<AccountId, HarnessError> {
     Ok(key(name, KeyName::Hot)?.account())
 }
 
@@ -128,7 +128,7 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    pub(super) fn new(setup: Setup) -> Result<Directory, SetupError> {
+    pub(super) fn new(setup: Setup) -> Result<Directory, HarnessError> {
         let genesis = setup.genesis()?;
         let mut names = Names::default();
         for name in setup.participants() {
@@ -141,34 +141,34 @@ impl Directory {
     }
 
     /// The same for a network in one process, in which no neuron runs a command.
-    pub(super) fn in_process(setup: Setup) -> Result<Directory, SetupError> {
+    pub(super) fn in_process(setup: Setup) -> Result<Directory, HarnessError> {
         let commands = |subnet: &SubnetSetup| {
             subnet.members().find(|one| one.has_command).map(|one| one.name.to_owned())
         };
         match setup.subnets.iter().find_map(commands) {
-            Some(name) => Err(SetupError::Program(name)),
+            Some(name) => Err(HarnessError::Program(name)),
             None => Directory::new(setup),
         }
     }
 
     /// The number of a subnet.
-    pub(super) fn netuid(&self, subnet: &str) -> Result<u16, SetupError> {
+    pub(super) fn netuid(&self, subnet: &str) -> Result<u16, HarnessError> {
         let names = || self.setup.subnets.iter().map(|one| one.name.as_str());
         let found = (1..).zip(names()).find(|(_, name)| *name == subnet);
-        found.map(|(netuid, _)| netuid).ok_or_else(|| SetupError::unknown(subnet, "the subnets", names()))
+        found.map(|(netuid, _)| netuid).ok_or_else(|| HarnessError::unknown(subnet, "the subnets", names()))
     }
 
     /// The key with which a participant or a node signs a call.
-    pub(super) fn signer(&self, who: &str, call: &Call) -> Result<Keypair, SetupError> {
+    pub(super) fn signer(&self, who: &str, call: &Call) -> Result<Keypair, HarnessError> {
         self.key(who, signs(call))
     }
 
     /// The account of a participant or a node: its coldkey, except for names like `alice.hot`.
-    pub(super) fn account(&self, who: &str) -> Result<AccountId, SetupError> {
+    pub(super) fn account(&self, who: &str) -> Result<AccountId, HarnessError> {
         Ok(self.key(who, KeyName::Cold)?.account())
     }
 
-    fn key(&self, who: &str, default: KeyName) -> Result<Keypair, SetupError> {
+    fn key(&self, who: &str, default: KeyName) -> Result<Keypair, HarnessError> {
         let node = node(who, self.setup.authorities);
         if let Some(key) = node.filter(|_| !self.setup.participants().contains(who)) {
             return Ok(key);
@@ -187,11 +187,11 @@ impl Directory {
     }
 
     /// The hotkey of a neuron of a subnet.
-    pub(super) fn neuron(&self, subnet: &str, name: &str) -> Result<AccountId, SetupError> {
+    pub(super) fn neuron(&self, subnet: &str, name: &str) -> Result<AccountId, HarnessError> {
         let setup = &self.setup.subnets[usize::from(self.netuid(subnet)?) - 1];
         match setup.neurons().any(|neuron| neuron == name) {
             true => hot(name),
-            false => Err(SetupError::unknown(name, "the neurons", setup.neurons())),
+            false => Err(HarnessError::unknown(name, "the neurons", setup.neurons())),
         }
     }
 }

@@ -56,7 +56,7 @@ mod view;
 
 pub use builder::{Builder, ClusterBuilder};
 pub use cluster::{Cluster, Cut, NodeReport};
-pub use error::{HarnessError, SetupError};
+pub use error::HarnessError;
 pub use history::Done;
 pub use participants::RemoteChain;
 pub use setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, TradeSetup, ValidatorSetup};

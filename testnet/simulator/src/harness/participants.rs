@@ -11,7 +11,7 @@
 //! 4. Randomness is a hash of the participant, the network and the height.
 
 use super::{
-    SetupError,
+    HarnessError,
     keys::{Directory, KeyName, VALIDITY_BLOCKS, hot, key},
     setup::{MinerSetup, Setup, SubnetSetup},
     tasks::{AnyJudge, AnyMiner, AnyTask, Text},
@@ -128,7 +128,7 @@ impl Participants {
     pub(super) fn new(
         directory: &Directory,
         tasks: &BTreeMap<String, AnyTask>,
-    ) -> Result<Participants, SetupError> {
+    ) -> Result<Participants, HarnessError> {
         tasks.keys().try_for_each(|subnet| directory.netuid(subnet).map(drop))?;
         let tour = AnyTask::tour();
         let Setup { subnets, accounts, .. } = &directory.setup;
@@ -197,7 +197,7 @@ impl Participants {
 }
 
 impl Neurons {
-    fn new(netuid: u16, setup: &SubnetSetup, task: &AnyTask) -> Result<Neurons, SetupError> {
+    fn new(netuid: u16, setup: &SubnetSetup, task: &AnyTask) -> Result<Neurons, HarnessError> {
         let miner = |(at, one): (u16, &MinerSetup)| Miner::new(FIRST_PORT.saturating_add(at), one, task);
         let miners: Vec<Miner> = (0..).zip(&setup.miners).map(miner).collect::<Result<_, _>>()?;
         let positions = miners.iter().enumerate().map(|(at, miner)| (miner.key.account(), at)).collect();
@@ -278,7 +278,7 @@ impl Neurons {
 }
 
 impl Miner {
-    fn new(port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, SetupError> {
+    fn new(port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, HarnessError> {
         let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
         let method = |name: &str| Ok((name.to_owned(), task.miner(name)?));
         Ok(Miner {
@@ -289,7 +289,7 @@ impl Miner {
                 .transpose()?,
             role: MinerRole::new(SocketAddr::from((Ipv4Addr::LOCALHOST, port))),
             policy: setup.policy.clone(),
-            methods: setup.policy.methods().map(method).collect::<Result<_, SetupError>>()?,
+            methods: setup.policy.methods().map(method).collect::<Result<_, HarnessError>>()?,
             questions: BTreeMap::new(),
         })
     }

@@ -9,7 +9,7 @@
 //!    can be used any number of times.
 
 use super::{
-    AnyTask, Builder, Done, HarnessError, Metagraph, Pool, Setup, SetupError, View,
+    AnyTask, Builder, Done, HarnessError, Metagraph, Pool, Setup, View,
     history::History,
     keys::{self, Directory},
     participants::{BlockView, Participants, Request},
@@ -58,7 +58,7 @@ impl Sim {
     /// The description is not a network.
     pub fn new(setup: Setup, tasks: &BTreeMap<String, AnyTask>) -> Result<Sim, HarnessError> {
         let directory = Directory::in_process(setup)?;
-        let chain = MemoryChain::new(&directory.genesis).map_err(SetupError::from)?;
+        let chain = MemoryChain::new(&directory.genesis)?;
         let participants = Participants::new(&directory, tasks)?;
         let (mempool, history) = (Mempool::default(), History::default());
         let mut now = Moment { chain, mempool, participants, history };

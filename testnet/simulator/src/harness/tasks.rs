@@ -8,7 +8,7 @@
 //! 3. Everything can be copied, because a checkpoint includes the participants. Random choices need a seed of the
 //!    author.
 
-use super::SetupError;
+use super::HarnessError;
 use std::{collections::BTreeMap, marker::PhantomData};
 use taonet_subnets::neurons::{
     task::{Malformed, Miner, Score, Task, Validator, Verdict},
@@ -181,10 +181,12 @@ impl AnyTask {
     }
 
     /// A miner that works by a method; an empty name stands for the default one.
-    pub(super) fn miner(&self, method: &str) -> Result<Box<dyn AnyMiner>, SetupError> {
+    pub(super) fn miner(&self, method: &str) -> Result<Box<dyn AnyMiner>, HarnessError> {
         let name = if method.is_empty() { &self.default_method } else { method };
         let miner = self.methods.get(name).cloned();
-        miner.ok_or_else(|| SetupError::unknown(name, "the methods", self.methods.keys().map(String::as_str)))
+        miner.ok_or_else(|| {
+            HarnessError::unknown(name, "the methods", self.methods.keys().map(String::as_str))
+        })
     }
 }
 

@@ -25,7 +25,10 @@
 //! 3. Nodes are called `n0`, `n1`, …; the first are the authorities.
 //! 4. A scenario may name one change that must make it fail. This shows that its assertions can fail.
 
-use crate::harness::{AccountSetup, Preset, Setup, SubnetSetup};
+use crate::{
+    harness::{AccountSetup, Preset, Setup, SubnetSetup},
+    sim::Link,
+};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use std::{collections::BTreeMap, fmt};
 use taonet_chain::genesis::ParamTexts;
@@ -105,7 +108,7 @@ pub struct NetworkSettings {
     /// Parameters of new subnets, by name.
     pub new_subnet: ParamTexts,
     /// The settings of all links.
-    pub link: LinkSettings,
+    pub link: Link,
 }
 
 impl Default for NetworkSettings {
@@ -116,21 +119,9 @@ impl Default for NetworkSettings {
             slot_ms: None,
             params: ParamTexts::new(),
             new_subnet: ParamTexts::new(),
-            link: LinkSettings::default(),
+            link: Link::default(),
         }
     }
-}
-
-/// The settings of a link. All zero: as fast as the backend allows.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct LinkSettings {
-    /// Delay of every message.
-    pub latency_ms: u64,
-    /// Largest additional random delay.
-    pub jitter_ms: u64,
-    /// Percentage of lost messages.
-    pub loss_percent: u64,
 }
 
 /// The duration of a scenario.
@@ -176,7 +167,7 @@ pub enum Action {
     Start(String),
     /// The link between two nodes changes in both directions.
     #[allow(missing_docs)]
-    Link { from: String, to: String, link: LinkSettings },
+    Link { from: String, to: String, link: Link },
     /// The sudo account sets a parameter of a subnet or of the network.
     SetParam {
         /// The name of the subnet; none for the network.
@@ -273,7 +264,7 @@ impl Scenario {
     /// Whether it needs links or several nodes.
     pub fn needs_network(&self) -> bool {
         let has_faults = self.actions.iter().any(|scheduled| scheduled.action.is_fault());
-        has_faults || self.network.link != LinkSettings::default()
+        has_faults || self.network.link != Link::default()
     }
 }
 

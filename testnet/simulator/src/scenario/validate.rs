@@ -13,14 +13,18 @@
 //! | processes | link settings out of range, more than 32 nodes |
 
 use super::{
-    expr::{self, Call, Expr, ExprError, FUNCTIONS, Value},
+    expr,
+    expr::{Call, Expr, ExprError, FUNCTIONS, Value},
     facts::{Fact, Kind},
-    file::{Action, Assertion, Layer, LinkSettings, SCHEMA, Scenario, Until, When},
+    file::{Action, Assertion, Layer, SCHEMA, Scenario, Until, When},
     read::{Checked, ScenarioError, nearest, position},
     report::plot_names,
     run::MAX_BLOCKS,
 };
-use crate::harness::{Setup, SetupError};
+use crate::{
+    harness::{HarnessError, Setup},
+    sim::Link,
+};
 use taonet_chain::{
     genesis::{ParamText, ParamTexts},
     params::{Param, Scope, Who},
@@ -218,7 +222,7 @@ impl<'a> Names<'a> {
 /// Whether a description makes a network.
 fn network(setup: &Setup) -> Valid {
     if !(1..=128).contains(&setup.authorities) {
-        return invalid("authorities", SetupError::Authorities(setup.authorities).to_string());
+        return invalid("authorities", HarnessError::Authorities(setup.authorities).to_string());
     }
     if let Some(slot_ms) = setup.slot_ms.filter(|slot_ms| !(1..=MAX_SLOT_MS).contains(slot_ms)) {
         return invalid("slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
@@ -230,7 +234,7 @@ fn network(setup: &Setup) -> Valid {
     }
     references(setup)?;
     setup.genesis().map(drop).map_err(|error| match &error {
-        SetupError::Name(name) | SetupError::Twice(name) => {
+        HarnessError::Name(name) | HarnessError::Twice(name) => {
             Invalid(At::Name(name.clone()), error.to_string())
         }
         _ => Invalid(At::Value("subnets".to_owned()), error.to_string()),
@@ -413,11 +417,7 @@ fn no_faults(scenario: &Scenario) -> Valid {
     if let Some(index) = scenario.actions.iter().position(|one| one.action.is_fault()) {
         return invalid(format!("at.{index}.do"), NO_NETWORK);
     }
-    if scenario.network.link == LinkSettings::default() {
-        Ok(())
-    } else {
-        invalid("network.link", NO_NETWORK)
-    }
+    if scenario.network.link == Link::default() { Ok(()) } else { invalid("network.link", NO_NETWORK) }
 }
 
 fn no_programs(setup: &Setup) -> Valid {
@@ -437,7 +437,7 @@ fn no_programs(setup: &Setup) -> Valid {
 ///
 /// # Errors
 /// The first link that `check` rejects, with its place in the file.
-pub fn links(checked: &Checked, check: fn(&LinkSettings) -> Result<(), String>) -> Result<(), ScenarioError> {
+pub fn links(checked: &Checked, check: fn(&Link) -> Result<(), String>) -> Result<(), ScenarioError> {
     let at = |path: &str, link| located(&checked.text, check(link).or_else(|error| invalid(path, error)));
     at("network.link", &checked.scenario.network.link)?;
     checked.scenario.actions.iter().enumerate().try_for_each(|(index, scheduled)| match &scheduled.action {

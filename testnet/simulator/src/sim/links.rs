@@ -6,24 +6,28 @@
 //!    directions are disconnected, and both are told.
 
 use super::random::Random;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_consensus::Time;
 
 /// A message that is held back takes up to this many times the longest delay.
 const MAX_HOLD: Time = 10;
 
-/// How messages travel from one node to another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// How messages travel from one node to another. A scenario file can set the first three fields.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
 pub struct Link {
     /// The shortest delay, in milliseconds.
-    pub delay_ms: Time,
+    pub latency_ms: Time,
     /// The largest additional delay, in milliseconds. Messages can overtake each other within it.
     pub jitter_ms: Time,
     /// The percentage of messages that are lost.
     pub loss_percent: u64,
     /// The percentage of messages that arrive twice.
+    #[serde(skip)]
     pub duplicate_percent: u64,
     /// The percentage of messages that are held back, so that later ones overtake them.
+    #[serde(skip)]
     pub reorder_percent: u64,
 }
 
@@ -35,9 +39,9 @@ impl Link {
     pub const ROUGH: Link =
         Link { loss_percent: 5, duplicate_percent: 5, reorder_percent: 5, ..Link::delay(1, 59) };
 
-    /// A reliable link with a delay between `delay_ms` and `delay_ms + jitter_ms`.
-    pub const fn delay(delay_ms: Time, jitter_ms: Time) -> Link {
-        Link { delay_ms, jitter_ms, loss_percent: 0, duplicate_percent: 0, reorder_percent: 0 }
+    /// A reliable link with a delay between `latency_ms` and `latency_ms + jitter_ms`.
+    pub const fn delay(latency_ms: Time, jitter_ms: Time) -> Link {
+        Link { latency_ms, jitter_ms, loss_percent: 0, duplicate_percent: 0, reorder_percent: 0 }
     }
 
     /// The times at which a message sent at `now` arrives: none, one or two.
@@ -50,9 +54,9 @@ impl Link {
     }
 
     fn draw_delay(&self, random: &mut Random) -> Time {
-        let delay = self.delay_ms + random.between(0, self.jitter_ms);
+        let delay = self.latency_ms + random.between(0, self.jitter_ms);
         match random.chance(self.reorder_percent) {
-            true => delay + random.between(0, (self.delay_ms + self.jitter_ms) * MAX_HOLD),
+            true => delay + random.between(0, (self.latency_ms + self.jitter_ms) * MAX_HOLD),
             false => delay,
         }
     }

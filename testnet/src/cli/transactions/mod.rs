@@ -12,16 +12,20 @@ mod weights;
 
 pub(super) use weights::Secret;
 
-use super::{commands::ChainCommand, keys};
+use super::{
+    commands::{ChainCommand, tx},
+    keys,
+};
 use clap::{Args, ValueEnum};
 use std::str::FromStr;
-use taonet_chain::AccountId;
+use taonet_chain::{AccountId, Call};
 use taonet_node::ApiError;
 use taonet_subnets::amount::{RAO_PER_TAO, Tao};
 
-/// All of them.
+/// The commands of all transactions.
 pub(super) fn commands() -> Vec<ChainCommand> {
     let topics = [
+        transfers(),
         stake::commands(),
         stake::moves(),
         stake::locks(),
@@ -34,6 +38,48 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         governance::commands(),
     ];
     topics.into_iter().flatten().collect()
+}
+
+fn transfers() -> Vec<ChainCommand> {
+    vec![
+        tx("transfer|transfer-keep-alive", |to: Transfer, _| {
+            let (amount, receiver) = (to.amount, keys::account(&to.to)?);
+            Ok(match to.keep_alive {
+                true => Call::TransferKeepAlive { to: receiver, amount },
+                false => Call::Transfer { to: receiver, amount },
+            })
+        })
+        .about("Transfer TAO to another account")
+        .also("wallet transfer"),
+        tx("transfer-all", |TransferAll { to, keep_alive }, _| {
+            Ok(Call::TransferAll { to: keys::account(&to)?, keep_alive })
+        })
+        .about("Transfer all TAO to another account")
+        .also("wallet transfer-all"),
+    ]
+}
+
+#[derive(Args)]
+struct Transfer {
+    /// The receiver
+    #[arg(long, alias = "dest", value_name = "ACCOUNT")]
+    to: String,
+    /// The amount, in TAO
+    #[arg(long, value_name = "TAO")]
+    amount: Tao,
+    /// Fail if too little would be left for the signer's account to exist
+    #[arg(long)]
+    keep_alive: bool,
+}
+
+#[derive(Args)]
+struct TransferAll {
+    /// The receiver
+    #[arg(long, alias = "dest", value_name = "ACCOUNT")]
+    to: String,
+    /// Leave what the signer's account needs to exist
+    #[arg(long)]
+    keep_alive: bool,
 }
 
 /// A subnet, as a positional argument or as an option.

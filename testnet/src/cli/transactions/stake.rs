@@ -1,4 +1,4 @@
-//! Transfers, stake and locks (staking.md).
+//! Stake and locks (staking.md).
 
 use super::{Hotkey, HotkeyOnSubnet, Subnet, Switch, account_or};
 use crate::cli::{
@@ -9,23 +9,9 @@ use clap::{Args, ValueEnum};
 use taonet_chain::Call;
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// Transfers, and stake into and out of subnets.
+/// Stake into and out of subnets.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
-        tx("transfer|transfer-keep-alive", |to: Transfer, _| {
-            let (amount, receiver) = (to.amount, account(&to.to)?);
-            Ok(match to.keep_alive {
-                true => Call::TransferKeepAlive { to: receiver, amount },
-                false => Call::Transfer { to: receiver, amount },
-            })
-        })
-        .about("Transfer TAO to another account")
-        .also("wallet transfer"),
-        tx("transfer-all", |TransferAll { to, keep_alive }, _| {
-            Ok(Call::TransferAll { to: account(&to)?, keep_alive })
-        })
-        .about("Transfer all TAO to another account")
-        .also("wallet transfer-all"),
         tx("add-stake|add-stake-limit", |AddStake { netuid, hotkey, amount, limit }, signer| {
             let hotkey = hotkey.or(signer)?;
             Ok(match limit.price() {
@@ -134,29 +120,6 @@ pub(super) fn moves() -> Vec<ChainCommand> {
         .about("Destroy alpha permanently")
         .also("stake burn"),
     ]
-}
-
-#[derive(Args)]
-struct Transfer {
-    /// The receiver
-    #[arg(long, alias = "dest", value_name = "ACCOUNT")]
-    to: String,
-    /// The amount, in TAO
-    #[arg(long, value_name = "TAO")]
-    amount: Tao,
-    /// Fail if too little would be left for the signer's account to exist
-    #[arg(long)]
-    keep_alive: bool,
-}
-
-#[derive(Args)]
-struct TransferAll {
-    /// The receiver
-    #[arg(long, alias = "dest", value_name = "ACCOUNT")]
-    to: String,
-    /// Leave what the signer's account needs to exist
-    #[arg(long)]
-    keep_alive: bool,
 }
 
 #[derive(Args)]

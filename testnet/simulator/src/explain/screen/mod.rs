@@ -126,19 +126,6 @@ fn exact(units: u64) -> String {
     format!("{}.{:09}", grouped(units / 1_000_000_000), units % 1_000_000_000)
 }
 
-/// A number with separated thousands.
-fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}
-
 /// A share between 0 and 1: `0.5000`.
 fn share(value: f64) -> String {
     format!("{value:.4}")
@@ -328,4 +315,11 @@ fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str)
         let left = exact(trade.left);
         step!(page, " 9 left", "{left} {give} are not taken: the price reaches the limit first");
     }
+}
+
+/// A number with commas between thousands.
+pub fn grouped(number: u64) -> String {
+    let digits = number.to_string();
+    let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
+    groups.collect::<Vec<_>>().join(",")
 }

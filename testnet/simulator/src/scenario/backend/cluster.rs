@@ -7,7 +7,7 @@
 use super::{Backend, BackendError};
 use crate::{
     harness::{Builder, Cluster, Setup, View},
-    scenario::file::{Action, Layer, LinkSettings, Scenario},
+    scenario::file::{Action, Layer, Scenario},
     sim::Link,
 };
 use taonet_chain::{Call, Hash};
@@ -39,13 +39,6 @@ impl ClusterBackend {
         let heights = up.map(|name| (name.as_str(), self.cluster.finalized(name).unwrap_or(0)));
         heights.rev().max_by_key(|(_, height)| *height).unwrap_or(("n0", 0))
     }
-}
-
-fn link_of(link: &LinkSettings) -> Link {
-    if *link == LinkSettings::default() {
-        return Link::CALM;
-    }
-    Link { loss_percent: link.loss_percent, ..Link::delay(link.latency_ms, link.jitter_ms) }
 }
 
 impl Backend for ClusterBackend {
@@ -115,4 +108,9 @@ impl Backend for ClusterBackend {
     fn trace(&self) -> Vec<String> {
         self.cluster.reports().iter().map(|report| format!("{report:?}")).collect()
     }
+}
+
+/// A link without settings is as fast as the simulator allows.
+fn link_of(link: &Link) -> Link {
+    if *link == Link::default() { Link::CALM } else { *link }
 }

@@ -76,7 +76,7 @@ impl Faults {
 /// A link that is slow and loses, duplicates and reorders messages.
 pub(super) fn bad_link(timing: Timing, random: &mut Random) -> Link {
     Link {
-        delay_ms: random.between(1, timing.vote_ms / 20),
+        latency_ms: random.between(1, timing.vote_ms / 20),
         jitter_ms: random.between(1, timing.vote_ms / 2),
         loss_percent: random.below(15),
         duplicate_percent: random.below(10),

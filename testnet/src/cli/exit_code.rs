@@ -1,0 +1,40 @@
+//! The exit code of a command.
+//!
+//! A command that succeeds exits with 0. An error exits with 1, unless the command chooses one of the codes below.
+//! Nodes, miners and validators have more codes: see [`taonet_node::Error::exit_code`].
+
+use std::{fmt::Display, process::ExitCode};
+use taonet_chain::Code;
+use taonet_node::ApiError;
+
+/// The exit code of a command that was used in a wrong way, or that could not do its work.
+pub(super) const EXIT_USAGE: u8 = 2;
+/// The exit code of a command that Ctrl-C ended: 128 and the number of the signal, as in shells.
+pub(super) const EXIT_INTERRUPTED: u8 = 130;
+
+/// The result of a command: its exit code, or an error.
+pub(super) type Outcome = Result<ExitCode, CliError>;
+
+/// Why a command failed, and its exit code.
+#[derive(Debug)]
+pub(super) struct CliError {
+    pub(super) error: ApiError,
+    pub(super) exit_code: u8,
+}
+
+impl CliError {
+    /// An error with exit code 1.
+    pub(super) fn new(message: impl Display, hint: &str) -> CliError {
+        ApiError::new(Code::Unknown, "CommandFailed", message, hint).into()
+    }
+
+    pub(super) fn exit_code(self, exit_code: u8) -> CliError {
+        CliError { exit_code, ..self }
+    }
+}
+
+impl From<ApiError> for CliError {
+    fn from(error: ApiError) -> CliError {
+        CliError { error, exit_code: 1 }
+    }
+}
