@@ -78,7 +78,7 @@ fuzz: setup
 BLOCKS ?= 100000
 
 soak: setup
-	@TAONET_SOAK_BLOCKS=$(BLOCKS) $(CARGO) test --release --locked -p taonet-testnet --test it soak -- --nocapture
+	@TAONET_SOAK_BLOCKS=$(BLOCKS) $(CARGO) test --release --locked -p taonet-testnet --test it memory_and_disk -- --nocapture
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -6

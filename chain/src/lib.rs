@@ -23,8 +23,6 @@ pub mod admit;
 pub mod authority;
 pub mod beacon;
 pub mod block;
-#[cfg(doctest)]
-mod book;
 pub mod call;
 pub mod calls;
 pub mod conformance;
@@ -63,3 +61,40 @@ pub use ledger::invariants::{Violation, violations};
 pub use light::{AuthoritySetChange, CertifiedHeader, LightChain, LightError};
 pub use transaction::{Body, MAX_TRANSACTION_BYTES, Proof, Transaction};
 pub use vote::{BlockId, Certificate, Evidence, Network, Proposal, Vote, VoteKind};
+
+/// The chapters of the book whose examples are doc tests of this crate.
+#[cfg(doctest)]
+mod book {
+    macro_rules! chapters {
+    ($($name:ident = $file:literal),* $(,)?) => {$(
+        #[doc = include_str!(concat!("../../docs/book/", $file))]
+        pub struct $name;
+    )*};
+}
+
+    chapters! {
+        Units = "units.md",
+        Supply = "supply.md",
+        Pools = "pools.md",
+        Sharing = "sharing.md",
+        Injection = "injection.md",
+        Staking = "staking.md",
+        Delegation = "delegation.md",
+        Locks = "locks.md",
+        Claims = "claims.md",
+        Weights = "weights.md",
+        Tempo = "tempo.md",
+        Yuma = "yuma.md",
+        Distribution = "distribution.md",
+        Registration = "registration.md",
+        Subnets = "subnets.md",
+        Swaps = "swaps.md",
+        Authorities = "authorities.md",
+        Hyperparameters = "hyperparameters.md",
+        Fees = "fees.md",
+        EventsErrors = "events-errors.md",
+        Explaining = "explaining.md",
+        Time = "time.md",
+        LightClient = "light-client.md",
+    }
+}

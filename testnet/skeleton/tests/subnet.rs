@@ -9,14 +9,15 @@ use my_subnet::{
 };
 
 use std::error::Error;
-use taonet_simulator::{harness::{Sim, SubnetSetup, TaskRegistry}, scenario::{self, SimBackend}};
+use taonet_simulator::{
+    harness::{Sim, SubnetSetup, TaskRegistry},
+    scenario::{self, SimBackend},
+};
 
 /// The judge of this subnet and the methods of its miners.
 /// The first method is the default.
 fn workshop() -> TaskRegistry<Change> {
-    TaskRegistry::new(Cashier)
-        .method("thorough", Thorough)
-        .method("greedy", Greedy)
+    TaskRegistry::new(Cashier).method("thorough", Thorough).method("greedy", Greedy)
 }
 
 #[test]
@@ -48,7 +49,7 @@ fn who_thinks_and_answers_earns_most() -> Result<(), Box<dyn Error>> {
 #[test]
 fn a_miner_that_falls_asleep_is_no_longer_paid() -> Result<(), Box<dyn Error>> {
     let checked = scenario::read(include_str!("../scenarios/falls-asleep.toml"))?;
-    let mut backend = SimBackend::working(&checked.scenario, workshop())?;
+    let mut backend = SimBackend::with_task(&checked.scenario, workshop())?;
     let report = scenario::run(&checked, &mut backend, &mut |_| {})?;
     assert!(report.held(), "{report}");
     Ok(())

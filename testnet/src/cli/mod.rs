@@ -139,4 +139,160 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
 }
 
 #[cfg(test)]
-mod tests;
+mod tests {
+    use super::{commands::ChainCommand, *};
+    use crate::screen::WIDTH;
+    use borsh::BorshDeserialize;
+    use taonet_chain::Call;
+
+    fn line(commands: &[ChainCommand]) -> clap::Command {
+        commands::add_to(Taonet::command(), commands)
+    }
+
+    /// Parses a command line as [`run`] does.
+    fn parse(words: &str) -> Result<(), clap::Error> {
+        let commands = commands::all();
+        let matches = line(&commands).try_get_matches_from(words.split(' '))?;
+        match commands::typed(&commands, &matches) {
+            Some(_) => Ok(()),
+            None => Command::from_arg_matches(&matches).map(drop),
+        }
+    }
+
+    #[test]
+    fn the_grammar_is_consistent() {
+        line(&commands::all()).debug_assert();
+    }
+
+    #[test]
+    fn every_help_fits_the_screen() {
+        fn check(command: &mut clap::Command) {
+            for line in command.render_long_help().to_string().lines() {
+                assert!(line.chars().count() <= WIDTH, "{}: {line}", command.get_name());
+            }
+            command.get_subcommands_mut().for_each(check);
+        }
+        let mut line = line(&commands::all());
+        line.build();
+        check(&mut line);
+    }
+
+    #[test]
+    fn every_call_has_a_command_with_its_name() {
+        let line = line(&commands::all());
+        let transactions = line.find_subcommand("tx").expect("a group");
+        // Every call decodes from its number and enough zeros.
+        let call = |number| Call::deserialize(&mut [&[number][..], &[0; 512]].concat().as_slice()).ok();
+        let calls: Vec<Call> = (0..=u8::MAX).filter_map(call).collect();
+        assert!(calls.iter().any(|call| call.name() == "set_commitment"), "all kinds are looked at");
+        // Tools that sign extrinsics make these; people make the calls one by one, and set parameters by name.
+        let for_tools = ["batch", "dev_set_moving_price", "dev_set_subnet_owner"];
+        for call in calls.iter().filter(|call| !for_tools.contains(&call.name())) {
+            for name in [call.name().to_owned(), call.name().replace('_', "-")] {
+                assert!(transactions.find_subcommand(&name).is_some(), "`taonet tx {name}` is unknown");
+            }
+        }
+    }
+
+    #[test]
+    fn the_spellings_of_other_tools_are_understood() {
+        for words in [
+            "taonet stake add --netuid 1 --amount 10 --hotkey //val-a --key alice",
+            "taonet st add -u 1 --amount 10 --hotkey-ss58 //val-a --no-prompt --json-output",
+            "taonet tx add_stake --netuid 1 --amount 10",
+            "taonet subnets show 1",
+            "taonet subnet show --netuid 1",
+            "taonet s register 1 --hotkey //m9 --dry-run",
+            "taonet subnets create --no-wait",
+            "taonet weights set 1 --uids 0,1 --weights .5,.5 -k //val-a",
+            "taonet tx set-weights --netuid 1 --uids 0,1 --weights .5,.5",
+            "taonet axon set 1 --ip 127.0.0.1 --port 8091",
+            "taonet hparams set tempo 20 --netuid 1",
+            "taonet hp get tempo -u 1",
+            "taonet sudo list",
+            "taonet authorities list --json",
+            "taonet authorities join -H //val-a --key //Alice",
+            "taonet authority unjail --key //Bob",
+            "taonet authorities set-mode stake --key //Alice",
+            "taonet tx set_consensus_mode authority",
+            "taonet query weights 1 --uid 0",
+            "taonet query weights --netuid 1",
+            "taonet query hyperparameters 1",
+            "taonet hparams get tempo 1",
+            "taonet query tx 00000000000000000000000000000000000000000000000000000000000000ff",
+            "taonet q block 7 --rpc http://127.0.0.1:9850",
+            "taonet query events --from 1 --name Transfer",
+            "taonet wallet balance //Bob",
+            "taonet w transfer --dest //Bob --amount 1.5 --wait-for-inclusion",
+            "taonet node --dir somewhere",
+            "taonet stake move --origin-hotkey //val-a --dest-hotkey //val-b --origin-netuid 1 --amount 1",
+            "taonet stake child set --netuid 1 --children //m1 --proportions 0.5 --hotkey //val-a",
+            "taonet stake children get //val-a",
+            "taonet st remove_full -u 1",
+            "taonet lock mode perpetual --netuid 1",
+            "taonet conviction list 1",
+            "taonet root claim --netuids 1,2",
+            "taonet root set-take --take 18% -H //val-a",
+            "taonet subnets register-pow 1 --threads 2 -k //m9",
+            "taonet subnets mech split-emissions 1 --split .5,.5",
+            "taonet subnets set-symbol 1 --symbol β",
+            "taonet weights reveal --netuid 1",
+            "taonet weights batch-reveal 1 --dry-run",
+            "taonet wallet swap-coldkey announce //Dave -k //Bob",
+            "taonet wallet swap_hotkey --old-hotkey //val-a --new-hotkey //new",
+            "taonet query children //val-a --netuid 1",
+            "taonet query proof balance //Bob --json",
+            "taonet query proof 0b00ff --height 7 --genesis genesis.toml",
+            "taonet query conviction 1",
+            "taonet dev mine 10",
+            "taonet dev warp --epochs 3 --netuid 2",
+            "taonet dev warp --until-halving --no-mint",
+            "taonet dev checkpoint ready",
+            "taonet dev blocks instant --json",
+            "taonet dev blocks",
+            "taonet dev fund //Zed 7 --no-wait",
+            "taonet dev impersonate //Bob -- transfer --to //Zed --amount 1",
+            "taonet up --blocks manual --bare",
+            "taonet up --blocks 12s",
+            "taonet up --preset localnet --blocks sdk",
+            "taonet up --setup lab.toml --blocks manual",
+            "taonet up --fork wss://entrypoint-finney.opentensor.ai:443 --netuid 64 --run 12=./miner",
+            "taonet fork ws://127.0.0.1:9944 --netuid 64",
+        ] {
+            if let Err(error) = parse(words) {
+                panic!("{words}: {error}");
+            }
+        }
+    }
+
+    #[test]
+    fn wrong_usage_is_noticed() {
+        for words in [
+            "taonet stake add --netuid 1",
+            "taonet subnets start",
+            "taonet subnets start 1 --netuid 1",
+            "taonet weights set 1 --uids 0 --weights -1",
+            "taonet stake add --netuid 1 --amount 1 --allow-partial",
+            "taonet wallet transfer --to //Bob --amount many",
+            "taonet stake swap --origin-netuid 1 --dest-netuid 2 --amount 1 --allow-partial",
+            "taonet root set-take --take 180%",
+            "taonet root set-claim-type burn",
+            "taonet weights reveal 1 --uids 0 --weights 1",
+            "taonet subnets mechanisms split 1",
+            "taonet query hotkey",
+            "taonet query proof balance",
+            "taonet query proof 00 --trust 7",
+            "taonet subnets register-pow 1 --threads 0",
+            "taonet dev mine 0",
+            "taonet dev warp",
+            "taonet dev warp --epochs 1 --blocks 1",
+            "taonet dev warp --epochs 1 --no-mint",
+            "taonet dev blocks sometimes",
+            "taonet dev impersonate //Bob transfer",
+            "taonet up --blocks soon",
+            "taonet up --blocks 0ms",
+        ] {
+            assert!(parse(words).is_err(), "{words}");
+        }
+    }
+}

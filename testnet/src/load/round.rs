@@ -1,6 +1,6 @@
 //! The results of a measurement, and what limited it.
 
-use super::{Load, Plan, in_flight::Arrival, mix, sign};
+use super::{Arrival, Load, Plan, mix, sign};
 use serde::Serialize;
 use std::{collections::BTreeMap, error::Error, fmt, fs, thread};
 use taonet_chain::{AccountId, Hash, Keypair, ledger::params::Limits};

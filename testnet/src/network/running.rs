@@ -6,7 +6,8 @@
 //! 2. All processes end when the value is dropped, and even when the program is killed, except after
 //!    [`Running::leave`].
 //! 3. The network is the development preset, or a description of the harness ([`Options::of`] a
-//!    [`Setup`](taonet_simulator::harness::Setup)), which also runs in memory, or a [`Fork`](super::Fork) of another network.
+//!    [`Setup`](taonet_simulator::harness::Setup)), which also runs in memory, or a [`Fork`](super::Fork) of another
+//!    network.
 //! 4. A neuron is a built-in program, or a custom program in any language ([`Options::programs`]). Both get their
 //!    settings from the environment:
 //!

@@ -14,7 +14,7 @@ use std::{fs, path::Path};
 use taonet_conformance::{Report, econ, yuma};
 use taonet_simulator::{
     harness::{MinerSetup, Setup, SubnetSetup, ValidatorSetup},
-    scenario::{broken, expr, library::LIBRARY, read},
+    scenario::{LIBRARY, broken, expr, read},
 };
 
 /// Words of TOML and of the languages inside it.

@@ -9,7 +9,6 @@
 //! 5. A package is built in one version, but for what [`DUPLICATES`] lists: others' trees disagree there.
 //! 6. The tests use every package of the program with the same features, so that it compiles once.
 
-use crate::duplicates::DUPLICATES;
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -183,3 +182,22 @@ fn packages_are_built_in_one_version() {
     let double: Vec<&str> = versions.iter().filter(|(_, all)| all.len() > 1).map(|(name, _)| *name).collect();
     assert_eq!(double, DUPLICATES, "the list of packages in several versions has changed");
 }
+
+/// Packages that are built in several versions because our dependencies need different ones.
+const DUPLICATES: [&str; 15] = [
+    "base64",
+    "block-buffer",
+    "chacha20",
+    "cpufeatures",
+    "crypto-common",
+    "curve25519-dalek",
+    "digest",
+    "getrandom",
+    "rand_core",
+    "sha2",
+    "syn",
+    "synstructure",
+    "thiserror",
+    "thiserror-impl",
+    "yasna",
+];

@@ -1,8 +1,7 @@
 //! Everything that is tested from outside: style, dependencies, whole processes.
 
+mod commands;
 mod dependencies;
-mod duplicates;
-mod explain;
 mod faults;
 mod fork;
 mod home;
@@ -10,12 +9,8 @@ mod init;
 mod limits;
 mod load;
 mod net;
-mod ours;
 mod printed;
-mod roots;
 mod scenarios;
-mod soak;
 mod tidy;
 mod time;
-mod user_story;
 mod whole_network;

@@ -374,7 +374,7 @@ impl RemoteChain {
     /// # Errors
     /// The name is invalid.
     pub fn signer(&self, who: &str, call: &Call) -> Result<Keypair, super::HarnessError> {
-        Ok(self.directory.signer(who, call)?)
+        self.directory.signer(who, call)
     }
 
     /// The calls after this block that no process makes: registrations of miners that join later, and trades.

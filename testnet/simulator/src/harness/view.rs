@@ -39,7 +39,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// The subnet does not exist.
     pub fn netuid(&self, subnet: &str) -> Result<u16, HarnessError> {
-        Ok(self.directory.netuid(subnet)?)
+        self.directory.netuid(subnet)
     }
 
     /// The coldkey of a participant, or the hotkey for names like `alice.hot`.
@@ -47,7 +47,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// The name is invalid.
     pub fn account(&self, who: &str) -> Result<AccountId, HarnessError> {
-        Ok(self.directory.account(who)?)
+        self.directory.account(who)
     }
 
     /// The name of the participant with this key, or its shortened address.

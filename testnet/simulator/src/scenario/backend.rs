@@ -2,18 +2,16 @@
 //!
 //! Two backends are here. The third runs real processes and belongs to the crate `taonet-testnet`.
 
-mod cluster;
-mod sim;
-
-pub use cluster::ClusterBackend;
-pub use sim::SimBackend;
-
 use super::{
-    file::{Action, Layer},
+    file::{Action, Layer, Scenario},
     read::Checked,
     validate,
+    validate::NO_NETWORK,
 };
-use crate::harness::{Setup, View, keys};
+use crate::{
+    harness::{AnyTask, Builder, Cluster, Setup, Sim, View, keys},
+    sim::Link,
+};
 use taonet_chain::{Call, ConsensusMode, Hash, ledger::subnets::ROOT};
 use taonet_subnets::amount::Tao;
 
@@ -127,4 +125,180 @@ fn stand(node: &str, amount: Tao, setup: &Setup) -> Result<Vec<(String, Call)>, 
         Call::JoinAuthorities { hotkey },
     ];
     Ok(calls.map(|call| (node.to_owned(), call)).to_vec())
+}
+
+/// A [`Sim`] as a backend.
+pub struct SimBackend {
+    sim: Sim,
+    started: u64,
+}
+
+impl SimBackend {
+    /// The network of a scenario, with the built-in task.
+    ///
+    /// # Errors
+    /// If the scenario needs a network of nodes, or describes an invalid one.
+    pub fn new(scenario: &Scenario) -> Result<SimBackend, BackendError> {
+        SimBackend::with_task(scenario, AnyTask::tour())
+    }
+
+    /// The network of a scenario, with another task on all its subnets.
+    ///
+    /// # Errors
+    /// As [`SimBackend::new`].
+    pub fn with_task(scenario: &Scenario, tools: impl Into<AnyTask>) -> Result<SimBackend, BackendError> {
+        if scenario.needs_network() {
+            return Err(BackendError(NO_NETWORK.to_owned()));
+        }
+        let tools = tools.into();
+        let tools = scenario.subnets.iter().map(|subnet| (subnet.name.clone(), tools.clone())).collect();
+        let sim = Sim::new(scenario.setup(), &tools).map_err(BackendError::of)?;
+        Ok(SimBackend { started: sim.time(), sim })
+    }
+}
+
+impl Backend for SimBackend {
+    fn layer(&self) -> Layer {
+        Layer::Sim
+    }
+
+    fn setup(&self) -> &Setup {
+        self.sim.setup()
+    }
+
+    fn advance(&mut self) -> Result<(), BackendError> {
+        self.sim.run_blocks(1);
+        Ok(())
+    }
+
+    fn send(&mut self, calls: Vec<(String, Call)>) -> Result<(), BackendError> {
+        calls
+            .into_iter()
+            .try_for_each(|(who, call)| self.sim.send(&who, call).map(drop).map_err(BackendError::of))
+    }
+
+    fn fault(&mut self, _: &Action) -> Result<(), BackendError> {
+        Err(BackendError(NO_NETWORK.to_owned()))
+    }
+
+    fn view(&self) -> Result<View<'_>, BackendError> {
+        Ok(self.sim.view())
+    }
+
+    fn root(&self) -> Hash {
+        self.sim.root()
+    }
+
+    fn seconds(&self) -> f64 {
+        (self.sim.time() - self.started) as f64 / 1_000.0
+    }
+
+    fn trace(&self) -> Vec<String> {
+        self.sim.events().map(|(height, event)| format!("{height} {event:?}")).collect()
+    }
+}
+
+/// A [`Cluster`] as a backend.
+///
+/// Facts are read from the first node that has the highest block. The sudo account uses that node too.
+pub struct ClusterBackend {
+    cluster: Cluster,
+    started: u64,
+    names: Vec<String>,
+    link: Link,
+}
+
+impl ClusterBackend {
+    /// The network of a scenario.
+    ///
+    /// # Errors
+    /// If the scenario describes an invalid network.
+    pub fn new(scenario: &Scenario) -> Result<ClusterBackend, BackendError> {
+        let link = link_of(&scenario.network.link);
+        let builder = Builder::from(scenario.setup()).cluster().link_default(link);
+        let cluster = builder.build().map_err(BackendError::of)?;
+        let names = (0..scenario.network.authorities).map(|index| format!("n{index}")).collect();
+        Ok(ClusterBackend { started: cluster.time(), cluster, names, link })
+    }
+
+    /// The running node with the highest block, and this block.
+    fn first(&self) -> (&str, u64) {
+        let up = self.names.iter().filter(|name| self.cluster.view(name).is_ok());
+        let heights = up.map(|name| (name.as_str(), self.cluster.finalized(name).unwrap_or(0)));
+        heights.rev().max_by_key(|(_, height)| *height).unwrap_or(("n0", 0))
+    }
+}
+
+impl Backend for ClusterBackend {
+    fn layer(&self) -> Layer {
+        Layer::Cluster
+    }
+
+    fn setup(&self) -> &Setup {
+        self.cluster.setup()
+    }
+
+    fn advance(&mut self) -> Result<(), BackendError> {
+        let next = self.first().1 + 1;
+        let names = self.names.clone();
+        let has_next = |cluster: &Cluster| {
+            names.iter().any(|name| cluster.finalized(name).is_ok_and(|height| height >= next))
+        };
+        self.cluster.until(has_next).map_err(BackendError::of)
+    }
+
+    fn send(&mut self, calls: Vec<(String, Call)>) -> Result<(), BackendError> {
+        let node = self.first().0.to_owned();
+        let mut send = |(who, call): (String, Call)| self.cluster.send(&node, &who, call).map(drop);
+        calls.into_iter().try_for_each(|one| send(one).map_err(BackendError::of))
+    }
+
+    fn fault(&mut self, action: &Action) -> Result<(), BackendError> {
+        let done = match action {
+            Action::Partition(groups) => {
+                let groups: Vec<Vec<&str>> =
+                    groups.iter().map(|group| group.iter().map(String::as_str).collect()).collect();
+                let groups: Vec<&[&str]> = groups.iter().map(Vec::as_slice).collect();
+                self.cluster.partition(&groups).map(drop)
+            }
+            Action::Heal => {
+                self.cluster.set_links(self.link);
+                self.cluster.heal()
+            }
+            Action::Crash(node) => self.cluster.crash(node),
+            Action::Start(node) => self.cluster.restart(node),
+            Action::Link { from, to, link } => {
+                let link = link_of(link);
+                self.cluster.set_link(from, to, link).and_then(|()| self.cluster.set_link(to, from, link))
+            }
+            _ => Ok(()),
+        };
+        done.map_err(BackendError::of)
+    }
+
+    fn view(&self) -> Result<View<'_>, BackendError> {
+        self.cluster.view(self.first().0).map_err(BackendError::of)
+    }
+
+    fn root(&self) -> Hash {
+        self.cluster.root_at(self.first().1).unwrap_or_default()
+    }
+
+    fn seconds(&self) -> f64 {
+        self.cluster.time().saturating_sub(self.started) as f64 / 1_000.0
+    }
+
+    fn nodes(&self) -> Vec<(String, u64)> {
+        let height = |name: &String| self.cluster.finalized(name).unwrap_or(0);
+        self.names.iter().map(|name| (name.clone(), height(name))).collect()
+    }
+
+    fn trace(&self) -> Vec<String> {
+        self.cluster.reports().iter().map(|report| format!("{report:?}")).collect()
+    }
+}
+
+/// A link without settings is as fast as the simulator allows.
+fn link_of(link: &Link) -> Link {
+    if *link == Link::default() { Link::CALM } else { *link }
 }

@@ -1,9 +1,8 @@
 //! Reading and validating files, running the library, and reports.
 
 use super::{
-    backend,
+    LIBRARY, backend,
     file::{Layer, When},
-    library::LIBRARY,
     read::{Checked, broken, read, read_setup},
     record::{EpochRecord, NeuronRecord, Recording},
     report::{Case, Page, csv, html, junit},

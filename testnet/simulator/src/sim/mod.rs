@@ -21,7 +21,6 @@
 
 pub mod byzantine;
 pub mod checks;
-pub mod disk;
 pub mod links;
 pub mod load;
 pub mod node;
@@ -31,8 +30,7 @@ pub mod trace;
 pub mod world;
 
 pub use checks::Violation;
-pub use disk::Disk;
 pub use links::Link;
-pub use node::Options;
+pub use node::{Disk, Options};
 pub use random::Random;
 pub use world::World;

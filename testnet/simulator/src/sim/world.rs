@@ -8,9 +8,8 @@ mod messages;
 
 use super::{
     checks::{Checks, Violation},
-    disk::Disk,
     links::Links,
-    node::{Node, Options, State},
+    node::{Disk, Node, Options, State},
     random::Random,
     trace::{self, Line},
 };

@@ -10,8 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_simulator::scenario::{
-    Checked, Report, ScenarioError,
-    library::{LIBRARY, bundled},
+    Checked, LIBRARY, Report, ScenarioError, bundled,
     read::nearest,
     report::{Page, csv, html},
 };

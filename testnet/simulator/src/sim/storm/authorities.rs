@@ -8,8 +8,7 @@
 
 use super::{
     super::{Random, Violation, load, node::observer_key},
-    Run,
-    plan::Plan,
+    Plan, Run,
 };
 use taonet_chain::{
     AccountId, Authority, AuthoritySet, Call, ConsensusMode, Genesis, Keypair,

@@ -2,8 +2,7 @@
 
 use super::{
     super::{Link, Random, Violation, World},
-    Run,
-    plan::Plan,
+    Plan, Run,
 };
 use std::collections::BTreeSet;
 use taonet_chain::genesis::Timing;
