@@ -60,7 +60,8 @@ def public_key(address):
     return data[1:33]
 
 
-# ed25519 (RFC 8032). Points are (x, y, z, t) with t = x * y / z. For many requests a second take a library: PyNaCl.
+# ed25519 (RFC 8032). Points are (x, y, z, t) with t = x * y / z. For many requests per second, use a library such as
+# PyNaCl.
 P = 2**255 - 19
 ORDER = 2**252 + 27742317777372353535851937790883648493
 D = -121665 * pow(121666, -1, P) % P

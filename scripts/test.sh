@@ -11,7 +11,7 @@ cargo test --release --locked --workspace --no-run
 step "2/3 tests: rules, properties, vectors, simulation, whole processes, dependency checks, doc tests"
 cargo test --release --locked --workspace
 
-step "3/3 a living network: four processes, two epochs, checked from outside"
+step "3/3 a running network: four processes, two epochs, checked from outside"
 "${CARGO_TARGET_DIR:-target}/release/taonet" up --until-epoch 2 --json
 
 step "all of it passed"

@@ -29,7 +29,7 @@ fn transfers(chain: &MemoryChain, count: u64) -> Vec<Transaction> {
 }
 
 fn empty_blocks(criterion: &mut Criterion) {
-    // Between two epochs, and with its share of them: one block in twenty runs one.
+    // Two cases: blocks between epochs, and blocks of which one in twenty runs an epoch.
     let mut chain = dev();
     criterion.bench_function("an empty dev block, built and taken in", |bencher| {
         bencher.iter(|| black_box(chain.produce(Vec::new())));

@@ -1,6 +1,6 @@
-//! How long a unit of cost takes: every call, in a state that strangers have made as bad as they can, in memory.
+//! Measures the time per unit of cost for every call, in a worst-case state in memory.
 
-// The crate has no clock; what measures it needs one.
+// The crate must not use a clock, but its benchmark needs one.
 #![allow(clippy::disallowed_types)]
 
 #[path = "../tests/costs/world.rs"]
@@ -14,7 +14,7 @@ use taonet_chain::calls::count_entries;
 use world::{NOW, block, crowded, execute, prepared, rows};
 
 /// For how long each call is repeated.
-const PATIENCE: Duration = Duration::from_millis(100);
+const TIMEOUT: Duration = Duration::from_millis(100);
 
 fn main() {
     let state = crowded();
@@ -22,7 +22,7 @@ fn main() {
     for row in rows() {
         let before = prepared(&state, &row);
         let (start, mut times) = (Instant::now(), 0u32);
-        while times == 0 || start.elapsed() < PATIENCE {
+        while times == 0 || start.elapsed() < TIMEOUT {
             drop(black_box(execute(&before, &row.signer, &row.call)));
             times += 1;
         }

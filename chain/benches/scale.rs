@@ -21,7 +21,7 @@ fn block(chain: &MemoryChain) {
     black_box(chain.build(chain.draft(Vec::new())));
 }
 
-/// A block in which somebody who is owed root dividends of all subnets adds to the root stake.
+/// A block in which an account with dividends on all subnets adds root stake.
 fn root_stake_change(chain: &MemoryChain) {
     let block = BlockContext { number: chain.head.height + 1, author: None, parent_hash: chain.head.id };
     let mut state = Overlay::new(&chain.state);
@@ -48,7 +48,7 @@ fn blocks(criterion: &mut Criterion) {
         group.bench_function(name("root_rebuilt"), |bencher| {
             bencher.iter(|| black_box(Tree::of(&chain.state).root()));
         });
-        // All subnets are as old as genesis: from block 360 on the most epochs run in each block until all had theirs.
+        // All subnets date from the genesis, so from block 360 on every block runs the maximum number of epochs.
         grow(&mut chain, 359);
         group.bench_function(name("block_with_epochs"), |bencher| bencher.iter(|| block(&chain)));
         grow(&mut chain, 709);

@@ -115,7 +115,7 @@ pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {
     if body.call.stake_taken().is_some() { body.tip } else { fee(settings, body) }
 }
 
-/// What the entries that a call moves or reads cost in addition.
+/// The additional cost of the entries that a call moves or reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryCost {
     /// In units of work.

@@ -133,7 +133,7 @@ mod tests {
         }
 
         #[test]
-        fn any_bytes_have_an_answer(bytes: Vec<u8>) {
+        fn arbitrary_bytes_never_panic(bytes: Vec<u8>) {
             prop_assert_eq!(open(9, 9, &bytes), Opened::Never);
         }
     }

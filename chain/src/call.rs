@@ -225,8 +225,8 @@ calls! {
 
     // Child keys (staking.md section 8).
 
-    /// Requests the children of a hotkey on a subnet: what it lends, 2^64 - 1 for everything, and to whom. Granting the
-    /// request is paid here as well: each child has a list of its parents.
+    /// Requests the children of a hotkey on a subnet, each with its proportion of the stake (2^64 - 1 is all of it).
+    /// Granting the request is paid here as well: each child has a list of its parents.
     110 set_children SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> }
         costs 1_000 + 300 * children.len() as u64;
     /// Sets the part of its parents' dividends that a child hotkey keeps, in 65,535ths.
@@ -287,7 +287,7 @@ calls! {
     154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, Development;
 }
 
-/// What a change of root stake costs in addition: it moves a watermark on every subnet.
+/// The additional cost of a change of root stake, which moves a watermark on every subnet.
 const fn on_root(netuid: u16) -> u64 {
     if netuid == ROOT { 600 } else { 0 }
 }

@@ -308,7 +308,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn texts_that_are_no_address() {
+    fn invalid_addresses_are_rejected() {
         let table = [
             ("", AddressError::NotAnAccount),
             ("0OIl", AddressError::NotBase58),

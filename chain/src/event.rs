@@ -173,7 +173,7 @@ pub enum Event {
     /// A hotkey requested other children. They are set by the first epoch slot after `block`.
     SetChildrenScheduled { hotkey: AccountId, netuid: u16, block: u64, children: Vec<(u64, AccountId)> } =
         110,
-    /// A hotkey got other children: what it lends, 2^64 - 1 for everything, and to whom.
+    /// A hotkey got new children, each with its proportion of the stake (2^64 - 1 is all of it).
     SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> } = 111,
     /// A child hotkey keeps another part of its parents' dividends, in 65,535ths.
     ChildKeyTakeSet { hotkey: AccountId, take: u16 } = 112,
@@ -273,7 +273,7 @@ mod tests {
     /// The marks between which the page holds the generated table.
     const MARKS: (&str, &str) = ("<!-- events -->\n", "<!-- end of events -->\n");
 
-    /// An event as its source says: number, name, fields and documentation.
+    /// An event as the source declares it: number, name, fields and documentation.
     type Entry = (u8, String, Vec<String>, String);
 
     /// All events, read from the source of the enum.
@@ -305,7 +305,7 @@ mod tests {
             Some((name, fields)) => (name, fields.trim_end_matches('}').to_owned()),
             None => (variant.split('(').next().expect("a name"), fields_of_struct(variant)),
         };
-        // No type of a field has a comma of its own but pairs.
+        // Only tuple types contain a comma.
         let fields = fields.replace("(u64, ", "(u64,").trim().trim_end_matches(',').to_owned();
         let fields = fields.split(", ").map(|field| format!("`{}`", field.trim().replace("(u64,", "(u64, ")));
         (number, name.to_owned(), fields.collect(), doc.to_owned())
@@ -345,7 +345,7 @@ mod tests {
         ("ReservesOutOfBalance", "pools are created with even weights, which are never out of range"),
     ];
 
-    /// Text without what stands in parentheses.
+    /// The text without its parts in parentheses.
     fn without_remarks(text: &str) -> String {
         let mut depth = 0;
         let mut outside = |letter: &char| {
@@ -377,7 +377,7 @@ mod tests {
     }
 
     #[test]
-    fn every_event_of_the_core_is_one_of_ours() {
+    fn every_event_of_the_specification_exists() {
         let names_of_events = events().into_iter().map(|(_, name, ..)| name);
         let ours: BTreeSet<String> = names_of_events.chain(Param::all().map(Param::event_name)).collect();
         let (events, _) = SPEC.split_once("## 2. Errors").expect("two sections");
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn every_error_of_the_core_is_one_of_ours() {
+    fn every_error_of_the_specification_exists() {
         let ours: BTreeSet<String> = CallError::ALL.iter().map(|error| error.name().to_owned()).collect();
         let (_, errors) = SPEC.split_once("## 2. Errors").expect("two sections");
         let errors = without_remarks(errors);

@@ -38,7 +38,7 @@ pub const SPEC_VERSION: u32 = 1;
 /// The version of the format that signatures cover.
 pub const TRANSACTION_VERSION: u32 = 1;
 
-/// The longest era in blocks: as many blocks as the state knows by their hash.
+/// The longest era in blocks, which is the number of block hashes that the state keeps.
 pub const MAX_ERA: u64 = 256;
 
 /// The first byte after the length: signed, version 4.

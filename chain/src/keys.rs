@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_that_are_no_uri() {
+    fn invalid_uris_are_rejected() {
         let table = [
             ("bottom drive obey", UriError::Phrase),
             ("zz//Alice", UriError::Phrase),

@@ -215,7 +215,7 @@ mod tests {
     }
 
     /// Six blocks; the third replaces the first authorities by the second.
-    struct Stage {
+    struct Fixture {
         genesis: Genesis,
         network: Network,
         chain: MemoryChain,
@@ -223,7 +223,7 @@ mod tests {
         change: AuthoritySetChange,
     }
 
-    fn stage() -> Stage {
+    fn stage() -> Fixture {
         let genesis = Genesis::dev(DevOptions::default());
         let network = Network { genesis: genesis.hash(), branch: 0 };
         let mut chain = MemoryChain::new(&genesis).expect("a preset");
@@ -241,10 +241,10 @@ mod tests {
                 change = Some(AuthoritySetChange { certified: headers[2].clone(), authorities });
             }
         }
-        Stage { genesis, network, chain, headers, change: change.expect("block 3") }
+        Fixture { genesis, network, chain, headers, change: change.expect("block 3") }
     }
 
-    impl Stage {
+    impl Fixture {
         fn light(&self) -> LightChain {
             LightChain::at_genesis(&self.genesis, 0).expect("a preset")
         }
@@ -286,11 +286,11 @@ mod tests {
 
     #[test]
     fn each_invalid_header_has_its_error() {
-        type Spoil = fn(&Stage, &mut CertifiedHeader);
-        let recertified = |stage: &Stage, header: &mut CertifiedHeader, signers: &[u16]| {
+        type Corrupt = fn(&Fixture, &mut CertifiedHeader);
+        let recertified = |stage: &Fixture, header: &mut CertifiedHeader, signers: &[u16]| {
             header.certificate = certificate(&stage.network, &header.header, signers);
         };
-        let cases: [(&str, Spoil, LightError); 9] = [
+        let cases: [(&str, Corrupt, LightError); 9] = [
             ("another network", |_, header| header.header.genesis = Hash::ZERO, LightError::OtherNetwork),
             (
                 "an old header",

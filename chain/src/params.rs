@@ -431,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_says_the_parameter_by_name_and_the_value_as_text() {
+    fn an_event_has_the_name_and_the_value_of_the_parameter() {
         let param = Param::by_name("burn_increase_mult").expect("a parameter");
         let setting = Setting { param: param.id, value: 3 << 63 };
         let event = Event::ParamSet { netuid: Some(1), setting };

@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_subnet_is_called_as_it_calls_itself_on_one_line() {
+    fn a_subnet_shows_its_own_name_on_one_line() {
         let base = dev_state();
         let mut state = Overlay::new(&base);
         let name = |state: &Overlay<'_>| subnet(state, 1).expect("exists").name;

@@ -53,13 +53,13 @@ use taonet_subnets::{
 const MAX_CLAIM_ENTRIES: usize = 10_240;
 
 /// A subnet during the step. All subnets are read once and written back together.
-struct Live {
+struct LoadedSubnet {
     netuid: u16,
     params: SubnetParams,
     subnet: SubnetState,
 }
 
-impl Live {
+impl LoadedSubnet {
     /// Whether it emits alpha in this block (emission.md section 3).
     fn is_eligible(&self) -> bool {
         self.netuid != ROOT
@@ -118,19 +118,19 @@ pub fn step_observed(
     events
 }
 
-fn load(state: &dyn StateRead) -> Vec<Live> {
-    let live = |(netuid, subnet)| Live { netuid, params: params::subnet(state, netuid), subnet };
+fn load(state: &dyn StateRead) -> Vec<LoadedSubnet> {
+    let live = |(netuid, subnet)| LoadedSubnet { netuid, params: params::subnet(state, netuid), subnet };
     subnets::states(state).into_iter().map(live).collect()
 }
 
-fn store(state: &mut Overlay<'_>, live: &[Live]) {
+fn store(state: &mut Overlay<'_>, live: &[LoadedSubnet]) {
     live.iter().for_each(|live| subnets::put_state(state, live.netuid, &live.subnet));
 }
 
-fn update_moving_prices(live: &mut [Live], network: &NetworkParams, block: u64) {
+fn update_moving_prices(live: &mut [LoadedSubnet], network: &NetworkParams, block: u64) {
     let root_tao = root_tao(live);
     let weight = tao_weight(network.tao_weight);
-    for Live { params, subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
+    for LoadedSubnet { params, subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
         let averaging = Averaging {
             alpha: I96F32::from_bits(network.subnet_moving_alpha.into()),
             halving_blocks: params.ema_price_halving,
@@ -142,7 +142,7 @@ fn update_moving_prices(live: &mut [Live], network: &NetworkParams, block: u64) 
 }
 
 /// The TAO staked on root.
-fn root_tao(live: &[Live]) -> Tao {
+fn root_tao(live: &[LoadedSubnet]) -> Tao {
     live.iter().find(|live| live.netuid == ROOT).map_or(Tao::ZERO, |root| root.subnet.pool.tao)
 }
 
@@ -153,10 +153,10 @@ fn proportion(subnet: &SubnetState, root_tao: Tao, weight: U96F32) -> U96F32 {
 
 /// Updates the prices of registrations (registration.md sections 3, 3.1 and 6). A price halves in the subnet's
 /// half-life, or is adjusted once per interval under the earlier rule.
-fn lower_prices(state: &mut Overlay<'_>, live: &mut [Live], block: u64) {
+fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) {
     // Most subnets have the same half-life, and its factor takes a microsecond to compute.
     let mut factors = BTreeMap::new();
-    for Live { netuid, params, subnet } in live {
+    for LoadedSubnet { netuid, params, subnet } in live {
         subnet.registrations.this_block = 0;
         if params.uses_intervals() && *netuid != ROOT {
             adjust_price(state, *netuid, params, subnet, block);

@@ -5,8 +5,7 @@
 //! 2. A transaction is executed at most once: its nonce must be the next one of its signer.
 //! 3. It is valid on one network (the genesis hash) and in a window of heights, both ends included.
 //! 4. The tools of the public network sign an [`Extrinsic`] instead. Its bytes are kept, and its body follows from
-//!    them. Nobody can sign for the account of 32 zero bytes, so these bytes in the place of a signer announce an
-//!    extrinsic.
+//!    them. Nobody can sign for the account of 32 zero bytes, so this signer marks an extrinsic.
 
 use crate::{
     call::Call,
@@ -58,11 +57,11 @@ impl Body {
 pub struct Transaction {
     /// The signed part.
     pub body: Body,
-    /// What shows that the signer signed it.
+    /// The proof that the signer signed it.
     pub proof: Proof,
 }
 
-/// What shows that a signer signed a transaction.
+/// The proof that a signer signed a transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Proof {
     /// The signature of the body.

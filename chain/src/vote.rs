@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proposal_stands_without_its_prevotes() {
+    fn a_proposal_is_valid_without_its_prevotes() {
         let prevote = vote("//Eve", (5, 1, VoteKind::Prevote), Some(BLOCK));
         let again = Proposal::sign(&key("//Bob"), &NETWORK, (5, 2), BLOCK, Some((1, vec![prevote])));
         assert!(again.verify(&NETWORK));

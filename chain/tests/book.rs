@@ -1,10 +1,9 @@
-//! What the book copies from elsewhere is so.
+//! Checks the parts of the book that repeat the code or the specification.
 //!
 //! Rules:
-//! 1. The map is complete and true: every name that the specification gives for a function of the public network is in
-//!    it, so is every call, and what it says about the code is so.
-//! 2. The screens in the chapter about explanations are those that the tests of the commands take, and the line of the
-//!    registry in the chapter about hyperparameters is one.
+//! 1. The map lists every call and every function that the specification names, and its links to the code are right.
+//! 2. The screens in the chapter on explanations match the snapshots of the tests. The example line in the chapter on
+//!    hyperparameters is in the registry.
 //! 3. Every chapter with an example has the sections that the introduction promises, and every page is in the summary.
 
 use std::{collections::BTreeSet, fs, path::Path};
@@ -42,12 +41,12 @@ fn read(path: &str) -> String {
     fs::read_to_string(root.join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Asserts that nothing was found, naming everything that was.
+/// Asserts that the list is empty, and prints it otherwise.
 fn nothing(rule: &str, found: &[String]) {
     assert!(found.is_empty(), "{rule}:\n  {}", found.join("\n  "));
 }
 
-/// The words of `text` that stand between backquotes, but for names of files.
+/// The words of `text` in backquotes, except file names.
 fn quoted(text: &str) -> impl Iterator<Item = &str> {
     let quotes = text.split('`').skip(1).step_by(2).filter(|quote| !quote.ends_with(".json"));
     let part_of_name = |c: char| c.is_alphanumeric() || "_…*".contains(c);
@@ -127,10 +126,10 @@ fn the_screens_are_those_of_the_commands() {
     let chapter = read("docs/book/explaining.md");
     let tests = "testnet/simulator/src/explain/snapshots/taonet_simulator__explain__tests__";
     let taken: Vec<String> = [
-        "the_lesson_of_an_epoch_is_the_same_text_every_time",
-        "the_lesson_of_an_epoch_is_the_same_text_every_time-2",
-        "the_emission_of_a_block_in_words",
-        "a_trade_is_what_the_chain_then_does",
+        "the_explanation_of_an_epoch_is_stable",
+        "the_explanation_of_an_epoch_is_stable-2",
+        "the_explanation_of_an_emission_is_stable",
+        "an_explained_trade_matches_the_executed_one",
     ]
     .map(|name| read(&format!("{tests}{name}.snap")))
     .to_vec();
@@ -145,7 +144,7 @@ fn the_screens_are_those_of_the_commands() {
 }
 
 #[test]
-fn the_line_of_the_registry_is_one() {
+fn the_example_line_is_in_the_registry() {
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let chapter = read("docs/book/hyperparameters.md");
     let (_, line) = chapter.split_once("```text\n").expect("the line");
@@ -155,7 +154,7 @@ fn the_line_of_the_registry_is_one() {
 
 #[test]
 fn every_chapter_has_the_same_sections() {
-    let list = read("chain/src/book.rs");
+    let list = read("chain/src/lib.rs");
     let chapters: Vec<&str> = list.split('"').filter(|name| name.ends_with(".md")).collect();
     assert!(chapters.len() > 15, "the book has more than {} chapters with examples", chapters.len());
     let mut wrong = Vec::new();

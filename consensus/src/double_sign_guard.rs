@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_without_memory_votes_two_heights_after_the_highest_it_hears_of() {
+    fn a_node_without_a_log_votes_two_heights_after_the_highest_reported_one() {
         let set = AuthoritySet::equal((0..4).map(node));
         struct Case {
             name: &'static str,
@@ -98,7 +98,7 @@ mod tests {
         let cases = [
             Case { name: "no reports", height: 1, reported: &[], expected: DoubleSignGuard::Observing },
             Case {
-                name: "two others are no quorum, whatever we are ourselves",
+                name: "two others are not a quorum, whatever our own power is",
                 height: 7,
                 reported: &[(1, 7), (2, 7)],
                 expected: DoubleSignGuard::Observing,

@@ -96,7 +96,7 @@ pub enum Outgoing {
     /// The verdict about the message that was just received.
     Verdict { from: NodeId, verdict: Verdict },
     /// A peer misbehaved some time ago.
-    Penalty { peer: NodeId, offence: Misbehavior },
+    Penalty { peer: NodeId, misbehavior: Misbehavior },
 }
 
 /// The verdict about a received message.

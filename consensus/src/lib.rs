@@ -27,12 +27,12 @@
 //!
 //! // A network of one authority decides a block in one step.
 //! let genesis = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() });
-//! let (tip, changes) = genesis.build()?;
+//! let (head, changes) = genesis.build()?;
 //! let key = Keypair::from_uri(&DevOptions::authority_uri(0)).expect("a development key");
 //! let network = Network { genesis: genesis.hash(), branch: 0 };
 //! let config = Config { network, timing: genesis.timing(), key, trust_empty: false, trust: None };
 //! let mut out = Vec::new();
-//! let mut replica = Replica::open(config, MemoryStore::new(tip, &changes, 1_000), 1_000, &mut out)?;
+//! let mut replica = Replica::open(config, MemoryStore::new(head, &changes, 1_000), 1_000, &mut out)?;
 //! replica.step(1_000, Incoming::Wake(Timer::Start { height: 1 }), &mut out);
 //! assert!(out.iter().any(|outgoing| matches!(outgoing, Outgoing::Committed(_))));
 //! # Ok::<(), Box<dyn std::error::Error>>(())

@@ -176,8 +176,8 @@ impl Message {
     fn within_limits(&self) -> bool {
         let is_short = |certificate: &Certificate| certificate.signatures.len() <= MAX_AUTHORITIES;
         let has_few_evidence = |block: &Block| block.evidence.len() <= MAX_EVIDENCE;
-        let is_small = |turn: &AuthoritySetChange| {
-            is_short(&turn.certified.certificate) && turn.authorities.len() <= MAX_AUTHORITIES
+        let is_small = |set_change: &AuthoritySetChange| {
+            is_short(&set_change.certified.certificate) && set_change.authorities.len() <= MAX_AUTHORITIES
         };
         match self {
             Message::Transaction(_)
@@ -187,8 +187,8 @@ impl Message {
             | Message::FetchAuthoritySetChanges(_) => true,
             Message::FetchChunks { from, .. } => from.key.len() <= MAX_KEY_BYTES,
             Message::Snapshot(manifest) => manifest.chunks.len() == CHUNKS && is_small(&manifest.change),
-            Message::AuthoritySetChanges(turns) => {
-                turns.len() <= MAX_SET_CHANGES && turns.iter().all(is_small)
+            Message::AuthoritySetChanges(set_changes) => {
+                set_changes.len() <= MAX_SET_CHANGES && set_changes.iter().all(is_small)
             }
             Message::Chunks { chunks, .. } => chunks.len() <= CHUNKS,
             Message::Proposal(proposed) => {
@@ -282,7 +282,7 @@ mod tests {
         })
     }
 
-    fn turn(signatures: usize, authorities: usize) -> AuthoritySetChange {
+    fn set_change(signatures: usize, authorities: usize) -> AuthoritySetChange {
         let authorities = AuthoritySet::new(
             (0..authorities)
                 .map(|index| Authority { id: AccountId([index as u8; 32]), power: 1 + index as u64 }),
@@ -292,7 +292,7 @@ mod tests {
 
     fn offer(chunks: usize, signatures: usize, authorities: usize) -> Message {
         Message::Snapshot(Box::new(SnapshotManifest {
-            change: turn(signatures, authorities),
+            change: set_change(signatures, authorities),
             chunks: vec![Hash::ZERO; chunks],
         }))
     }
@@ -309,7 +309,7 @@ mod tests {
         Message::Chunks { height: 100, from: position(), chunks, unfinished: true }
     }
 
-    /// The question for what comes after a key of so many bytes.
+    /// A request for the entries after a key of the given length.
     fn after_key(bytes: usize) -> Message {
         let from = Position { key: vec![1; bytes], bytes: 0 };
         Message::FetchChunks { height: 100, first: 7, from }
@@ -326,27 +326,27 @@ mod tests {
             Message::Blocks(vec![committed(3, 0), committed(4, 1)]),
             offer(CHUNKS, 3, 4),
             Message::FetchAuthoritySetChanges(78),
-            Message::AuthoritySetChanges(vec![turn(3, 4), turn(1, 1)]),
+            Message::AuthoritySetChanges(vec![set_change(3, 4), set_change(1, 1)]),
             Message::FetchChunks { height: 100, first: 7, from: position() },
             chunks(vec![chunk(7), chunk(9)]),
         ]
     }
 
     #[test]
-    fn every_kind_survives_the_way() {
+    fn every_kind_of_message_round_trips() {
         for message in every_kind() {
             assert_eq!(Message::decode(&message.encode()), Ok(message));
         }
     }
 
     #[test]
-    fn what_everyone_needs_travels_by_gossip() {
+    fn broadcast_messages_use_gossip() {
         let gossip: Vec<bool> = every_kind().iter().map(Message::is_gossip).collect();
         assert_eq!(gossip, [[true; 3].as_slice(), &[false; 9]].concat());
     }
 
     #[test]
-    fn limits_hold_to_the_last_one() {
+    fn limits_are_exact() {
         let cases = [
             ("polka", proposed(MAX_AUTHORITIES, 0), proposed(MAX_AUTHORITIES + 1, 0)),
             ("evidence", proposed(0, MAX_EVIDENCE), proposed(0, MAX_EVIDENCE + 1)),
@@ -367,13 +367,13 @@ mod tests {
             ),
             (
                 "turns",
-                Message::AuthoritySetChanges(vec![turn(1, 1); MAX_SET_CHANGES]),
-                Message::AuthoritySetChanges(vec![turn(1, 1); MAX_SET_CHANGES + 1]),
+                Message::AuthoritySetChanges(vec![set_change(1, 1); MAX_SET_CHANGES]),
+                Message::AuthoritySetChanges(vec![set_change(1, 1); MAX_SET_CHANGES + 1]),
             ),
             (
                 "certificate of a turn",
-                Message::AuthoritySetChanges(vec![turn(MAX_AUTHORITIES, 1)]),
-                Message::AuthoritySetChanges(vec![turn(MAX_AUTHORITIES + 1, 1)]),
+                Message::AuthoritySetChanges(vec![set_change(MAX_AUTHORITIES, 1)]),
+                Message::AuthoritySetChanges(vec![set_change(MAX_AUTHORITIES + 1, 1)]),
             ),
             (
                 "certificate of an manifest",

@@ -282,7 +282,7 @@ impl<S: Store> Replica<S> {
         &self.mempool
     }
 
-    /// Whether this node may vote, as far as it knows what it signed before.
+    /// Whether this node knows enough about its earlier signatures to vote.
     pub fn guard(&self) -> DoubleSignGuard {
         self.guard
     }

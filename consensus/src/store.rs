@@ -124,7 +124,7 @@ pub trait Store: StateRead {
 
     /// Replaces the state by the complete snapshot, the head by its header, the changes of authorities by `turns`, and
     /// the log by `log`. All blocks are deleted. This is atomic and durable.
-    fn install(&mut self, turns: &[AuthoritySetChange], log: &[LogEntry]);
+    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]);
 }
 
 /// Whether new nodes need the header of this block: it changes the authorities, or it is the first one.

@@ -91,8 +91,8 @@ fn catching_up(criterion: &mut Criterion) {
         let name = |store| BenchmarkId::new(store, format!("authorities={authorities}"));
         group.bench_function(name("memory"), |bencher| {
             let empty = || {
-                let (tip, state) = genesis.build().expect("a genesis");
-                MemoryStore::new(tip, &state, DEFAULT_HISTORY)
+                let (head, state) = genesis.build().expect("a genesis");
+                MemoryStore::new(head, &state, DEFAULT_HISTORY)
             };
             let run = |store| black_box(catch_up(&genesis, store, &blocks));
             bencher.iter_batched(empty, run, BatchSize::PerIteration);

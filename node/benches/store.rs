@@ -46,20 +46,20 @@ impl Disk {
     }
 
     fn build(&self) -> (Block, Outcome) {
-        let tip = self.store.head();
-        let height = tip.height + 1;
+        let head = self.store.head();
+        let height = head.height + 1;
         let genesis = self.network.genesis;
-        let proposer = tip.authorities.proposer(&genesis, height, 0).expect("an authority");
+        let proposer = head.authorities.proposer(&genesis, height, 0).expect("an authority");
         let beacon = round_secret(&genesis, height);
         let draft =
             Draft { timestamp_ms: 0, proposer, evidence: Vec::new(), transactions: Vec::new(), beacon };
-        build(&self.network, &tip, &self.store, &self.tree, draft)
+        build(&self.network, &head, &self.store, &self.tree, draft)
     }
 
-    /// A block in which somebody who is owed root dividends of all subnets adds to the root stake.
+    /// A block in which an account with dividends on all subnets adds root stake.
     fn root_stake_change(&self) {
-        let tip = self.store.head();
-        let block = BlockContext { number: tip.height + 1, author: None, parent_hash: tip.id };
+        let head = self.store.head();
+        let block = BlockContext { number: head.height + 1, author: None, parent_hash: head.id };
         let mut state = Overlay::new(&self.store);
         step::step(&mut state, &block);
         let call = Call::AddStake { hotkey: world::validator(0), netuid: 0, amount: Tao::whole(1) };
@@ -90,8 +90,8 @@ impl Disk {
     }
 }
 
-/// Makes blocks up to a height. Says how long those with the most epochs took to build: each has other subnets, so what
-/// it reads is not at hand, as it is when one block is built again and again.
+/// Makes blocks up to a height. Reports the build time of the blocks with the most epochs. Each of them reads other
+/// subnets, so the cache does not help.
 fn grow(disk: &mut Disk, height: u64) {
     let mut built = Vec::new();
     while disk.store.head().height < height {
@@ -118,7 +118,7 @@ fn blocks(criterion: &mut Criterion) {
         group.bench_function(name("root_rebuilt"), |bencher| {
             bencher.iter(|| black_box(Tree::of(&disk.store).root()));
         });
-        // From block 360 on the most epochs run in each block until all subnets had theirs.
+        // From block 360 on, every block runs the maximum number of epochs.
         grow(&mut disk, 359);
         group.bench_function(name("block_with_epochs"), |bencher| bencher.iter(|| black_box(disk.build())));
         grow(&mut disk, 709);

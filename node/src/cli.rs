@@ -72,7 +72,7 @@ pub struct Global {
     pub access: Access,
 }
 
-/// Run one node from its directory until it is told to stop
+/// Run one node from its directory until it is stopped
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLE)]
 pub struct NodeCommand {

@@ -211,8 +211,8 @@ impl Client {
     }
 
     /// Replaces the link faults of a node. They are in force when this returns.
-    pub async fn set_links(&self, conditions: &NodeFaults) -> Result<(), ApiError> {
-        self.link_service().set_links(links::to_proto(conditions)).await?;
+    pub async fn set_links(&self, link_faults: &NodeFaults) -> Result<(), ApiError> {
+        self.link_service().set_links(links::to_proto(link_faults)).await?;
         Ok(())
     }
 

@@ -316,14 +316,14 @@ impl Driver {
                 Outgoing::Halted { height, reason } => halted = Some(Error::Halted { height, reason }),
                 Outgoing::Verdict { from, verdict } => {
                     let id = if let Origin::Network(id) = &mut origin { id.take() } else { None };
-                    if let Verdict::Reject(offence) = verdict {
-                        tracing::warn!("peer {from}: {offence}");
+                    if let Verdict::Reject(misbehavior) = verdict {
+                        tracing::warn!("peer {from}: {misbehavior}");
                     }
                     self.command(Command::Verdict { from, id, verdict }).await;
                 }
-                Outgoing::Penalty { peer, offence } => {
-                    tracing::warn!("peer {peer}: {offence}");
-                    self.command(Command::Penalty { peer, offence }).await;
+                Outgoing::Penalty { peer, misbehavior } => {
+                    tracing::warn!("peer {peer}: {misbehavior}");
+                    self.command(Command::Penalty { peer, misbehavior }).await;
                 }
             }
         }

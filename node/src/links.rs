@@ -82,28 +82,28 @@ pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, ConfigError> {
         )
     };
     let LinksFile { seed, link } = toml::from_str(&text).map_err(|error| invalid(&error))?;
-    let conditions = conditions(seed, link).map_err(|error| invalid(&error))?;
-    FaultControl::new(conditions.clone()).map_err(|error| invalid(&error))?;
-    Ok(conditions)
+    let link_faults = link_faults(seed, link).map_err(|error| invalid(&error))?;
+    FaultControl::new(link_faults.clone()).map_err(|error| invalid(&error))?;
+    Ok(link_faults)
 }
 
 /// Writes the link faults into a node's directory. If there are none, the file is removed.
-pub fn save(dir: &Path, conditions: &NodeFaults) -> io::Result<()> {
+pub fn save(dir: &Path, link_faults: &NodeFaults) -> io::Result<()> {
     let file = dir.join(LINKS_FILE);
-    if conditions.links.is_empty() {
+    if link_faults.links.is_empty() {
         return match fs::remove_file(&file) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
         };
     }
-    let entries = LinksFile { seed: conditions.seed, link: entries(conditions).collect() };
+    let entries = LinksFile { seed: link_faults.seed, link: entries(link_faults).collect() };
     files::replace(&file, toml::to_string(&entries).map_err(io::Error::other)?.as_bytes())
 }
 
-fn entries(conditions: &NodeFaults) -> impl Iterator<Item = LinkEntry> + '_ {
+fn entries(link_faults: &NodeFaults) -> impl Iterator<Item = LinkEntry> + '_ {
     // The transport allows at most a second.
     let milliseconds = |duration: Duration| u32::try_from(duration.as_millis()).unwrap_or(u32::MAX);
-    conditions.links.iter().map(move |(peer, link)| LinkEntry {
+    link_faults.links.iter().map(move |(peer, link)| LinkEntry {
         peer: peer.to_string(),
         passage: link.passage,
         latency_ms: milliseconds(link.latency),
@@ -112,7 +112,7 @@ fn entries(conditions: &NodeFaults) -> impl Iterator<Item = LinkEntry> + '_ {
     })
 }
 
-fn conditions(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiError> {
+fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiError> {
     let link = |entry: LinkEntry| {
         let peer: AccountId = entry.peer.parse().map_err(|error| {
             let sentence = format!("invalid node `{}`: {error}", quoted(&entry.peer));
@@ -130,13 +130,13 @@ fn conditions(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiError
 }
 
 /// The link faults as a message of the API.
-pub fn to_proto(conditions: &NodeFaults) -> proto::LinkConditions {
+pub fn to_proto(link_faults: &NodeFaults) -> proto::LinkConditions {
     let link = |entry: LinkEntry| {
         let LinkEntry { peer, passage, latency_ms, jitter_ms, loss_ppm } = entry;
         let passage = PASSAGES.iter().position(|one| *one == passage).unwrap_or_default() as i32;
         proto::LinkCondition { peer, passage, latency_ms, jitter_ms, loss_ppm }
     };
-    proto::LinkConditions { seed: conditions.seed, links: entries(conditions).map(link).collect() }
+    proto::LinkConditions { seed: link_faults.seed, links: entries(link_faults).map(link).collect() }
 }
 
 /// The link faults in a message of the API.
@@ -149,7 +149,7 @@ pub fn from_proto(message: &proto::LinkConditions) -> Result<NodeFaults, ApiErro
         let proto::LinkCondition { peer, latency_ms, jitter_ms, loss_ppm, .. } = link.clone();
         Ok(LinkEntry { peer, passage, latency_ms, jitter_ms, loss_ppm })
     };
-    conditions(message.seed, message.links.iter().map(entry).collect::<Result<_, ApiError>>()?)
+    link_faults(message.seed, message.links.iter().map(entry).collect::<Result<_, ApiError>>()?)
 }
 
 #[cfg(test)]
@@ -161,7 +161,7 @@ mod tests {
         Genesis::dev(DevOptions::default())
     }
 
-    fn conditions() -> NodeFaults {
+    fn link_faults() -> NodeFaults {
         let peer = |n| Keypair::from_seed([n; 32]).account();
         let slow = LinkFaults {
             latency: Duration::from_millis(40),
@@ -175,12 +175,12 @@ mod tests {
     }
 
     #[test]
-    fn conditions_survive_the_file_and_the_wire() {
+    fn link_faults_round_trip_through_file_and_api() {
         let dir = tempfile::tempdir().unwrap();
         assert_eq!(load(dir.path(), &dev()).unwrap(), NodeFaults::default(), "no file, no conditions");
-        save(dir.path(), &conditions()).unwrap();
-        assert_eq!(load(dir.path(), &dev()).unwrap(), conditions());
-        assert_eq!(from_proto(&to_proto(&conditions())).unwrap(), conditions());
+        save(dir.path(), &link_faults()).unwrap();
+        assert_eq!(load(dir.path(), &dev()).unwrap(), link_faults());
+        assert_eq!(from_proto(&to_proto(&link_faults())).unwrap(), link_faults());
         save(dir.path(), &NodeFaults { seed: 9, ..NodeFaults::default() }).unwrap();
         assert!(!dir.path().join(LINKS_FILE).exists());
         save(dir.path(), &NodeFaults::default()).unwrap();
@@ -207,7 +207,7 @@ mod tests {
     #[test]
     fn only_development_networks_have_link_faults() {
         let dir = tempfile::tempdir().unwrap();
-        save(dir.path(), &conditions()).unwrap();
+        save(dir.path(), &link_faults()).unwrap();
         let options = MainnetOptions {
             id: "real".into(),
             sudo: dev().sudo,
@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn an_invalid_message_is_refused() {
-        let good = to_proto(&conditions());
+        let good = to_proto(&link_faults());
         let mut no_account = good.clone();
         no_account.links[0].peer = "5Nobody".into();
         let mut no_passage = good;

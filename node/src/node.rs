@@ -194,7 +194,7 @@ async fn join_peers(
         listen: parse(&p2p.listen)?,
         peers: parse(&p2p.peers)?,
         limits: taonet_p2p::Limits::default(),
-        conditions: links::load(&config.dir, &config.genesis)?,
+        link_faults: links::load(&config.dir, &config.genesis)?,
     };
     Ok(taonet_p2p::spawn(settings, registry).await?)
 }

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_with_another_kind_of_key_is_no_node() {
+    fn a_peer_with_another_kind_of_key_has_no_node_id() {
         assert_eq!(node_id(&PeerId::random()), None);
     }
 

@@ -3,9 +3,9 @@
 //! Rules:
 //! 1. Authorities are always accepted, because the chain stops without them.
 //! 2. All others share [`Limits::connections`]. One IP address gets only a part of them ([`PART_PER_ADDRESS`]), except
-//!    loopback, where whole networks share one address. When all places are taken, the address with the most
-//!    connections loses its newest one to an address that would still have fewer: otherwise a few computers could keep
-//!    out all new nodes.
+//!    loopback, where whole networks share one address. At the connection limit, the address with the most connections
+//!    loses its newest one to an address that would still have fewer. Otherwise a few computers could keep out all new
+//!    nodes.
 //! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted.
 //! 4. Outgoing connections are not limited here: they lead to configured peers.
 
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn one_address_takes_its_part_and_no_more() {
+    fn connections_per_address_are_limited() {
         let mut admission = admission(8);
         assert_eq!(connect(&mut admission, 9, ip(1)), Some((8 / PART_PER_ADDRESS, Full::Address)));
         assert_eq!(connect(&mut admission, 1, ip(2)), None);
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn the_address_with_the_most_gives_a_place_to_one_with_fewer() {
+    fn the_address_with_most_connections_loses_one_to_a_new_address() {
         let mut admission = admission(4);
         for (at, last) in (0..).zip([1, 1, 2, 2]) {
             admission.incoming.insert(ConnectionId::new_unchecked(at), (PeerId::random(), ip(last)));

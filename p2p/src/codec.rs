@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn frames_come_back_as_they_went() {
+    fn frames_round_trip() {
         for request in
             [Request::Message(Vec::new()), Request::Message(vec![7; 5000]), Request::Body(Hash([3; 32]))]
         {
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn payloads_hold_what_was_put_in() {
+    fn payloads_round_trip() {
         let message = vote(1);
         let Payload::Inline(read) = read_payload(&inline(&message.encode())).unwrap() else {
             panic!("not inline")

@@ -23,7 +23,7 @@ pub struct Config {
     /// The limits for peers.
     pub limits: Limits,
     /// Link faults from the first connection on; none by default.
-    pub conditions: NodeFaults,
+    pub link_faults: NodeFaults,
 }
 
 /// The resources that peers may use.
@@ -69,12 +69,12 @@ pub(crate) const DIRECT_WAITING: usize = 256;
 /// Bytes of direct messages that wait for one peer.
 pub(crate) const DIRECT_WAITING_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 
-/// Announced bodies that are being fetched from all peers except authorities: each may be as long as a message.
-/// Authorities have places of their own, so that peers cannot block their proposals by announcing bodies and not
+/// Announced bodies that are being fetched from all peers except authorities: each may be as long as a message. Some
+/// fetches are reserved for authorities, so that peers cannot block their proposals by announcing bodies and not
 /// sending them.
 pub(crate) const FETCHES: usize = 16;
 
-/// Announced bodies that are being fetched from one peer, so that it does not take the places of the others.
+/// Concurrent fetches of announced bodies from one peer, so that it cannot use up the total.
 pub(crate) const FETCHES_PER_PEER: usize = 4;
 
 /// Bytes of announced bodies that are kept for other peers; the oldest are dropped first.

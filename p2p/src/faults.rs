@@ -99,15 +99,15 @@ pub struct FaultControl(Arc<watch::Sender<NodeFaults>>);
 
 impl FaultControl {
     /// Checks and shares the link faults.
-    pub fn new(conditions: NodeFaults) -> Result<FaultControl, Error> {
-        conditions.check()?;
-        Ok(FaultControl(Arc::new(watch::channel(conditions).0)))
+    pub fn new(link_faults: NodeFaults) -> Result<FaultControl, Error> {
+        link_faults.check()?;
+        Ok(FaultControl(Arc::new(watch::channel(link_faults).0)))
     }
 
     /// Replaces all link faults, or none on an error. When this returns, no link that is cut transmits a byte.
-    pub fn set(&self, conditions: NodeFaults) -> Result<(), Error> {
-        conditions.check()?;
-        self.0.send_replace(conditions);
+    pub fn set(&self, link_faults: NodeFaults) -> Result<(), Error> {
+        link_faults.check()?;
+        self.0.send_replace(link_faults);
         Ok(())
     }
 

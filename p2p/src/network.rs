@@ -60,7 +60,7 @@ pub enum Command {
     /// seconds; gossip forwards nothing before it. A rejection counts as a violation of the peer.
     Verdict { from: NodeId, id: Option<GossipId>, verdict: Verdict },
     /// A peer misbehaved some time ago.
-    Penalty { peer: NodeId, offence: Misbehavior },
+    Penalty { peer: NodeId, misbehavior: Misbehavior },
     /// Set the authorities. Their connections do not count against the limit.
     Authorities(Vec<NodeId>),
     /// Keep a connection to this address from now on.
@@ -119,7 +119,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
     let key = keypair(&config.key)?;
     let names = Names::of(&config.network)?;
     let metrics = Metrics::new(registry);
-    let links = FaultControl::new(config.conditions)?;
+    let links = FaultControl::new(config.link_faults)?;
     let behaviour = Behaviour::new(&key, &names, &config.limits, registry)?;
     let swarm_config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIME);
     let transport = transport::build(&key, &links)?;

@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn leaving_and_coming_back_clears_no_record() {
+    fn reconnecting_does_not_clear_violations() {
         let now = Instant::now();
         let (mut peers, id) = with_peer(now);
         for _ in 2..VIOLATIONS {

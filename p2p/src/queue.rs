@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn questions_for_blocks_keep_no_transaction_waiting() {
+    async fn block_requests_do_not_delay_transactions() {
         let (sender, mut events) = event_queue();
         let (count, _) = LIMITS[Lane::Sync as usize];
         for n in 0..count {
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_waiting_reader_and_a_waiting_task_hear_of_the_other_end() {
+    async fn each_end_of_the_queue_wakes_the_other() {
         let (sender, mut events) = event_queue();
         let reader = tokio::spawn(async move { events.recv().await.is_none() });
         tokio::task::yield_now().await;

@@ -175,15 +175,15 @@ pub(crate) fn connect(
     muxer: StreamMuxerBox,
     links: &FaultControl,
 ) -> io::Result<(PeerId, StreamMuxerBox)> {
-    let conditions = links.watch();
+    let link_faults = links.watch();
     let node = node_id(&peer).unwrap_or_default();
-    let state = LinkState::new(node, conditions.clone());
+    let state = LinkState::new(node, link_faults.clone());
     if state.link().passage != LinkStatus::Open {
         return Err(cut());
     }
-    let changes = stream::unfold(conditions, |mut conditions| async move {
-        conditions.changed().await.ok()?;
-        Some(((), conditions))
+    let changes = stream::unfold(link_faults, |mut link_faults| async move {
+        link_faults.changed().await.ok()?;
+        Some(((), link_faults))
     });
     let connection = ShapedConnection {
         muxer,
@@ -197,7 +197,7 @@ pub(crate) fn connect(
 /// The state that the streams of a connection share.
 struct LinkState {
     node: NodeId,
-    conditions: watch::Receiver<NodeFaults>,
+    link_faults: watch::Receiver<NodeFaults>,
     delays: Mutex<Delays>,
     /// The pipes with delayed bytes.
     pipes: Mutex<Vec<SharedPipe>>,
@@ -206,15 +206,15 @@ struct LinkState {
 }
 
 impl LinkState {
-    fn new(node: NodeId, conditions: watch::Receiver<NodeFaults>) -> LinkState {
+    fn new(node: NodeId, link_faults: watch::Receiver<NodeFaults>) -> LinkState {
         let [a, b, c, d, e, f, g, h, ..] = node.0;
-        let seed = conditions.borrow().seed ^ u64::from_le_bytes([a, b, c, d, e, f, g, h]);
+        let seed = link_faults.borrow().seed ^ u64::from_le_bytes([a, b, c, d, e, f, g, h]);
         let (delays, pipes) = (Mutex::new(Delays::new(seed)), Mutex::default());
-        LinkState { node, conditions, delays, pipes, task: AtomicWaker::new() }
+        LinkState { node, link_faults, delays, pipes, task: AtomicWaker::new() }
     }
 
     fn link(&self) -> LinkFaults {
-        self.conditions.borrow().link(&self.node)
+        self.link_faults.borrow().link(&self.node)
     }
 
     /// Adds a pipe that has delayed bytes from now on.
@@ -454,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_behind_still_goes_and_then_the_stream_is_closed() {
+    fn buffered_bytes_are_sent_before_a_dropped_stream_closes() {
         let (mut pipe, now) = (wide(), Instant::now());
         assert_eq!(write(&mut pipe, b"bye", now + ms(5)), Poll::Ready(3));
         pipe.abandoned = true;
@@ -466,7 +466,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stream_that_breaks_on_the_way_tells_the_next_who_uses_it() {
+    fn a_delayed_write_error_is_returned_by_the_next_call() {
         let (mut pipe, now) = (wide(), Instant::now());
         assert_eq!(write(&mut pipe, b"gone", now), Poll::Ready(4));
         pipe.stream().broken = true;

@@ -107,7 +107,9 @@ impl SwarmLoop {
             Command::Broadcast(message) => self.broadcast(&message),
             Command::Send { to, message } => self.send(&to, &message),
             Command::Verdict { from, id, verdict } => self.on_verdict(&from, id, verdict),
-            Command::Penalty { peer, offence } => self.on_verdict(&peer, None, Verdict::Reject(offence)),
+            Command::Penalty { peer, misbehavior } => {
+                self.on_verdict(&peer, None, Verdict::Reject(misbehavior));
+            }
             Command::Authorities(nodes) => {
                 let peers = nodes.iter().filter_map(peer_id).collect();
                 self.swarm.behaviour_mut().admission.authorities = peers;
@@ -185,8 +187,8 @@ impl SwarmLoop {
                 let is_flood = self.peers.add_useless(&peer, 1, Instant::now());
                 (MessageAcceptance::Ignore, is_flood.then_some(Violation::Useless))
             }
-            Verdict::Reject(offence) => {
-                tracing::debug!(node = %from, %offence, "message rejected");
+            Verdict::Reject(misbehavior) => {
+                tracing::debug!(node = %from, %misbehavior, "message rejected");
                 (MessageAcceptance::Reject, Some(Violation::Rejected))
             }
         };

@@ -103,7 +103,7 @@ pub(crate) fn config(n: u8) -> Config {
         listen: vec![Address::tcp(any_port())],
         peers: Vec::new(),
         limits: Limits::default(),
-        conditions: NodeFaults::default(),
+        link_faults: NodeFaults::default(),
     }
 }
 

@@ -10,7 +10,7 @@ use taonet_subnets::yuma::{Ballot, Neuron, Params, Row, Subnet, epoch, oracle};
 
 /// Neurons, and how many of them vote.
 const SIZES: [(u16, u16); 3] = [(256, 64), (1_024, 128), (4_096, 256)];
-/// One miner in how many a validator weighs.
+/// A validator gives weight to one in this many miners.
 const FILLS: [(&str, u16); 2] = [("dense", 1), ("sparse", 16)];
 const BLOCK: u64 = 5_000_000;
 const EMISSION: u64 = 360_000_000_000;
@@ -61,7 +61,7 @@ fn variants() -> [(&'static str, Params); 4] {
     [
         ("yuma2", Params::default()),
         ("yuma3", Params { yuma3: true, ..Params::default() }),
-        // Without the clipping of V nearly every pair stands at its own distance, so that no exponential is shared.
+        // Without the clipping of V nearly every pair has a different distance, so no exponential is shared.
         ("liquid", Params { bonds_penalty: 0, ..liquid.clone() }),
         ("liquid-clipped", liquid),
     ]

@@ -491,7 +491,7 @@ mod tests {
         }
 
         #[test]
-        fn parents_and_child_never_gets_more_than_the_dividend(
+        fn parents_and_child_never_get_more_than_the_dividend(
             dividend in 0u64..1 << 50, own in any_stake(), parents in prop::collection::vec(any_parent(), 0..6),
             children in prop::collection::vec(0u64..u64::MAX / 8, 0..5),
             take in 0u16..=11_796, burn in 0u64..u64::MAX / 2,

@@ -184,7 +184,7 @@ impl Pool {
         Self { quote_weight, initialised: true, ..*self }
     }
 
-    /// Reserve and weight of what a trade pays in, then of what it gets out.
+    /// The reserve and weight of a trade's input, then those of its output.
     fn sides(&self, side: Side) -> [(u64, u64); 2] {
         let tao = (self.tao.units(), self.quote_weight.quote());
         let alpha = (self.alpha.units(), self.quote_weight.base());

@@ -5,9 +5,9 @@
 //! cargo bench -p taonet-testnet --bench network -- --json  # one JSON object
 //! ```
 //!
-//! It takes about two minutes and never more than [`TIMEOUT`]. Every figure is the least, the median and the greatest
-//! of several rounds. Both ends of the load run on the same computer as the four nodes, so figures are only as good as
-//! the computer is quiet; its load before and after stands beside them.
+//! It takes about two minutes and never more than [`TIMEOUT`]. Every figure is the minimum, the median and the maximum
+//! of several rounds. The load generator shares the computer with the four nodes, so other work affects the figures.
+//! The report includes the load average before and after.
 //!
 //! 1. *signatures*: strict ed25519 verifications per second on one core, the floor under any transaction.
 //! 2. *ready*: `taonet up -d` in an empty home, from the start of the binary to the same block 2 on four nodes; and
@@ -44,16 +44,16 @@ const TIMEOUT: Duration = Duration::from_secs(175);
 /// Networks that are brought up, one after the other; the last one stays for the other figures.
 const STARTS: usize = 5;
 
-/// At this height memory is measured for the second time: ten epochs have run, and nothing still grows into place.
+/// The height of the second memory measurement: ten epochs have run, and memory use has settled.
 const SETTLED_HEIGHT: u64 = 200;
 
-/// Accounts besides those of development.
+/// The number of accounts in addition to the development accounts.
 const FURTHER_ACCOUNTS: usize = 200;
 
 /// Blocks before the measurement, in which queues fill, and blocks that are measured.
 const BLOCKS: Length = Length::Blocks { warm_up: 8, measured: 40 };
 
-/// Transactions that wait or are on their way, per account: nobody waits for another; some; a long queue.
+/// Transactions in flight per account: one, a few, and a long queue.
 const DEPTHS: [usize; 3] = [1, 4, 16];
 
 fn main() -> ExitCode {
@@ -62,7 +62,7 @@ fn main() -> ExitCode {
         Ok(runtime) => runtime,
         Err(error) => return failed(&format!("no runtime: {error}")),
     };
-    // Whatever ends the run, the network it holds is dropped, and with it the processes.
+    // When the run ends for any reason, dropping the network stops its processes.
     let outcome = runtime.block_on(async {
         tokio::select! {
             outcome = timeout(TIMEOUT, measure()) => outcome.unwrap_or_else(|_| Err("it took too long".into())),
@@ -118,7 +118,7 @@ async fn transfers(live: &Live, verifications: f64) -> Outcome<Vec<Round>> {
     Ok(rounds)
 }
 
-/// A running network; its processes and its folder go with this value.
+/// A running network. Dropping it stops its processes and removes its folder.
 struct Live {
     record: Record,
     home: TempDir,
@@ -129,7 +129,7 @@ struct Live {
 struct Starts {
     /// From the start of the binary to the same block 2 on all nodes, as `taonet up --json` says.
     ready_s: Spread,
-    /// From outside, until the command has ended: all neurons serve, too.
+    /// Until the command has ended, at which point all neurons serve.
     serving_s: Spread,
 }
 
@@ -140,7 +140,7 @@ struct Up {
     network: Record,
 }
 
-/// Brings up so many networks, one after the other; the last one is left running.
+/// Starts `count` networks, one after the other, and leaves the last one running.
 fn start_networks(count: usize) -> Outcome<(Live, Starts)> {
     let (mut ready, mut serving) = (Vec::new(), Vec::new());
     loop {

@@ -1,7 +1,7 @@
 //! A network as large as the limits allow, for benches: many subnets, each with 256 neurons of which 64 vote.
 //!
 //! Rules:
-//! 1. Everything in it came about by the chain's own code: a genesis, calls through `dispatch`, blocks.
+//! 1. The chain's own code builds it: a genesis, calls through `dispatch`, and blocks.
 //! 2. Every validator weighs all miners of its subnet, and 64 validators serve all subnets, as root's do.
 //! 3. It is the same in every run.
 
@@ -29,7 +29,7 @@ pub struct World {
     pub epochs_per_block: u8,
 }
 
-/// An account that nobody has the key of: nothing here is signed.
+/// An account without a known key; the benchmark signs nothing.
 pub fn account(kind: u8, group: u16, index: u32) -> AccountId {
     let mut bytes = [kind; 32];
     bytes[..2].copy_from_slice(&group.to_be_bytes());

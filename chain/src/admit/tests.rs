@@ -52,7 +52,7 @@ fn execute(chain: &mut MemoryChain, transaction: Transaction) -> (Receipt, Vec<E
 }
 
 #[test]
-fn stake_that_is_sold_moved_or_destroyed_pays() {
+fn stake_that_is_sold_moved_or_destroyed_can_pay_the_fee() {
     let (hotkey, amount) = (account("//val-b"), Alpha::whole(1));
     let calls = [
         remove(1_000_000_000),
@@ -102,7 +102,7 @@ fn stake_that_is_sold_moved_or_destroyed_pays() {
 }
 
 #[test]
-fn the_author_gets_it_and_keeps_it_when_the_call_fails() {
+fn the_author_keeps_an_alpha_fee_when_the_call_fails() {
     let mut chain = chain_with(Alpha::whole(10));
     let before = subnets::state_of(&chain.state, 1).expect("it exists");
     let author: AccountId = chain.draft(Vec::new()).proposer;
@@ -169,7 +169,7 @@ fn tao_pays_before_alpha() {
 }
 
 #[test]
-fn without_one_stake_to_take_it_from_there_is_no_fee() {
+fn an_alpha_fee_needs_exactly_one_stake() {
     let hotkey = account("//val-b");
     let chain = chain_with(Alpha::whole(10));
     let other = Call::RemoveStake { hotkey: account("//val-c"), netuid: 1, amount: Alpha::whole(1) };

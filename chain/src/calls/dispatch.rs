@@ -108,7 +108,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         } => {
             let (from, to) =
                 (position(origin_hotkey, origin_netuid), position(destination_hotkey, destination_netuid));
-            let wish = Move {
+            let request = Move {
                 kind: Kind::Move,
                 from,
                 to,
@@ -116,7 +116,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
                 limit: None,
                 min_received: *min_received,
             };
-            stake_moves::move_stake(state, block, &wish)
+            stake_moves::move_stake(state, block, &request)
         }
         Call::TransferStake {
             destination_coldkey,
@@ -129,20 +129,21 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
             let from = position(hotkey, origin_netuid);
             let to = Position { coldkey: *destination_coldkey, ..position(hotkey, destination_netuid) };
             let kind = Kind::Transfer;
-            let wish = Move { kind, from, to, amount: *amount, limit: None, min_received: *min_received };
-            stake_moves::move_stake(state, block, &wish)
+            let request = Move { kind, from, to, amount: *amount, limit: None, min_received: *min_received };
+            stake_moves::move_stake(state, block, &request)
         }
         Call::SwapStake { hotkey, origin_netuid, destination_netuid, amount } => {
             let (from, to) = (position(hotkey, origin_netuid), position(hotkey, destination_netuid));
-            let wish =
+            let request =
                 Move { kind: Kind::Swap, from, to, amount: *amount, limit: None, min_received: Alpha::ZERO };
-            stake_moves::move_stake(state, block, &wish)
+            stake_moves::move_stake(state, block, &request)
         }
         Call::SwapStakeLimit { hotkey, origin_netuid, destination_netuid, amount, limit, allow_partial } => {
             let (from, to) = (position(hotkey, origin_netuid), position(hotkey, destination_netuid));
             let limit = Some(limited(limit, allow_partial));
-            let wish = Move { kind: Kind::Swap, from, to, amount: *amount, limit, min_received: Alpha::ZERO };
-            stake_moves::move_stake(state, block, &wish)
+            let request =
+                Move { kind: Kind::Swap, from, to, amount: *amount, limit, min_received: Alpha::ZERO };
+            stake_moves::move_stake(state, block, &request)
         }
         Call::AddStakeBurn { hotkey, netuid, amount, limit } => {
             stake::add_stake_burn(state, block, position(hotkey, netuid), *amount, *limit)

@@ -21,7 +21,7 @@
 //! Deviation: a lock is paid back only out of the subnet's account. The lock of a genesis subnet is the TAO of its
 //! pool, which belongs to the holders.
 
-use super::{entries::Bill, prelude::*};
+use super::{entries::CostMeter, prelude::*};
 use crate::{
     ledger::{
         accounts::subnet_account,
@@ -76,28 +76,28 @@ pub(super) fn weakest_subnet(state: &dyn StateRead, now: u64) -> Option<u16> {
 }
 
 /// Adds the work of dissolving a subnet in this block to `bill`.
-pub(super) fn count(state: &dyn StateRead, netuid: u16, bill: &mut Bill) {
+pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     match is_too_large(state, netuid) {
-        true => bill.add(1, stakes::share_pools(state, netuid)),
-        false => count_entries(state, netuid, bill),
+        true => meter.add(1, stakes::share_pools(state, netuid)),
+        false => count_entries(state, netuid, meter),
     }
 }
 
 /// Whether a dissolution takes several blocks.
 fn is_too_large(state: &dyn StateRead, netuid: u16) -> bool {
-    let mut bill = Bill::new(MOST_AT_ONCE);
-    count_entries(state, netuid, &mut bill);
-    bill.total().is_none()
+    let mut meter = CostMeter::new(MOST_AT_ONCE);
+    count_entries(state, netuid, &mut meter);
+    meter.total().is_none()
 }
 
-fn count_entries(state: &dyn StateRead, netuid: u16, bill: &mut Bill) {
+fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     let [high, low] = netuid.to_be_bytes();
     for table in tables().filter(|table| table.is_counted) {
         let cost = if table.prefix == STAKE_SHARES_PREFIX { PER_HOLDER } else { PER_ENTRY };
-        bill.add(cost, state.scan(&[table.prefix, high, low]));
+        meter.add(cost, state.scan(&[table.prefix, high, low]));
     }
     // The rates of the subnet are searched among all rates.
-    bill.add(1, state.scan(&[ROOT_RATES_PREFIX]));
+    meter.add(1, state.scan(&[ROOT_RATES_PREFIX]));
 }
 
 /// Dissolves a subnet, at once or starting with this block.

@@ -35,16 +35,16 @@ const PER_DIVIDEND: u64 = 6;
 const PER_SALE: u64 = 60;
 
 /// A sum of costs up to a bound.
-pub(super) struct Bill {
+pub(super) struct CostMeter {
     sum: u64,
     most: u64,
     entries: u64,
 }
 
-impl Bill {
+impl CostMeter {
     /// An empty bill of at most `most`.
-    pub(super) const fn new(most: u64) -> Bill {
-        Bill { sum: 0, most, entries: 0 }
+    pub(super) const fn new(most: u64) -> CostMeter {
+        CostMeter { sum: 0, most, entries: 0 }
     }
 
     /// The sum; `None` if it is above the bound.
@@ -98,50 +98,50 @@ pub fn count_entries(
     most: u64,
 ) -> Result<u64, u64> {
     let now = block.number;
-    let mut bill = Bill::new(most);
+    let mut meter = CostMeter::new(most);
     match call {
         Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid } => {
             let swap = Swap { old, new, netuid: *netuid, keep_stake: false };
-            swap_hotkey::count(state, now, origin, &swap, &mut bill);
+            swap_hotkey::count(state, now, origin, &swap, &mut meter);
         }
         Call::SwapHotkeyV2 { hotkey: old, new_hotkey: new, netuid, keep_stake } => {
             let swap = Swap { old, new, netuid: *netuid, keep_stake: *keep_stake };
-            swap_hotkey::count(state, now, origin, &swap, &mut bill);
+            swap_hotkey::count(state, now, origin, &swap, &mut meter);
         }
         // The announcement counts what the swap will move.
         Call::AnnounceColdkeySwap { .. } if swaps::announcement(state, origin).is_none() => {
-            count_dividends(state, stakes::staking_hotkeys(state, origin), &mut bill);
+            count_dividends(state, stakes::staking_hotkeys(state, origin), &mut meter);
         }
         Call::SwapColdkeyAnnounced { .. } if swaps::announcement(state, origin).is_some() => {
-            swap_coldkey::count(state, origin, &mut bill);
+            swap_coldkey::count(state, origin, &mut meter);
         }
         Call::SwapColdkey { old_coldkey, .. } if ensure_sudo(state, origin).is_ok() => {
-            swap_coldkey::count(state, old_coldkey, &mut bill);
+            swap_coldkey::count(state, old_coldkey, &mut meter);
         }
         Call::RegisterNetwork { hotkey } | Call::RegisterNetworkWithIdentity { hotkey, .. } => {
             if let Ok((_, Number::Of(netuid))) = create::check_creation(state, now, origin, hotkey) {
-                dissolve::count(state, netuid, &mut bill);
+                dissolve::count(state, netuid, &mut meter);
             }
         }
         Call::DissolveNetwork { netuid } if ensure_sudo(state, origin).is_ok() => {
-            dissolve::count(state, *netuid, &mut bill);
+            dissolve::count(state, *netuid, &mut meter);
         }
-        Call::ClaimRoot { subnets } => count_claim(state, origin, subnets, &mut bill),
+        Call::ClaimRoot { subnets } => count_claim(state, origin, subnets, &mut meter),
         // A hotkey leaves its owner only if it has no role on any subnet.
-        Call::TryAssociateHotkey { hotkey } if hotkey == origin => bill.add(1, subnets::netuids(state)),
+        Call::TryAssociateHotkey { hotkey } if hotkey == origin => meter.add(1, subnets::netuids(state)),
         Call::DevImpersonate { account, call } => {
             return count_entries(state, block, account, call.call(), most);
         }
-        Call::LockStake { .. } | Call::AddStakeBurn { .. } => count_hotkeys(state, origin, call, &mut bill),
-        call if call.stake_taken().is_some() => count_hotkeys(state, origin, call, &mut bill),
+        Call::LockStake { .. } | Call::AddStakeBurn { .. } => count_hotkeys(state, origin, call, &mut meter),
+        call if call.stake_taken().is_some() => count_hotkeys(state, origin, call, &mut meter),
         _ => return Ok(0),
     }
-    bill.total().ok_or(bill.entries)
+    meter.total().ok_or(meter.entries)
 }
 
 /// Counts the hotkeys of a coldkey with many: a call that takes out stake may read all of them, and one that leaves all
 /// subnets does so on every subnet with a lock.
-fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, bill: &mut Bill) {
+fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
     let many = stakes::staking_hotkeys(state, origin).into_iter().skip(FEW_HOTKEYS);
     let leaves_all = matches!(call, Call::UnstakeAll { .. } | Call::UnstakeAllAlpha { .. });
     let locked = match leaves_all && many.len() > 0 {
@@ -151,32 +151,32 @@ fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, bill: &
         }
         false => 0,
     };
-    bill.add(PER_HOTKEY.saturating_mul(locked as u64 + 1), many);
+    meter.add(PER_HOTKEY.saturating_mul(locked as u64 + 1), many);
 }
 
 /// Counts the dividends of hotkeys that a call only reads.
-fn count_dividends(state: &dyn StateRead, hotkeys: Vec<AccountId>, bill: &mut Bill) {
+fn count_dividends(state: &dyn StateRead, hotkeys: Vec<AccountId>, meter: &mut CostMeter) {
     let dividends = hotkeys.into_iter().flat_map(|hotkey| claims::rates(state, &hotkey));
-    bill.add(2, dividends.skip(FEW_DIVIDENDS));
+    meter.add(2, dividends.skip(FEW_DIVIDENDS));
 }
 
 /// Counts the entries that a claim reads. The constant cost covers one hotkey with root stake.
-fn count_claim(state: &dyn StateRead, origin: &AccountId, subnets: &BTreeSet<u16>, bill: &mut Bill) {
+fn count_claim(state: &dyn StateRead, origin: &AccountId, subnets: &BTreeSet<u16>, meter: &mut CostMeter) {
     if subnets.len() > MAX_CLAIMED_SUBNETS {
         return;
     }
     let hotkeys = stakes::staking_hotkeys(state, origin);
-    bill.add(2, hotkeys.iter().skip(FEW_HOTKEYS));
+    meter.add(2, hotkeys.iter().skip(FEW_HOTKEYS));
     let has_stake = |hotkey: &AccountId| !stakes::root_stake_of(state, hotkey, origin).is_zero();
     let (earning, others): (Vec<_>, Vec<_>) = hotkeys.into_iter().partition(has_stake);
     if params::network(state).pays_fairly() {
-        count_dividends(state, others, bill);
+        count_dividends(state, others, meter);
     }
     for hotkey in earning.into_iter().skip(1) {
-        if bill.is_over() {
+        if meter.is_over() {
             break;
         }
-        bill.add(PER_DIVIDEND, claims::rates(state, &hotkey));
-        bill.add(PER_SALE, subnets);
+        meter.add(PER_DIVIDEND, claims::rates(state, &hotkey));
+        meter.add(PER_SALE, subnets);
     }
 }

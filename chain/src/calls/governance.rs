@@ -243,7 +243,7 @@ pub(super) fn join(state: &mut Overlay<'_>, now: u64, origin: &AccountId, hotkey
     ensure(stakes::owner(state, hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
     ensure_key_of(state, origin, hotkey)?;
     ensure(!authorities::is_candidate(state, hotkey), CallError::AlreadyCandidate)?;
-    ensure(authorities::sentence(state, hotkey).is_none(), CallError::AuthorityIsJailed)?;
+    ensure(authorities::jail_term(state, hotkey).is_none(), CallError::AuthorityIsJailed)?;
     let stake = stakes::root_stake(state, hotkey);
     let least = Tao::new(params::network(state).authority_min_stake);
     ensure(stake >= least, CallError::NotEnoughAuthorityStake)?;
@@ -268,7 +268,7 @@ pub(super) fn unjail(
     authority: &AccountId,
 ) -> CallResult {
     ensure_key_of(state, origin, authority)?;
-    let sentence = authorities::sentence(state, authority).ok_or(CallError::NotJailed)?;
+    let sentence = authorities::jail_term(state, authority).ok_or(CallError::NotJailed)?;
     ensure(now >= sentence.until, CallError::JailNotOver)?;
     authorities::free(state, authority);
     Ok(vec![Event::AuthorityUnjailed { authority: *authority }])

@@ -4,8 +4,8 @@
 //! Rules:
 //! 1. A coldkey claims a hotkey without the hotkey's signature, as on the public network. To prevent abuse, a hotkey
 //!    can sign the call itself, and so leave an owner that has not used it.
-//! 2. Others can give hotkeys to a coldkey, by stake that they transfer to it, but they can fill only half of its list,
-//!    and few places on root.
+//! 2. Others can add hotkeys to a coldkey's list by transferring stake to it. They can fill only half of the list, and
+//!    only a few entries on root.
 //! 3. One call raises the take and another lowers it. Either sets the first take. A raise has to wait after every
 //!    change, so that nominators can leave in time. The same holds for the takes of child keys.
 //! 4. Root validators lend all stake weight to the owner hotkey of every new subnet, unless they opted out.

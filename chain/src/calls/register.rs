@@ -14,7 +14,7 @@
 
 use super::prelude::*;
 use crate::{
-    ledger::registration::{Place, burn_rule, check_counts, place_for_newcomer, take_place},
+    ledger::registration::{SlotChoice, burn_rule, check_counts, choose_slot, take_slot},
     params::SubnetParams,
 };
 use taonet_subnets::registration::historic;
@@ -51,13 +51,13 @@ pub(super) fn burned_register(
     ensure(accounts::balance(state, origin) >= burn, CallError::NotEnoughBalanceToStake)?;
     check_hotkey(hotkey)?;
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
-    let place = place_for_newcomer(state, netuid, now)?;
+    let place = choose_slot(state, netuid, now)?;
     stakes::own(state, hotkey, origin);
     let paid = burn.min(accounts::spendable(state, origin));
     ensure(!paid.is_zero(), CallError::InsufficientBalance)?;
     accounts::transfer(state, origin, &accounts::subnet_account(netuid), paid)?;
     let trade = pools::buy(state, netuid, paid, DEFAULT_BUY_LIMIT, rules.fee_rate)?;
-    let uid = take_place(state, netuid, hotkey, place, now);
+    let uid = take_slot(state, netuid, hotkey, place, now);
     subnets::update(state, netuid, |subnet| {
         subnet.recycle(trade.paid_out);
         let counts = &mut subnet.registrations;
@@ -126,21 +126,21 @@ pub(super) fn root_register(
         children::set_lends_to_new_subnets(state, hotkey, false);
     }
     stakes::own(state, hotkey, origin);
-    let uid = take_place(state, ROOT, hotkey, place, now);
+    let uid = take_slot(state, ROOT, hotkey, place, now);
     stakes::become_delegate(state, hotkey);
     subnets::update(state, ROOT, |root| root.registrations.count());
     Ok(vec![Event::NeuronRegistered { netuid: ROOT, uid, hotkey: *hotkey }])
 }
 
 /// A free slot on root, or that of the member with the least root stake, if the newcomer has more.
-fn place_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<Place, CallError> {
+fn place_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
     let all = neurons::neurons(state, ROOT);
     if all.len() < max {
-        return Ok(Place::Free);
+        return Ok(SlotChoice::Free);
     }
     let ranks = (0..).zip(&all).map(|(uid, neuron)| (stakes::root_stake(state, &neuron.hotkey), uid));
     match ranks.min() {
-        Some((least, uid)) if stakes::root_stake(state, hotkey) > least => Ok(Place::Of(uid)),
+        Some((least, uid)) if stakes::root_stake(state, hotkey) > least => Ok(SlotChoice::Of(uid)),
         _ => Err(CallError::StakeTooLowForRoot),
     }
 }

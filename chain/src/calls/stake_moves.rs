@@ -68,22 +68,22 @@ impl Move {
 }
 
 /// Moves stake.
-pub(super) fn move_stake(state: &mut Overlay<'_>, block: &BlockContext, wish: &Move) -> CallResult {
-    let amount = check(state, block.number, wish)?;
-    let (tao, received, mut events) = match wish.is_within_subnet() {
-        true => within_subnet(state, block, wish, amount)?,
-        false => across_subnets(state, block, wish, amount)?,
+pub(super) fn move_stake(state: &mut Overlay<'_>, block: &BlockContext, request: &Move) -> CallResult {
+    let amount = check(state, block.number, request)?;
+    let (tao, received, mut events) = match request.is_within_subnet() {
+        true => within_subnet(state, block, request, amount)?,
+        false => across_subnets(state, block, request, amount)?,
     };
-    ensure(received >= wish.min_received, CallError::SlippageTooHigh)?;
-    events.push(wish.event(tao));
+    ensure(received >= request.min_received, CallError::SlippageTooHigh)?;
+    events.push(request.event(tao));
     Ok(events)
 }
 
 /// The checks of moving; returns the amount that will move.
-fn check(state: &dyn StateRead, now: u64, wish: &Move) -> Result<Alpha, CallError> {
-    let Move { from, to, .. } = wish;
-    let amount = wish.amount.min(stakes::stake(state, from.netuid, &from.hotkey, &from.coldkey));
-    let max = max_amount(state, wish)?;
+fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallError> {
+    let Move { from, to, .. } = request;
+    let amount = request.amount.min(stakes::stake(state, from.netuid, &from.hotkey, &from.coldkey));
+    let max = max_amount(state, request)?;
     ensure(from != to, CallError::SameNetuid)?;
     let ends = [from, to];
     let exist = ends.iter().all(|end| subnets::exists(state, end.netuid));
@@ -92,31 +92,31 @@ fn check(state: &dyn StateRead, now: u64, wish: &Move) -> Result<Alpha, CallErro
     ensure(are_started, CallError::SubtokenDisabled)?;
     let are_owned = ends.iter().all(|end| stakes::owner(state, &end.hotkey).is_some());
     ensure(are_owned, CallError::HotKeyAccountNotExists)?;
-    if !wish.is_within_subnet() {
+    if !request.is_within_subnet() {
         let (pool, fee_rate) = market(state, from.netuid);
         let trade = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, fee_rate);
         let trade = trade.map_err(|_| CallError::InsufficientLiquidity)?;
         ensure(trade.paid_out > min_stake(state), CallError::AmountTooLow)?;
-        let may_be_partial = wish.limit.is_none_or(|limit| limit.allow_partial);
+        let may_be_partial = request.limit.is_none_or(|limit| limit.allow_partial);
         ensure(may_be_partial || amount <= max, CallError::SlippageTooHigh)?;
     }
     let are_allowed = ends.iter().all(|end| params::subnet(state, end.netuid).transfers_enabled);
-    ensure(wish.kind != Kind::Transfer || are_allowed, CallError::TransferDisallowed)?;
+    ensure(request.kind != Kind::Transfer || are_allowed, CallError::TransferDisallowed)?;
     let is_given = from.coldkey != to.coldkey;
     let is_swapped = is_given && swaps::announcement(state, &to.coldkey).is_some();
     ensure(!is_swapped, CallError::ColdkeySwapAnnounced)?;
     check_not_bound(state, now, from)?;
-    if !wish.is_within_subnet() {
+    if !request.is_within_subnet() {
         locks::check_available(state, from.netuid, &from.coldkey, amount, now)?;
     }
     Ok(amount.min(max))
 }
 
 /// The maximum alpha that can move within the limit.
-fn max_amount(state: &dyn StateRead, wish: &Move) -> Result<Alpha, CallError> {
-    let Some(limit) = wish.limit.filter(|_| !wish.is_within_subnet()) else { return Ok(Alpha::MAX) };
-    let (origin, origin_fee) = market(state, wish.from.netuid);
-    let (destination, destination_fee) = market(state, wish.to.netuid);
+fn max_amount(state: &dyn StateRead, request: &Move) -> Result<Alpha, CallError> {
+    let Some(limit) = request.limit.filter(|_| !request.is_within_subnet()) else { return Ok(Alpha::MAX) };
+    let (origin, origin_fee) = market(state, request.from.netuid);
+    let (destination, destination_fee) = market(state, request.to.netuid);
     // A trade is simulated only if exactly one end has a pool, whose fee counts.
     let fee_rate = if destination.mechanism == Mechanism::Stable { origin_fee } else { destination_fee };
     Ok(max_move(&origin, &destination, limit.price, fee_rate)?)
@@ -126,10 +126,10 @@ fn max_amount(state: &dyn StateRead, wish: &Move) -> Result<Alpha, CallError> {
 fn within_subnet(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    wish: &Move,
+    request: &Move,
     amount: Alpha,
 ) -> Result<(Tao, Alpha, Vec<Event>), CallError> {
-    let (Position { coldkey, hotkey, netuid }, to) = (wish.from, wish.to);
+    let (Position { coldkey, hotkey, netuid }, to) = (request.from, request.to);
     locks::transfer(state, netuid, &coldkey, &to.coldkey, amount, block.number)?;
     stakes::decrease(state, netuid, &hotkey, &coldkey, amount);
     stakes::increase(state, netuid, &to.hotkey, &to.coldkey, amount);
@@ -151,10 +151,10 @@ fn within_subnet(
 fn across_subnets(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    wish: &Move,
+    request: &Move,
     amount: Alpha,
 ) -> Result<(Tao, Alpha, Vec<Event>), CallError> {
-    let Move { from, to, .. } = *wish;
+    let Move { from, to, .. } = *request;
     let is_from_root = from.netuid == ROOT;
     let sale = Terms { limit: DEFAULT_SELL_LIMIT, with_fee: !is_from_root };
     let (tao, removed) = pools::unstake_from_subnet(state, block, from, amount, sale)?;

@@ -13,7 +13,7 @@
 //! 5. The owner of a stolen coldkey uses it to dispute the thief's announcement. Then nothing moves until governance
 //!    resets the coldkey. Governance can also swap directly.
 
-use super::{entries::Bill, prelude::*, swap_hotkey::pay};
+use super::{entries::CostMeter, prelude::*, swap_hotkey::pay};
 use crate::ledger::{
     stakes::MAX_HOTKEYS,
     swaps::{Announcement, coldkey_hash},
@@ -26,17 +26,17 @@ const PER_SHARE: u64 = 20;
 const PER_WATERMARK: u64 = 10;
 
 /// Adds the stakes of a coldkey, which a swap moves, to `bill`.
-pub(super) fn count(state: &dyn StateRead, old: &AccountId, bill: &mut Bill) {
+pub(super) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMeter) {
     for hotkey in stakes::staking_hotkeys(state, old) {
-        if bill.is_over() {
+        if meter.is_over() {
             break;
         }
-        bill.add(PER_SHARE, stakes::netuids_of_stake(state, &hotkey, old));
-        // Others decide where the hotkeys have rates. A rate without a watermark costs only the look at it.
+        meter.add(PER_SHARE, stakes::netuids_of_stake(state, &hotkey, old));
+        // Others decide where the hotkeys have rates. A rate without a watermark costs only one read.
         let rates = claims::rates(state, &hotkey);
-        bill.add(1, &rates);
+        meter.add(1, &rates);
         let has_watermark = |(netuid, _): &&_| claims::has_watermark(state, *netuid, &hotkey, old);
-        bill.add(PER_WATERMARK, rates.iter().filter(has_watermark));
+        meter.add(PER_WATERMARK, rates.iter().filter(has_watermark));
     }
 }
 
@@ -46,9 +46,9 @@ pub(super) fn announce(state: &mut Overlay<'_>, now: u64, origin: &AccountId, ha
     match swaps::announcement(state, origin) {
         Some(pending) => check_replaceable(state, &pending, now)?,
         None => {
-            let mut bill = Bill::new(params::settings(state).limits.block_cost / 2);
-            count(state, origin, &mut bill);
-            ensure(bill.total().is_some(), CallError::TooMuchForABlock)?;
+            let mut meter = CostMeter::new(params::settings(state).limits.block_cost / 2);
+            count(state, origin, &mut meter);
+            ensure(meter.total().is_some(), CallError::TooMuchForABlock)?;
             let cost = Tao::new(network.key_swap_cost);
             pay(state, origin, cost, CallError::NotEnoughBalanceToPaySwapColdKey)?;
         }

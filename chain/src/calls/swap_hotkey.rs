@@ -16,7 +16,7 @@
 //!    one subnet the stake of a coldkey whose list is half full stays with the old hotkey.
 
 use super::{
-    entries::{Bill, FEW_HOTKEYS},
+    entries::{CostMeter, FEW_HOTKEYS},
     prelude::*,
 };
 use std::collections::BTreeSet;
@@ -61,37 +61,49 @@ impl Swap<'_> {
 }
 
 /// Adds the entries that a swap moves to `bill`, unless it would fail.
-pub(super) fn count(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>, bill: &mut Bill) {
+pub(super) fn count(
+    state: &dyn StateRead,
+    now: u64,
+    origin: &AccountId,
+    swap: &Swap<'_>,
+    meter: &mut CostMeter,
+) {
     if check(state, now, origin, swap).is_err() {
         return;
     }
     let rates = PER_WATERMARK.saturating_mul(claims::rates(state, swap.old).len() as u64);
     for netuid in swap.netuid.map_or_else(|| subnets::netuids(state), |netuid| vec![netuid]) {
         if neurons::uid(state, netuid, swap.old).is_some() {
-            bill.add(PER_NEURON, 0..neurons::count(state, netuid));
+            meter.add(PER_NEURON, 0..neurons::count(state, netuid));
         }
-        bill.add(PER_PARENT, children::parents(state, netuid, swap.old));
-        bill.add(PER_REQUEST, children::requests_for(state, netuid, swap.old));
+        meter.add(PER_PARENT, children::parents(state, netuid, swap.old));
+        meter.add(PER_REQUEST, children::requests_for(state, netuid, swap.old));
         if swap.moves_locks(state, netuid) {
-            bill.add(PER_LOCK, locks::lockers(state, netuid, swap.old));
+            meter.add(PER_LOCK, locks::lockers(state, netuid, swap.old));
         }
         if !swap.keep_stake {
-            count_stakers(state, netuid, swap, if netuid == ROOT { rates } else { 0 }, bill);
+            count_stakers(state, netuid, swap, if netuid == ROOT { rates } else { 0 }, meter);
         }
     }
 }
 
 /// Adds the stakers on a subnet to `bill`; `watermarks` is the cost of the watermarks of each.
-fn count_stakers(state: &dyn StateRead, netuid: u16, swap: &Swap<'_>, watermarks: u64, bill: &mut Bill) {
+fn count_stakers(
+    state: &dyn StateRead,
+    netuid: u16,
+    swap: &Swap<'_>,
+    watermarks: u64,
+    meter: &mut CostMeter,
+) {
     let mut former = BTreeSet::new();
     if netuid == ROOT {
-        bill.add(1, claims::former_stakers(state, swap.old).map(|coldkey| former.extend(coldkey)));
+        meter.add(1, claims::former_stakers(state, swap.old).map(|coldkey| former.extend(coldkey)));
     }
     let stakers = || stakes::holders(state, netuid, swap.old).chain(former.iter().copied());
-    bill.add(PER_STAKE.saturating_add(watermarks), stakers());
-    bill.add(watermarks, stakes::holders(state, netuid, swap.new));
+    meter.add(PER_STAKE.saturating_add(watermarks), stakers());
+    meter.add(watermarks, stakes::holders(state, netuid, swap.new));
     if swap.netuid.is_some() {
-        bill.add(
+        meter.add(
             1,
             stakers()
                 .flat_map(|coldkey| stakes::staking_hotkeys(state, &coldkey).into_iter().skip(FEW_HOTKEYS)),

@@ -54,7 +54,7 @@ fn with_network(state: &mut Overlay<'_>, change: impl FnOnce(&mut NetworkParams)
     params::put_network(state, &values);
 }
 
-/// One call of each kind. Zeros after its number are empty lists and texts, and accounts without a key.
+/// One call of each kind. Zero bytes after the call's number decode to empty lists, empty strings and keyless accounts.
 fn one_of_each() -> Vec<Call> {
     let sample = |number: u8| {
         let mut bytes = vec![0; 4_096];
@@ -106,7 +106,7 @@ fn amounts_at_the_edge() {
     assert!(call(&mut state, 1, "//nobody", &pay("//new", 0)).is_ok());
     assert!(call(&mut state, 1, "//Bob", &pay("//Bob", 7)).is_ok());
     assert_eq!(accounts::balance(&state, &account("//Bob")), all);
-    // Just enough to exist; then all but dust, which is destroyed with the account.
+    // First transfer the existential deposit. Then transfer everything but dust, which is destroyed with the account.
     assert!(call(&mut state, 1, "//Bob", &pay("//new", 500)).is_ok());
     let issued = issuance::issuance(&state).total;
     assert!(call(&mut state, 1, "//Bob", &pay("//new", all.units() - 500 - 499)).is_ok());
@@ -141,7 +141,7 @@ fn an_account_is_kept_alive_on_request() {
 }
 
 #[test]
-fn what_a_failing_call_of_a_batch_stops() {
+fn a_failed_call_stops_a_batch_according_to_its_mode() {
     let base = dev_state();
     let inner = |amount| Inner::new(pay_eve(amount)).expect("an ordinary call");
     let calls = vec![inner(Tao::new(1_000)), inner(Tao::MAX), inner(Tao::new(30_000))];

@@ -34,7 +34,7 @@ pub(super) struct Run<'a> {
     block: BlockContext,
     events: Vec<Event>,
     receipts: Vec<Receipt>,
-    room: Room,
+    room: BlockSpace,
     /// The cost of the calls that were counted and did not fit.
     unpaid: u64,
 }
@@ -45,7 +45,7 @@ impl<'a> Run<'a> {
         // The slot belongs to an authority of this height, so evidence must not have changed the set yet.
         let missed = authorities::note_proposer(&mut state, &network.genesis, &block);
         let settings = params::settings(&state);
-        let room = Room { limits: settings.limits, all: Used::default(), free: Used::default() };
+        let room = BlockSpace { limits: settings.limits, all: Used::default(), free: Used::default() };
         Run {
             network,
             state,
@@ -221,7 +221,7 @@ impl<'a> Run<'a> {
 
 /// The room of a block for transactions.
 #[derive(Clone, Copy, Debug)]
-struct Room {
+struct BlockSpace {
     limits: Limits,
     all: Used,
     free: Used,
@@ -244,9 +244,9 @@ impl Used {
     }
 }
 
-impl Room {
+impl BlockSpace {
     /// The room after a transaction whose call moves entries for `entries` units; `None` if it does not fit.
-    fn after(&self, transaction: &Transaction, entries: u64) -> Option<Room> {
+    fn after(&self, transaction: &Transaction, entries: u64) -> Option<BlockSpace> {
         let (size, cost) = (transaction.size(), transaction.body.cost().saturating_add(entries));
         let all = self.all.with(size as u64, cost);
         let free = match transaction.body.call.is_free() {
@@ -254,7 +254,7 @@ impl Room {
             false => self.free,
         };
         let fits = size <= MAX_TRANSACTION_BYTES && all.fits(&self.limits, 1) && free.fits(&self.limits, 2);
-        fits.then_some(Room { all, free, ..*self })
+        fits.then_some(BlockSpace { all, free, ..*self })
     }
 
     /// Whether less than a fiftieth is left, so that it is not worth looking for smaller transactions.

@@ -152,7 +152,7 @@ fn serve(certificate: Vec<u8>) -> Call {
 }
 
 #[test]
-fn free_calls_leave_half_of_a_block_to_those_who_pay() {
+fn free_calls_leave_half_of_a_block_to_paid_calls() {
     let mut genesis = Genesis::dev(DevOptions::default());
     genesis.limits.block_cost = 1_000;
     let chain = MemoryChain::new(&genesis).expect("the preset builds");
@@ -171,7 +171,7 @@ fn free_calls_leave_half_of_a_block_to_those_who_pay() {
 }
 
 #[test]
-fn bytes_cost_what_work_does() {
+fn bytes_count_towards_the_cost_like_work() {
     let chain = chain();
     let limits = settings(&chain.state).limits;
     let fee = |call| admit::fee(&settings(&chain.state), &body(&chain, "//Eve", call));
@@ -249,7 +249,7 @@ fn proven_misbehaviour_takes_an_authority_off_the_list_once() {
     chain.apply(&block).expect("an honest block");
     assert_eq!(chain.head.authorities.len(), 3);
 
-    // Back on the list, the same offence counts no more.
+    // After the authority is appointed again, the old offense no longer counts.
     let authorities = ["//Bob", "//Charlie", "//Dave"].map(|uri| Authority { id: account(uri), power: 1 });
     let restore = signed(&chain, "//Alice", Call::SetAuthorities { authorities: authorities.to_vec() });
     chain.produce(vec![restore]);
@@ -308,7 +308,7 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
     let all =
         balance(&chain, "//Bob").saturating_sub(fee(pay("//Eve", Tao::ZERO))).saturating_sub(Tao::new(499));
     let transaction = signed(&chain, "//Bob", pay("//new", all));
-    // Somebody else than Bob must get the fee.
+    // An account other than Bob must get the fee.
     chain.produce(Vec::new());
     let before = issuance::issuance(&chain.state).total;
     let (_, outcome) = chain.produce(vec![transaction]);
@@ -316,7 +316,7 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
     assert_eq!(balance(&chain, "//Bob"), Tao::ZERO);
     assert_eq!(balance(&chain, "//new"), all);
     let after = issuance::issuance(&chain.state).total;
-    // One whole TAO was emitted, of which roundings and Bob's dust are gone again.
+    // One TAO was emitted; rounding and Bob's dust destroyed a little of it.
     let gone = before.saturating_add(Tao::whole(1)).saturating_sub(after).units();
     assert!((499..510).contains(&gone), "{gone}");
     let sum =

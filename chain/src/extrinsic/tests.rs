@@ -136,7 +136,7 @@ fn nobody_signs_for_accounts_without_a_key() {
 }
 
 #[test]
-fn bytes_that_are_no_extrinsic_of_this_network() {
+fn invalid_extrinsics_are_rejected() {
     let chain = chain();
     let good = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 64);
     let of = |call: RuntimeCall| extrinsic(&chain, "//Alice", &call, 0, 64).decode().map(|body| body.call);

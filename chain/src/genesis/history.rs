@@ -1,4 +1,4 @@
-//! What subnets and neurons have that ran before: the part of a genesis with which a network continues another one.
+//! The history of subnets and neurons: the part of a genesis that continues another network.
 //!
 //! Rules:
 //! 1. A subnet or a neuron without a history is new. A field that is left out has its default.
@@ -55,7 +55,7 @@ macro_rules! history {
 }
 
 history! {
-    /// What a subnet has that ran before.
+    /// The history of a subnet on another network.
     SubnetHistory {
         /// The block of its creation.
         registered_at: u64,
@@ -88,7 +88,7 @@ history! {
         children: Vec<GenesisChild>,
     }
 
-    /// What a neuron has that ran before. Shares are those of the last epoch, in 65,535ths.
+    /// The history of a neuron on another network. Shares are those of the last epoch, in 65,535ths.
     NeuronHistory {
         /// The block of its registration.
         registered_at: u64,
@@ -164,7 +164,7 @@ mod text {
 }
 
 impl GenesisSubnet {
-    /// Restores what the subnet had. Its neurons must exist, and its stakes are added later.
+    /// Restores the history of the subnet. Its neurons must exist, and its stakes are added later.
     pub(super) fn restore(
         &self,
         state: &mut Overlay<'_>,
@@ -204,7 +204,7 @@ impl GenesisSubnet {
 }
 
 impl GenesisNeuron {
-    /// Restores what the neuron had.
+    /// Restores the history of the neuron.
     pub(super) fn restore(&self, state: &mut Overlay<'_>, netuid: u16, uid: u16, history: &NeuronHistory) {
         let slot = Slot {
             last_update: history.last_update,
@@ -234,7 +234,7 @@ fn restore_take(state: &mut Overlay<'_>, hotkey: &AccountId, take: Option<u16>) 
     }
 }
 
-/// What a network continues of another one.
+/// The state that a network takes over from another one.
 #[derive(Clone, Debug, Default)]
 pub struct Continued {
     /// The last height of the other network.
@@ -250,8 +250,8 @@ pub struct Continued {
 }
 
 impl Genesis {
-    /// A development network that continues another one. The development accounts have some TAO, also those of the
-    /// official SDK; what else exists on the other network is burned, so that a block emits as much.
+    /// A development network that continues another one. The development accounts, including those of the official SDK,
+    /// have some TAO. The rest of the other network's issuance is burned, so that the block emission is the same.
     pub fn continuing(id: String, other: Continued) -> Genesis {
         let mut genesis = Genesis::dev(DevOptions { id, ..DevOptions::default() });
         genesis.height = other.height;

@@ -8,7 +8,7 @@
 //! 5. There are three presets: [`Genesis::dev`] has a subnet that works from block 1, [`Genesis::mainnet`] has none,
 //!    and [`Genesis::localnet`] has what the tests of the official SDK expect.
 //! 6. A network can continue another one: its genesis then has that network's last height and the [`history`] of its
-//!    subnets. The hash of a genesis without these is what it was before they existed.
+//!    subnets. If they are absent, they do not affect the hash of the genesis.
 
 mod build;
 pub mod history;
@@ -248,7 +248,7 @@ pub struct GenesisSubnet {
     /// Its stakes.
     #[serde(default)]
     pub stakes: Vec<GenesisStake>,
-    /// What it has if it ran before, on another network.
+    /// Its history on another network, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(skip)]
     pub history: Option<SubnetHistory>,
@@ -265,7 +265,7 @@ pub struct GenesisNeuron {
     /// Whether it has a validator permit from the start.
     #[serde(default)]
     pub permit: bool,
-    /// What it has if it ran before, on another network.
+    /// Its history on another network, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(skip)]
     pub history: Option<NeuronHistory>,

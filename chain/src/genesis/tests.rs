@@ -51,7 +51,7 @@ fn presets_survive_their_file() {
 }
 
 #[test]
-fn every_choice_is_another_network() {
+fn every_option_changes_the_genesis_hash() {
     let hashes = [
         dev(),
         Genesis::dev(DevOptions { id: "other".to_owned(), ..DevOptions::default() }),
@@ -69,7 +69,7 @@ fn every_choice_is_another_network() {
     for (index, hash) in hashes.iter().enumerate() {
         assert!(!hashes[..index].contains(hash), "{index}");
     }
-    // A field that came later changes no network that does not set it.
+    // A field that was added later does not change networks that omit it.
     let bytes = borsh::to_vec(&dev()).expect("memory does not fail");
     assert!(bytes.ends_with(&borsh::to_vec(&dev().subnets).expect("memory does not fail")));
 }
@@ -153,7 +153,7 @@ fn on_a_localnet_a_new_owner_is_paid_while_a_tool_makes_its_first_transactions()
 }
 
 #[test]
-fn a_genesis_that_makes_no_sense_names_the_field() {
+fn an_invalid_genesis_names_the_field() {
     type Change = fn(&mut Genesis);
     let table: Vec<(&str, Change)> = vec![
         ("id", |genesis| genesis.id = "a b".to_owned()),

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn payments_at_the_edge_of_existence() {
+    fn payments_near_the_existential_deposit() {
         let base = MemoryState::default();
         let mut state = Overlay::new(&base);
         issuance::mint(&mut state, Tao::new(2_000));

@@ -20,7 +20,7 @@
 
 mod jail;
 
-pub use jail::{JailCause, Sentence, missed_slots, sentence, sentences};
+pub use jail::{JailCause, JailTerm, jail_term, jail_terms, missed_slots};
 pub(crate) use jail::{free, is_punishable, is_slashable, note_proposer, punish};
 
 use super::{params, stakes::root_stake};
@@ -42,7 +42,7 @@ tables! {
     ERA: Table<(), Era> = 131, "The era, and the mode in which authorities are chosen.";
     CANDIDATES: Table<AccountId, Candidate> = 132, "The candidates for authority.";
     TERMS: Table<(AuthorityId, u64), u64> = 133, "The terms of authorities: their first and last height.";
-    JAIL: Table<AuthorityId, Sentence> = 134, "Jailed authorities.";
+    JAIL: Table<AuthorityId, JailTerm> = 134, "Jailed authorities.";
     MISSED_SLOTS: Table<AuthorityId, u32> = 135, "Slots missed in a row, where they are counted.";
 }
 
@@ -129,7 +129,7 @@ pub fn ranked(state: &dyn StateRead) -> Vec<Authority> {
             power: candidate.least_stake.min(root_stake(state, &id)).units(),
         })
         .collect();
-    ranked.retain(|one| one.power >= authority_min_stake && sentence(state, &one.id).is_none());
+    ranked.retain(|one| one.power >= authority_min_stake && jail_term(state, &one.id).is_none());
     ranked.sort_by_key(|one| (Reverse(one.power), one.id));
     ranked
 }
@@ -194,11 +194,11 @@ pub(crate) fn remove_candidate(state: &mut Overlay<'_>, hotkey: &AccountId) {
     CANDIDATES.remove(state, hotkey);
 }
 
-/// Handles a swapped hotkey: its candidacy ends, because its node has the old key, and the new hotkey gets its
-/// sentence, because the stake moves there.
+/// Handles a swapped hotkey: its candidacy ends, because its node has the old key, and the new hotkey gets its jail
+/// term, because the stake moves there.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     remove_candidate(state, old);
-    jail::copy_sentence(state, old, new);
+    jail::copy_jail_term(state, old, new);
 }
 
 /// In the last block of an era, chooses the authorities of the next one and forgets what can no longer be punished.
@@ -257,7 +257,7 @@ fn choose(state: &dyn StateRead, mode: ConsensusMode) -> Result<AuthoritySet, To
     let network = params::network(state);
     let (set, needed) = match mode {
         ConsensusMode::Authority => {
-            let is_free = |authority: &&Authority| sentence(state, &authority.id).is_none();
+            let is_free = |authority: &&Authority| jail_term(state, &authority.id).is_none();
             (AuthoritySet::new(appointed(state).iter().filter(is_free).copied()), 1)
         }
         ConsensusMode::Stake => {

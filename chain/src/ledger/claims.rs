@@ -387,7 +387,7 @@ mod tests {
         stakes::increase(&mut state, ROOT, &HOT, &cold(2), Alpha::new(1_000));
         credit(&mut state, 1, &HOT, Alpha::new(1));
         root_stake_added(&mut state, &HOT, &cold(3), Tao::new(999));
-        assert_eq!(all_claimed(&state), [((1, HOT, cold(3)), 0)], "999 thousandths are no whole unit");
+        assert_eq!(all_claimed(&state), [((1, HOT, cold(3)), 0)], "999 thousandths are less than a unit");
         root_stake_added(&mut state, &HOT, &cold(3), Tao::new(3_000));
         root_stake_removed(&mut state, &HOT, &cold(2), Tao::new(1_000));
         assert_eq!(all_claimed(&state), [((1, HOT, cold(2)), 0), ((1, HOT, cold(3)), 2)]);

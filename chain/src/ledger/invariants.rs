@@ -45,7 +45,7 @@ errors! {
     /// An invariant that does not hold.
     Violation {
         AboveCap { issued: Tao } "{issued} TAO exist, which is above the cap";
-        Issuance { issued: Tao, held: Tao } "{issued} TAO are said to exist, but accounts hold {held}";
+        Issuance { issued: Tao, held: Tao } "{issued} TAO are issued, but accounts hold {held}";
         Backing { netuid: u16, held: Tao, reserve: Tao }
             "the account of subnet {netuid} holds {held} TAO, but its pool claims {reserve}";
         AlphaOut { netuid: u16, owed: Alpha, alpha_out: Alpha }
@@ -152,7 +152,7 @@ fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> 
 fn authority_violations(state: &dyn StateRead) -> Vec<Violation> {
     let set: BTreeSet<AccountId> = authorities::authorities(state).iter().map(|one| one.id).collect();
     let serving: BTreeSet<AccountId> = authorities::open_terms(state).into_iter().collect();
-    let jailed = set.iter().filter(|id| authorities::sentence(state, id).is_some());
+    let jailed = set.iter().filter(|id| authorities::jail_term(state, id).is_some());
     let wrong: BTreeSet<AccountId> = set.symmetric_difference(&serving).chain(jailed).copied().collect();
     wrong.into_iter().map(|authority| Violation::Authority { authority }).collect()
 }

@@ -30,7 +30,7 @@ use taonet_subnets::{
 
 // The mode of a lock says whether it is perpetual.
 tables! {
-    LOCKS: Table<(u16, AccountId), Held> = 90, "The lock of each coldkey.", counted;
+    LOCKS: Table<(u16, AccountId), HotkeyLock> = 90, "The lock of each coldkey.", counted;
     LOCKERS: Table<(u16, AccountId, AccountId), ()> = 91, "An index of the locks, by hotkey and coldkey.", counted;
     PERPETUAL_LOCKS: Table<(u16, AccountId), ()> = 92, "The coldkeys whose locks do not decay.", counted;
     ACCEPT_LOCKED_ALPHA: Table<AccountId, ()> = 93, "The coldkeys that accept stake with the lock of others.";
@@ -41,7 +41,7 @@ tables! {
 
 /// The lock of a coldkey on a subnet, with its hotkey.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
-pub(super) struct Held {
+pub(super) struct HotkeyLock {
     hotkey: AccountId,
     lock: Lock,
 }
@@ -409,7 +409,7 @@ fn put(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, hotkey: &Accou
     if is_empty(&lock.settled(false)) {
         LOCKS.remove(state, &(netuid, *coldkey));
     } else {
-        LOCKS.put(state, &(netuid, *coldkey), &Held { hotkey: *hotkey, lock });
+        LOCKS.put(state, &(netuid, *coldkey), &HotkeyLock { hotkey: *hotkey, lock });
         LOCKERS.put(state, &(netuid, *hotkey, *coldkey), &());
     }
 }

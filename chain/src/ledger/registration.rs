@@ -31,7 +31,7 @@ pub(crate) const WORK_WINDOW: u64 = 3;
 
 /// The slot of a new neuron.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Place {
+pub(crate) enum SlotChoice {
     /// A new slot.
     Free,
     /// The slot of the neuron with this UID.
@@ -62,18 +62,18 @@ pub(crate) fn check_counts(counts: &Registrations, limits: &SubnetParams) -> Res
 }
 
 /// A free slot, or that of the neuron that will be replaced.
-pub(crate) fn place_for_newcomer(state: &dyn StateRead, netuid: u16, now: u64) -> Result<Place, CallError> {
+pub(crate) fn choose_slot(state: &dyn StateRead, netuid: u16, now: u64) -> Result<SlotChoice, CallError> {
     let limits = params::subnet(state, netuid);
     let place = match usize::from(limits.max_allowed_uids) {
         0 => None,
-        max if neurons::count(state, netuid) < max => Some(Place::Free),
+        max if neurons::count(state, netuid) < max => Some(SlotChoice::Free),
         _ => {
             let (slots, immortal) = pruning_scores(state, netuid);
             let rule = PruneRule {
                 immunity_period: u64::from(limits.immunity_period),
                 min_non_immune: usize::from(limits.min_non_immune_uids),
             };
-            neuron_to_prune(&slots, &immortal, now, rule).map(Place::Of)
+            neuron_to_prune(&slots, &immortal, now, rule).map(SlotChoice::Of)
         }
     };
     place.ok_or(CallError::NoNeuronIdAvailable)
@@ -108,21 +108,21 @@ pub(crate) fn register_neuron(
     hotkey: &AccountId,
     block: u64,
 ) -> Result<u16, CallError> {
-    let place = place_for_newcomer(state, netuid, block)?;
-    Ok(take_place(state, netuid, hotkey, place, block))
+    let place = choose_slot(state, netuid, block)?;
+    Ok(take_slot(state, netuid, hotkey, place, block))
 }
 
 /// Gives the place to the hotkey, unless it is that of the subnet's owner hotkey; returns its UID.
-pub(crate) fn take_place(
+pub(crate) fn take_slot(
     state: &mut Overlay<'_>,
     netuid: u16,
     hotkey: &AccountId,
-    place: Place,
+    place: SlotChoice,
     block: u64,
 ) -> u16 {
     match place {
-        Place::Free => append(state, netuid, hotkey, block),
-        Place::Of(uid) => {
+        SlotChoice::Free => append(state, netuid, hotkey, block),
+        SlotChoice::Of(uid) => {
             let owner_hotkey = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey);
             let holder = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.hotkey);
             if holder.is_none() || holder != owner_hotkey {

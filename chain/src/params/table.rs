@@ -95,20 +95,20 @@ params! {
     2 immunity_period u16 = 4_096 / 5_000, 0..=65_535 Blocks Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
         "For how long after its registration a neuron is hard to replace.";
     3 max_allowed_uids u16 = 256 / 256, 1..=256 Count Subnet Owner(1, 256), Frozen Setting, ValueNotInBounds
-        "Slots for neurons; not below min_allowed_uids or the neurons there are.";
+        "The number of neuron slots; at least min_allowed_uids and the current number of neurons.";
     4 min_allowed_uids u16 = 64 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "The least that max_allowed_uids may be; below it and below the neurons there are.";
+        "The minimum of max_allowed_uids; less than its value and than the current number of neurons.";
     5 max_allowed_validators u16 = 128 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "Seats for validators; not above max_allowed_uids.";
+        "The number of validator permits; not above max_allowed_uids.";
     6 min_non_immune_uids u16 = 10 / 10, 0..=65_535 Count Subnet Root, Open Free, ValueNotInBounds
         "While no more neurons than this are past their immunity, immune ones are replaced instead.";
     7 immune_owner_uids_limit u16 = 1 / 1, 1..=10 Count Subnet Owner(1, 10), Frozen Setting, InvalidValue
         "How many of the owner's neurons are never replaced.";
     8 min_allowed_weights u16 = 1_024 / 1, 0..=65_535 Count Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
-        "The least entries of a weights row; never more than there are neurons.";
+        "The minimum number of weights in a row; capped at the number of neurons.";
     9 weights_version_key u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Count Subnet
         Owner(0, 18_446_744_073_709_551_615), Frozen Tempos(5), ValueNotInBounds
-        "The least version key of weights; 0 takes any.";
+        "The minimum version key of weights; 0 accepts any.";
     10 weights_set_rate_limit u64 = 100 / 100, 0..=18_446_744_073_709_551_615 Blocks Subnet
         Root, Open Free, ValueNotInBounds
         "Blocks that a hotkey waits between two settings of weights.";
@@ -117,13 +117,13 @@ params! {
     12 activity_cutoff_factor u32 = 13_889 / 13_889, 1_000..=50_000 Thousandths Subnet
         Owner(1_000, 50_000), FrozenOwner Setting,
         ActivityCutoffFactorMilliOutOfBounds
-        "For how many thousandths of a tempo a validator may stay silent and still vote.";
+        "How long a validator stays active without setting weights, in thousandths of a tempo.";
     13 kappa u16 = 32_767 / 32_767, 0..=65_535 Part16 Subnet Root, Open Free, ValueNotInBounds
         "The share of stake that must support a weight.";
     14 bonds_moving_average u64 = 900_000 / 900_000, 0..=1_000_000 Millionths Subnet Owner(0, 975_000), Frozen Setting,
         ValueNotInBounds "How much of the old bonds an epoch keeps.";
     15 bonds_penalty u16 = 65_535 / 65_535, 0..=65_535 Part16 Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
-        "How much of a validator's excess above the consensus its bonds are spared.";
+        "How much of a validator's weight above the consensus is excluded from its bonds.";
     16 yuma3_enabled bool = false / true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
         "Which bond formula: off for relative bonds, on for absolute ones.";
     17 liquid_alpha_enabled bool = false / false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
@@ -147,7 +147,7 @@ params! {
     24 burn_increase_mult u128 = 23_242_897_532_874_035_200 / 23_242_897_532_874_035_200,
         18_446_744_073_709_551_616..=55_340_232_221_128_654_848 Fixed64 UserSubnet
         Owner(18_446_744_073_709_551_616, 55_340_232_221_128_654_848), Frozen Setting, InvalidValue
-        "By what each registration multiplies the price of the next.";
+        "The factor by which each registration raises the price.";
     25 registration_allowed bool = true / true, 0..=1 Flag Subnet Root, Open Free, ValueNotInBounds
         "Whether neurons may register; a subnet that does not allow it emits nothing.";
     26 serving_rate_limit u64 = 50 / 50, 0..=18_446_744_073_709_551_615 Blocks Subnet
@@ -162,13 +162,13 @@ params! {
     30 subtoken_enabled bool = false / false, 0..=1 Flag Subnet Root, Frozen Free, ValueNotInBounds
         "Whether the subnet's token can be traded; set by the start call.";
     31 ema_price_halving u64 = 201_600 / 201_600, 0..=18_446_744_073_709_551_615 Blocks Subnet Root, Open Free,
-        ValueNotInBounds "The age at which the moving price follows half as fast as it ever will.";
+        ValueNotInBounds "The age of the subnet at which its moving price reaches half of its final speed.";
     32 fee_rate u16 = 33 / 33, 0..=10_000 Part16 Subnet Root, Open Free, FeeRateTooHigh
         "The fee of a trade in the subnet's pool.";
     33 max_registrations_per_block u16 = 1 / 1, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "How many may join root in a block; other subnets are limited by price alone.";
+        "The limit of registrations on root per block; other subnets are limited by price alone.";
     34 target_registrations u16 = 2 / 2, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "A third of how many may join root in an interval; other subnets are limited by price alone.";
+        "A third of the limit of registrations on root per interval; other subnets are limited by price alone.";
     35 rho u16 = 10 / 10, 0..=65_535 Count Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
         "The steepness of an earlier consensus; kept for tools, no rule reads it.";
     36 activity_cutoff u16 = 5_000 / 5_000, 360..=65_535 Blocks Subnet Owner(360, 65_535), Frozen Setting,
@@ -182,11 +182,11 @@ params! {
     40 owner_cut_auto_lock bool = false / false, 0..=1 Flag UserSubnet Owner(0, 1), Frozen Free, ValueNotInBounds
         "Whether the owner's cut is locked as it is paid.";
     41 min_childkey_take u16 = 0 / 0, 0..=65_535 Part16 Subnet Owner(0, 65_535), Frozen Setting, InvalidValue
-        "The least part that a child keeps of what its parents lend it; within the network's range of such takes.";
+        "The minimum childkey take on this subnet; within the network's range.";
     42 root_claim_threshold u64 = 500_000 / 500_000, 0..=10_000_000 Alpha Subnet Owner(0, 10_000_000), Open Free,
-        InvalidRootClaimThreshold "Root dividends below it stay where they are until there are more.";
+        InvalidRootClaimThreshold "The minimum amount of root dividends that can be claimed.";
     43 mechanism_count u8 = 1 / 1, 1..=2 Count Subnet Owner(1, 2), Frozen MECHANISMS_RATE, InvalidValue
-        "Separate competitions within the subnet; times max_allowed_uids it is at most 256.";
+        "The number of mechanisms; its product with max_allowed_uids is at most 256.";
     44 initial_burn u64 = 100_000_000 / 1_000_000_000, 0..=21_000_000_000_000_000 Rao Subnet Fixed, Open Free,
         ValueNotInBounds "The price of a registration when the subnet is created; from there it moves by itself.";
     45 difficulty u64 = 10_000_000 / 10_000_000, 0..=18_446_744_073_709_551_615 Count Subnet
@@ -208,7 +208,7 @@ params! {
     51 scaling_law_power u16 = 50 / 50, 50..=50 Hundredths Subnet Constant, Open Free, ValueNotInBounds
         "A remnant of an earlier consensus; no rule reads it.";
     52 max_weight_limit u16 = 65_535 / 65_535, 65_535..=65_535 Part16 Subnet Constant, Open Free, ValueNotInBounds
-        "The largest part of a weights row that one entry may be: all of it.";
+        "The maximum share of one weight in a row; always the whole row.";
     53 registration_rule u8 = 0 / 0, 0..=1 RegistrationRule UserSubnet Root, Open Free, ValueNotInBounds
         "How the price of a registration moves: half_life, or as it did until January 2026, interval.";
 }
@@ -218,7 +218,7 @@ params! {
     NetworkParams NETWORK
     1_001 tao_weight u64 = 971_718_665_099_567_868 / 971_718_665_099_567_868, 0..=18_446_744_073_709_551_615 Part64
         Network
-        Fixed, Open Free, ValueNotInBounds "What one TAO staked to root weighs against one alpha.";
+        Fixed, Open Free, ValueNotInBounds "The stake weight of one TAO on root, relative to one alpha.";
     1_002 subnet_owner_cut u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         "The owner's part of a subnet's alpha.";
     1_003 max_delegate_take u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
@@ -232,9 +232,9 @@ params! {
     1_007 owner_hyperparam_rate_limit u16 = 2 / 2, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds
         "Tempos that an owner waits between two changes of the same parameter.";
     1_008 stake_threshold u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Rao Network Root, Open Free, ValueNotInBounds
-        "The stake weight without which a hotkey cannot set weights.";
+        "The minimum stake weight for setting weights.";
     1_009 nominator_min_required_stake u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Millionths Network Root, Open Free,
-        ValueNotInBounds "The least worth of a nomination, in millionths of min_stake; less is paid out.";
+        ValueNotInBounds "The minimum value of a nomination, in millionths of min_stake; less is paid out.";
     1_010 min_stake u64 = 2_000_000 / 2_000_000, 0..=18_446_744_073_709_551_615 Rao Network
         Fixed, Open Free, ValueNotInBounds
         "The least that can be staked at once.";
@@ -256,9 +256,9 @@ params! {
     1_017 min_delegate_take u16 = 0 / 0, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         "The least part of dividends that a validator may keep.";
     1_018 childkey_take_min u16 = 0 / 0, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
-        "The least part that a child may keep of what its parents lend it; a subnet may ask for more.";
+        "The minimum childkey take; a subnet may ask for more.";
     1_019 childkey_take_max u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
-        "The largest part that a child may keep of what its parents lend it.";
+        "The maximum childkey take.";
     1_020 ck_burn u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Part64 Network Root, Open Free, ValueNotInBounds
         "The part of a parent's dividend that is recycled when it comes through a child of another coldkey.";
     1_021 existential_deposit u64 = 500 / 500, 500..=500 Rao Network Constant, Open Free, ValueNotInBounds
@@ -273,11 +273,11 @@ params! {
         "Blocks that a hotkey waits between two increases of its childkey take.";
     1_025 pending_childkey_cooldown u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free, ValueNotInBounds
-        "Blocks between asking for other children and having them.";
+        "Blocks until a change of children takes effect.";
     1_026 num_root_claims u64 = 5 / 5, 0..=50 Count Network Root, Open Free, InvalidNumRootClaim
-        "For how many coldkeys at most a block claims root dividends by itself.";
+        "The maximum number of automatic root claims per block.";
     1_027 unlock_rate u64 = 934_866 / 934_866, 1..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
-        ValueNotInBounds "The time constant with which a lock that is not perpetual lets go.";
+        ValueNotInBounds "The time constant with which a lock decays, unless it is perpetual.";
     1_028 maturity_rate u64 = 934_866 / 934_866, 1..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
         ValueNotInBounds "The time constant with which a lock becomes conviction.";
     1_029 coldkey_swap_delay u64 = 36_000 / 36_000, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
@@ -317,25 +317,25 @@ params! {
     1_050 share_rule u8 = 0 / 0, 0..=2 ShareRule Network Root, Open Free, ValueNotInBounds
         "How subnets share the TAO of a block: price_and_miners, or as it was before, price (2025) or flow (2025/26).";
     1_051 injection_rule u8 = 0 / 0, 0..=2 InjectionRule Network Root, Open Free, ValueNotInBounds
-        "How much alpha joins it: root_proportion, or as before, block_emission (2025) or alpha_emission (2025/26).";
+        "The limit of injected alpha: root_proportion, or formerly block_emission (2025) or alpha_emission (2025/26).";
     1_052 pow_registration bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether work pays for a registration on subnets whose registration_rule is interval.";
     1_053 payout_rule u8 = 0 / 0, 0..=1 PayoutRule Network Root, Open Free, ValueNotInBounds
         "How dividends and dissolved subnets are paid out: exact, as on the public network, or fair.";
     1_054 exact_lock_sums bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether nobody's lock can undo or repeat the conviction of others; off as on the public network.";
+        "Whether the sums of locks are exact, so that conviction cannot be manipulated; off on the public network.";
     1_060 era_length u64 = 7_200 / 7_200, 1..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
         ValueNotInBounds "Blocks of an era; in its last one the authorities of the next are chosen.";
     1_061 max_authorities u16 = 64 / 64, 1..=128 Count Network Root, Open Free, ValueNotInBounds
         "How many candidates an election takes, in stake mode.";
     1_062 min_authorities u16 = 4 / 4, 1..=128 Count Network Root, Open Free, ValueNotInBounds
-        "With fewer candidates than this an election changes nothing: four survive the loss of one.";
+        "The minimum number of candidates for an election; four authorities survive the loss of one.";
     1_063 authority_min_stake u64 = 1_000_000_000_000 / 1_000_000_000_000, 1..=21_000_000_000_000_000 Rao Network
-        Root, Open Free, ValueNotInBounds "The root stake without which a hotkey cannot be elected.";
+        Root, Open Free, ValueNotInBounds "The minimum root stake of a candidate.";
     1_064 jail_blocks u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
-        ValueNotInBounds "Blocks between the jailing of an authority and its first chance to be free.";
+        ValueNotInBounds "Blocks between the jailing of an authority and its earliest release.";
     1_065 max_missed_slots u32 = 0 / 0, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
-        "After so many missed slots in a row an authority is jailed; 0 counts none.";
+        "The number of missed slots in a row that jails an authority; 0 turns this off.";
     1_066 jail_burn_share u16 = 0 / 0, 0..=65_535 Part16 Network Fixed, Open Free, ValueNotInBounds
         "The part of its owner's root stake that a double signer loses, in stake mode.";
 }

@@ -121,7 +121,7 @@ impl Unit {
 /// How many decimals of a fixed-point number are shown.
 const DECIMALS: usize = 12;
 
-/// The nearest decimal, so that what is shown and written again does not drift; ties upwards.
+/// The nearest decimal, with ties rounded up, so that a value does not drift when it is shown and entered again.
 fn decimal(raw: u128, bits: u32) -> String {
     let (one, scale) = (1u128 << bits, 10u128.pow(DECIMALS as u32));
     // Below 2^64 * 10^12 < 2^104.

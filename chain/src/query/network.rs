@@ -5,7 +5,7 @@ use crate::{
     calls,
     crypto::AccountId,
     ledger::{
-        authorities::{self, Sentence},
+        authorities::{self, JailTerm},
         issuance, params, stakes,
         subnets::{self, ROOT},
     },
@@ -97,7 +97,7 @@ pub struct StandingInfo {
     /// The slots that it missed in a row, where they are counted.
     pub missed_slots: u32,
     /// Its sentence, if it is jailed.
-    pub jail: Option<Sentence>,
+    pub jail: Option<JailTerm>,
 }
 
 /// The authorities and everyone who could become one.
@@ -105,7 +105,7 @@ pub fn authorities(state: &dyn StateRead) -> AuthoritiesInfo {
     let era = authorities::era(state);
     let (set, appointed) = (authorities::authorities(state), authorities::appointed(state));
     let candidates: BTreeMap<AccountId, u64> = authorities::candidates(state).into_iter().collect();
-    let jailed = authorities::sentences(state).into_iter().map(|(account, _)| account);
+    let jailed = authorities::jail_terms(state).into_iter().map(|(account, _)| account);
     let others: BTreeSet<AccountId> = appointed
         .iter()
         .map(|one| one.id)
@@ -121,7 +121,7 @@ pub fn authorities(state: &dyn StateRead) -> AuthoritiesInfo {
         appointed: appointed.power(&account) > 0,
         candidate_since: candidates.get(&account).copied(),
         missed_slots: authorities::missed_slots(state, &account),
-        jail: authorities::sentence(state, &account),
+        jail: authorities::jail_term(state, &account),
     };
     let mut others: Vec<StandingInfo> = others.into_iter().map(standing).collect();
     others.sort_by_key(|other| Reverse(other.stake));

@@ -107,8 +107,8 @@ mod tests {
         let fullest = chunks(&state).into_iter().max_by_key(|(_, entries)| entries.len());
         let (chunk, entries) = fullest.expect("there are chunks");
         let expected = chunk_hash(chunk, &entries);
-        type Spoil = fn(&mut Vec<Entry>);
-        let changes: [(&str, Spoil, bool); 6] = [
+        type Corrupt = fn(&mut Vec<Entry>);
+        let changes: [(&str, Corrupt, bool); 6] = [
             ("a value", |entries| entries[0].1.push(1), true),
             ("one less", |entries| drop(entries.pop()), true),
             ("nothing left", Vec::clear, true),

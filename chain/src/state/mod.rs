@@ -72,7 +72,7 @@ impl StateRead for MemoryState {
     }
 }
 
-/// A key and what a write replaced under it: no change yet, a removal, or a value.
+/// A key and its previous entry in the overlay: no change, a removal, or a value.
 type Replaced = (Vec<u8>, Option<Option<Vec<u8>>>);
 
 /// Changes on top of a view.
@@ -264,7 +264,7 @@ mod tests {
         }
 
         #[test]
-        fn the_root_depends_on_the_content_and_not_on_the_way_there(first in changes(), second in changes()) {
+        fn the_root_does_not_depend_on_the_order_of_writes(first in changes(), second in changes()) {
             let mut stepwise = Tree::default();
             for changes in [&first, &second] {
                 let delta = stepwise.preview(changes);

@@ -13,8 +13,7 @@ use taonet_subnets::yuma::mechanisms::netuid_of;
 
 /// A key whose encoded form sorts like the key itself.
 pub trait Key: Sized {
-    /// The subnet that the key belongs to. Every `u16` that comes first among the numbers of a key is a netuid, or
-    /// the index of a mechanism of a subnet.
+    /// The subnet that the key belongs to. The first `u16` in a key is always a netuid or the index of a mechanism.
     fn subnet(&self) -> Option<u16> {
         None
     }

@@ -18,7 +18,7 @@
 //! | | `alpha_emission` | November 2025 to June 2026 |
 //! | | `root_proportion` | since 22 June 2026 |
 
-use super::{Live, StepEvent, StepObserver, proportion, root_tao};
+use super::{LoadedSubnet, StepEvent, StepObserver, proportion, root_tao};
 use crate::{
     ledger::{accounts, issuance, pools, subnets::signed},
     params::NetworkParams,
@@ -38,7 +38,7 @@ use taonet_subnets::{
 /// Distributes the block's TAO and each subnet's alpha; returns the rest of the credit.
 pub(super) fn run(
     state: &mut Overlay<'_>,
-    live: &mut [Live],
+    live: &mut [LoadedSubnet],
     network: &NetworkParams,
     credit: Tao,
     observer: &mut dyn StepObserver,
@@ -101,15 +101,15 @@ fn injection_rule(network: &NetworkParams) -> InjectionRule {
 
 /// Adds the flows since the last block to the averages of subnets that emit, and resets them. Only the flow rule
 /// needs this; under the others the flows just grow.
-fn average_flows(live: &mut [Live], network: &NetworkParams) {
-    for Live { subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
+fn average_flows(live: &mut [LoadedSubnet], network: &NetworkParams) {
+    for LoadedSubnet { subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
         let user = std::mem::take(&mut subnet.user_flow);
         let protocol = std::mem::take(&mut subnet.protocol_flow);
         subnet.flow_averages = subnet.flow_averages.after(network.flow_smoothing, user, protocol);
     }
 }
 
-fn candidate(live: &Live) -> Candidate {
+fn candidate(live: &LoadedSubnet) -> Candidate {
     Candidate {
         mechanism: live.subnet.pool.mechanism,
         moving_price: live.subnet.moving_price,
@@ -121,7 +121,7 @@ fn candidate(live: &Live) -> Candidate {
 
 fn inject(
     state: &mut Overlay<'_>,
-    live: &mut Live,
+    live: &mut LoadedSubnet,
     (rule, terms): (InjectionRule, &Terms),
     left: &mut Tao,
     observer: &mut dyn StepObserver,
@@ -154,7 +154,7 @@ fn inject(
 /// subnet's account. Under the first injection rule the bought alpha is recycled.
 fn chain_buy(
     state: &mut Overlay<'_>,
-    live: &mut Live,
+    live: &mut LoadedSubnet,
     rule: InjectionRule,
     excess: Tao,
     left: &mut Tao,
@@ -191,7 +191,7 @@ fn place(state: &mut Overlay<'_>, netuid: u16, amount: Tao, left: &mut Tao) -> b
 
 /// Sets a block's alpha aside for the subnet's participants.
 fn set_aside(
-    live: &mut Live,
+    live: &mut LoadedSubnet,
     emission: Alpha,
     network: &NetworkParams,
     (root_tao, weight): (Tao, U96F32),

@@ -16,7 +16,7 @@
 //! 5. A commit sealed to a later round waits for the next block. A commit that does not open, is malformed, names
 //!    another hotkey, or fails the checks of weights is removed.
 
-use super::Live;
+use super::LoadedSubnet;
 use crate::{
     beacon::{LocalBeacon, Opened},
     block::BlockContext,
@@ -56,12 +56,12 @@ const QUORUM: u64 = 10;
 /// Decides for every subnet whether its epoch runs; returns those that run with the alpha that they took, ascending.
 pub(super) fn run_due_epochs(
     state: &mut Overlay<'_>,
-    live: &mut [Live],
+    live: &mut [LoadedSubnet],
     network: &NetworkParams,
     block: u64,
 ) -> (Vec<(u16, Pending)>, Vec<Event>) {
     let (mut due, mut events, mut epochs_run) = (Vec::new(), Vec::new(), 0);
-    for Live { netuid, params, subnet } in live.iter_mut().filter(|live| live.netuid != ROOT) {
+    for LoadedSubnet { netuid, params, subnet } in live.iter_mut().filter(|live| live.netuid != ROOT) {
         let netuid = *netuid;
         let mut clock = subnet.clock.counters(params.tempo);
         let blocks_since_last_step = clock.blocks_since_last_step.saturating_add(1);
@@ -86,9 +86,14 @@ pub(super) fn run_due_epochs(
 }
 
 /// The subnets whose epoch this block will defer, by counters that do not include this block yet.
-fn deferred(state: &dyn StateRead, live: &[Live], network: &NetworkParams, block: u64) -> BTreeSet<u16> {
+fn deferred(
+    state: &dyn StateRead,
+    live: &[LoadedSubnet],
+    network: &NetworkParams,
+    block: u64,
+) -> BTreeSet<u16> {
     let (mut deferred, mut epochs_run) = (BTreeSet::new(), 0);
-    for Live { netuid, params, subnet } in live.iter().filter(|live| live.netuid != ROOT) {
+    for LoadedSubnet { netuid, params, subnet } in live.iter().filter(|live| live.netuid != ROOT) {
         if !subnet.clock.counters(params.tempo).due(block) {
             continue;
         }
@@ -143,7 +148,7 @@ pub(super) fn change_owner(
 /// Opens the timelocked commits whose time has come.
 pub(super) fn open_timelocked(
     state: &mut Overlay<'_>,
-    live: &[Live],
+    live: &[LoadedSubnet],
     network: &NetworkParams,
     block: &BlockContext,
 ) -> Vec<Event> {
@@ -166,7 +171,7 @@ pub(super) fn open_timelocked(
 /// Opens at most `room` commits of a subnet, and subtracts them.
 fn open_subnet(
     state: &mut Overlay<'_>,
-    Live { netuid, params, subnet }: &Live,
+    LoadedSubnet { netuid, params, subnet }: &LoadedSubnet,
     waiting: &BTreeSet<(u16, u64)>,
     beacon: &LocalBeacon,
     room: &mut usize,

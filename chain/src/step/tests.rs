@@ -99,7 +99,7 @@ fn every_neuron_of_an_epoch_gets_a_rate_of_root_dividends_even_at_zero() {
     for _ in 1..=20 {
         chain.produce(Vec::new());
     }
-    // Nobody set weights and nobody staked root TAO to a miner, so there is nothing to credit; a rate is stored.
+    // No weights are set and no miner has root stake, so nothing is credited. A rate is stored anyway.
     for (miner, _) in DEV_MINERS {
         let rates = claims::rates(&chain.state, &account(miner));
         assert_eq!(rates, [(DEV_NETUID, I96F32::ZERO)], "{miner}");
@@ -215,7 +215,8 @@ fn a_replayed_block_has_the_same_outcome_and_its_events_add_up() {
     assert_eq!(epochs_seen, 2);
 }
 
-/// Asserts that all TAO minted and all alpha taken went somewhere, but for dust; says how many epochs took alpha.
+/// Asserts that all minted TAO and all distributed alpha is accounted for, except dust. Returns the number of epochs
+/// that distributed alpha.
 fn check_notes(notes: &[StepEvent]) -> usize {
     let (mut minted, mut gone, mut taken, mut paid, mut epochs) = (0, 0, 0, 0, 0);
     for note in notes {
@@ -327,7 +328,7 @@ fn thousandths(state: &Overlay<'_>) -> [u64; 2] {
 
 #[test]
 fn each_rule_of_sharing() {
-    // Prices of 3 to 1; of the first one's share half is lost; flows of 1 to 4.
+    // Prices are 3 to 1, flows are 1 to 4, and the first subnet loses half of its share.
     let table = [("price", [750, 250]), ("price_and_miners", [600, 400]), ("flow", [200, 800])];
     let base = two_subnets();
     for (rule, expected) in table {
@@ -380,7 +381,8 @@ fn each_rule_of_injecting() {
     let base = two_subnets();
     // The first subnet gets 0.6 of the block's TAO at a price of 1.25; the second 0.4 at 0.5.
     let table = [
-        // Price above the share: all TAO goes in with what alpha the price says. Below: one alpha, and half a TAO.
+        // The price is above the share, so all TAO is injected, with the alpha that matches it at this price. Below:
+        // one alpha, and half a TAO.
         ("block_emission", [(600, 480, 0), (400, 800, 0)]),
         ("alpha_emission", [(600, 480, 0), (400, 800, 0)]),
     ];
@@ -404,7 +406,7 @@ fn bought_alpha_left_circulation_under_the_first_rule() {
     for (rule, keeps) in [("block_emission", false), ("alpha_emission", true), ("root_proportion", true)] {
         let mut state = Overlay::new(&base);
         choose(&mut state, "injection_rule", rule);
-        // At a tenth of the price, 0.4 TAO finds no four alpha to go with.
+        // At a tenth of the price, 0.4 TAO would need four alpha, which is above the limit.
         subnets::update(&mut state, 2, |subnet| subnet.pool.tao = Tao::whole(400));
         let before = subnet(&state, 2);
         step(&mut state, &block(2));

@@ -1,8 +1,8 @@
-//! What a call costs covers what it does, in a state that strangers have made as bad as they can.
+//! The cost of each call covers its work, even in a worst-case state.
 //!
-//! Rule: a unit of cost pays for one read or for four entries of a list, and four pay for one write, which the store
-//! and the state tree take in as well. Reads are counted, so this holds on any computer; `cargo bench --bench calls`
-//! says how long a unit takes on one.
+//! Rule: one unit of cost pays for one read or for four entries of a list. Four units pay for one write, because it
+//! also changes the store and the state tree. The test counts reads, so it holds on any computer. `cargo bench --bench
+//! calls` measures the time per unit.
 
 mod world;
 
@@ -19,7 +19,7 @@ const WRITE: u64 = 4;
 
 /// Calls that fail in this state, each for a reason; they have done most of their checks by then.
 const FAILING: [(&str, &str); 4] = [
-    // No work pays for registrations here, and no weights were committed: each has tests of its own.
+    // Proof of work is off and no weights were committed; separate tests cover both.
     ("register", "SubNetRegistrationDisabled"),
     ("reveal_weights", "CommitRevealDisabled"),
     ("batch_reveal_weights", "CommitRevealDisabled"),
@@ -57,7 +57,7 @@ impl StateRead for Counted<'_> {
 fn without_row() -> Vec<String> {
     let named: BTreeSet<&str> = rows().iter().map(|row| row.call.name()).collect();
     let all = (0..=u8::MAX).filter_map(|number| {
-        // More zeros than the longest call has fields: what they decode to is the call with this number.
+        // Enough zero bytes for the longest call, so they decode to the call with this number.
         let bytes = [&[number][..], &[0; 512]].concat();
         borsh::BorshDeserialize::deserialize(&mut bytes.as_slice()).ok()
     });

@@ -1,8 +1,8 @@
-//! Every call in a state that strangers have made as bad as they can; shared by the test of costs and its bench.
+//! Every call in a worst-case state, for the test of costs and its benchmark.
 //!
 //! Rules:
-//! 1. The state came about by the chain's own code: a genesis, blocks, and calls that anybody may make.
-//! 2. Every list that a call looks at is as long as its bound lets it be.
+//! 1. The chain's own code builds the state: a genesis, blocks, and calls that anybody may make.
+//! 2. Every list that a call reads has its maximum length.
 
 use taonet_chain::{
     AccountId, Authority, AxonInfo, BatchMode, BlockContext, Call, ConsensusMode, DevOptions, Event, Genesis,
@@ -28,7 +28,7 @@ const SUBNETS: u16 = 128;
 /// The block in which the calls are made.
 pub(crate) const NOW: u64 = 150;
 
-/// A call with who makes it, and what was called before it.
+/// A call, its signer, and the calls that prepare it.
 pub(crate) struct Row {
     pub(crate) signer: AccountId,
     pub(crate) call: Call,
@@ -39,7 +39,7 @@ pub(crate) fn account(uri: &str) -> AccountId {
     Keypair::from_uri(uri).expect("a URI").account()
 }
 
-/// Somebody of whom nothing else is known.
+/// An account that is used nowhere else.
 fn stranger(kind: u8, index: usize) -> AccountId {
     let index = u32::try_from(index).expect("few").to_be_bytes();
     AccountId(std::array::from_fn(|at| if at == 0 { kind } else { index[at % 4] }))

@@ -13,22 +13,22 @@ mod random;
 
 pub(crate) use random::Random;
 
-/// Numbers at which code goes wrong: the ends of every width, and lengths that nobody has.
+/// Edge cases: the limits of every integer width, and impossible lengths.
 const EDGES: [u64; 12] =
     [0, 1, 2, 0x7F, 0xFF, 0x7FFF, 0xFFFF, 0x7FFF_FFFF, 0xFFFF_FFFF, 1 << 40, i64::MAX as u64, u64::MAX];
 
-/// Damages done to one input at most: more only make noise of it.
+/// The maximum number of mutations of one input; more would turn it into noise.
 const DAMAGES: u64 = 4;
 
 /// The longest run of bytes that is inserted, removed or repeated at once.
 const RUN: u64 = 48;
 
-/// Runs `quick` cases, or as many times more as the environment says.
+/// Runs `quick` cases, multiplied by `TAONET_FUZZ_TIMES`.
 pub(crate) fn fuzz(quick: u64, mut case: impl FnMut(&mut Random)) {
     let first = setting("TAONET_FUZZ_SEED").unwrap_or(0);
     let cases = quick.saturating_mul(setting("TAONET_FUZZ_TIMES").unwrap_or(1)).max(1);
     for seed in first..first.saturating_add(cases) {
-        let _witness = Witness(seed);
+        let _witness = SeedOnPanic(seed);
         case(&mut Random::new(seed));
     }
 }
@@ -36,13 +36,13 @@ pub(crate) fn fuzz(quick: u64, mut case: impl FnMut(&mut Random)) {
 #[allow(clippy::disallowed_methods, reason = "not the pure crate reads it, but the test around it")]
 fn setting(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
-    Some(text.parse().unwrap_or_else(|_| panic!("{name}={text} is no number")))
+    Some(text.parse().unwrap_or_else(|_| panic!("{name}={text} is not a number")))
 }
 
-/// Tells the seed if its case does not come to an end.
-struct Witness(u64);
+/// Prints the seed if its case panics.
+struct SeedOnPanic(u64);
 
-impl Drop for Witness {
+impl Drop for SeedOnPanic {
     fn drop(&mut self) {
         if std::thread::panicking() {
             let thread = std::thread::current();
@@ -52,7 +52,7 @@ impl Drop for Witness {
     }
 }
 
-/// Bytes that are nearly one of `good`, or, seldom, noise.
+/// A mutated copy of one of `good`, or rarely random bytes.
 pub(crate) fn damaged(random: &mut Random, good: &[Vec<u8>]) -> Vec<u8> {
     if random.chance(5) {
         return noise(random);
@@ -96,7 +96,7 @@ fn damage(random: &mut Random, bytes: &mut Vec<u8>, good: &[Vec<u8>]) {
     }
 }
 
-/// An edge as one to eight bytes, little endian.
+/// An edge case as one to eight bytes, little endian.
 fn edge(random: &mut Random) -> Vec<u8> {
     let number = *random.pick(&EDGES).expect("there are edges");
     let width = 1 << random.below(4);
@@ -107,7 +107,7 @@ fn overwrite(place: &mut [u8], with: &[u8]) {
     place.iter_mut().zip(with).for_each(|(byte, new)| *byte = *new);
 }
 
-/// Text that is nearly one of `good`: damaged bytes, edges in place of numbers, words of `words` anywhere.
+/// A mutated copy of one of `good`: with damaged bytes, extreme numbers, or inserted `words`.
 #[allow(dead_code, reason = "not every crate reads text")]
 pub(crate) fn damaged_text(random: &mut Random, good: &[String], words: &[&str]) -> String {
     let bytes: Vec<Vec<u8>> = good.iter().map(|text| text.clone().into_bytes()).collect();
@@ -121,7 +121,7 @@ pub(crate) fn damaged_text(random: &mut Random, good: &[String], words: &[&str])
     text
 }
 
-/// One of the numbers in `text` replaced by an edge.
+/// Replaces one number in `text` by an edge case.
 fn with_edge(random: &mut Random, text: &str) -> String {
     let digits = |at: &usize| text.as_bytes()[*at].is_ascii_digit();
     let places: Vec<usize> = (0..text.len()).filter(digits).collect();
@@ -140,7 +140,7 @@ fn with_word(random: &mut Random, text: &str, words: &[&str]) -> String {
     format!("{}{word}{}", &text[..at], &text[at..])
 }
 
-/// A decoder is total, and takes a value in one form only: what it took is written as it came.
+/// A decoder never panics and accepts only canonical bytes: a decoded value encodes to its input.
 #[allow(dead_code, reason = "not every crate has encodings of its own")]
 pub(crate) fn one_form<T: borsh::BorshSerialize + borsh::BorshDeserialize>(bytes: &[u8]) -> Option<T> {
     let value: T = borsh::from_slice(bytes).ok()?;

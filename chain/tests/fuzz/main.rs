@@ -34,7 +34,7 @@ fn encoded(values: &[impl BorshSerialize]) -> Vec<Vec<u8>> {
     values.iter().map(|value| borsh::to_vec(value).expect("writing into a vector cannot fail")).collect()
 }
 
-/// Damages the encodings of `good` and decodes them; gives what still decoded and is another value.
+/// Damages the encodings of `good`, and returns those that decode to a different value.
 fn decoders<T>(good: &[T], mut accepted: impl FnMut(T))
 where
     T: BorshSerialize + BorshDeserialize + PartialEq,
@@ -78,7 +78,7 @@ fn transactions(genesis: Hash) -> Vec<Transaction> {
     (0..).zip(calls()).map(|(nonce, call)| Transaction::sign(&key(), body(nonce, call))).collect()
 }
 
-/// A dev chain some blocks on, and its last block.
+/// A dev chain after a few blocks, and its last block.
 fn chain() -> (MemoryChain, Block) {
     let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a preset");
     chain.produce(Vec::new());
@@ -157,7 +157,7 @@ fn blocks_decode_or_fail_and_none_but_the_built_one_is_executed() {
     let (next, _) = chain.build(chain.draft(Vec::new()));
     let with_evidence = Block { evidence: evidence(&chain.network), ..last.clone() };
     decoders(&[next.clone(), last, with_evidence], |block| {
-        // A later timestamp is the proposer's to choose; whatever the block does must be the same.
+        // The proposer may choose a later timestamp, but the result of the block must be the same.
         if let Ok(outcome) = chain.clone().apply(&block) {
             assert_eq!((&block.transactions, &block.evidence), (&next.transactions, &next.evidence));
             assert_eq!(outcome.root, next.header.state_root);
@@ -172,7 +172,7 @@ fn votes_proposals_and_evidence_decode_or_fail_and_no_change_keeps_its_signature
     let polka = Some((1, vec![vote(&network, 3)]));
     let proposal = Proposal::sign(&key(), &network, (3, 2), Hash([3; 32]), polka);
     decoders(std::slice::from_ref(&proposal), |changed| {
-        // The polka is not under the signature: its votes carry their own.
+        // The signature does not cover the polka, whose votes have their own signatures.
         let same = Proposal { polka: proposal.polka.clone(), ..changed.clone() } == proposal;
         assert!(same || !changed.verify(&network), "{changed:?}");
     });
@@ -310,7 +310,7 @@ fn an_accepted_genesis_makes_a_valid_chain() {
     println!("{read} damaged genesis files still make sense");
 }
 
-/// Whatever a genesis says, its chain can be built on, and its books balance.
+/// Every accepted genesis gives a chain that makes blocks and keeps its invariants.
 fn sound(genesis: &Genesis, text: &str) {
     let mut chain = MemoryChain::new(genesis).expect("it was read, so it builds");
     for height in 0..3 {
@@ -357,7 +357,7 @@ fn hashes_and_parameters_give_a_value_or_an_error() {
         }
         for param in Param::all() {
             if let Some(value) = param.parse(&text) {
-                // What is shown is rounded for people; it is a text that can be read, and shown as the same.
+                // The displayed value is rounded. Parsing and displaying it again gives the same text.
                 let shown = param.show(value);
                 let read = param.parse(&shown).map(|value| param.show(value));
                 assert_eq!(read, Some(shown), "{} = {text}", param.name);

@@ -10,7 +10,8 @@ pub(super) struct Entry {
     pub(super) id: Hash,
     /// Its bytes in memory.
     pub(super) size: usize,
-    /// Tip in RAO per 1,024 bytes; 0 for free calls. Validators have no TAO for tips, so nobody may push them back.
+    /// Tip in RAO per 1,024 bytes; 0 for free calls. Validators have no TAO for tips, so tips must not delay their
+    /// calls.
     pub(super) tip_per_kib: u64,
 }
 

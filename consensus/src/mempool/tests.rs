@@ -1,4 +1,4 @@
-//! What waits, what leaves, and what a block is offered.
+//! Admission to the mempool, eviction, and the selection for a block.
 
 use super::*;
 use proptest::prelude::*;
@@ -45,7 +45,7 @@ fn tips(transactions: &[Transaction]) -> Vec<(u64, u64)> {
     transactions.iter().map(|transaction| (transaction.body.tip.units(), transaction.body.nonce)).collect()
 }
 
-/// All that a block that never fills is offered.
+/// The transactions that an unlimited block would get.
 fn offered(pool: &mut Mempool, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
     let mut offer = pool.offer(state, height);
     let all = std::iter::from_fn(|| offer.next(true, &|_| true)).collect();
@@ -172,7 +172,7 @@ fn a_tip_moves_no_free_call_ahead_of_others() {
 }
 
 #[test]
-fn the_next_nonce_follows_the_unbroken_row() {
+fn the_next_nonce_follows_the_consecutive_ones() {
     let (genesis, state) = ledger();
     let signer = transfer(&genesis, 0, 0, 0).body.signer;
     let table: [(&[u64], u64); 4] = [(&[], 0), (&[0, 1], 2), (&[0, 1, 3], 2), (&[1, 2], 0)];
@@ -186,7 +186,7 @@ fn the_next_nonce_follows_the_unbroken_row() {
 }
 
 #[test]
-fn what_does_not_belong_here_is_refused() {
+fn invalid_transactions_are_refused() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     let good = transfer(&genesis, 0, 0, 100);
@@ -194,7 +194,7 @@ fn what_does_not_belong_here_is_refused() {
     let mut forged = good.clone();
     forge(&mut forged);
     assert_eq!(pool.insert(&state, 1, forged), Err(refused(InvalidTransaction::BadSignature)));
-    // A free call that fails is refused for its reason, but nobody has it executed with a forged signature.
+    // A failing free call is refused with its error, but a forged signature does not get it executed.
     let mut free = good.body.clone();
     free.call = Call::SetWeights { netuid: 999, uids: vec![0], values: vec![1], version_key: 0 };
     let mut free = Transaction::sign(&Keypair::from_uri("//Alice").expect("a constant"), free);
@@ -204,7 +204,7 @@ fn what_does_not_belong_here_is_refused() {
     ));
     forge(&mut free);
     assert_eq!(pool.insert(&state, 1, free), Err(refused(InvalidTransaction::BadSignature)));
-    // Nor has anybody the stakes of an account without TAO looked through.
+    // A forged signature does not cause a search of the signer's stakes either.
     let body = Body { signer: AccountId([7; 32]), tip: Tao::ZERO, ..good.body.clone() };
     let call = Call::UnstakeAll { hotkey: AccountId([8; 32]), min_received: Tao::ZERO };
     let forged = Transaction { body: Body { call, ..body }, proof: good.proof.clone() };
@@ -231,7 +231,7 @@ fn a_tenth_more_replaces() {
 }
 
 #[test]
-fn one_account_has_so_many_places() {
+fn transactions_per_account_are_limited() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for nonce in 0..MAX_PER_ACCOUNT as u64 {
@@ -247,7 +247,7 @@ fn one_account_has_so_many_places() {
 type Evicted<'a> = (&'a str, [(usize, u64, u64); 4], (usize, u64, u64), Option<(usize, u64)>);
 
 #[test]
-fn who_leaves_a_full_pool() {
+fn a_full_pool_evicts_the_lowest_rank() {
     let (genesis, state) = ledger();
     let table: [Evicted<'_>; 11] = [
         ("the lowest tip", [(0, 0, 9), (1, 0, 5), (2, 0, 7), (3, 0, 8)], (4, 0, 6), Some((1, 0))),
@@ -300,7 +300,7 @@ fn nobody_leaves_for_nothing() {
     for (account, tip) in [(0, 100), (1, 900), (2, 900), (3, 900)] {
         pool.insert(&state, 1, transfer(&genesis, account, 0, tip)).expect("there is room");
     }
-    // It is worth more than the first, but needs the room of more than that one.
+    // It ranks above the first transaction, but evicting that one does not free enough room.
     let long = long(&genesis, 4, 600);
     assert!(long.size() > 2 * small);
     assert_eq!(pool.insert(&state, 1, long), Err(MempoolError::Full));
@@ -325,7 +325,7 @@ fn long(genesis: &Genesis, account: usize, tip_per_kib: u64) -> Transaction {
 }
 
 #[test]
-fn a_nonce_used_in_a_block_makes_a_row_whole() {
+fn a_nonce_used_in_a_block_closes_a_gap() {
     let (genesis, state) = ledger();
     let mut pool = bounded(2, MAX_BYTES);
     for (account, nonce) in [(0, 1), (1, 0)] {
@@ -337,7 +337,7 @@ fn a_nonce_used_in_a_block_makes_a_row_whole() {
 }
 
 #[test]
-fn a_block_settles_what_it_contains_and_time_the_rest() {
+fn included_and_expired_transactions_are_removed() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for (account, nonce) in [(0, 0), (0, 1), (0, 2), (1, 0)] {
@@ -352,7 +352,7 @@ fn a_block_settles_what_it_contains_and_time_the_rest() {
 }
 
 #[test]
-fn what_the_ledger_no_longer_takes_is_dropped() {
+fn transactions_that_became_invalid_are_dropped() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).expect("there is room");
@@ -362,7 +362,7 @@ fn what_the_ledger_no_longer_takes_is_dropped() {
 }
 
 #[test]
-fn a_balance_backs_a_row_of_tips_once() {
+fn the_balance_must_cover_all_waiting_tips() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     let balance = accounts::balance(&state, &transfer(&genesis, 0, 0, 0).body.signer).units();
@@ -456,7 +456,7 @@ fn a_node_that_never_proposes_drops_invalid_transactions_and_repeats_valid_ones(
     }
 }
 
-/// What an account's row is worth, said as plainly as possible: the model of the order of ranks.
+/// A simple model of the rank of an account's queue.
 fn worth(pool: &Mempool, account: &AccountId, more: Option<&Entry>) -> (bool, u64, std::cmp::Reverse<usize>) {
     let mut row: BTreeMap<u64, u64> = BTreeMap::new();
     let waiting = pool.accounts.get(account).into_iter().flat_map(|queue| queue.entries.values());
@@ -472,7 +472,7 @@ fn replaces(pool: &Mempool, entry: &Entry) -> bool {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
-    /// Against the model: a full pool refuses only who would be worth the least, and only the least leave.
+    /// As in the model, a full pool refuses or evicts only the lowest rank.
     #[test]
     fn eviction_is_fair(steps in prop::collection::vec((0usize..6, 0u64..5, 0u64..4), 1..60)) {
         let (genesis, state) = ledger();
@@ -498,9 +498,9 @@ proptest! {
         }
     }
 
-    /// Whatever others send, an account's first transaction that tips no less than theirs stays.
+    /// An account's first transaction stays if its tip is at least as high as those of the others.
     #[test]
-    fn a_crowd_does_not_push_out_one(
+    fn many_accounts_cannot_evict_a_first_transaction(
         crowd in prop::collection::vec((1usize..4, 0u64..6, 0u64..3), 1..60),
         from in 0usize..60,
     ) {
@@ -516,7 +516,7 @@ proptest! {
         prop_assert!(pool.contains(&one.id()));
     }
 
-    /// Whatever comes and goes, the books of the pool agree with what is in it, and the bounds hold.
+    /// The counters of the pool always match its contents, and the limits hold.
     #[test]
     fn the_books_balance(steps in prop::collection::vec((0usize..6, 0u64..8, 0u64..5, any::<bool>()), 1..80)) {
         let (genesis, state) = ledger();

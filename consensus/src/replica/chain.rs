@@ -98,7 +98,7 @@ impl<S: Store> Chain<S> {
     /// The snapshot after a block, and its differences from the current state. `None` if the block, or the undo data of
     /// a later one, is not stored any more.
     fn compose(&self, height: u64) -> Option<(SnapshotManifest, Changes)> {
-        let turn = self.change_at(height)?;
+        let set_change = self.change_at(height)?;
         let mut differences = Changes::new();
         for later in height.saturating_add(1)..=self.head.height {
             for (key, value) in self.store.undo(later)? {
@@ -108,7 +108,7 @@ impl<S: Store> Chain<S> {
         }
         let mut tree = self.tree.clone();
         tree.apply(tree.preview(&differences));
-        let manifest = SnapshotManifest { change: turn, chunks: tree.chunks() };
+        let manifest = SnapshotManifest { change: set_change, chunks: tree.chunks() };
         manifest.has_valid_hashes().then_some((manifest, differences))
     }
 
@@ -127,12 +127,12 @@ impl<S: Store> Chain<S> {
         let knows_all =
             |first: &&AuthoritySetChange| first.height() <= height || is_first(&first.certified.header);
         self.store.authority_set_changes(0, 1).first().filter(knows_all)?;
-        let mut turns = self.store.authority_set_changes(height, MAX_SET_CHANGES);
-        if turns.first().map(AuthoritySetChange::height) != Some(height) {
-            turns.splice(0..0, self.change_at(height));
-            turns.truncate(MAX_SET_CHANGES);
+        let mut set_changes = self.store.authority_set_changes(height, MAX_SET_CHANGES);
+        if set_changes.first().map(AuthoritySetChange::height) != Some(height) {
+            set_changes.splice(0..0, self.change_at(height));
+            set_changes.truncate(MAX_SET_CHANGES);
         }
-        (!turns.is_empty()).then_some(turns)
+        (!set_changes.is_empty()).then_some(set_changes)
     }
 
     fn chunks(&self, height: u64, first: u16, from: Position) -> Option<Message> {

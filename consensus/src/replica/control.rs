@@ -81,7 +81,7 @@ impl fmt::Display for MiningError {
         f.write_str(match self {
             MiningError::NotDevelopment => "blocks are mined on development networks only",
             MiningError::InProgress => "blocks are still made by agreement",
-            MiningError::NoQuorum => "the development keys are not those of two thirds of the authorities",
+            MiningError::NoQuorum => "the authorities with development keys have no quorum",
         })
     }
 }

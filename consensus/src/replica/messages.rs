@@ -170,8 +170,8 @@ impl<S: Store> Replica<S> {
             Verdict::Reject(Misbehavior::Unauthorized)
         } else if !agreement.wants_proposal(proposal) {
             Verdict::Ignore
-        } else if let Err(offence) = self.check_proposal(&proposed) {
-            Verdict::Reject(offence)
+        } else if let Err(misbehavior) = self.check_proposal(&proposed) {
+            Verdict::Reject(misbehavior)
         } else {
             self.on_verified_proposal(proposed)
         }
@@ -186,7 +186,7 @@ impl<S: Store> Replica<S> {
         match self.check_proposal(&proposed) {
             // Its polka may be valid for the authorities of the next height.
             Err(Misbehavior::Proposal) if is_consistent(&proposed) => {}
-            Err(offence) => return Verdict::Reject(offence),
+            Err(misbehavior) => return Verdict::Reject(misbehavior),
             Ok(()) => drop(self.next.proposals.insert(key, proposed)),
         }
         Verdict::Ignore

@@ -37,7 +37,7 @@ pub(super) struct Restore {
     /// The head of this node at the beginning; `None` if the verification starts at the trusted header instead.
     start: Option<u64>,
     /// The verified changes of authorities since then.
-    turns: Vec<AuthoritySetChange>,
+    set_changes: Vec<AuthoritySetChange>,
     /// The missing chunks; `None` until the header is verified.
     missing: Option<BTreeSet<u16>>,
     /// The beginning of the first missing chunk, if it arrives in pieces.
@@ -92,27 +92,28 @@ impl Restore {
             store.begin_snapshot(&self.manifest);
         }
         self.missing = Some(kept.map_or_else(|| self.manifest.wanted(), |kept| kept.missing));
-        self.turns.push(self.manifest.change.clone());
+        self.set_changes.push(self.manifest.change.clone());
     }
 
     /// Verifies changes of authorities on the way to the header. Returns `false` if one is wrong or none is new.
-    fn add_turns(&mut self, config: &Config, turns: Vec<AuthoritySetChange>) -> bool {
-        let (end, known) = (self.manifest.height(), self.turns.len());
-        for turn in turns.into_iter().take_while(|turn| turn.height() < end) {
+    fn add_set_changes(&mut self, config: &Config, set_changes: Vec<AuthoritySetChange>) -> bool {
+        let (end, known) = (self.manifest.height(), self.set_changes.len());
+        for set_change in set_changes.into_iter().take_while(|set_change| set_change.height() < end) {
             let verified = match (&mut self.light, config.trust) {
-                (Some(light), _) if turn.height() <= light.height() => continue,
-                (Some(light), _) => light.apply(&turn),
-                (light @ None, Some((height, id))) if turn.height() == height => {
-                    LightChain::at_header(config.network, &id, &turn).map(|trusted| *light = Some(trusted))
+                (Some(light), _) if set_change.height() <= light.height() => continue,
+                (Some(light), _) => light.apply(&set_change),
+                (light @ None, Some((height, id))) if set_change.height() == height => {
+                    LightChain::at_header(config.network, &id, &set_change)
+                        .map(|trusted| *light = Some(trusted))
                 }
                 (None, _) => return false,
             };
             if verified.is_err() {
                 return false;
             }
-            self.turns.push(turn);
+            self.set_changes.push(set_change);
         }
-        self.turns.len() > known
+        self.set_changes.len() > known
     }
 
     /// Adds the requested chunks, or a piece of the first one. Returns `false` if they are not correct.
@@ -175,9 +176,10 @@ impl<S: Store> Replica<S> {
         let is_trusted = self.config.trust.is_some_and(|(height, _)| height > chain.head.height);
         let light = (!is_trusted)
             .then(|| LightChain::at(chain.network, chain.head.height, chain.head.authorities.clone()));
-        let (turns, missing, pieces) = (Vec::new(), None, Pieces::default());
+        let (set_changes, missing, pieces) = (Vec::new(), None, Pieces::default());
         let start = light.as_ref().map(LightChain::height);
-        self.restore = Some(Restore { since, bytes: 0, manifest, light, start, turns, missing, pieces });
+        self.restore =
+            Some(Restore { since, bytes: 0, manifest, light, start, set_changes, missing, pieces });
         self.continue_restore(from)
     }
 
@@ -187,7 +189,7 @@ impl<S: Store> Replica<S> {
         let bytes = borsh::object_length(&response).unwrap_or_default();
         restore.bytes = restore.bytes.saturating_add(bytes as u64);
         let is_correct = match response {
-            Message::AuthoritySetChanges(turns) => restore.add_turns(&self.config, turns),
+            Message::AuthoritySetChanges(set_changes) => restore.add_set_changes(&self.config, set_changes),
             Message::Chunks { chunks, unfinished, .. } => {
                 let is_correct = restore.add_chunks(&mut self.chain.store, chunks, unfinished);
                 if is_correct && !unfinished {
@@ -231,13 +233,13 @@ impl<S: Store> Replica<S> {
 
     /// The snapshot is complete: the chain continues from its header.
     fn install(&mut self) {
-        let Some(Restore { manifest, start, turns, .. }) = self.restore.take() else { return };
+        let Some(Restore { manifest, start, set_changes, .. }) = self.restore.take() else { return };
         let head = manifest.head();
         let (guard, log) = self.next_guard(&head);
         // The stored changes can be many, and anybody can send a manifest. So they are read only now.
         let mut all = self.chain.store.authority_set_changes(0, usize::MAX);
         all.retain(|change| Some(change.height()) <= start);
-        all.extend(turns);
+        all.extend(set_changes);
         self.chain.store.install(&all, &log);
         self.chain.tree = Tree::of(&self.chain.store);
         self.next = NextHeight::default();

@@ -11,7 +11,7 @@ use crate::{
 use std::{cmp::Ordering, vec};
 use taonet_chain::{AuthorityId, CommittedBlock, Network, Vote, VoteKind};
 
-/// What reading a block counts as, if the answer has only its header: a sixteenth of the longest block.
+/// The cost of reading a block only for its header: a sixteenth of the longest block.
 const BLOCK_READ_BYTES: usize = 64 * 1024;
 
 /// Requested blocks that a peer sent. Each step executes one of them.
@@ -61,7 +61,8 @@ impl<S: Store> Replica<S> {
         self.respond(to, Message::Status(status));
     }
 
-    /// Sends a peer at our height what it lacks of its round, and the proposal of the next round if we are there.
+    /// Sends a peer at our height the missing messages of its round, and the proposal of the next round if we have
+    /// reached it.
     fn repair(&mut self, to: NodeId, status: &Status) {
         let votes = missing_votes(&self.current.agreement, status);
         if !votes.is_empty() {
@@ -165,7 +166,7 @@ impl<S: Store> Replica<S> {
         let is_last = self.received.as_ref().is_none_or(|received| received.blocks.len() == 0);
         if is_wrong {
             self.peers.distrust(&from);
-            self.outgoing.push(Outgoing::Penalty { peer: from, offence: Misbehavior::Block });
+            self.outgoing.push(Outgoing::Penalty { peer: from, misbehavior: Misbehavior::Block });
         } else if is_last {
             self.peers.helped(&from);
         }

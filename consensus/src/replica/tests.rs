@@ -36,8 +36,8 @@ impl TestReplica {
     /// The replica is authority `me` of `count`, or an observer if there is no such authority.
     fn new(count: u16, me: usize) -> TestReplica {
         let genesis = Genesis::dev(DevOptions { authorities: count, ..DevOptions::default() });
-        let (tip, changes) = genesis.build().expect("a preset");
-        TestReplica::with(count, me, MemoryStore::new(tip, &changes, 100), None)
+        let (head, changes) = genesis.build().expect("a preset");
+        TestReplica::with(count, me, MemoryStore::new(head, &changes, 100), None)
     }
 
     /// The same with a store that is not empty, and a block that its operator trusts.
@@ -69,7 +69,7 @@ impl TestReplica {
         self.keys[index].account()
     }
 
-    /// Only what this step gives is in `out` afterwards.
+    /// Afterwards `out` contains only the output of this step.
     fn step(&mut self, incoming: Incoming) -> &[Outgoing] {
         self.out.clear();
         self.replica.step(self.now, incoming, &mut self.out);
@@ -245,20 +245,20 @@ impl Chain {
         )
     }
 
-    /// A development network of four whose state holds these entries besides.
+    /// A development network of four authorities, with these additional state entries.
     fn with_entries(entries: Vec<Entry>, history: u64) -> Chain {
         let mut chain = Chain::new(4, history);
-        let (mut tip, mut changes) = chain.genesis.build().expect("a preset");
+        let (mut head, mut changes) = chain.genesis.build().expect("a preset");
         changes.extend(entries.into_iter().map(|(key, value)| (key, Some(value))));
-        chain.tree = Tree::of(&MemoryStore::new(tip.clone(), &changes, history));
-        tip.state_root = chain.tree.root();
-        chain.store = MemoryStore::new(tip, &changes, history);
+        chain.tree = Tree::of(&MemoryStore::new(head.clone(), &changes, history));
+        head.state_root = chain.tree.root();
+        chain.store = MemoryStore::new(head, &changes, history);
         chain
     }
 
     fn of(genesis: Genesis, history: u64) -> Chain {
-        let (tip, changes) = genesis.build().expect("a preset");
-        let store = MemoryStore::new(tip, &changes, history);
+        let (head, changes) = genesis.build().expect("a preset");
+        let store = MemoryStore::new(head, &changes, history);
         Chain {
             network: Network { genesis: genesis.hash(), branch: 0 },
             genesis,
@@ -275,24 +275,24 @@ impl Chain {
 
     /// The store as it is at block 0.
     fn empty_store(&self, history: u64) -> MemoryStore {
-        let (tip, changes) = self.genesis.build().expect("a preset");
-        MemoryStore::new(tip, &changes, history)
+        let (head, changes) = self.genesis.build().expect("a preset");
+        MemoryStore::new(head, &changes, history)
     }
 
-    /// What a node of this network with this key is told.
+    /// The configuration of a node with this key.
     fn config(&self, key: Keypair) -> Config {
         Config { network: self.network, timing: self.genesis.timing(), key, trust_empty: false, trust: None }
     }
 
     /// Decides one more block with these transactions.
     fn grow(&mut self, transactions: Vec<Transaction>) -> CommittedBlock {
-        let tip = self.store.head();
-        let height = tip.height + 1;
-        let proposer = tip.authorities.proposer(&self.network.genesis, height, 0).expect("not empty");
+        let head = self.store.head();
+        let height = head.height + 1;
+        let proposer = head.authorities.proposer(&self.network.genesis, height, 0).expect("not empty");
         let beacon = round_secret(&self.network.genesis, height);
         let draft = Draft { timestamp_ms: 0, proposer, evidence: Vec::new(), transactions, beacon };
-        let (block, outcome) = build(&self.network, &tip, &self.store, &self.tree, draft);
-        let certificate = self.certify(&block, &tip.authorities);
+        let (block, outcome) = build(&self.network, &head, &self.store, &self.tree, draft);
+        let certificate = self.certify(&block, &head.authorities);
         let committed = CommittedBlock { block, certificate };
         self.store.commit(&committed, &outcome, &[]);
         self.tree.apply(outcome.delta);
@@ -367,7 +367,7 @@ impl Exchange {
         Keypair::from_seed([100 + index as u8; 32]).account()
     }
 
-    /// Goes on until `done`, at most for a day, and says in how many steps.
+    /// Runs until `done`, for at most a day, and returns the number of steps.
     fn run_until(&mut self, done: impl Fn(&[Replica<MemoryStore>]) -> bool) -> u64 {
         let end = self.now + 86_400_000;
         let mut steps = 0;

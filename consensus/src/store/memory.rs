@@ -21,12 +21,12 @@ pub const HISTORY: u64 = 1_000;
 #[derive(Clone, Debug)]
 pub struct MemoryStore {
     state: MemoryState,
-    tip: Head,
+    head: Head,
     log: Vec<LogEntry>,
     control: Control,
     blocks: BTreeMap<u64, Kept>,
     history: u64,
-    turns: BTreeMap<u64, AuthoritySetChange>,
+    set_changes: BTreeMap<u64, AuthoritySetChange>,
     snapshot: Option<(SnapshotManifest, BTreeMap<u16, Vec<Entry>>)>,
     /// The operations since the last sync, oldest first.
     unsynced: VecDeque<Operation>,
@@ -37,7 +37,7 @@ pub struct MemoryStore {
 struct Kept {
     block: CommittedBlock,
     undo: Changes,
-    tip_before: Head,
+    head_before: Head,
 }
 
 /// An operation that a power failure reverts.
@@ -50,17 +50,17 @@ enum Operation {
 
 impl MemoryStore {
     /// A store at block 0 of a genesis that keeps the last `history` blocks, at least one.
-    pub fn new(tip: Head, genesis: &Changes, history: u64) -> MemoryStore {
+    pub fn new(head: Head, genesis: &Changes, history: u64) -> MemoryStore {
         let mut state = MemoryState::default();
         state.apply(genesis);
         MemoryStore {
             state,
-            tip,
+            head,
             log: Vec::new(),
             control: Control::default(),
             blocks: BTreeMap::new(),
             history: history.max(1),
-            turns: BTreeMap::new(),
+            set_changes: BTreeMap::new(),
             snapshot: None,
             unsynced: VecDeque::new(),
         }
@@ -68,10 +68,10 @@ impl MemoryStore {
 
     /// Reverts the last block. Returns `false` if it is not kept.
     pub fn revert(&mut self) -> bool {
-        let Some(kept) = self.blocks.remove(&self.tip.height) else { return false };
-        self.turns.remove(&self.tip.height);
+        let Some(kept) = self.blocks.remove(&self.head.height) else { return false };
+        self.set_changes.remove(&self.head.height);
         self.state.apply(&kept.undo);
-        self.tip = kept.tip_before;
+        self.head = kept.head_before;
         self.log.clear();
         true
     }
@@ -113,7 +113,7 @@ impl StateRead for MemoryStore {
 
 impl Store for MemoryStore {
     fn head(&self) -> Head {
-        self.tip.clone()
+        self.head.clone()
     }
 
     fn block(&self, height: u64) -> Option<CommittedBlock> {
@@ -145,15 +145,15 @@ impl Store for MemoryStore {
     fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[LogEntry]) {
         let undo = self.state.undo_of(&outcome.changes);
         self.state.apply(&outcome.changes);
-        let tip_before = std::mem::replace(&mut self.tip, next_head(&block.block, outcome));
-        self.blocks.insert(self.tip.height, Kept { block: block.clone(), undo, tip_before });
+        let head_before = std::mem::replace(&mut self.head, next_head(&block.block, outcome));
+        self.blocks.insert(self.head.height, Kept { block: block.clone(), undo, head_before });
         if changes_authorities(&block.block.header) {
-            let turn =
+            let set_change =
                 AuthoritySetChange { certified: block.into(), authorities: outcome.authorities.clone() };
-            self.turns.insert(self.tip.height, turn);
+            self.set_changes.insert(self.head.height, set_change);
         }
         let log_before = std::mem::replace(&mut self.log, log.to_vec());
-        let oldest = self.tip.height.checked_sub(self.history);
+        let oldest = self.head.height.checked_sub(self.history);
         let forgotten = oldest.and_then(|oldest| self.blocks.remove(&oldest)).map(Box::new);
         self.unsynced.push_back(Operation::Commit { log_before, forgotten });
     }
@@ -163,11 +163,11 @@ impl Store for MemoryStore {
     }
 
     fn authority_set_changes(&self, from: u64, limit: usize) -> Vec<AuthoritySetChange> {
-        self.turns.range(from..).take(limit).map(|(_, turn)| turn.clone()).collect()
+        self.set_changes.range(from..).take(limit).map(|(_, set_change)| set_change.clone()).collect()
     }
 
     fn last_authority_set_change(&self, height: u64) -> Option<AuthoritySetChange> {
-        self.turns.range(..=height).next_back().map(|(_, turn)| turn.clone())
+        self.set_changes.range(..=height).next_back().map(|(_, set_change)| set_change.clone())
     }
 
     fn snapshot(&self) -> Option<Snapshot> {
@@ -202,13 +202,14 @@ impl Store for MemoryStore {
         }
     }
 
-    fn install(&mut self, turns: &[AuthoritySetChange], log: &[LogEntry]) {
+    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]) {
         let Some((manifest, chunks)) = &self.snapshot else { return };
         let entries = chunks.values().flatten().cloned();
         self.state = MemoryState::default();
         self.state.apply(&entries.map(|(key, value)| (key, Some(value))).collect());
-        self.tip = manifest.head();
-        self.turns = turns.iter().map(|turn| (turn.height(), turn.clone())).collect();
+        self.head = manifest.head();
+        self.set_changes =
+            set_changes.iter().map(|set_change| (set_change.height(), set_change.clone())).collect();
         self.blocks.clear();
         self.log = log.to_vec();
         self.unsynced.clear();
@@ -229,19 +230,19 @@ mod tests {
 
     fn store(history: u64) -> (Network, MemoryStore) {
         let genesis = Genesis::dev(DevOptions::default());
-        let (tip, changes) = genesis.build().expect("a preset");
-        (Network { genesis: genesis.hash(), branch: 0 }, MemoryStore::new(tip, &changes, history))
+        let (head, changes) = genesis.build().expect("a preset");
+        (Network { genesis: genesis.hash(), branch: 0 }, MemoryStore::new(head, &changes, history))
     }
 
     fn grow(network: &Network, store: &mut MemoryStore, log: &[LogEntry]) {
-        let tip = store.head();
-        let proposer = tip.authorities.iter().next().expect("there are authorities").id;
-        let beacon = round_secret(&network.genesis, tip.height + 1);
+        let head = store.head();
+        let proposer = head.authorities.iter().next().expect("there are authorities").id;
+        let beacon = round_secret(&network.genesis, head.height + 1);
         let draft =
             Draft { timestamp_ms: 0, proposer, evidence: Vec::new(), transactions: Vec::new(), beacon };
-        let (block, outcome) = build(network, &tip, store, &Tree::of(store), draft);
+        let (block, outcome) = build(network, &head, store, &Tree::of(store), draft);
         let certificate =
-            Certificate { height: tip.height + 1, round: 0, value: block.id(), signatures: Vec::new() };
+            Certificate { height: head.height + 1, round: 0, value: block.id(), signatures: Vec::new() };
         store.commit(&CommittedBlock { block, certificate }, &outcome, log);
     }
 

@@ -39,7 +39,7 @@ fn new(round: u32, value: Hash) -> Input {
     Input::Proposal(bare(round, value, None), Validity::Valid)
 }
 
-/// A proposal of a value again, with its polka.
+/// A repeated proposal of a value, with its polka.
 fn again(round: u32, value: Hash, valid_round: u32) -> Input {
     let polka = (0..3).map(|voter| vote(VoteKind::Prevote, voter, valid_round, Some(value))).collect();
     Input::Proposal(Proposal { polka, ..bare(round, value, Some(valid_round)) }, Validity::Valid)
@@ -258,7 +258,8 @@ fn l28_a_late_stamp_does_not_matter_once_it_had_a_polka() {
 #[test]
 fn hidden_lock_is_released_by_the_polka_that_the_proposal_carries() {
     // Authority 0 voted twice in round 0: B to us, A to the holder of the lock. We hold 0's vote for B, so counting
-    // votes alone we could never confirm the polka for A. Everyone else being free, refusing A again would stall us.
+    // votes alone we could never confirm the polka for A. No other authority is locked, so refusing A again would stall
+    // us.
     let mut node = Node::started(3).given([
         prevote(0, 0, Some(B)),
         prevote(1, 0, Some(A)),
@@ -393,9 +394,9 @@ fn l49_a_certificate_decides_like_the_precommits_in_it() {
 }
 
 #[test]
-fn l55_one_third_and_more_ahead_pulls_along() {
+fn l55_skips_to_a_round_with_more_than_a_third_of_the_power() {
     let mut node = Node::started(3).given([prevote(0, 2, None)]);
-    assert_eq!(node.when(precommit(0, 2, None)), [], "one authority is no proof");
+    assert_eq!(node.when(precommit(0, 2, None)), [], "one authority is not enough");
     assert_eq!(node.when(prevote(1, 2, None)), [schedule(2, Step::Propose)]);
     assert_eq!(node.agreement.round(), 2);
 }
@@ -411,7 +412,7 @@ fn l55_reaches_beyond_the_window_with_the_latest_votes() {
     let far = ROUNDS_AHEAD + 1_000;
     let mut node = Node::started(3).given([prevote(0, far - 1, None), prevote(0, far, None)]);
     assert_eq!(node.when(prevote(1, far, None)), [schedule(far, Step::Propose)]);
-    // The votes that pulled us here count in this round.
+    // The votes that made us skip to this round count in it.
     let out = node.given([timeout(far, Step::Propose)]);
     assert_eq!(out.agreement.votes(far, VoteKind::Prevote).count(), 3);
 }
@@ -441,7 +442,7 @@ fn l65_no_decision_in_time_starts_the_next_round() {
 }
 
 #[test]
-fn an_observer_follows_in_silence() {
+fn an_observer_follows_without_voting() {
     for me in [None, Some(id(9))] {
         let mut agreement = Agreement::new(me, Hash::ZERO, HEIGHT, set());
         let mut out = Vec::new();
@@ -455,7 +456,7 @@ fn an_observer_follows_in_silence() {
 }
 
 #[test]
-fn nothing_is_said_before_the_start() {
+fn nothing_is_sent_before_the_start() {
     let mut node =
         Node::new(3).given([new(0, A), prevote(0, 0, Some(A)), prevote(1, 0, Some(A)), prevote(2, 5, None)]);
     assert_eq!(node.when(timeout(0, Step::Propose)), []);
@@ -502,7 +503,7 @@ fn memory_is_bounded_whatever_comes() {
     let mut node = Node::started(3);
     for round in (0..5_000).chain(u32::MAX - 100..=u32::MAX) {
         for voter in [0, 1, 2] {
-            // Different rounds for each, so that nobody is pulled along.
+            // Each votes in a different round, so that no round is skipped.
             let round = round.saturating_add(u32::from(voter) * 10_000);
             node.when(prevote(voter, round, Some(A)));
             node.when(precommit(voter, round, None));
@@ -511,7 +512,7 @@ fn memory_is_bounded_whatever_comes() {
     }
     assert!(node.agreement.window.iter().count() <= (ROUNDS_AHEAD + ROUNDS_BEHIND + 1) as usize);
     assert!(node.agreement.beyond.len() <= 3);
-    // The last round there is has no next.
+    // The highest possible round has no successor.
     let mut last = Node::started(3).given([prevote(0, u32::MAX, None), prevote(1, u32::MAX, None)]);
     assert_eq!(last.agreement.round(), u32::MAX);
     assert_eq!(last.when(timeout(u32::MAX, Step::Precommit)), []);

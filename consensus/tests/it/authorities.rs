@@ -4,7 +4,10 @@ use crate::sim::{Options, Violation, World, load};
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Authority, Body, Call, ConsensusMode, Keypair, Transaction,
-    ledger::{accounts, authorities::authorities, authorities::era},
+    ledger::{
+        accounts,
+        authorities::{authorities, era},
+    },
     params::Param,
 };
 use taonet_subnets::amount::Tao;
@@ -25,7 +28,7 @@ fn a_set_that_changes_at_every_height() -> Result<(), Violation> {
     let mut world = seven_nodes(51)?;
     let mut sets = std::collections::BTreeSet::new();
     for height in 2..40u64 {
-        // Five of the seven, with other powers each time; those who leave and those who come differ.
+        // Five of the seven nodes, with different members and powers each time.
         let members = (0..5).map(|place| (place + height) as usize % 7);
         let set = members.map(|node| authority(&world, node, 1 + (node as u64 * height) % 4)).collect();
         load::replace_authorities(&mut world, (height % 7) as usize, set, 3)?;
@@ -60,8 +63,8 @@ fn the_next_proposer_is_removed() -> Result<(), Violation> {
 }
 
 #[test]
-fn powers_decide_and_not_heads() -> Result<(), Violation> {
-    // One authority has five of eight: neither it alone nor the three others without it are more than two thirds.
+fn a_quorum_counts_power_and_not_members() -> Result<(), Violation> {
+    // One authority has five eighths of the power. Neither it nor the other three have a quorum.
     let mut world = World::new(Options::calm(4).powers(&[5, 1, 1, 1]), 53)?;
     assert!(world.run_to_height(3, 10_000)?);
     world.crash(0);
@@ -111,7 +114,7 @@ fn submit(world: &mut World, signer: &str, calls: Vec<Call>) -> Result<(), Viola
     Ok(())
 }
 
-/// Puts a hotkey up for election: somebody owns it, stakes to it, and says so.
+/// Makes a hotkey a candidate: its owner claims it, stakes to it, and joins the election.
 fn stand(world: &mut World, coldkey: &str, hotkey: AccountId, tao: u64) -> Result<(), Violation> {
     let stake = Call::AddStake { hotkey, netuid: 0, amount: Tao::whole(tao) };
     let calls = vec![Call::TryAssociateHotkey { hotkey }, stake, Call::JoinAuthorities { hotkey }];

@@ -32,7 +32,7 @@ fn accused(world: &World) -> Vec<AccountId> {
 }
 
 /// A transaction that only some nodes will ever see makes blocks differ.
-fn whisper(world: &mut World, node: usize, whole: u64) -> Result<(), Violation> {
+fn submit_to_one(world: &mut World, node: usize, whole: u64) -> Result<(), Violation> {
     let alice = Keypair::from_uri("//Alice").expect("a constant");
     let call = Call::Transfer { to: world.id(0), amount: Tao::whole(whole) };
     load::submit(world, node, &alice, call, Tao::ZERO, 1_000)
@@ -48,10 +48,10 @@ fn a_twin_is_accused_and_punished_and_nobody_else() -> Result<(), Violation> {
         (0..copy).for_each(|node| world.set_link(node, copy, Link::delay(150, 10)));
         let mut asked = 0;
         while world.checks().accountability.punished() == 0 {
-            // The original knows of this before its copy does; if their turn is in between, they differ.
+            // The original gets this transaction before its twin, so they may propose different blocks.
             asked += 1;
             assert!(asked < 200, "{authorities} nodes: nobody noticed up to {}", world.highest());
-            whisper(&mut world, twin, asked)?;
+            submit_to_one(&mut world, twin, asked)?;
             world.run_for(300)?;
         }
         assert_eq!(accused(&world), [world.id(twin)]);
@@ -69,7 +69,7 @@ fn above_a_third_agreement_may_break_but_not_without_evidence() -> Result<(), Vi
     assert!(world.run_to_height(2, 10_000)?);
     let left = |node: usize| matches!(node, 0 | 2 | 3);
     world.rewire_all(|a, b| left(a) != left(b))?;
-    whisper(&mut world, 0, 1)?;
+    submit_to_one(&mut world, 0, 1)?;
     let broken = world.run_for(30_000).expect_err("both halves have three of four authorities");
     assert!(matches!(broken, Violation::Disagreement { .. }), "{broken}");
     let evidence = world.checks().accountability.evidence();
@@ -99,7 +99,7 @@ fn no_byzantine_node_among_four_stops_the_chain() -> Result<(), Violation> {
 }
 
 #[test]
-fn an_equivocator_is_off_the_list_soon() -> Result<(), Violation> {
+fn an_equivocator_is_soon_removed() -> Result<(), Violation> {
     let world = grows_with(Box::new(byzantine::Equivocator))?;
     assert_eq!(accused(&world), [world.id(3)]);
     assert!(world.checks().accountability.punished() > 0);
@@ -125,21 +125,21 @@ fn a_replayer_proves_nothing_against_those_it_repeats() -> Result<(), Violation>
     Ok(())
 }
 
-/// Blocks of an era, and of a stay in jail: an era and a part of another.
+/// The length of an era, and of a jail term, which is a little longer.
 const ERA: u64 = 10;
 const JAIL: u64 = 14;
 
-/// The fine: a tenth of its stake, of 65,535, and a part of what it has besides.
+/// The penalty: a tenth of its stake (in 65,535ths) and a part of its balance.
 const BURN_SHARE: u64 = 6_553;
 const BURN: Tao = Tao::whole(7);
 
-/// How many slots in a row nobody may miss.
+/// The number of missed slots in a row that leads to jail.
 const MISSED: u64 = 3;
 
 /// The authority that is Byzantine or offline: //Eve, with 13,000 of 46,000 TAO, less than a third.
 const BYZANTINE: usize = 3;
 
-/// Four authorities by the stake of 10,000 to 13,000 TAO, each heard by everyone and passed on by nobody.
+/// Four elected authorities with 10,000 to 13,000 TAO. All are connected, and none forwards messages.
 fn world(seed: u64) -> Result<World, Violation> {
     let mut genesis = Genesis::dev(DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() });
     genesis.limits.jail_burn = BURN;
@@ -158,7 +158,7 @@ fn run_to(world: &mut World, height: u64) -> Result<(), Violation> {
     Ok(())
 }
 
-/// Who decides the height after node 0's tip.
+/// The authorities of the height after node 0's head.
 fn deciders(world: &World) -> Vec<AccountId> {
     authorities(world.ledger(0).expect("it is there")).iter().map(|one| one.id).collect()
 }
@@ -169,16 +169,16 @@ fn funds(world: &World) -> (Tao, u64) {
     (accounts::balance(ledger, &byzantine), stakes::stake(ledger, ROOT, &byzantine, &byzantine).units())
 }
 
-/// Runs until a block of node 0 jails somebody; whom and why.
+/// Runs until a block of node 0 jails an authority; returns the authority and the cause.
 fn jailed(world: &mut World) -> Result<AuthorityJailed, Violation> {
-    let sentence = |world: &World| {
+    let jail_term = |world: &World| {
         world.last(0)?.events.iter().find_map(|event| match event {
-            Event::AuthorityJailed(sentence) => Some(*sentence),
+            Event::AuthorityJailed(jail_term) => Some(*jail_term),
             _ => None,
         })
     };
-    assert!(world.run_until(60_000, |world| sentence(world).is_some())?, "nobody up to {}", world.highest());
-    Ok(sentence(world).expect("there is one"))
+    assert!(world.run_until(60_000, |world| jail_term(world).is_some())?, "nobody up to {}", world.highest());
+    Ok(jail_term(world).expect("there is one"))
 }
 
 /// The Byzantine authority asks to be released. Returns the height of the block with this call, and its result.
@@ -201,27 +201,27 @@ fn an_equivocator_is_jailed_burnt_freed_and_elected_again() -> Result<(), Violat
 
     // It double signs; the block that proves it is decided by all four, the next one by three.
     world.corrupt(BYZANTINE, Box::new(Equivocator));
-    let sentence = jailed(&mut world)?;
+    let jail_term = jailed(&mut world)?;
     let last = world.last(0).expect("a block").clone();
     let height = last.block.block.header.height;
-    assert_eq!((sentence.authority, sentence.until), (byzantine, height + JAIL));
+    assert_eq!((jail_term.authority, jail_term.until), (byzantine, height + JAIL));
     assert_eq!(last.authorities.len(), 3);
     assert_eq!(deciders(&world), all.iter().copied().filter(|id| *id != byzantine).collect::<Vec<_>>());
     let burnt = u64::try_from(u128::from(staked) * u128::from(BURN_SHARE) / 65_535).expect("small");
-    assert_eq!(sentence.burned, BURN.saturating_add(Tao::new(burnt)));
+    assert_eq!(jail_term.burned, BURN.saturating_add(Tao::new(burnt)));
     assert_eq!(funds(&world), (free.saturating_sub(BURN), staked - burnt));
 
     // From now on it is honest.
     world.reform(BYZANTINE);
-    serves_its_time(&mut world, &sentence, staked - burnt)
+    serves_its_time(&mut world, &jail_term, staked - burnt)
 }
 
-/// Who was jailed follows, asks for freedom, is elected again with this power, and votes and builds as before.
-fn serves_its_time(world: &mut World, sentence: &AuthorityJailed, power: u64) -> Result<(), Violation> {
-    let convict = sentence.authority;
-    // Freedom is not before its time, and an era's end does not bring it.
+/// The jailed authority follows the chain, asks for its release, is elected with this power, and works as before.
+fn serves_its_time(world: &mut World, jail_term: &AuthorityJailed, power: u64) -> Result<(), Violation> {
+    let convict = jail_term.authority;
+    // An early release is refused, and the end of an era does not release it.
     assert_eq!(ask_for_freedom(world)?.1, Err(CallError::JailNotOver));
-    run_to(world, sentence.until - 1)?;
+    run_to(world, jail_term.until - 1)?;
     assert!(!deciders(world).contains(&convict));
     let (freed, answer) = ask_for_freedom(world)?;
     assert_eq!(answer, Ok(()));
@@ -252,9 +252,9 @@ fn an_authority_that_misses_its_slots_is_jailed_without_a_burn_and_returns() -> 
     run_to(&mut world, 3)?;
     let before = funds(&world);
     world.crash(BYZANTINE);
-    let sentence = jailed(&mut world)?;
+    let jail_term = jailed(&mut world)?;
     let expected = (world.id(BYZANTINE), JailCause::MissedSlots, Tao::ZERO);
-    assert_eq!((sentence.authority, sentence.cause, sentence.burned), expected);
+    assert_eq!((jail_term.authority, jail_term.cause, jail_term.burned), expected);
     assert_eq!(funds(&world), before);
     // From now on nobody waits for it.
     let height = world.height(0) + 1;
@@ -265,18 +265,18 @@ fn an_authority_that_misses_its_slots_is_jailed_without_a_burn_and_returns() -> 
     });
     assert_eq!(rounds.max(), Some(0));
     world.start(BYZANTINE)?;
-    serves_its_time(&mut world, &sentence, before.1)
+    serves_its_time(&mut world, &jail_term, before.1)
 }
 
-/// Nobody passes anything on here, so no node hears both of what the Byzantine node says: not until its own precommit
-/// comes back to somebody whom it told otherwise, in the certificate of a block.
+/// No node forwards messages, so none gets both conflicting votes directly. The conflict shows when the certificate of
+/// a block contains the other precommit.
 #[test]
 fn a_certificate_reveals_a_double_vote() -> Result<(), Violation> {
     for seed in 80..92 {
         let mut world = world(seed)?;
         world.corrupt(BYZANTINE, Box::new(Equivocator));
-        let sentence = jailed(&mut world)?;
-        assert_eq!(sentence.authority, world.id(BYZANTINE), "seed {seed}");
+        let jail_term = jailed(&mut world)?;
+        assert_eq!(jail_term.authority, world.id(BYZANTINE), "seed {seed}");
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Crashes at every store call, with every tail of what was not synced: not at random, but all of them.
+//! Crashes at every store call, with every possible number of surviving unsynced writes.
 
 use crate::sim::{Options, Violation, World, storm};
 use taonet_chain::BlockId;
@@ -31,8 +31,9 @@ fn blocks(world: &World, node: usize, heights: u64) -> Vec<BlockId> {
     (1..=heights).map(|height| store.block(height).expect("it is kept").block.id()).collect()
 }
 
-/// `node` dies at store call `call` of the height, and again at call `again` after its return if that is above 0; its
-/// disk keeps `survive` unsynced operations each time. Everyone must agree in the end. How many operations were lost.
+/// Crashes `node` at store call `call` of the height. If `again` is above 0, it crashes again at that call after its
+/// restart. Its disk keeps `survive` unsynced operations each time. Everyone must agree in the end. How many operations
+/// were lost.
 fn crash(authorities: u16, node: usize, call: u64, survive: u64, again: u64) -> Result<u64, Violation> {
     let mut world = world(authorities)?;
     world.crash_at_call(node, call, survive);
@@ -56,7 +57,7 @@ fn crash(authorities: u16, node: usize, call: u64, survive: u64, again: u64) -> 
     Ok(lost)
 }
 
-/// Every call of the height, every tail.
+/// Tries every store call of the height with every number of surviving writes.
 fn crash_everywhere(authorities: u16, node: usize, again: u64) -> Result<(u64, u64), Violation> {
     let (calls, mut longest) = (calls_of_a_height(authorities, node)?, 0);
     for call in 1..=calls {
@@ -72,7 +73,7 @@ fn crash_everywhere(authorities: u16, node: usize, again: u64) -> Result<(u64, u
 #[test]
 fn a_lone_authority_survives_a_crash_at_every_call() -> Result<(), Violation> {
     let (calls, tail) = crash_everywhere(1, 0, 0)?;
-    // Start, the block it built, the commit, the sync before anything is told.
+    // The calls: the start, the built block, the commit, and the sync before sending.
     assert_eq!((calls, tail), (4, 3));
     Ok(())
 }
@@ -114,7 +115,7 @@ fn a_lone_authority_builds_the_very_same_chain_after_a_crash() -> Result<(), Vio
         world.start(0)?;
         assert!(world.run_to_height(HEIGHT + 1, 5_000)?);
         assert_eq!(blocks(&world, 0, HEIGHT + 1), blocks(&calm, 0, HEIGHT + 1), "call {call}");
-        let root = |world: &World| world.replica(0).map(Replica::head).map(|tip| tip.state_root);
+        let root = |world: &World| world.replica(0).map(Replica::head).map(|head| head.state_root);
         assert_eq!(root(&world), root(&calm), "call {call}");
     }
     Ok(())

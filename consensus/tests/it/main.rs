@@ -8,6 +8,6 @@ mod oracle;
 mod storms;
 mod sync;
 
-/// The in-memory network; the crate `testnet` compiles the same files.
+/// The in-memory network; the crate `taonet-simulator` compiles the same files.
 #[path = "../../../testnet/simulator/src/sim/mod.rs"]
 pub mod sim;

@@ -25,7 +25,7 @@ fn a_calm_network_keeps_its_slots() -> Result<(), Violation> {
 }
 
 #[test]
-fn a_node_that_was_away_for_200_heights_catches_up() -> Result<(), Violation> {
+fn a_node_that_was_offline_for_200_heights_catches_up() -> Result<(), Violation> {
     let mut world = World::new(Options::calm(4), 7)?;
     assert!(world.run_to_height(5, 4_000)?);
     world.crash(2);
@@ -91,8 +91,7 @@ fn exactly_one_third_silent_stops_the_chain_and_its_return_resumes_it() -> Resul
     Ok(())
 }
 
-/// Any quorum of nodes that never lost anything goes on, from block 1 on: also if one of them is new and late, and
-/// another fails just as it comes.
+/// A quorum of nodes that never lost data makes progress from block 1 on, even if one joins late while another fails.
 #[test]
 fn a_late_newcomer_makes_up_for_one_that_fails() -> Result<(), Violation> {
     let goes_on = |is_new: bool, height: u64, failing: usize| -> Result<bool, Violation> {
@@ -109,7 +108,7 @@ fn a_late_newcomer_makes_up_for_one_that_fails() -> Result<(), Violation> {
     for (height, failing) in (1..6).flat_map(|height| (0..3).map(move |failing| (height, failing))) {
         assert!(goes_on(true, height, failing)?, "node {failing} fails at height {height}");
     }
-    // Whose key may have signed before must not vote at once, and there are too few without it.
+    // A node whose key may have signed before must not vote at once, and the others lack a quorum.
     assert!(!goes_on(false, 5, 1)?);
     Ok(())
 }
@@ -235,7 +234,7 @@ fn a_replica_opened_from_the_log_is_the_same() -> Result<(), Violation> {
 /// The limit of a development network.
 const DRIFT_MS: i64 = 5_000;
 
-/// Sixteen blocks of a network in which authority 1 has a wrong clock: how many of them are its own.
+/// Runs sixteen blocks while authority 1 has a wrong clock, and returns how many it proposed.
 fn blocks_by_the_wrong_clock(skew_ms: i64) -> Result<usize, Violation> {
     let mut world = World::new(Options::calm(4), 61)?;
     assert!(world.run_to_height(2, 5_000)?);
@@ -247,7 +246,7 @@ fn blocks_by_the_wrong_clock(skew_ms: i64) -> Result<usize, Violation> {
 }
 
 #[test]
-fn a_wrong_clock_costs_nobody_but_its_owner() -> Result<(), Violation> {
+fn a_wrong_clock_harms_only_its_own_node() -> Result<(), Violation> {
     let cases = [
         ("right", 0, 4..=4),
         ("a little fast", 100, 4..=4),
@@ -275,7 +274,7 @@ fn a_timestamp_in_the_future_delays_nobody() -> Result<(), Violation> {
 
 #[test]
 fn stamps_are_a_slot_or_more_apart_whatever_the_clocks_say() -> Result<(), Violation> {
-    // The checks of the world see to the stamps; here every clock is wrong, by as much as is forgiven in all.
+    // The simulator checks the timestamps. Here all clocks are wrong, within the allowed drift.
     let mut world = World::new(Options::calm(4), 62)?;
     for (node, skew_ms) in [-2_500, 2_500, -1_000, 1_000].into_iter().enumerate() {
         world.set_skew(node, skew_ms);

@@ -3,9 +3,9 @@
 //! Both get the same random inputs: valid and invalid proposals with and without an earlier round, votes and double
 //! votes up to eight rounds ahead, timeouts. They must vote, propose and decide alike, in the same order.
 //!
-//! Normalised, because the two differ there by design: which timers are started (they start one for prevotes even when
-//! they precommit nil in the same breath), and the round reported with a decision (they name the round in which they
-//! noticed, we the round of the proposal). Double *proposals* are left out: they keep them all, we keep two.
+//! The comparison ignores two intended differences. Their driver starts a prevote timer even when it precommits nil at
+//! once. It also reports the round in which it noticed a decision, while we report the round of the proposal. Double
+//! *proposals* are left out: they keep them all, we keep two.
 //!
 //! The second half of this file has the types that their driver needs. Nothing is signed.
 
@@ -28,7 +28,7 @@ const HEIGHT: u64 = 1;
 const RUNS: u64 = 30_000;
 const INPUTS: u64 = 60;
 
-/// What both sides are told, in words of neither.
+/// An input in a form that both implementations can be given.
 #[derive(Clone, Copy, Debug)]
 enum Event {
     Propose { round: u32, value: u8, valid_round: Option<u32>, valid: bool },
@@ -93,7 +93,7 @@ fn random_event(random: &mut Random, me: u8, count: u8, now: u32) -> Event {
     match random.below(10) {
         0 | 1 => {
             let earlier = round > 0 && random.chance(50);
-            // Not further back than our memory reaches; a real proposal brings its proof along anyway.
+            // Only rounds that we still remember; a real proposal carries its proof anyway.
             let valid_round = earlier.then(|| round - 1 - random.below(u64::from(round.min(8))) as u32);
             Event::Propose { round, value, valid_round, valid: random.chance(85) }
         }
@@ -242,13 +242,17 @@ impl Theirs {
         let mut inputs = VecDeque::from([input]);
         while let Some(input) = inputs.pop_front() {
             for output in self.driver.process(input).expect("every input is about this height") {
-                inputs.extend(self.obey(output, &mut answers));
+                inputs.extend(self.handle_output(output, &mut answers));
             }
         }
         answers
     }
 
-    fn obey(&self, output: TheirOutput<Oracle>, answers: &mut Vec<Answer>) -> Option<TheirInput<Oracle>> {
+    fn handle_output(
+        &self,
+        output: TheirOutput<Oracle>,
+        answers: &mut Vec<Answer>,
+    ) -> Option<TheirInput<Oracle>> {
         match output {
             TheirOutput::NewRound(height, round) => {
                 let proposer = proposer(self.count, number(round));
@@ -296,7 +300,7 @@ fn their_vote(voter: u8, round: u32, kind: VoteKind, value: Option<u8>) -> Signe
     SignedMessage::new(TheirVote { kind, round: Round::new(round), value, voter: Address(voter) }, ())
 }
 
-/// The context: everything below by name.
+/// The context, which names the types below.
 #[derive(Clone, Debug)]
 struct Oracle;
 

@@ -16,7 +16,7 @@ fn run(storm: &Storm) -> Report {
     storm.run().unwrap_or_else(|failed| panic!("{failed}"))
 }
 
-/// Hundreds of spells over four to ten nodes.
+/// Hundreds of periods of faults, with four to ten nodes.
 #[test]
 fn storms_break_neither_agreement_nor_progress() {
     let mut all = Report::default();

@@ -87,7 +87,7 @@ fn a_node_joins_at_every_moment_of_a_round() -> Result<(), Violation> {
 fn a_node_that_is_one_behind_gets_the_one_block() -> Result<(), Violation> {
     let mut world = World::new(Options::calm(4), 43)?;
     assert!(world.run_to_height(5, 5_000)?);
-    // It hears nothing of one height, and is joined again before the next starts.
+    // It misses one height, and is connected again before the next starts.
     (0..3).try_for_each(|other| world.cut(other, 3))?;
     let missed = world.height(3) + 1;
     assert!(world.run_until(2_000, |world| (0..3).all(|node| world.height(node) == missed))?);

@@ -106,7 +106,7 @@ fn headers_must_be_there_and_well_formed() {
 }
 
 #[test]
-fn the_receiver_must_be_me() {
+fn a_request_for_another_receiver_is_refused() {
     let unbound = verdict(NOW, |headers| drop(headers.remove(header::RECEIVER)));
     assert_eq!(unbound, Err(AuthError::Unbound));
     let other = alice().account();
@@ -231,7 +231,7 @@ fn sender(number: usize) -> AccountId {
     AccountId([number as u8; 32])
 }
 
-/// As many requests of one sender as are remembered, from this nonce on.
+/// Fills one sender's share of the replay memory, starting at this nonce.
 fn fill(memory: &mut ReplayMemory, number: usize, first: u64) {
     for nonce in first..first + MAX_PER_SENDER as u64 {
         assert_eq!(memory.remember(nonce, sender(number), 0), Ok(()));

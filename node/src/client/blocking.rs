@@ -2,7 +2,7 @@
 //! servers.
 //!
 //! Rules:
-//! 1. What is read is fetched once, in pages: a reader of one entry of a table usually reads the next ones, too.
+//! 1. Entries are fetched once and in pages, because a caller that reads one entry usually reads the next ones too.
 //! 2. [`StateRead`] cannot fail. After its first failure a [`PastState`] returns nothing and keeps the error. Call
 //!    [`PastState::finish`] before you trust the result.
 

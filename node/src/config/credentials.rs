@@ -2,7 +2,7 @@
 //!
 //! The file `never-signed` states that the key in the same directory has signed nothing yet. A node without a
 //! write-ahead log cannot tell whether it is new or has lost its data, so it observes two heights before it votes
-//! (`taonet_consensus::guard`). With this file, a new node votes immediately:
+//! ([`taonet_consensus::double_sign_guard`]). With this file, a new node votes immediately:
 //! 1. The program that generates the key for a node creates the file.
 //! 2. The node removes the file before it signs anything. The file is outside the database, so deleting the database
 //!    does not restore it.

@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_is_set_back_goes_on_more_slowly() {
+    fn a_clock_that_is_set_back_slows_down() {
         let second = Duration::from_secs(1);
         let (start, wall) = (Instant::now(), 1_000_000 * second);
         let mut clock = Clock { shown: wall, at: start, is_ahead: false };

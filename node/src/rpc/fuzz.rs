@@ -56,7 +56,7 @@ async fn node(dir: &Path, is_dev: bool) -> Handle {
     spawn(Config { dir: dir.into(), settings, genesis, key }).await.expect("a node")
 }
 
-/// Existing values, with which requests get further.
+/// Existing values, which let requests pass the first checks.
 async fn known(client: &Client) -> Known {
     let status = client.status().await.expect("a status");
     let [alice, bob] = ["//Alice", "//Bob"].map(|uri| Keypair::from_uri(uri).expect("a key"));

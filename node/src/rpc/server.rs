@@ -212,7 +212,7 @@ impl Server {
 /// The answer to plain HTTP where the server uses TLS.
 async fn tls_needed(request: Request) -> Response<Body> {
     let remedy = "Write https:// before its address, and name its certificate with --ca or in TAONET_CA.";
-    let sentence = "this node speaks TLS with its clients";
+    let sentence = "this node requires TLS";
     let error = ApiError::new(Code::NotAuthorized, "TlsNeeded", sentence, remedy);
     Protocol::of(request.headers()).reject(error, StatusCode::BAD_REQUEST)
 }
@@ -265,7 +265,7 @@ fn with_deadline(body: Body, time: Duration) -> Body {
                 chunk.map_err(|error| Status::unavailable(error.to_string()))
             }
             _ => {
-                let sentence = format!("the request was not there within {time:?}");
+                let sentence = format!("the request did not arrive within {time:?}");
                 Err(late(sentence, "Send it in one go.").into())
             }
         };

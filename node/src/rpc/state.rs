@@ -8,7 +8,7 @@ use taonet_chain::{
     admit::{self, admit},
     dispatch,
     ledger::{
-        accounts, authorities::Sentence, children, epochs::Mechanism, params, subnets, swaps::Announcement,
+        accounts, authorities::JailTerm, children, epochs::Mechanism, params, subnets, swaps::Announcement,
     },
     query::{
         self, CommitInfo, EmissionInfo, HotkeySubnetInfo, LockInfo, NeuronInfo, ParamInfo, PoolInfo,
@@ -28,7 +28,7 @@ to_proto! {
     StandingInfo => proto::Standing: |info| message!(
         Standing from info: account, coldkey, power, stake, appointed, candidate_since, missed_slots, jail
     );
-    Sentence => proto::Jail: |info| message!(Jail from info: since, until; cause = info.cause.name().to_owned());
+    JailTerm => proto::Jail: |info| message!(Jail from info: since, until; cause = info.cause.name().to_owned());
     EmissionInfo => proto::Emission: |info| message!(Emission from info: tao_in, alpha_in, alpha_out, bought);
     subnets::Pending => proto::PendingAlpha: |info| message!(
         PendingAlpha from info: root, owner;

@@ -11,7 +11,7 @@
 //! | turns   | height                      | changes of authorities |
 //! | snapshot | number of a chunk, `u16` big endian, and raw key | raw value; see `snapshot.rs`         |
 //! | log     | sequence, `u64` big endian  | a record of the height in progress                      |
-//! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Tip`](taonet_chain::Head) |
+//! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Head`](taonet_chain::Head) |
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
 //! |         | `snapshot`                  | the manifest, which describes the snapshot |
 //!
@@ -41,7 +41,7 @@ pub(super) enum Column {
     Heights,
     Index,
     Undo,
-    Turns,
+    SetChanges,
     Snapshot,
     Log,
     Meta,
@@ -55,7 +55,7 @@ const COLUMNS: [(Column, &str); 10] = [
     (Column::Heights, "heights"),
     (Column::Index, "index"),
     (Column::Undo, "undo"),
-    (Column::Turns, "turns"),
+    (Column::SetChanges, "turns"),
     (Column::Snapshot, "snapshot"),
     (Column::Log, "log"),
     (Column::Meta, "meta"),
@@ -81,7 +81,7 @@ pub(super) mod meta {
     pub(in crate::store) const FORMAT: &[u8] = b"format";
     pub(in crate::store) const GENESIS: &[u8] = b"genesis";
     pub(in crate::store) const SNAPSHOT: &[u8] = b"snapshot";
-    pub(in crate::store) const TIP: &[u8] = b"tip";
+    pub(in crate::store) const HEAD: &[u8] = b"tip";
     pub(in crate::store) const CONTROL: &[u8] = b"control";
     pub(in crate::store) const BRANCH: &[u8] = b"branch";
 }

@@ -65,7 +65,7 @@ pub(crate) fn fatal(reason: StoreError) -> ! {
 pub struct RocksStore {
     database: Arc<Database>,
     history: History,
-    tip: Head,
+    head: Head,
     /// The number of the next log record.
     next: u64,
     /// The free space that every commit requires, in MiB.
@@ -80,11 +80,11 @@ impl RocksStore {
     /// Opens the database in `dir`, or creates it from `genesis`.
     pub fn open(dir: &Path, genesis: &Genesis, history: History) -> Result<RocksStore, StoreError> {
         let database = open::open(dir, genesis)?;
-        let tip = database.get(Column::Meta, meta::TIP)?;
-        let tip = tip.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
+        let head = database.get(Column::Meta, meta::HEAD)?;
+        let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
         let next = database.entries::<LogEntry>(Column::Log)?.len() as u64;
         let (database, free_mib) = (Arc::new(database), DEFAULT_FREE_MIB);
-        Ok(RocksStore { database, history, tip, next, free_mib, copy: None, snapshot: OnceCell::new() })
+        Ok(RocksStore { database, history, head, next, free_mib, copy: None, snapshot: OnceCell::new() })
     }
 
     /// Sets the free space that the disk must have, in MiB. Fails if it has less.
@@ -113,15 +113,15 @@ impl RocksStore {
         committed: &CommittedBlock,
         outcome: &Outcome,
         log: &[LogEntry],
-        tip: &Head,
+        head: &Head,
     ) -> Result<(), StoreError> {
         self.require_space()?;
         let mut batch = WriteBatch::default();
         self.put_block(&mut batch, committed, outcome)?;
-        self.put_state(&mut batch, tip.height, &outcome.changes)?;
-        self.prune(&mut batch, tip.height)?;
+        self.put_state(&mut batch, head.height, &outcome.changes)?;
+        self.prune(&mut batch, head.height)?;
         self.replace_log(&mut batch, log)?;
-        batch.put_cf(self.database.column(Column::Meta)?, meta::TIP, encode(tip));
+        batch.put_cf(self.database.column(Column::Meta)?, meta::HEAD, encode(head));
         self.database.write(batch)
     }
 
@@ -150,9 +150,9 @@ impl RocksStore {
         batch.put_cf(self.database.column(Column::Results)?, key, encode(&results));
         batch.put_cf(self.database.column(Column::Heights)?, committed.block.id().0, encode(&height));
         if changes_authorities(&committed.block.header) {
-            let turn =
+            let set_change =
                 AuthoritySetChange { certified: committed.into(), authorities: outcome.authorities.clone() };
-            batch.put_cf(self.database.column(Column::Turns)?, key, encode(&turn));
+            batch.put_cf(self.database.column(Column::SetChanges)?, key, encode(&set_change));
         }
         let index = self.database.column(Column::Index)?;
         for (position, transaction) in (0u32..).zip(&committed.block.transactions) {
@@ -222,7 +222,7 @@ impl StateRead for RocksStore {
 
 impl Store for RocksStore {
     fn head(&self) -> Head {
-        self.tip.clone()
+        self.head.clone()
     }
 
     fn block(&self, height: u64) -> Option<CommittedBlock> {
@@ -253,9 +253,9 @@ impl Store for RocksStore {
     }
 
     fn commit(&mut self, committed: &CommittedBlock, outcome: &Outcome, log: &[LogEntry]) {
-        let tip = next_head(&committed.block, outcome);
-        self.try_commit(committed, outcome, log, &tip).unwrap_or_else(|error| fatal(error));
-        self.tip = tip;
+        let head = next_head(&committed.block, outcome);
+        self.try_commit(committed, outcome, log, &head).unwrap_or_else(|error| fatal(error));
+        self.head = head;
         self.next = log.len() as u64;
     }
 
@@ -311,11 +311,11 @@ impl Store for RocksStore {
         self.try_put_chunk(chunk).unwrap_or_else(|error| fatal(error));
     }
 
-    fn install(&mut self, turns: &[AuthoritySetChange], log: &[LogEntry]) {
+    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]) {
         self.copy = None;
         self.snapshot.take();
-        if let Some(tip) = self.try_install(turns, log).unwrap_or_else(|error| fatal(error)) {
-            self.tip = tip;
+        if let Some(head) = self.try_install(set_changes, log).unwrap_or_else(|error| fatal(error)) {
+            self.head = head;
             self.next = log.len() as u64;
         }
     }

@@ -69,9 +69,9 @@ fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), StoreEr
     let io = |error: io::Error| StoreError::io(dir, error);
     remove(&unfinished)?;
     fs::create_dir_all(&unfinished).map_err(io)?;
-    let (tip, state) =
+    let (head, state) =
         genesis.build().map_err(|error| StoreError::io(dir, format!("block 0 cannot be built: {error}")))?;
-    write_block_zero(&open_files(&unfinished, true, Arc::clone(lock))?, genesis.hash(), &tip, &state)?;
+    write_block_zero(&open_files(&unfinished, true, Arc::clone(lock))?, genesis.hash(), &head, &state)?;
     fs::rename(&unfinished, dir).map_err(io)?;
     let parent = dir.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     File::open(parent).and_then(|parent| parent.sync_all()).map_err(io)
@@ -92,7 +92,7 @@ fn require_log(dir: &Path) -> Result<(), StoreError> {
 fn write_block_zero(
     database: &Database,
     genesis: Hash,
-    tip: &Head,
+    head: &Head,
     state: &Changes,
 ) -> Result<(), StoreError> {
     let mut batch = WriteBatch::default();
@@ -102,11 +102,11 @@ fn write_block_zero(
             batch.put_cf(column, key, value);
         }
     }
-    batch.put_cf(database.column(Column::Heights)?, tip.id.0, encode(&tip.height));
+    batch.put_cf(database.column(Column::Heights)?, head.id.0, encode(&head.height));
     let column = database.column(Column::Meta)?;
     batch.put_cf(column, meta::FORMAT, encode(&FORMAT));
     batch.put_cf(column, meta::GENESIS, encode(&genesis));
-    batch.put_cf(column, meta::TIP, encode(tip));
+    batch.put_cf(column, meta::HEAD, encode(head));
     database.write(batch)?;
     database.sync()
 }

@@ -59,8 +59,8 @@ impl View<'_> {
 
     /// The last block.
     pub fn head(&self) -> Result<Head, StoreError> {
-        let tip = self.value(Column::Meta, meta::TIP)?;
-        tip.ok_or_else(|| self.database.corrupt(Column::Meta, "the last block is missing"))
+        let head = self.value(Column::Meta, meta::HEAD)?;
+        head.ok_or_else(|| self.database.corrupt(Column::Meta, "the last block is missing"))
     }
 
     /// The block at a height; `None` for the genesis, and for blocks that are not stored yet or any more.
@@ -94,23 +94,23 @@ impl View<'_> {
         from: u64,
         limit: usize,
     ) -> Result<Vec<AuthoritySetChange>, StoreError> {
-        let turns = self.database.column(Column::Turns)?;
+        let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&from.to_be_bytes(), Direction::Forward);
-        let entries = self.snapshot.iterator_cf(turns, mode).take(limit);
-        let turn = |entry: Result<(_, Box<[u8]>), _>| {
+        let entries = self.snapshot.iterator_cf(set_changes, mode).take(limit);
+        let set_change = |entry: Result<(_, Box<[u8]>), _>| {
             let (_, value): (Box<[u8]>, _) = entry.map_err(|error| self.database.failed(&error))?;
-            self.database.decode(Column::Turns, &value)
+            self.database.decode(Column::SetChanges, &value)
         };
-        entries.map(turn).collect()
+        entries.map(set_change).collect()
     }
 
     /// The last change of authorities up to a height.
     pub fn last_authority_set_change(&self, height: u64) -> Result<Option<AuthoritySetChange>, StoreError> {
-        let turns = self.database.column(Column::Turns)?;
+        let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&height.to_be_bytes(), Direction::Reverse);
-        let Some(entry) = self.snapshot.iterator_cf(turns, mode).next() else { return Ok(None) };
+        let Some(entry) = self.snapshot.iterator_cf(set_changes, mode).next() else { return Ok(None) };
         let (_, value) = entry.map_err(|error| self.database.failed(&error))?;
-        self.database.decode(Column::Turns, &value).map(Some)
+        self.database.decode(Column::SetChanges, &value).map(Some)
     }
 
     /// The entries of the state from a key on, in ascending order of their keys.

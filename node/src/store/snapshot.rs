@@ -100,14 +100,14 @@ impl RocksStore {
     /// Installs the snapshot, if there is one, and returns its last block.
     pub(super) fn try_install(
         &self,
-        turns: &[AuthoritySetChange],
+        set_changes: &[AuthoritySetChange],
         log: &[LogEntry],
     ) -> Result<Option<Head>, StoreError> {
         let Some(manifest) = self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)? else {
             return Ok(None);
         };
         self.require_space()?;
-        let tip = manifest.head();
+        let head = manifest.head();
         let mut batch = WriteBatch::default();
         for column in Column::of_blocks() {
             batch.delete_range_cf(self.database.column(column)?, &[][..], &END[..]);
@@ -121,16 +121,16 @@ impl RocksStore {
                 batch.put_cf(state, key, value);
             }
         }
-        for turn in turns {
-            let column = self.database.column(Column::Turns)?;
-            batch.put_cf(column, turn.height().to_be_bytes(), encode(turn));
+        for set_change in set_changes {
+            let column = self.database.column(Column::SetChanges)?;
+            batch.put_cf(column, set_change.height().to_be_bytes(), encode(set_change));
         }
-        batch.put_cf(self.database.column(Column::Heights)?, tip.id.0, encode(&tip.height));
-        batch.put_cf(self.database.column(Column::Meta)?, meta::TIP, encode(&tip));
+        batch.put_cf(self.database.column(Column::Heights)?, head.id.0, encode(&head.height));
+        batch.put_cf(self.database.column(Column::Meta)?, meta::HEAD, encode(&head));
         self.replace_log(&mut batch, log)?;
         self.database.write(batch)?;
         self.database.sync()?;
-        Ok(Some(tip))
+        Ok(Some(head))
     }
 }
 

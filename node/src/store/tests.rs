@@ -16,15 +16,15 @@ fn genesis(id: &str) -> Genesis {
 }
 
 /// A directory with a store, and the same chain in memory.
-struct Rig {
+struct Fixture {
     dir: tempfile::TempDir,
     chain: MemoryChain,
 }
 
-impl Rig {
-    fn new() -> Rig {
+impl Fixture {
+    fn new() -> Fixture {
         let dir = tempfile::tempdir().expect("a folder");
-        Rig { dir, chain: MemoryChain::new(&genesis("store-test")).expect("a genesis") }
+        Fixture { dir, chain: MemoryChain::new(&genesis("store-test")).expect("a genesis") }
     }
 
     fn database(&self) -> PathBuf {
@@ -69,14 +69,15 @@ impl Rig {
 
 #[test]
 fn what_is_committed_is_there_after_reopening() {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
-    rig.assert_same(&store);
-    let blocks: Vec<CommittedBlock> = (0..5).map(|_| rig.commit(&mut store, &[LogEntry::Start])).collect();
-    rig.assert_same(&store);
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
+    fixture.assert_same(&store);
+    let blocks: Vec<CommittedBlock> =
+        (0..5).map(|_| fixture.commit(&mut store, &[LogEntry::Start])).collect();
+    fixture.assert_same(&store);
     drop(store);
-    let store = rig.open();
-    rig.assert_same(&store);
+    let store = fixture.open();
+    fixture.assert_same(&store);
     assert_eq!(store.log(), [LogEntry::Start]);
     for block in blocks {
         assert_eq!(store.block(block.block.header.height), Some(block));
@@ -86,44 +87,45 @@ fn what_is_committed_is_there_after_reopening() {
 
 #[test]
 fn the_log_grows_and_is_replaced_by_a_commit() {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
     [LogEntry::Observing, LogEntry::Joined, LogEntry::Start].iter().for_each(|record| store.append(record));
     store.sync();
     drop(store);
-    let mut store = rig.open();
+    let mut store = fixture.open();
     store.append(&LogEntry::Joined);
     assert_eq!(store.log(), [LogEntry::Observing, LogEntry::Joined, LogEntry::Start, LogEntry::Joined]);
-    rig.commit(&mut store, &[LogEntry::Start]);
+    fixture.commit(&mut store, &[LogEntry::Start]);
     assert_eq!(store.log(), [LogEntry::Start]);
-    rig.commit(&mut store, &[]);
+    fixture.commit(&mut store, &[]);
     assert_eq!(store.log(), []);
 }
 
 #[test]
 fn a_killed_process_loses_nothing() {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
     for _ in 0..3 {
-        rig.commit(&mut store, &[]);
+        fixture.commit(&mut store, &[]);
         store.append(&LogEntry::Start);
     }
     let killed = tempfile::tempdir().expect("a folder");
-    copy(&rig.database(), killed.path());
+    copy(&fixture.database(), killed.path());
     let survived =
         RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).expect("a whole store");
-    rig.assert_same(&survived);
+    fixture.assert_same(&survived);
     assert_eq!(survived.log(), [LogEntry::Start]);
 }
 
 #[test]
 fn old_blocks_and_undo_records_are_deleted_except_in_an_archive() {
-    let mut rig = Rig::new();
-    let mut store = rig.open_with(History::Blocks(1)).expect("a store");
-    let blocks: Vec<CommittedBlock> = (0..BLOCKS_PER_UNDO + 2).map(|_| rig.commit(&mut store, &[])).collect();
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open_with(History::Blocks(1)).expect("a store");
+    let blocks: Vec<CommittedBlock> =
+        (0..BLOCKS_PER_UNDO + 2).map(|_| fixture.commit(&mut store, &[])).collect();
     let undo =
         |height: u64| store.database.get::<Changes>(Column::Undo, &height.to_be_bytes()).expect("readable");
-    let last = rig.chain.head.height;
+    let last = fixture.chain.head.height;
     assert_eq!((undo(last).is_some(), undo(last - 1).is_some()), (true, false));
     let reader = store.reader();
     let known = |block: &CommittedBlock| {
@@ -139,35 +141,35 @@ fn old_blocks_and_undo_records_are_deleted_except_in_an_archive() {
     assert_eq!(known(&blocks[2]), Ok((true, true, true)));
     drop(store);
 
-    let mut rig = Rig::new();
-    let mut store = rig.open();
-    let first = rig.commit(&mut store, &[]);
-    (0..BLOCKS_PER_UNDO + 2).for_each(|_| drop(rig.commit(&mut store, &[])));
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
+    let first = fixture.commit(&mut store, &[]);
+    (0..BLOCKS_PER_UNDO + 2).for_each(|_| drop(fixture.commit(&mut store, &[])));
     assert_eq!(store.block(1), Some(first));
 }
 
 #[test]
 fn undo_records_undo_blocks() {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
-    rig.commit(&mut store, &[]);
-    let before = rig.chain.state.clone();
-    rig.commit(&mut store, &[]);
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
+    fixture.commit(&mut store, &[]);
+    let before = fixture.chain.state.clone();
+    fixture.commit(&mut store, &[]);
     let undo: Changes =
         store.database.get(Column::Undo, &2u64.to_be_bytes()).expect("readable").expect("there");
-    let mut state = rig.chain.state.clone();
+    let mut state = fixture.chain.state.clone();
     state.apply(&undo);
     assert_eq!(state, before);
 }
 
 #[test]
 fn a_reader_sees_one_block_while_others_are_committed() {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
-    let first = rig.commit(&mut store, &[]);
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
+    let first = fixture.commit(&mut store, &[]);
     let reader = store.reader();
     let seen = reader.read(|view| {
-        rig.commit(&mut store, &[]);
+        fixture.commit(&mut store, &[]);
         let transaction = first.block.transactions[0].id();
         let location = view.location_of(&transaction)?;
         Ok::<_, StoreError>((
@@ -182,47 +184,47 @@ fn a_reader_sees_one_block_while_others_are_committed() {
 
 #[test]
 fn another_networks_directory_is_refused() {
-    let rig = Rig::new();
-    drop(rig.open());
+    let fixture = Fixture::new();
+    drop(fixture.open());
     let error =
-        RocksStore::open(&rig.database(), &genesis("other"), History::Archive).err().expect("refused");
+        RocksStore::open(&fixture.database(), &genesis("other"), History::Archive).err().expect("refused");
     let StoreError::OtherNetwork { found, expected, .. } = &error else { panic!("{error}") };
     assert_eq!((*found, *expected), (genesis("store-test").hash(), genesis("other").hash()));
     assert_eq!(error.exit_code(), 78);
-    rig.assert_same(&rig.open());
+    fixture.assert_same(&fixture.open());
 }
 
 #[test]
 fn another_format_is_refused() {
-    let rig = Rig::new();
-    let store = rig.open();
+    let fixture = Fixture::new();
+    let store = fixture.open();
     let mut batch = WriteBatch::default();
     batch.put_cf(store.database.column(Column::Meta).expect("meta"), meta::FORMAT, encode(&(FORMAT + 1)));
     store.database.write(batch).expect("written");
     drop(store);
-    let error = rig.open_with(History::Archive).err().expect("refused");
+    let error = fixture.open_with(History::Archive).err().expect("refused");
     assert!(matches!(error, StoreError::OtherFormat { found, .. } if found == FORMAT + 1), "{error}");
     assert_eq!(error.exit_code(), 74);
 }
 
 #[test]
 fn an_unfinished_creation_is_begun_again() {
-    let rig = Rig::new();
-    let unfinished = rig.dir.path().join("db.new");
+    let fixture = Fixture::new();
+    let unfinished = fixture.dir.path().join("db.new");
     fs::create_dir(&unfinished).expect("created");
     fs::write(unfinished.join("CURRENT"), "half").expect("written");
-    rig.assert_same(&rig.open());
+    fixture.assert_same(&fixture.open());
     assert!(!unfinished.exists());
 }
 
 #[test]
 fn a_log_that_is_lost_after_a_kill_is_noticed() {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
-    rig.commit(&mut store, &[LogEntry::Start]);
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
+    fixture.commit(&mut store, &[LogEntry::Start]);
     store.sync();
     let killed = tempfile::tempdir().expect("a folder");
-    copy(&rig.database(), killed.path());
+    copy(&fixture.database(), killed.path());
     damage(killed.path(), ".log", |path| fs::remove_file(path).expect("removed"));
     let error = RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).err();
     let error = error.expect("refused");
@@ -230,7 +232,7 @@ fn a_log_that_is_lost_after_a_kill_is_noticed() {
     assert_eq!(error.exit_code(), 74);
 }
 
-/// Copies the files as they are, like a kill leaves them.
+/// Copies the files in the state in which a killed process would leave them.
 fn copy(from: &Path, to: &Path) {
     for entry in fs::read_dir(from).expect("files") {
         let entry = entry.expect("a file");
@@ -258,14 +260,14 @@ fn scramble(path: &Path) {
 }
 
 /// A store with a few blocks, in files of every kind.
-fn filled() -> Rig {
-    let mut rig = Rig::new();
+fn filled() -> Fixture {
+    let mut fixture = Fixture::new();
     for _ in 0..2 {
         // Opening writes the records of the previous log into tables.
-        let mut store = rig.open();
-        (0..20).for_each(|_| drop(rig.commit(&mut store, &[LogEntry::Start])));
+        let mut store = fixture.open();
+        (0..20).for_each(|_| drop(fixture.commit(&mut store, &[LogEntry::Start])));
     }
-    rig
+    fixture
 }
 
 #[test]
@@ -280,9 +282,10 @@ fn damaged_files_are_noticed_when_opening() {
         ("the log is gone", ".log", |path| fs::remove_file(path).expect("removed")),
     ];
     for (name, part, how) in damages {
-        let rig = filled();
-        damage(&rig.database(), part, how);
-        let error = rig.open_with(History::Archive).err().unwrap_or_else(|| panic!("{name}: not noticed"));
+        let fixture = filled();
+        damage(&fixture.database(), part, how);
+        let error =
+            fixture.open_with(History::Archive).err().unwrap_or_else(|| panic!("{name}: not noticed"));
         assert!(matches!(error, StoreError::Corrupt { .. }), "{name}: {error}");
         assert_eq!(error.exit_code(), 74);
         assert!(error.remedy().contains("sync"), "{}", error.remedy());
@@ -291,9 +294,9 @@ fn damaged_files_are_noticed_when_opening() {
 
 #[test]
 fn damaged_tables_are_noticed_when_read_and_never_give_wrong_answers() {
-    let rig = filled();
-    damage(&rig.database(), ".sst", scramble);
-    let store = match rig.open_with(History::Archive) {
+    let fixture = filled();
+    damage(&fixture.database(), ".sst", scramble);
+    let store = match fixture.open_with(History::Archive) {
         Ok(store) => store,
         Err(error) => return assert!(matches!(error, StoreError::Corrupt { .. }), "{error}"),
     };
@@ -309,34 +312,34 @@ fn damaged_tables_are_noticed_when_read_and_never_give_wrong_answers() {
 
 #[test]
 fn an_unknown_hash_is_not_found() {
-    let rig = Rig::new();
-    let reader = rig.open().reader();
+    let fixture = Fixture::new();
+    let reader = fixture.open().reader();
     let missing = reader.read(|view| {
         Ok::<_, StoreError>((view.height_of(&Hash::ZERO)?, view.location_of(&Hash::ZERO)?, view.block(7)?))
     });
     assert_eq!(missing, Ok((None, None, None)));
 }
 
-/// A store with some blocks, and the manifest of the state two blocks before its tip.
-fn offering() -> (Rig, RocksStore, SnapshotManifest, Changes) {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
+/// A store with some blocks, and the manifest of the state two blocks before its head.
+fn offering() -> (Fixture, RocksStore, SnapshotManifest, Changes) {
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
     for _ in 0..4 {
-        rig.commit(&mut store, &[]);
+        fixture.commit(&mut store, &[]);
     }
-    let tree = rig.chain.tree.clone();
-    let authorities = rig.chain.head.authorities.clone();
+    let tree = fixture.chain.tree.clone();
+    let authorities = fixture.chain.head.authorities.clone();
     let certified = (&store.block(4).expect("it is kept")).into();
     let manifest =
         SnapshotManifest { change: AuthoritySetChange { certified, authorities }, chunks: tree.chunks() };
     let mut differences = Changes::new();
     for height in 5..=6 {
-        rig.commit(&mut store, &[]);
+        fixture.commit(&mut store, &[]);
         for (key, value) in store.undo(height).expect("it is kept") {
             differences.entry(key).or_insert(value);
         }
     }
-    (rig, store, manifest, differences)
+    (fixture, store, manifest, differences)
 }
 
 fn chunks(store: &RocksStore, manifest: &SnapshotManifest) -> Vec<Chunk> {
@@ -366,7 +369,7 @@ fn reopened(dir: &tempfile::TempDir, store: RocksStore) -> RocksStore {
 
 #[test]
 fn a_snapshot_taken_here_is_installed_there_and_the_chain_goes_on() {
-    let (rig, mut store, manifest, differences) = offering();
+    let (fixture, mut store, manifest, differences) = offering();
     take_snapshot(&mut store, &manifest, &differences);
     assert_eq!(store.snapshot().map(|kept| kept.missing.len()), Some(0));
     let chunks = chunks(&store, &manifest);
@@ -381,7 +384,7 @@ fn a_snapshot_taken_here_is_installed_there_and_the_chain_goes_on() {
     assert_eq!(Tree::of(&joined).root(), manifest.head().state_root);
     assert_eq!((joined.block(4), joined.undo(4), joined.log()), (None, None, vec![LogEntry::Observing]));
     assert_eq!(joined.authority_set_changes(0, 9), std::slice::from_ref(&manifest.change));
-    // The two blocks after it lead to the same end.
+    // Executing the next two blocks gives the same head.
     let mut follow = MemoryChain::new(&genesis("store-test")).expect("a genesis");
     for height in 1..=6 {
         let committed = store.block(height).expect("it is kept");
@@ -390,7 +393,7 @@ fn a_snapshot_taken_here_is_installed_there_and_the_chain_goes_on() {
             joined.commit(&committed, &outcome, &[]);
         }
     }
-    rig.assert_same(&joined);
+    fixture.assert_same(&joined);
     assert_eq!(joined.block(5), store.block(5));
 }
 
@@ -440,29 +443,29 @@ fn an_interrupted_copy_does_not_count() {
 
 #[test]
 fn a_store_can_be_closed_while_a_snapshot_is_taken() {
-    let (rig, mut store, manifest, differences) = offering();
+    let (fixture, mut store, manifest, differences) = offering();
     store.take_snapshot(&manifest, &differences);
     store.take_snapshot(&manifest, &differences);
     drop(store);
-    let store = rig.open();
+    let store = fixture.open();
     assert!(store.snapshot().is_none_or(|kept| kept.missing.is_empty()), "all of it or nothing");
 }
 
 #[test]
 fn changes_of_authorities_are_kept_when_their_blocks_are_deleted() {
-    let mut rig = Rig::new();
-    let mut store = rig.open_with(History::Blocks(1)).expect("a store");
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open_with(History::Blocks(1)).expect("a store");
     for _ in 0..=BLOCKS_PER_UNDO {
-        rig.commit(&mut store, &[]);
+        fixture.commit(&mut store, &[]);
     }
     assert_eq!(store.block(1), None);
-    let turns = store.authority_set_changes(0, 9);
-    assert_eq!(turns.iter().map(AuthoritySetChange::height).collect::<Vec<_>>(), [1]);
-    assert_eq!(turns[0].authorities, rig.chain.head.authorities);
-    assert_ne!(turns[0].authorities, AuthoritySet::default());
+    let set_changes = store.authority_set_changes(0, 9);
+    assert_eq!(set_changes.iter().map(AuthoritySetChange::height).collect::<Vec<_>>(), [1]);
+    assert_eq!(set_changes[0].authorities, fixture.chain.head.authorities);
+    assert_ne!(set_changes[0].authorities, AuthoritySet::default());
     assert_eq!(store.authority_set_changes(2, 9), []);
     assert_eq!(
         (store.last_authority_set_change(0), store.last_authority_set_change(9)),
-        (None, turns.first().cloned())
+        (None, set_changes.first().cloned())
     );
 }

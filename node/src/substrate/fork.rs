@@ -26,7 +26,7 @@ use taonet_chain::{Code, Genesis};
 /// Values of one request. The endpoint of this network accepts some thousands.
 const PAGE: usize = 1_000;
 
-/// The most values that are read: many times what a full subnet beside a thousand others has.
+/// The maximum number of values to read: far more than a full subnet in a network of a thousand has.
 const MAX_VALUES: usize = 400_000;
 
 /// The most bytes of all values: many times the weights and bonds of a full subnet.
@@ -84,7 +84,7 @@ fn unreadable(name: &str) -> ApiError {
 #[derive(Default)]
 struct Known {
     values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
-    /// The keys of values that somebody wanted and that are not known.
+    /// The keys that were requested but are not fetched yet.
     missing: RefCell<BTreeSet<Vec<u8>>>,
     /// The name of a value that cannot be decoded.
     unreadable: RefCell<Option<String>>,

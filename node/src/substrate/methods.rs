@@ -150,7 +150,7 @@ fn parse_hex(text: &str) -> Answer<Vec<u8>> {
 }
 
 impl Endpoint {
-    /// Answers a request that is no subscription.
+    /// Answers a request that is not a subscription.
     pub(super) async fn answer(self: &Arc<Self>, method: &str, params: Params<'_>) -> Answer {
         let genesis = &self.context.genesis;
         match method {
@@ -344,8 +344,8 @@ impl Endpoint {
         Transaction::from_extrinsic(extrinsic).map_err(invalid)
     }
 
-    /// Puts a transaction into the mempool. One that is known already is no error, because SDK 10 sends an extrinsic
-    /// again when it has connected anew.
+    /// Puts a transaction into the mempool. A duplicate is not an error, because SDK 10 sends an extrinsic again after
+    /// it reconnects.
     async fn add(&self, transaction: &Transaction) -> Answer<()> {
         let submitted = Box::new(transaction.clone());
         match self.context.ask(|reply| Request::Submit { transaction: submitted, reply }).await? {

@@ -115,7 +115,7 @@ struct Session {
     headers: (Range<u64>, Vec<Value>),
 }
 
-/// What a client wants to be told, with the next height.
+/// The subscription of a client, with its next height.
 struct Subscription {
     next: u64,
     topic: Topic,
@@ -335,7 +335,7 @@ impl Session {
 struct News {
     method: &'static str,
     results: Vec<Value>,
-    /// The subscription, if it goes on.
+    /// The subscription, if it continues.
     rest: Option<Subscription>,
 }
 

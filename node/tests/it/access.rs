@@ -1,6 +1,6 @@
 //! Access to the API: the token, TLS, web pages, and many requests at once.
 
-use crate::Rig;
+use crate::Fixture;
 use std::{fs, os::unix::fs::PermissionsExt};
 use taonet_node::{Client, Config, Error, Handle, client::Access, config::TlsSettings, spawn};
 use tokio::{
@@ -10,11 +10,11 @@ use tokio::{
 
 const TOKEN: &str = "0123456789abcdef";
 
-fn with_token(rig: &Rig, token: &str, mode: u32) -> Config {
-    let file = rig.folder.path().join("token");
+fn with_token(fixture: &Fixture, token: &str, mode: u32) -> Config {
+    let file = fixture.folder.path().join("token");
     fs::write(&file, format!("{token}\n")).expect("written");
     fs::set_permissions(&file, fs::Permissions::from_mode(mode)).expect("a mode");
-    let mut config = rig.config();
+    let mut config = fixture.config();
     config.settings.rpc.token = Some("token".into());
     config
 }
@@ -35,8 +35,8 @@ async fn request(address: &str, lines: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_the_token_every_request_is_refused() {
-    let rig = Rig::new("token");
-    let node = spawn(with_token(&rig, TOKEN, 0o600)).await.expect("a node");
+    let fixture = Fixture::new("token");
+    let node = spawn(with_token(&fixture, TOKEN, 0o600)).await.expect("a node");
     let address = node.address().to_string();
     let stranger = Client::connect(&address).await.expect("connected");
     let refused = stranger.status().await.expect_err("no token");
@@ -62,8 +62,8 @@ async fn without_the_token_every_request_is_refused() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_web_page_neither_reads_nor_commands() {
-    let rig = Rig::new("page");
-    let node = rig.start().await;
+    let fixture = Fixture::new("page");
+    let node = fixture.start().await;
     let address = node.address().to_string();
     let command = format!(
         "POST /taonet.v1.Development/SetProduction HTTP/1.1\r\nhost: {address}\r\n\
@@ -79,12 +79,12 @@ async fn a_web_page_neither_reads_nor_commands() {
 
 #[tokio::test]
 async fn a_token_that_others_can_read_or_guess_is_refused() {
-    let rig = Rig::new("weak-token");
+    let fixture = Fixture::new("weak-token");
     for (token, mode, sentence) in [
         (TOKEN, 0o644, "others can read this secret: its mode is 0644"),
         ("short", 0o600, "the token is shorter than 16 characters"),
     ] {
-        match spawn(with_token(&rig, token, mode)).await.err() {
+        match spawn(with_token(&fixture, token, mode)).await.err() {
             Some(Error::Config(error)) => assert_eq!(error.sentence, sentence),
             other => panic!("{other:?}"),
         }
@@ -93,8 +93,8 @@ async fn a_token_that_others_can_read_or_guess_is_refused() {
 
 #[tokio::test]
 async fn an_unencrypted_address_beyond_loopback_needs_permission() {
-    let rig = Rig::new("beyond");
-    let mut config = rig.config();
+    let fixture = Fixture::new("beyond");
+    let mut config = fixture.config();
     config.settings.rpc.address = ([0, 0, 0, 0], 0).into();
     match spawn(config.clone()).await.err() {
         Some(Error::Config(error)) => {
@@ -107,29 +107,29 @@ async fn an_unencrypted_address_beyond_loopback_needs_permission() {
 }
 
 /// Writes a self-signed certificate for 127.0.0.1 into the folder of the node.
-fn with_tls(rig: &Rig, mode: u32) -> Config {
+fn with_tls(fixture: &Fixture, mode: u32) -> Config {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".into()]).expect("a certificate");
-    let file = |name: &str| rig.folder.path().join(name);
+    let file = |name: &str| fixture.folder.path().join(name);
     fs::write(file("tls.pem"), made.cert.pem()).expect("written");
     fs::write(file("tls.key"), made.key_pair.serialize_pem()).expect("written");
     fs::set_permissions(file("tls.key"), fs::Permissions::from_mode(mode)).expect("a mode");
-    let mut config = rig.config();
+    let mut config = fixture.config();
     config.settings.rpc.tls = Some(TlsSettings { certificate: "tls.pem".into(), key: "tls.key".into() });
     config
 }
 
 /// A node with TLS, and its https address.
-async fn encrypted(rig: &Rig) -> (Handle, String) {
-    let node = spawn(with_tls(rig, 0o600)).await.expect("a node");
+async fn encrypted(fixture: &Fixture) -> (Handle, String) {
+    let node = spawn(with_tls(fixture, 0o600)).await.expect("a node");
     let address = format!("https://{}", node.address());
     (node, address)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_that_trusts_the_certificate_uses_tls() {
-    let rig = Rig::new("tls");
-    let (node, address) = encrypted(&rig).await;
-    let access = Access { ca: Some(rig.folder.path().join("tls.pem")), ..Access::default() };
+    let fixture = Fixture::new("tls");
+    let (node, address) = encrypted(&fixture).await;
+    let access = Access { ca: Some(fixture.folder.path().join("tls.pem")), ..Access::default() };
     let friend = access.connect(&address).await.expect("trusted");
     friend.wait_for_height(1).await.expect("streams too");
     assert_eq!(friend.status().await.expect("an answer").name, "n0");
@@ -139,10 +139,10 @@ async fn a_client_that_trusts_the_certificate_uses_tls() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_untrusted_certificate_is_named_as_the_reason() {
-    let (rig, other) = (Rig::new("untrusted"), Rig::new("other"));
-    let (node, address) = encrypted(&rig).await;
+    let (fixture, other) = (Fixture::new("untrusted"), Fixture::new("other"));
+    let (node, address) = encrypted(&fixture).await;
     with_tls(&other, 0o600);
-    let trusts = |ca: &Rig| Access { ca: Some(ca.folder.path().join("tls.pem")), ..Access::default() };
+    let trusts = |ca: &Fixture| Access { ca: Some(ca.folder.path().join("tls.pem")), ..Access::default() };
     let at_once = trusts(&other).connect(&address).await.expect_err("another certificate");
     let later = trusts(&other).lazy(&address).expect("a client").status().await.expect_err("the same");
     for error in [at_once, later] {
@@ -150,19 +150,19 @@ async fn an_untrusted_certificate_is_named_as_the_reason() {
         assert!(error.remedy.contains("--ca") && error.remedy.contains("TAONET_CA"), "{}", error.remedy);
     }
     let elsewhere = address.replace("127.0.0.1", "localhost");
-    let error = trusts(&rig).connect(&elsewhere).await.expect_err("another name");
+    let error = trusts(&fixture).connect(&elsewhere).await.expect_err("another name");
     assert!(error.name == "Untrusted" && error.sentence.contains("localhost"), "{error}");
     let error = Access::default().connect(&address).await.expect_err("no trusted certificate");
     assert!(error.remedy.contains("--ca"), "{error}: {}", error.remedy);
-    let error = trusts(&Rig::new("empty")).connect(&address).await.expect_err("no such file");
+    let error = trusts(&Fixture::new("empty")).connect(&address).await.expect_err("no such file");
     assert!(error.sentence.starts_with("no certificates can be read from"), "{error}");
     node.stop().await.expect("stopped");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn plain_http_and_tls_do_not_mix() {
-    let (rig, open) = (Rig::new("secret"), Rig::new("open"));
-    let (node, _) = encrypted(&rig).await;
+    let (fixture, open) = (Fixture::new("secret"), Fixture::new("open"));
+    let (node, _) = encrypted(&fixture).await;
     let address = node.address().to_string();
     let plain = Client::connect(&address).await.expect("connected");
     for error in [
@@ -173,11 +173,11 @@ async fn plain_http_and_tls_do_not_mix() {
         assert!(error.name == "TlsNeeded" && error.remedy.contains("https://"), "{error}");
     }
     let answer = page(&address, "/metrics").await;
-    assert!(answer.starts_with("HTTP/1.1 400 ") && answer.contains("speaks TLS"), "{answer}");
+    assert!(answer.starts_with("HTTP/1.1 400 ") && answer.contains("requires TLS"), "{answer}");
     node.stop().await.expect("stopped");
 
     let node = open.start().await;
-    let access = Access { ca: Some(rig.folder.path().join("tls.pem")), ..Access::default() };
+    let access = Access { ca: Some(fixture.folder.path().join("tls.pem")), ..Access::default() };
     let error = access.connect(&format!("https://{}", node.address())).await.expect_err("no TLS");
     assert!(error.name == "NoTls" && error.remedy.contains("http://"), "{error}");
     node.stop().await.expect("stopped");
@@ -185,31 +185,31 @@ async fn plain_http_and_tls_do_not_mix() {
 
 #[tokio::test]
 async fn a_certificate_needs_its_key_and_then_replaces_the_permission() {
-    let rig = Rig::new("weak-tls");
+    let fixture = Fixture::new("weak-tls");
     let refused = async |config: Config, sentence: &str| match spawn(config).await.err() {
         Some(Error::Config(error)) => {
             assert!(error.sentence.contains(sentence) && !error.remedy.is_empty(), "{error}");
         }
         other => panic!("{other:?}"),
     };
-    refused(with_tls(&rig, 0o640), "others can read this secret: its mode is 0640").await;
-    let good = with_tls(&rig, 0o600);
+    refused(with_tls(&fixture, 0o640), "others can read this secret: its mode is 0640").await;
+    let good = with_tls(&fixture, 0o600);
     let mut swapped = good.clone();
     swapped.settings.rpc.tls = Some(TlsSettings { certificate: "tls.key".into(), key: "tls.key".into() });
     refused(swapped, "no certificate").await;
-    let key = fs::read(rig.folder.path().join("tls.key")).expect("a key");
-    let mut beyond = with_tls(&rig, 0o600);
-    fs::write(rig.folder.path().join("tls.key"), key).expect("written");
+    let key = fs::read(fixture.folder.path().join("tls.key")).expect("a key");
+    let mut beyond = with_tls(&fixture, 0o600);
+    fs::write(fixture.folder.path().join("tls.key"), key).expect("written");
     refused(beyond.clone(), "").await;
-    with_tls(&rig, 0o600);
+    with_tls(&fixture, 0o600);
     beyond.settings.rpc.address = ([0, 0, 0, 0], 0).into();
     spawn(beyond).await.expect("encrypted beyond loopback").stop().await.expect("stopped");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn more_requests_at_once_than_a_connection_carries_are_all_answered() {
-    let rig = Rig::new("many");
-    let node = rig.start().await;
+    let fixture = Fixture::new("many");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let ask = |_| {
         let client = client.clone();

@@ -1,6 +1,6 @@
 //! Answers, errors and streams of the API, and the requests that only development networks accept.
 
-use crate::{Rig, key, status, transfer};
+use crate::{Fixture, key, status, transfer};
 use std::{
     io::{Read, Write},
     net::{SocketAddr, TcpStream},
@@ -29,25 +29,25 @@ use tonic_reflection::pb::v1::{
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_status_describes_the_node() {
-    let rig = Rig::new("status");
-    let node = rig.start().await;
+    let fixture = Fixture::new("status");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let block = client.wait_for_height(1).await.expect("a block");
     let status = status(&client).await;
     assert_eq!((status.name.as_str(), status.network.as_str(), status.dev), ("n0", "status", true));
-    assert_eq!(status.genesis, rig.config().genesis.hash().to_string());
+    assert_eq!(status.genesis, fixture.config().genesis.hash().to_string());
     assert_eq!(status.node_id, key("//Bob").account().to_string());
     assert_eq!(status.authorities.len(), 1);
     assert!(status.height >= block.height && status.rss_bytes > 1_000_000);
     let genesis = client.genesis().await.expect("the genesis");
-    assert_eq!((genesis.hash, genesis.toml), (status.genesis, rig.config().genesis.to_toml()));
+    assert_eq!((genesis.hash, genesis.toml), (status.genesis, fixture.config().genesis.to_toml()));
     node.stop().await.expect("stopped");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn missing_things_have_their_error_code() {
-    let rig = Rig::new("not-there");
-    let node = rig.start().await;
+    let fixture = Fixture::new("not-there");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     for error in [
         client.subnet(77).await.expect_err("no such subnet"),
@@ -63,9 +63,9 @@ async fn missing_things_have_their_error_code() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_development_subnet_is_alive() {
-    let rig = Rig::new("subnets");
-    let node = rig.start().await;
+async fn a_development_subnet_is_active() {
+    let fixture = Fixture::new("subnets");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let subnets = client.subnets().await.expect("subnets").subnets;
     let one = subnets.iter().find(|subnet| subnet.netuid == 1).expect("subnet 1");
@@ -77,8 +77,8 @@ async fn a_development_subnet_is_alive() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unreachable_node_is_an_error_with_a_remedy() {
-    let rig = Rig::new("gone");
-    let node = rig.start().await;
+    let fixture = Fixture::new("gone");
+    let node = fixture.start().await;
     let address = node.address().to_string();
     node.stop().await.expect("stopped");
     let error = Client::connect(&address).await.expect_err("gone");
@@ -98,8 +98,8 @@ fn http(address: SocketAddr, request: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn metrics_and_substrate_tools_are_answered_on_the_same_port() {
-    let rig = Rig::new("http");
-    let node = rig.start().await;
+    let fixture = Fixture::new("http");
+    let node = fixture.start().await;
     node.client().expect("a client").wait_for_height(1).await.expect("a block");
     let address = node.address();
     let answers =
@@ -119,8 +119,8 @@ async fn metrics_and_substrate_tools_are_answered_on_the_same_port() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn undecodable_and_oversized_transactions_are_refused() {
-    let rig = Rig::new("bytes");
-    let node = rig.start().await;
+    let fixture = Fixture::new("bytes");
+    let node = fixture.start().await;
     let mut api = ChainClient::connect(format!("http://{}", node.address())).await.expect("connected");
     let limit = taonet_chain::MAX_TRANSACTION_BYTES;
     let table = [(0, "Undecodable"), (100, "Undecodable"), (limit + 1, "TooLarge"), (1 << 20, "TooLarge")];
@@ -137,8 +137,8 @@ async fn undecodable_and_oversized_transactions_are_refused() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_error_does_not_grow_with_the_request() {
-    let rig = Rig::new("long");
-    let node = rig.start().await;
+    let fixture = Fixture::new("long");
+    let node = fixture.start().await;
     let channel = Endpoint::from_shared(format!("http://{}", node.address())).expect("an address");
     let channel = channel.connect().await.expect("connected");
     let (mut time, mut links) = (DevelopmentClient::new(channel.clone()), LinksClient::new(channel.clone()));
@@ -161,8 +161,8 @@ async fn an_error_does_not_grow_with_the_request() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_undecodable_message_is_refused_with_a_detail() {
-    let rig = Rig::new("messages");
-    let node = rig.start().await;
+    let fixture = Fixture::new("messages");
+    let node = fixture.start().await;
     let channel = Endpoint::from_shared(format!("http://{}", node.address())).expect("an address");
     let mut raw = tonic::client::Grpc::new(channel.connect().await.expect("connected"));
     // The first field is a number here and text there.
@@ -185,8 +185,8 @@ async fn an_undecodable_message_is_refused_with_a_detail() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn tools_find_the_health_of_the_node_and_the_list_of_its_services() {
-    let rig = Rig::new("tools");
-    let node = rig.start().await;
+    let fixture = Fixture::new("tools");
+    let node = fixture.start().await;
     let channel = Endpoint::from_shared(format!("http://{}", node.address())).expect("an address");
     let channel = channel.connect().await.expect("connected");
     let request = HealthCheckRequest { service: "taonet.v1.Chain".into() };
@@ -206,8 +206,8 @@ async fn tools_find_the_health_of_the_node_and_the_list_of_its_services() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn blocks_come_from_the_past_and_then_live_without_gaps() {
-    let rig = Rig::new("blocks");
-    let node = rig.start().await;
+    let fixture = Fixture::new("blocks");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     client.wait_for_height(3).await.expect("three blocks");
     let mut blocks = client.blocks(Some(0)).await.expect("a stream");
@@ -224,8 +224,8 @@ async fn blocks_come_from_the_past_and_then_live_without_gaps() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn heads_come_like_their_blocks() {
-    let rig = Rig::new("heads");
-    let node = rig.start().await;
+    let fixture = Fixture::new("heads");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     client.wait_for_height(2).await.expect("two blocks");
     let mut heads = client.heads(Some(1)).await.expect("a stream");
@@ -239,8 +239,8 @@ async fn heads_come_like_their_blocks() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn events_can_be_asked_for_by_name_and_from_the_past() {
-    let rig = Rig::new("events");
-    let node = rig.start().await;
+    let fixture = Fixture::new("events");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let names = vec!["Transfer".to_owned()];
     let live = WatchEventsRequest { names: names.clone(), ..WatchEventsRequest::default() };
@@ -259,8 +259,8 @@ async fn events_can_be_asked_for_by_name_and_from_the_past() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_ends_with_a_reason_when_the_node_stops() {
-    let rig = Rig::new("stopping");
-    let node = rig.start().await;
+    let fixture = Fixture::new("stopping");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let mut blocks = client.blocks(None).await.expect("a stream");
     blocks.message().await.expect("no error").expect("a block");
@@ -279,9 +279,9 @@ async fn a_stream_ends_with_a_reason_when_the_node_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_block_that_is_not_there_says_why() {
-    let rig = Rig::new("missing-blocks");
-    let node = rig.start().await;
+async fn a_missing_block_is_an_error_with_a_reason() {
+    let fixture = Fixture::new("missing-blocks");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     for (height, word) in [(0, "genesis"), (1 << 40, "does not exist yet")] {
         let error = client.block_at(height).await.expect_err("no block");
@@ -292,10 +292,10 @@ async fn a_block_that_is_not_there_says_why() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_state_after_a_past_block_is_the_one_its_root_commits_to() {
-    let rig = Rig::new("past");
-    let node = rig.start().await;
+    let fixture = Fixture::new("past");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
-    let genesis = rig.config().genesis.clone();
+    let genesis = fixture.config().genesis.clone();
     let mut chain = taonet_chain::memory::MemoryChain::new(&genesis).expect("the same network");
     client.wait_for_height(6).await.expect("six blocks");
     for height in 0..=4 {
@@ -321,15 +321,15 @@ async fn the_state_after_a_past_block_is_the_one_its_root_commits_to() {
 }
 
 /// The node of a network whose genesis is not marked dev.
-async fn real_network() -> (Rig, Handle) {
-    let rig = Rig::new("real");
-    let file = rig.folder.path().join("genesis.toml");
+async fn real_network() -> (Fixture, Handle) {
+    let fixture = Fixture::new("real");
+    let file = fixture.folder.path().join("genesis.toml");
     let text = std::fs::read_to_string(&file).expect("the genesis");
     let mut genesis = Genesis::from_toml(&text).expect("a genesis");
     genesis.dev = false;
     std::fs::write(&file, genesis.to_toml()).expect("written");
-    let node = rig.start().await;
-    (rig, node)
+    let node = fixture.start().await;
+    (fixture, node)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -385,8 +385,8 @@ async fn real_networks_refuse_development_calls() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_is_not_paused_refuses() {
-    let rig = Rig::new("moving");
-    let node = rig.start().await;
+    let fixture = Fixture::new("moving");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     client.wait_for_height(1).await.expect("a block");
     let refused = [

@@ -1,6 +1,6 @@
 //! A light client with a real node, and with false answers of every kind.
 
-use crate::{Rig, account, balance, key, transfer};
+use crate::{Fixture, account, balance, key, transfer};
 use taonet_chain::{
     Authority, Call, Certificate, CertifiedHeader, DevOptions, Genesis, Hash, LightError, Network, Vote,
     VoteKind,
@@ -22,7 +22,7 @@ fn genesis() -> Genesis {
     Genesis::dev(DevOptions { id: NETWORK.into(), authorities: 1, ..DevOptions::default() })
 }
 
-/// The node's only authority, after a call with another power: a change of the set.
+/// A call changes the power of the only authority, which changes the set.
 async fn change_authorities(client: &Client, power: u64) {
     let authorities = vec![Authority { id: key(&DevOptions::authority_uri(0)).account(), power }];
     let signer = client.signer(key("//Alice"));
@@ -38,8 +38,8 @@ async fn pay(client: &Client) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities() {
-    let rig = Rig::new(NETWORK);
-    let node = rig.start().await;
+    let fixture = Fixture::new(NETWORK);
+    let node = fixture.start().await;
     let client = Client::connect(&node.address().to_string()).await.expect("connected");
     client.wait_for_height(1).await.expect("a block");
     let mut light = LightClient::at_genesis(client.clone(), &genesis()).expect("a genesis");
@@ -52,7 +52,7 @@ async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities(
     assert_eq!(five, Tao::whole(5));
     assert_eq!(balance(&client, "//receiver").await, Tao::whole(5).units());
     assert!(header.height > before.height);
-    // What was is proven as well, from the header of then.
+    // A past value is proven too, with the header of its block.
     let then = light.value(&balance_key(&account("//receiver")), Some(before.height)).await.expect("proven");
     assert_eq!((then.value, &then.header), (None, &before));
     // A client that trusts a block needs nothing before it.
@@ -82,7 +82,7 @@ fn certify(certified: &mut CertifiedHeader, branch: u32) {
     certified.certificate = Certificate { height: header.height, round: 0, value: header.id(), signatures };
 }
 
-/// The parts of an answer, to be spoiled.
+/// The parts of a response, which the test then corrupts.
 struct Answer {
     certified: CertifiedHeader,
     value: Option<Vec<u8>>,
@@ -91,21 +91,21 @@ struct Answer {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_false_answer_is_refused_with_its_reason() {
-    let rig = Rig::new(NETWORK);
-    let node = rig.start().await;
+    let fixture = Fixture::new(NETWORK);
+    let node = fixture.start().await;
     let client = Client::connect(&node.address().to_string()).await.expect("connected");
     client.wait_for_height(1).await.expect("a block");
     let first = client.prove(b"", Some(1)).await.expect("an answer");
     let first: CertifiedHeader = borsh::from_slice(&first.header).expect("a header");
     change_authorities(&client, 7).await;
-    // The block that changes them is still decided by those before.
+    // The old authorities still decide the block that replaces them.
     let height = client.status().await.expect("a status").height;
     client.wait_for_height(height + 1).await.expect("a block");
     let asked = balance_key(&account("//Bob"));
     let honest = client.prove(&asked, None).await.expect("an answer");
     assert!(balance_of_value(honest.value.as_deref()).is_some_and(|balance| !balance.is_zero()));
-    type Spoil = fn(&mut Answer, &CertifiedHeader);
-    let cases: [(&str, Spoil, LightError); 9] = [
+    type Corrupt = fn(&mut Answer, &CertifiedHeader);
+    let cases: [(&str, Corrupt, LightError); 9] = [
         ("an altered value", |answer, _| answer.value = Some(vec![1; 8]), LightError::Proof),
         ("a denied value", |answer, _| answer.value = None, LightError::Proof),
         ("an altered proof", |answer, _| answer.proof.siblings[3].0[0] ^= 1, LightError::Proof),
@@ -175,8 +175,8 @@ async fn every_false_answer_is_refused_with_its_reason() {
 /// The test signs the answers as if the network had been reverted.
 #[tokio::test(flavor = "multi_thread")]
 async fn after_a_return_to_a_checkpoint_only_a_block_since_then_can_be_trusted() {
-    let rig = Rig::new(NETWORK);
-    let node = rig.start().await;
+    let fixture = Fixture::new(NETWORK);
+    let node = fixture.start().await;
     let client = Client::connect(&node.address().to_string()).await.expect("connected");
     client.wait_for_height(2).await.expect("a block");
     let asked = balance_key(&account("//Bob"));

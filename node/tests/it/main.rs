@@ -12,13 +12,13 @@ use taonet_node::{Client, Config, Error, Handle, NodeFile, config, proto, spawn}
 use taonet_subnets::amount::Tao;
 
 /// A folder with everything a node needs.
-struct Rig {
+struct Fixture {
     folder: tempfile::TempDir,
 }
 
-impl Rig {
+impl Fixture {
     /// A folder for the node of a development network of one authority.
-    fn new(network: &str) -> Rig {
+    fn new(network: &str) -> Fixture {
         let folder = tempfile::tempdir().expect("a folder");
         write_genesis(folder.path(), network);
         config::save_key(&folder.path().join("key"), &key("//Bob")).expect("a key file");
@@ -26,7 +26,7 @@ impl Rig {
         settings.p2p.listen = vec!["127.0.0.1:0".into()];
         settings.rpc.address = ([127, 0, 0, 1], 0).into();
         std::fs::write(folder.path().join(config::FILE_NAME), settings.to_toml()).expect("settings");
-        Rig { folder }
+        Fixture { folder }
     }
 
     fn config(&self) -> Config {

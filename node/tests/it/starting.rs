@@ -1,6 +1,6 @@
 //! Starting a node: after a stop, from wrong or damaged files, and in a new network.
 
-use crate::{Rig, balance, key, status, transfer, write_genesis};
+use crate::{Fixture, balance, key, status, transfer, write_genesis};
 use std::{fs, path::Path, time::Duration};
 use taonet_chain::{DevOptions, Genesis, Keypair};
 use taonet_node::{Config, Error, Handle, NodeFile, config, error::StoreError, spawn};
@@ -10,13 +10,13 @@ use tokio::time::timeout;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_goes_on_where_it_stopped() {
-    let rig = Rig::new("restart");
-    let node = rig.start().await;
+    let fixture = Fixture::new("restart");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     client.signer(key("//Alice")).execute(transfer(7)).await.expect("executed");
     node.stop().await.expect("stopped");
 
-    let node = rig.start().await;
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let before = status(&client).await.height;
     let block = client.wait_for_height(before + 2).await.expect("new blocks");
@@ -34,8 +34,8 @@ async fn a_node_goes_on_where_it_stopped() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_checks_its_invariants_goes_on_while_they_hold() {
-    let rig = Rig::new("checked");
-    let mut config = rig.config();
+    let fixture = Fixture::new("checked");
+    let mut config = fixture.config();
     config.settings.check_invariants = true;
     let node = spawn(config).await.expect("a running node");
     let client = node.client().expect("a client");
@@ -47,9 +47,9 @@ async fn a_node_that_checks_its_invariants_goes_on_while_they_hold() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn two_nodes_cannot_share_a_directory() {
-    let rig = Rig::new("shared");
-    let node = rig.start().await;
-    let error = rig.refused().await;
+    let fixture = Fixture::new("shared");
+    let node = fixture.start().await;
+    let error = fixture.refused().await;
     assert!(matches!(error, Error::Store(StoreError::InUse { .. })), "{error}");
     assert_eq!(error.exit_code(), 75);
     node.client().expect("a client").wait_for_height(1).await.expect("the first goes on");
@@ -58,7 +58,7 @@ async fn two_nodes_cannot_share_a_directory() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_taken_port_is_named() {
-    let (first, second) = (Rig::new("ports"), Rig::new("ports"));
+    let (first, second) = (Fixture::new("ports"), Fixture::new("ports"));
     let node = first.start().await;
     let mut config = second.config();
     config.settings.rpc.address = node.address();
@@ -75,12 +75,12 @@ async fn a_taken_port_is_named() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_with_a_damaged_log_says_so_and_does_not_start() {
-    let rig = Rig::new("damaged");
-    let node = rig.start().await;
+    let fixture = Fixture::new("damaged");
+    let node = fixture.start().await;
     node.client().expect("a client").wait_for_height(3).await.expect("blocks");
     node.stop().await.expect("stopped");
-    scramble_logs(&rig.folder.path().join("db"));
-    let error = rig.refused().await;
+    scramble_logs(&fixture.folder.path().join("db"));
+    let error = fixture.refused().await;
     assert!(matches!(error, Error::Store(StoreError::Corrupt { .. })), "{error}");
     assert!(error.to_string().contains("is corrupt"), "{error}");
     assert!(error.remedy().contains("it syncs the blocks from its peers"), "{}", error.remedy());
@@ -101,42 +101,42 @@ fn scramble_logs(database: &Path) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_on_a_full_disk_says_so_and_does_not_start() {
-    let rig = Rig::new("full");
-    let mut config = rig.config();
+    let fixture = Fixture::new("full");
+    let mut config = fixture.config();
     config.settings.storage.free_mib = u64::MAX;
     let error = spawn(config).await.err().expect("no disk has so much");
     assert!(matches!(error, Error::Store(StoreError::NoSpace { .. })), "{error}");
     assert_eq!(error.exit_code(), 74);
-    rig.start().await.stop().await.expect("there is room for the default");
+    fixture.start().await.stop().await.expect("there is room for the default");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn another_networks_genesis_is_refused_and_the_right_one_goes_on() {
-    let rig = Rig::new("mine");
-    let node = rig.start().await;
+    let fixture = Fixture::new("mine");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     client.signer(key("//Alice")).execute(transfer(1)).await.expect("executed");
     node.stop().await.expect("stopped");
 
-    write_genesis(rig.folder.path(), "yours");
-    let error = rig.refused().await;
+    write_genesis(fixture.folder.path(), "yours");
+    let error = fixture.refused().await;
     assert!(matches!(&error, Error::Store(StoreError::OtherNetwork { .. })), "{error}");
     assert_eq!(error.exit_code(), 78);
 
-    write_genesis(rig.folder.path(), "mine");
-    let node = rig.start().await;
+    write_genesis(fixture.folder.path(), "mine");
+    let node = fixture.start().await;
     assert_eq!(balance(&node.client().expect("a client"), "//receiver").await, RAO_PER_TAO);
     node.stop().await.expect("stopped");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_corrupt_database_is_refused() {
-    let rig = Rig::new("corrupt");
-    let node = rig.start().await;
+    let fixture = Fixture::new("corrupt");
+    let node = fixture.start().await;
     node.client().expect("a client").wait_for_height(2).await.expect("blocks");
     node.stop().await.expect("stopped");
-    fs::write(rig.folder.path().join("db/CURRENT"), "garbage").expect("written");
-    let error = rig.refused().await;
+    fs::write(fixture.folder.path().join("db/CURRENT"), "garbage").expect("written");
+    let error = fixture.refused().await;
     assert!(matches!(&error, Error::Store(StoreError::Corrupt { .. })), "{error}");
     assert_eq!(error.exit_code(), 74);
     assert!(error.remedy().contains("sync"), "{}", error.remedy());
@@ -144,8 +144,8 @@ async fn a_corrupt_database_is_refused() {
 
 #[test]
 fn a_missing_or_wrong_genesis_is_named() {
-    let rig = Rig::new("genesis");
-    let file = rig.folder.path().join("genesis.toml");
+    let fixture = Fixture::new("genesis");
+    let file = fixture.folder.path().join("genesis.toml");
     let text = fs::read_to_string(&file).expect("a genesis");
     let table = [
         ("not TOML", "id = = 3\n".to_owned()),
@@ -157,25 +157,25 @@ fn a_missing_or_wrong_genesis_is_named() {
     ];
     for (name, text) in table {
         fs::write(&file, text).expect("written");
-        let error = Error::from(Config::load(rig.folder.path()).expect_err(name));
+        let error = Error::from(Config::load(fixture.folder.path()).expect_err(name));
         assert_eq!(error.exit_code(), 78, "{name}");
         assert!(error.to_string().contains("genesis.toml") && !error.remedy().is_empty(), "{name}: {error}");
     }
     fs::remove_file(&file).expect("removed");
-    let error = Config::load(rig.folder.path()).expect_err("missing");
+    let error = Config::load(fixture.folder.path()).expect_err("missing");
     assert!(error.to_string().ends_with("genesis.toml: there is no such file"), "{error}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_database_with_damaged_tables_does_not_start_a_node() {
-    let rig = Rig::new("tables");
+    let fixture = Fixture::new("tables");
     for _ in 0..2 {
         // Starting writes what the last run left in the database's log into tables.
-        let node = rig.start().await;
+        let node = fixture.start().await;
         node.client().expect("a client").wait_for_height(2).await.expect("blocks");
         node.stop().await.expect("stopped");
     }
-    for entry in fs::read_dir(rig.folder.path().join("db")).expect("files") {
+    for entry in fs::read_dir(fixture.folder.path().join("db")).expect("files") {
         let file = entry.expect("a file").path();
         if file.extension().is_some_and(|extension| extension == "sst") {
             let mut bytes = fs::read(&file).expect("readable");
@@ -184,7 +184,7 @@ async fn a_database_with_damaged_tables_does_not_start_a_node() {
             fs::write(&file, bytes).expect("written");
         }
     }
-    let error = rig.refused().await;
+    let error = fixture.refused().await;
     assert!(matches!(&error, Error::Store(StoreError::Corrupt { .. })), "{error}");
     assert_eq!(error.exit_code(), 74);
 }

@@ -1,14 +1,14 @@
 //! Transactions from signing to their block, and everything that can stop them.
 
-use crate::{Rig, account, balance, key, status, transfer};
+use crate::{Fixture, account, balance, key, status, transfer};
 use taonet_chain::{Body, Call, CallError, Code, Hash, Proof, Signature, Transaction};
 use taonet_node::{ApiError, Client, api_error::Paid};
 use taonet_subnets::amount::{RAO_PER_TAO, Tao};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_transfer_is_executed_and_found_again() {
-    let rig = Rig::new("transfer");
-    let node = rig.start().await;
+    let fixture = Fixture::new("transfer");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let executed = client.signer(key("//Alice")).execute(transfer(5)).await.expect("executed");
     assert_eq!((executed.call.as_str(), executed.error.clone()), ("transfer", None));
@@ -27,8 +27,8 @@ async fn a_transfer_is_executed_and_found_again() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_burst_of_one_signer_is_executed_in_its_order() {
-    let rig = Rig::new("burst");
-    let node = rig.start().await;
+    let fixture = Fixture::new("burst");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let signer = client.signer(key("//Alice"));
     let mut submitted = Vec::new();
@@ -46,9 +46,9 @@ async fn a_burst_of_one_signer_is_executed_in_its_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_next_nonce_counts_what_waits() {
-    let rig = Rig::new("next-nonce");
-    let node = rig.start().await;
+async fn the_next_nonce_counts_waiting_transactions() {
+    let fixture = Fixture::new("next-nonce");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let mut submitted = Vec::new();
     for nonce in 0..5 {
@@ -67,8 +67,8 @@ async fn the_next_nonce_counts_what_waits() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failed_call_costs_its_fee_and_says_why() {
-    let rig = Rig::new("failed-call");
-    let node = rig.start().await;
+    let fixture = Fixture::new("failed-call");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let before = balance(&client, "//Ferdie").await;
     let executed = client.signer(key("//Ferdie")).execute(transfer(1_000_000_000)).await.expect("executed");
@@ -82,7 +82,7 @@ async fn a_failed_call_costs_its_fee_and_says_why() {
     node.stop().await.expect("stopped");
 }
 
-/// A transaction of Alice that is right in every respect, then made wrong by `change`.
+/// A valid transaction of Alice, after `change` has made it invalid.
 async fn made_wrong(client: &Client, change: impl FnOnce(&mut Transaction)) -> Transaction {
     let mut transaction = client.signer(key("//Alice")).sign(transfer(1)).await.expect("signed");
     change(&mut transaction);
@@ -100,8 +100,8 @@ fn resigned(change: impl FnOnce(&mut Body)) -> impl FnOnce(&mut Transaction) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn wrong_transactions_are_refused_each_with_its_reason() {
-    let rig = Rig::new("refusals");
-    let node = rig.start().await;
+    let fixture = Fixture::new("refusals");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     client.signer(key("//Alice")).execute(transfer(1)).await.expect("executed");
     let other = account("//Ferdie");
@@ -147,9 +147,9 @@ async fn wrong_transactions_are_refused_each_with_its_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_signer_that_is_not_the_only_one_with_its_key_finds_the_right_nonce() {
-    let rig = Rig::new("two-signers");
-    let node = rig.start().await;
+async fn two_signers_with_one_key_find_the_right_nonce() {
+    let fixture = Fixture::new("two-signers");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let (first, second) = (client.signer(key("//Alice")), client.signer(key("//Alice")));
     for signer in [&first, &second, &first, &second] {
@@ -161,8 +161,8 @@ async fn a_signer_that_is_not_the_only_one_with_its_key_finds_the_right_nonce() 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dry_run_says_what_would_happen_and_changes_nothing() {
-    let rig = Rig::new("dry-run");
-    let node = rig.start().await;
+    let fixture = Fixture::new("dry-run");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let signer = client.signer(key("//Alice"));
     let good = client.dry_run(&signer.sign(transfer(3)).await.expect("signed")).await.expect("a forecast");
@@ -185,8 +185,8 @@ async fn a_dry_run_says_what_would_happen_and_changes_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn waiting_ends_when_the_transaction_can_no_longer_come() {
-    let rig = Rig::new("waiting");
-    let node = rig.start().await;
+    let fixture = Fixture::new("waiting");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let height = status(&client).await.height;
     let error = client.wait_for_transaction(&Hash::ZERO, height + 1).await.expect_err("never");
@@ -197,8 +197,8 @@ async fn waiting_ends_when_the_transaction_can_no_longer_come() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn parameters_are_set_by_sudo_alone() {
-    let rig = Rig::new("parameters");
-    let node = rig.start().await;
+    let fixture = Fixture::new("parameters");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let param = taonet_chain::params::Param::by_name("tempo").expect("a parameter");
     let call = || Call::SetParam { netuid: Some(1), param: param.id, value: 30 };

@@ -1,4 +1,4 @@
-//! FaultControl that are cut, muted, slow and lossy, over real sockets.
+//! Links that are cut, muted, slow or lossy, over real sockets.
 
 use super::*;
 use crate::{LinkFaults, LinkStatus};
@@ -17,7 +17,7 @@ async fn pair() -> [Node; 2] {
     [first, second]
 }
 
-/// What `node` does to `peer` from now on.
+/// Sets the faults of the link from `node` to `peer`.
 fn link(node: &Node, peer: &Node, link: LinkFaults) {
     let links = [(peer.id, link)].into();
     node.network.links.set(NodeFaults { seed: 7, links }).expect("within bounds");
@@ -31,7 +31,7 @@ async fn say(from: &Node, to: &Node, message: &Message) {
     from.tell(Command::Send { to: to.id, message: message.clone() }).await;
 }
 
-/// Cuts at both ends, has both talk, heals, and looks what arrived.
+/// Cuts the link at both ends, sends from both, heals it, and checks what arrived.
 #[tokio::test]
 async fn nothing_crosses_a_cut() {
     let mut nodes = pair().await;
@@ -72,8 +72,8 @@ async fn one_end_is_enough_to_cut() {
 async fn a_cut_from_the_start_refuses_whoever_dials() {
     let listen = vec![Address::tcp(any_port())];
     let second_id = config(2).key.account();
-    let conditions = NodeFaults { seed: 1, links: [(second_id, CUT)].into() };
-    let mut first = start(Config { listen, conditions, ..config(1) }).await;
+    let link_faults = NodeFaults { seed: 1, links: [(second_id, CUT)].into() };
+    let mut first = start(Config { listen, link_faults, ..config(1) }).await;
     let peers = vec![first.address()];
     let second = start(Config { peers, ..config(2) }).await;
     let dialled_often = async {
@@ -91,7 +91,7 @@ async fn a_cut_from_the_start_refuses_whoever_dials() {
 }
 
 #[tokio::test]
-async fn other_links_do_not_feel_a_cut() {
+async fn a_cut_does_not_affect_other_links() {
     let mut nodes = pair().await;
     let peers = vec![nodes[0].address()];
     let mut third = start(Config { peers, ..config(3) }).await;
@@ -120,7 +120,7 @@ async fn a_mute_node_receives_and_its_messages_arrive_later() {
 }
 
 #[tokio::test]
-async fn a_slow_link_is_slow_in_the_direction_that_is_said() {
+async fn latency_applies_only_in_the_given_direction() {
     let [mut slow, mut other] = pair().await;
     let latency = Duration::from_millis(150);
     link(&slow, &other, LinkFaults { latency, ..LinkFaults::default() });
@@ -130,14 +130,14 @@ async fn a_slow_link_is_slow_in_the_direction_that_is_said() {
     assert!(started.elapsed() >= latency, "{:?}", started.elapsed());
     other.broadcast(&vote(2)).await;
     slow.expect(&vote(2), Verdict::Accept).await;
-    // A body many times what may wait on a stream arrives whole.
+    // A body that is much larger than the stream's buffer arrives complete.
     let long = proposal(1_000_000);
     say(&slow, &other, &long).await;
     other.expect(&long, Verdict::Accept).await;
 }
 
 #[tokio::test]
-async fn a_lossy_link_loses_time_and_no_message() {
+async fn a_lossy_link_delays_messages_but_loses_none() {
     let [lossy, mut other] = pair().await;
     let jitter = Duration::from_millis(5);
     link(

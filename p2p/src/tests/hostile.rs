@@ -1,4 +1,4 @@
-//! Peers that speak the right protocols and say the wrong things.
+//! Peers that use the right protocols and send invalid messages.
 
 use super::*;
 use crate::{
@@ -82,7 +82,7 @@ impl Hostile {
         }
     }
 
-    /// Waits for so many requests and answers none of them.
+    /// Waits for a number of requests and answers none of them.
     async fn hold_requests(&mut self, count: usize) -> Vec<ResponseChannel<Response>> {
         let mut held = Vec::new();
         while held.len() < count {
@@ -109,7 +109,7 @@ impl Hostile {
 }
 
 /// A victim, an honest peer of it, and a hostile one.
-async fn scene() -> (Node, Node, Hostile) {
+async fn three_nodes() -> (Node, Node, Hostile) {
     scene_with(Limits::default()).await
 }
 
@@ -128,21 +128,21 @@ async fn still_hears(victim: &mut Node, honest: &Node) {
     assert_eq!(victim.expect(&vote(42), Verdict::Accept).await, honest.id);
 }
 
-async fn banned_for(offence: &str, attack: impl Fn(&mut Hostile, &NodeId, u32)) {
-    let (mut victim, honest, mut hostile) = scene().await;
+async fn banned_for(misbehavior: &str, attack: impl Fn(&mut Hostile, &NodeId, u32)) {
+    let (mut victim, honest, mut hostile) = three_nodes().await;
     for n in 0..VIOLATIONS {
         attack(&mut hostile, &victim.id, n);
     }
     hostile.until_banned().await;
     victim.await_peers(1).await;
     still_hears(&mut victim, &honest).await;
-    let counted = victim.count(&format!("taonet_p2p_offences_total{{reason=\"{offence}\"}}"));
+    let counted = victim.count(&format!("taonet_p2p_offences_total{{reason=\"{misbehavior}\"}}"));
     assert_eq!(counted, u64::from(VIOLATIONS));
     assert_eq!(victim.count("taonet_p2p_refused_total{reason=\"Banned\"}"), 1);
 }
 
 #[tokio::test]
-async fn connections_that_say_nothing_keep_nobody_out() {
+async fn silent_connections_do_not_block_new_peers() {
     let mut victim = start(config(1)).await;
     let address = victim.network.listening[0].socket();
     let mut silent = Vec::new();
@@ -173,10 +173,10 @@ async fn an_authority_gets_in_when_strangers_hold_all_places() {
     victim.await_peers(3).await;
 }
 
-/// They take all places for fetches and give nothing.
+/// They occupy all fetch slots and never respond.
 #[tokio::test]
 async fn silent_strangers_do_not_keep_an_authoritys_proposal_away() {
-    let (mut victim, honest, _) = scene().await;
+    let (mut victim, honest, _) = three_nodes().await;
     victim.tell(Command::Authorities(vec![honest.id])).await;
     let mut held = Vec::new();
     for n in 0..(FETCHES / FETCHES_PER_PEER) as u8 {
@@ -198,7 +198,7 @@ async fn silent_strangers_do_not_keep_an_authoritys_proposal_away() {
 
 #[tokio::test]
 async fn a_reconnection_clears_no_violation() {
-    let (mut victim, _honest, mut hostile) = scene().await;
+    let (mut victim, _honest, mut hostile) = three_nodes().await;
     let acknowledged = |event: &SwarmEvent<BehaviourEvent>| {
         use request_response::Message::Response as Reply;
         matches!(
@@ -221,7 +221,7 @@ async fn a_reconnection_clears_no_violation() {
 }
 
 #[tokio::test]
-async fn gossip_that_is_no_message_gets_its_sender_banned() {
+async fn malformed_gossip_gets_its_sender_banned() {
     banned_for("BadBytes", |hostile, _, n| hostile.publish(vec![n as u8; 1000])).await;
 }
 
@@ -240,7 +240,7 @@ async fn transactions_on_the_topic_of_votes_get_their_sender_banned() {
 }
 
 #[tokio::test]
-async fn direct_bytes_that_are_no_message_get_their_sender_banned() {
+async fn malformed_direct_messages_get_their_sender_banned() {
     banned_for("BadBytes", |hostile, victim, n| {
         hostile.request(victim, Request::Message(vec![0xff; n as usize]));
     })
@@ -264,7 +264,7 @@ async fn over_long_direct_frames_get_their_sender_banned() {
 /// A peer who fetches what was announced finds it, whatever strangers send meanwhile.
 #[tokio::test]
 async fn bodies_of_a_stranger_displace_no_proposal() {
-    let (mut victim, _honest, mut hostile) = scene().await;
+    let (mut victim, _honest, mut hostile) = three_nodes().await;
     let long = proposal(2 * GOSSIP_BYTES);
     victim.broadcast(&long).await;
     for n in 0..5 {
@@ -296,9 +296,9 @@ async fn bodies_of_a_stranger_displace_no_proposal() {
 
 #[tokio::test]
 async fn announcing_missing_bodies_gets_the_sender_banned() {
-    // An honest peer's shelf may have moved on, so one such announcement is no offence by itself.
+    // An honest peer's cache may have dropped the body, so one such announcement is not an offense.
     let (mut victim, honest, mut hostile) = scene_with(Limits { useless: 1, ..Limits::default() }).await;
-    // The limit of fetches per peer holds the rest back: an announcement each time an earlier one has failed.
+    // Fetches per peer are limited, so the next one starts only when an earlier one has failed.
     for n in 0..VIOLATIONS {
         let announcement = Announcement { hash: Hash([n as u8; 32]), bytes: GOSSIP_BYTES as u32 + 1 };
         hostile.publish(announcement.payload());
@@ -313,7 +313,7 @@ async fn announcing_missing_bodies_gets_the_sender_banned() {
 
 #[tokio::test]
 async fn messages_the_replica_rejects_get_their_sender_banned() {
-    let (mut victim, honest, mut hostile) = scene().await;
+    let (mut victim, honest, mut hostile) = three_nodes().await;
     for n in 0..VIOLATIONS {
         hostile.publish(inline(&vote(n.into()).encode()));
     }
@@ -326,7 +326,7 @@ async fn messages_the_replica_rejects_get_their_sender_banned() {
     still_hears(&mut victim, &honest).await;
 }
 
-/// Good messages that nobody needs, as fast as they go: borne for a while, then not.
+/// A flood of valid but useless messages is tolerated only for a while.
 #[tokio::test]
 async fn a_flood_of_useless_messages_gets_its_sender_banned() {
     let useless = 16;
@@ -355,7 +355,7 @@ async fn a_flood_of_useless_messages_gets_its_sender_banned() {
 
 #[tokio::test]
 async fn over_long_gossip_never_arrives_and_hurts_nobody() {
-    let (mut victim, honest, mut hostile) = scene().await;
+    let (mut victim, honest, mut hostile) = three_nodes().await;
     hostile.publish(inline(&blocks(HOSTILE_FRAME / 2).encode()));
     let running = tokio::spawn(async move { while hostile.swarm.next().await.is_some() {} });
     still_hears(&mut victim, &honest).await;
@@ -364,7 +364,7 @@ async fn over_long_gossip_never_arrives_and_hurts_nobody() {
 
 #[tokio::test]
 async fn a_banned_peer_cannot_come_back_at_once() {
-    let (mut victim, _honest, mut hostile) = scene().await;
+    let (mut victim, _honest, mut hostile) = three_nodes().await;
     for n in 0..VIOLATIONS {
         hostile.publish(vec![n as u8; 1000]);
     }

@@ -179,7 +179,7 @@ async fn four_nodes_hear_each_other() {
 }
 
 #[tokio::test]
-async fn many_nodes_on_one_address_are_no_attack() {
+async fn many_nodes_can_share_one_address() {
     let mut nodes = full_mesh(16).await;
     nodes[0].broadcast(&vote(1)).await;
     for node in &mut nodes[1..] {
@@ -262,7 +262,7 @@ async fn the_same_broadcast_twice_arrives_once() {
     for _ in 0..2 {
         nodes[0].broadcast(&vote(1)).await;
     }
-    // What the other node said is not said back either.
+    // A node does not send a message back to its sender.
     nodes[1].expect(&vote(1), Verdict::Accept).await;
     nodes[1].broadcast(&vote(1)).await;
     nodes[0].broadcast(&vote(2)).await;

@@ -3,8 +3,7 @@
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. It is high if the weight of a validator is far above the
 //! consensus while its bond grows, or far below its bond while the bond falls.
 
-use super::matrix::proportion_from_u16;
-use super::{Params, Rows};
+use super::{Params, Rows, matrix::proportion_from_u16};
 use crate::fixed::I32F32;
 
 /// The middle of the sigmoid.
@@ -232,8 +231,7 @@ const INVERSES: [Inverse; LAST_TERM - 1] = {
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::oracle::exp as literal;
-    use super::*;
+    use super::{super::oracle::exp as literal, *};
 
     fn sigmoid(steepness: i16) -> LiquidAlpha {
         LiquidAlpha::new(&Params { alpha_sigmoid_steepness: steepness, ..Params::default() })
@@ -241,7 +239,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn many_rates_are_as_one(raw in prop::collection::vec(0i64..=1 << 32, 0..40), steepness: i16) {
+        fn rates_in_a_batch_equal_single_rates(raw in prop::collection::vec(0i64..=1 << 32, 0..40), steepness: i16) {
             let liquid = sigmoid(steepness);
             let mut values: Vec<I32F32> = raw.into_iter().map(I32F32::from_bits).collect();
             let expected: Vec<I32F32> = values.iter().map(|&distance| liquid.rate(distance)).collect();

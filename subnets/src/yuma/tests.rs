@@ -1,13 +1,14 @@
 //! The whole epoch: equal to its definition on random subnets, valid for every input, and correct in the edge cases
 //! that the golden vectors do not cover (yuma.md section 12).
 
-use proptest::collection::vec;
-use proptest::prelude::*;
-use proptest::sample::{select, subsequence};
+use proptest::{
+    collection::vec,
+    prelude::*,
+    sample::{select, subsequence},
+};
 
 use super::*;
-use crate::yuma::matrix::Divisor;
-use crate::yuma::stake::is_active;
+use crate::yuma::{matrix::Divisor, stake::is_active};
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
@@ -249,7 +250,7 @@ fn stake_equal_to_the_minority_does_not_exceed_it() {
 
 #[test]
 fn zero_scores_weigh_as_much_as_the_minority_allows() {
-    // One of two equal stakes is silent about the column: at exactly one half the other one still decides.
+    // One of two equal stakes has no weight in the column; with exactly one half, the other still decides.
     let mut weights = Rows::default();
     weights.append(1, [(0, I32F32::ONE, true)].into_iter());
     weights.append(0, std::iter::empty());

@@ -54,7 +54,7 @@ enum Check {
     Sequence(fn(&mut Cases<'_>, &str, &Fields<'_>) -> Outcome),
 }
 
-/// The known lists: name, a field that tells their cases from others of the same name, and the check.
+/// The known lists: the name, a field that distinguishes lists of the same name, and the check.
 const LISTS: &[(&str, Option<&str>, Check)] = &[
     ("boundaries", None, Check::Each(boundary)),
     ("cases", Some("issuance"), Check::Each(block_emission)),

@@ -1,11 +1,12 @@
-//! Several futures from one moment: how much of the miners' pay a cabal takes, for several values of kappa.
+//! Several runs from one checkpoint: how much of the miners' pay a cabal takes, for several values of kappa.
 //!
 //! ```sh
 //! cargo run --release -p taonet-simulator --example branches
 //! ```
 //!
-//! Three honest validators pay two miners for the tours that they find. A fourth rates nobody but its crony. After the
-//! first epoch the chain is held; from there it runs on once for every kappa and every stake that the boss may have.
+//! Three honest validators pay two miners for the tours that they find. A fourth gives weight only to its own miner.
+//! The example takes a checkpoint after the first epoch. It runs from there once for each kappa and each stake of the
+//! cabal.
 
 use taonet_chain::Call;
 use taonet_simulator::harness::{HarnessError, Sim, SubnetSetup};
@@ -34,7 +35,7 @@ fn main() -> Result<(), HarnessError> {
     let base = net.checkpoint("after the first epoch");
 
     println!(
-        "| the boss buys for | of all stake | {} |",
+        "| the cabal buys for | of all stake | {} |",
         KAPPAS.map(|(_, text)| format!("kappa {text}")).join(" | ")
     );
     println!("|---:|---:|{}", "---:|".repeat(KAPPAS.len()));

@@ -1,9 +1,8 @@
 //! A subnet: what its validators ask, how its miners answer, and who judges the answers.
 //!
-//! - [`task`] is what travels. Here: pay an amount of money with as few coins as possible.
-//! - [`miner`] has two ways to answer: a quick one, and one that thinks.
-//! - [`validator`] turns answers into scores. From scores to weights, and from weights to pay, is the
-//!   chain's work.
+//! - [`task`] defines the challenge and the answer. Here: pay an amount of money with as few coins as possible.
+//! - [`miner`] has two ways to answer: a fast one and an exact one.
+//! - [`validator`] turns answers into scores. The chain turns the validators' weights into payments.
 //!
 //! All three are yours to replace. `tests/subnet.rs` puts them on a whole chain and looks at who earns
 //! what.

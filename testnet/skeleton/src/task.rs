@@ -1,7 +1,7 @@
 //! The task: pay an amount with as few coins as possible.
 //!
-//! Challenges and answers travel as JSON, because miners are written in any language. Both come from
-//! strangers, so what is read is bounded before anything is done with it.
+//! Challenges and answers travel as JSON, because miners are written in any language. Both are untrusted, so their
+//! sizes are checked before they are used.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! How this subnet judges: an answer is worth the more, the fewer coins it needs.
+//! The judge of this subnet: an answer with fewer coins gets a higher score.
 //!
 //! Finding an answer is work, checking one is not: a validator adds up the coins, and compares with the
 //! best answer of the round. It never has to solve the task itself.
@@ -11,7 +11,7 @@ use taonet_subnets::neurons::task::{Score, Validator, Verdict};
 pub struct Cashier;
 
 impl Validator<Change> for Cashier {
-    /// Four kinds of coins and an amount, all out of the seed: nobody can know them before the round.
+    /// Derives four kinds of coins and an amount from the seed, which nobody knows before the round.
     fn forward(&mut self, seed: u64) -> Challenge {
         let draw = |shift: u32, below: usize| (seed >> shift) as usize % below;
         Challenge {
@@ -20,7 +20,7 @@ impl Validator<Change> for Cashier {
         }
     }
 
-    /// The fewest coins of the round are worth everything; each coin more halves that.
+    /// The best answer of the round gets the full score; each additional coin halves it.
     fn score(&mut self, challenge: &Challenge, answers: &[Option<Answer>]) -> Vec<Verdict> {
         let is_right = |answer: &&Answer| challenge.is_paid_by(answer);
         let right = answers.iter().flatten().filter(is_right);

@@ -16,16 +16,16 @@ use taonet_simulator::{
 
 /// The judge of this subnet and the methods of its miners.
 /// The first method is the default.
-fn workshop() -> TaskRegistry<Change> {
+fn registry() -> TaskRegistry<Change> {
     TaskRegistry::new(Cashier).method("thorough", Thorough).method("greedy", Greedy)
 }
 
 #[test]
-fn who_thinks_and_answers_earns_most() -> Result<(), Box<dyn Error>> {
+fn the_exact_miner_earns_most() -> Result<(), Box<dyn Error>> {
     let mut net = Sim::builder()
         .seed(7)
         .subnet(SubnetSetup::named("change").tempo(20))
-        .work(workshop())
+        .work(registry())
         .validator("val-a", 6_000, "honest")
         .validator("val-b", 4_000, "honest")
         .miner("thinker", "thorough")
@@ -47,9 +47,9 @@ fn who_thinks_and_answers_earns_most() -> Result<(), Box<dyn Error>> {
 /// The scenario in the file, with the task of this subnet.
 /// `taonet scenario run scenarios` runs it with the built-in task.
 #[test]
-fn a_miner_that_falls_asleep_is_no_longer_paid() -> Result<(), Box<dyn Error>> {
+fn a_miner_that_goes_offline_is_no_longer_paid() -> Result<(), Box<dyn Error>> {
     let checked = scenario::read(include_str!("../scenarios/falls-asleep.toml"))?;
-    let mut backend = SimBackend::with_task(&checked.scenario, workshop())?;
+    let mut backend = SimBackend::with_task(&checked.scenario, registry())?;
     let report = scenario::run(&checked, &mut backend, &mut |_| {})?;
     assert!(report.held(), "{report}");
     Ok(())

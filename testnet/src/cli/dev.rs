@@ -69,8 +69,8 @@ impl Dev {
         let (record, output) = (find(global.network.as_deref())?, Output::from(global));
         let mut screen = output.screen();
         let (value, text) = block_on(async {
-            let conductor = TimeControl::of(&record).await?;
-            let result = self.execute(&conductor, &mut screen).await;
+            let time_control = TimeControl::of(&record).await?;
+            let result = self.execute(&time_control, &mut screen).await;
             screen.end_status();
             result
         })?;
@@ -81,24 +81,24 @@ impl Dev {
     /// The result as JSON and as text.
     async fn execute(
         self,
-        conductor: &TimeControl,
+        time_control: &TimeControl,
         screen: &mut Screen,
     ) -> Result<(Value, String), CliError> {
         match self {
-            Dev::Mine { blocks } => mine(conductor, Until::Blocks(blocks), false, screen).await,
-            Dev::Warp(warp) => mine(conductor, warp.until(), !warp.no_mint, screen).await,
+            Dev::Mine { blocks } => mine(time_control, Until::Blocks(blocks), false, screen).await,
+            Dev::Warp(warp) => mine(time_control, warp.until(), !warp.no_mint, screen).await,
             Dev::Checkpoint { name } => {
-                let made = paused(conductor, async |_| Ok(conductor.checkpoint(&name).await?)).await?;
-                let text = format!("{name}: block {} on {} nodes", made.height, conductor.count());
+                let made = paused(time_control, async |_| Ok(time_control.checkpoint(&name).await?)).await?;
+                let text = format!("{name}: block {} on {} nodes", made.height, time_control.count());
                 Ok((json!(made), text))
             }
             Dev::Revert { name } => {
-                let to = restored(conductor, async |_| Ok(conductor.revert(&name).await?)).await?;
+                let to = restored(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
                 let text = format!("back at {name}: block {}, root {}…", to.height, prefix(&to.state_root));
                 Ok((json!(to), text))
             }
             Dev::Checkpoints => {
-                let all = conductor.checkpoints().await?;
+                let all = time_control.checkpoints().await?;
                 let table = Table::new(&all)
                     .text("NAME", |one| &one.name)
                     .number("BLOCK", |one| one.height)
@@ -110,18 +110,18 @@ impl Dev {
                 };
                 Ok((json!(all), text))
             }
-            Dev::Blocks { mode } => blocks(conductor, mode, screen).await,
+            Dev::Blocks { mode } => blocks(time_control, mode, screen).await,
         }
     }
 }
 
 /// Pauses the network, does some work, and lets blocks continue as before.
 async fn paused<T>(
-    conductor: &TimeControl,
+    time_control: &TimeControl,
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
 ) -> Result<T, CliError> {
-    restored(conductor, async |signals| {
-        or_signal(signals, async { Ok(conductor.hold().await?) }).await?;
+    restored(time_control, async |signals| {
+        or_signal(signals, async { Ok(time_control.hold().await?) }).await?;
         work(signals).await
     })
     .await
@@ -129,13 +129,13 @@ async fn paused<T>(
 
 /// Does some work that stops the blocks, and lets them continue as before.
 async fn restored<T>(
-    conductor: &TimeControl,
+    time_control: &TimeControl,
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
 ) -> Result<T, CliError> {
     let mut signals = Signals::listen()?;
-    let before = conductor.production().await?;
+    let before = time_control.production().await?;
     let done = work(&mut signals).await;
-    match (done, conductor.release(before).await) {
+    match (done, time_control.release(before).await) {
         (done, Ok(())) => done,
         (Ok(_), Err(still_paused)) => Err(still_paused.into()),
         (Err(failed), Err(still_paused)) => {
@@ -154,7 +154,7 @@ async fn or_signal<T>(
         done = work => done,
         signal = signals.next() => {
             let message = format!("{signal}: stopped before the end; blocks that were mined stay");
-            Err(CliError::new(message, "See how far it came: taonet status").exit_code(EXIT_INTERRUPTED))
+            Err(CliError::new(message, "See the current height: taonet status").exit_code(EXIT_INTERRUPTED))
         }
     }
 }
@@ -169,38 +169,38 @@ pub(super) async fn make_block(address: &str) -> Result<(), ApiError> {
     })?;
     // The first node mines, and only this one is sure to have the transaction.
     record.nodes.sort_by_key(|node| !is_there(node));
-    let conductor = TimeControl::of(&record).await?;
+    let time_control = TimeControl::of(&record).await?;
     let work = async {
-        let mined = conductor.mine(Until::Blocks(1), |_| {}).await?;
-        Ok(conductor.gather(mined.height, TimeControl::patience(1), |_| {}).await?)
+        let mined = time_control.mine(Until::Blocks(1), |_| {}).await?;
+        Ok(time_control.gather(mined.height, TimeControl::time_limit(1), |_| {}).await?)
     };
-    let made = paused(&conductor, async |signals| or_signal(signals, work).await).await;
+    let made = paused(&time_control, async |signals| or_signal(signals, work).await).await;
     made.map_err(|error| error.error)
 }
 
 async fn mine(
-    conductor: &TimeControl,
+    time_control: &TimeControl,
     until: Until,
     may_mint: bool,
     screen: &mut Screen,
 ) -> Result<(Value, String), CliError> {
-    for absent in conductor.absent() {
+    for absent in time_control.absent() {
         screen.line(format!("{absent}; it gets the blocks after: {}", absent.remedy()));
     }
     let work = async {
-        let goal = Goal::new(&until, may_mint, conductor, screen).await?;
+        let goal = Goal::new(&until, may_mint, time_control, screen).await?;
         let started = Instant::now();
         let show = |mined: &Mined| screen.status(&goal.progress(mined, started.elapsed().as_secs_f64()));
-        let mined = conductor.mine(until, show).await?;
+        let mined = time_control.mine(until, show).await?;
         let mined_s = started.elapsed().as_secs_f64();
         let show = |last: u64| screen.status(&format!(" block {}: the last node is at {last}", mined.height));
-        conductor.gather(mined.height, TimeControl::patience(mined.blocks), show).await?;
+        time_control.gather(mined.height, TimeControl::time_limit(mined.blocks), show).await?;
         Ok((mined, goal.minted, mined_s, started.elapsed().as_secs_f64()))
     };
     let (mined, minted, mined_s, all_s) =
-        paused(conductor, async |signals| or_signal(signals, work).await).await?;
+        paused(time_control, async |signals| or_signal(signals, work).await).await?;
     let rate = |seconds: f64| mined.blocks as f64 / seconds.max(0.001);
-    let (blocks, height, nodes) = (mined.blocks, mined.height, conductor.count());
+    let (blocks, height, nodes) = (mined.blocks, mined.height, time_control.count());
     let value = json!({
         "blocks": blocks, "height": height, "hash": mined.hash, "state_root": mined.state_root,
         "timestamp_ms": mined.timestamp_ms, "nodes": nodes, "minted": minted,
@@ -215,15 +215,15 @@ async fn mine(
 }
 
 async fn blocks(
-    conductor: &TimeControl,
+    time_control: &TimeControl,
     mode: Option<Production>,
     screen: &mut Screen,
 ) -> Result<(Value, String), CliError> {
     match mode {
-        Some(mode) => conductor.produce_everywhere(mode).await?,
-        None => conductor.absent().iter().for_each(|absent| screen.line(absent)),
+        Some(mode) => time_control.produce_everywhere(mode).await?,
+        None => time_control.absent().iter().for_each(|absent| screen.line(absent)),
     }
-    let nodes = conductor.controls().await?;
+    let nodes = time_control.controls().await?;
     let values = nodes.iter().map(|(name, control)| {
         json!({
             "node": name, "blocks": word(control.production()), "height": control.height,

@@ -18,7 +18,7 @@ use taonet_node::{
 use taonet_simulator::{
     explain,
     explain::{
-        ExplainError, Names, Record, Witness,
+        BlockTrace, ExplainError, Names, Record,
         epoch::{Epoch, epoch},
         price::Order,
         screen,
@@ -29,11 +29,11 @@ use taonet_subnets::amount::Tao;
 #[derive(Debug, Args)]
 pub(super) struct Explain {
     #[command(subcommand)]
-    what: What,
+    what: Topic,
 }
 
 #[derive(Debug, Subcommand)]
-enum What {
+enum Topic {
     /// The payments of an epoch: stake, weights, consensus, bonds, dividends
     Epoch(OneEpoch),
     /// The TAO and alpha that a block emitted, subnet by subnet
@@ -97,10 +97,10 @@ impl Explain {
     /// The exit code is 1 if there is nothing to explain, or if the explanation disagrees with the chain.
     pub(super) fn run(self, global: &Global) -> Outcome {
         match self.what {
-            What::Error { word } => error(&word, global.into())?,
-            What::Epoch(wanted) => wanted.explain(global)?,
-            What::Emission(wanted) => wanted.explain(global)?,
-            What::Price(wanted) => wanted.explain(global)?,
+            Topic::Error { word } => error(&word, global.into())?,
+            Topic::Epoch(wanted) => wanted.explain(global)?,
+            Topic::Emission(wanted) => wanted.explain(global)?,
+            Topic::Price(wanted) => wanted.explain(global)?,
         }
         Ok(ExitCode::SUCCESS)
     }
@@ -135,16 +135,16 @@ fn connect(global: &Global) -> Result<(BlockingClient, u64), CliError> {
 }
 
 /// Executes a block again on the state before it.
-fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<'_>, Witness), CliError> {
+fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<'_>, BlockTrace), CliError> {
     let raw = client.raw_block(block)?;
     let network = Network { genesis: raw.committed.block.header.genesis, branch: 0 };
     let record = Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events };
     let (before, after) = (client.state_after(block.saturating_sub(1)), client.state_after(block));
-    let witness = explain::witness(&network, &before, &after, &record);
+    let trace = explain::trace(&network, &before, &after, &record);
     // If the state could not be read, that explains a disagreement.
     before.finish()?;
     after.finish()?;
-    Ok((before, witness.map_err(disagreement)?))
+    Ok((before, trace.map_err(disagreement)?))
 }
 
 impl OneEpoch {
@@ -159,11 +159,11 @@ impl OneEpoch {
             let message = format!("subnet {} has had no epoch yet; {next}", self.netuid);
             return Err(CliError::new(message, "Wait for it: taonet query block HEIGHT --wait"));
         };
-        let (before, witness) = execute(&client, block)?;
-        let told = epoch(&witness, &before, self.netuid, self.mechanism, &Names::dev());
-        let told = told.map_err(|error| self.no_epoch(error, &before, last))?;
+        let (before, trace) = execute(&client, block)?;
+        let explained = epoch(&trace, &before, self.netuid, self.mechanism, &Names::dev());
+        let explained = explained.map_err(|error| self.no_epoch(error, &before, last))?;
         before.finish()?;
-        self.print(&told, global.into())
+        self.print(&explained, global.into())
     }
 
     fn no_epoch(&self, error: ExplainError, before: &PastState<'_>, last: u64) -> CliError {
@@ -182,20 +182,21 @@ impl OneEpoch {
         }
     }
 
-    fn print(&self, told: &Epoch, output: Output) -> Result<(), CliError> {
+    fn print(&self, explained: &Epoch, output: Output) -> Result<(), CliError> {
         let Some(uid) = self.uid else {
-            output.result(told, || screen::epoch(told, self.formulas).trim_end().to_owned());
+            output.result(explained, || screen::epoch(explained, self.formulas).trim_end().to_owned());
             return Ok(());
         };
-        let text = screen::neuron(told, uid.into(), self.formulas);
-        let (Some(text), Some(neuron)) = (text, told.neurons.get(usize::from(uid))) else {
-            let hint = format!("Use a UID below {}.", told.neurons.len());
+        let text = screen::neuron(explained, uid.into(), self.formulas);
+        let (Some(text), Some(neuron)) = (text, explained.neurons.get(usize::from(uid))) else {
+            let hint = format!("Use a UID below {}.", explained.neurons.len());
             return Err(CliError::new(format!("subnet {} has no UID {uid}", self.netuid), &hint));
         };
-        let payments: Vec<_> = told.payments.iter().filter(|paid| paid.uid == Some(uid.into())).collect();
+        let payments: Vec<_> =
+            explained.payments.iter().filter(|paid| paid.uid == Some(uid.into())).collect();
         let value = json!({
-            "block": told.block, "netuid": told.netuid, "index": told.index,
-            "rules": told.rules, "neuron": neuron, "payments": payments,
+            "block": explained.block, "netuid": explained.netuid, "index": explained.index,
+            "rules": explained.rules, "neuron": neuron, "payments": payments,
         });
         output.result(&value, || text.trim_end().to_owned());
         Ok(())
@@ -210,12 +211,12 @@ impl OneBlock {
             let message = "block 0 is the genesis, which has no emission";
             return Err(CliError::new(message, "Use one of the last 1,000 blocks."));
         }
-        let (before, witness) = execute(&client, block)?;
-        let told = explain::emission::emission(&witness, &before);
+        let (before, trace) = execute(&client, block)?;
+        let explained = explain::emission::emission(&trace, &before);
         before.finish()?;
-        let told = told.map_err(disagreement)?;
-        let text = || screen::emission(&told, self.formulas).trim_end().to_owned();
-        Output::from(global).result(&told, text);
+        let explained = explained.map_err(disagreement)?;
+        let text = || screen::emission(&explained, self.formulas).trim_end().to_owned();
+        Output::from(global).result(&explained, text);
         Ok(())
     }
 }
@@ -228,12 +229,12 @@ impl OneTrade {
             (Some(tao), _) => Order::Buy(tao.units()),
             (None, alpha) => Order::Sell(alpha.map_or(0, Tao::units)),
         };
-        let told = explain::price::price(&state, height, self.netuid, order, self.limit.map(Tao::units));
+        let explained = explain::price::price(&state, height, self.netuid, order, self.limit.map(Tao::units));
         state.finish()?;
-        let told = told.ok_or_else(|| {
+        let explained = explained.ok_or_else(|| {
             CliError::new(format!("there is no subnet {}", self.netuid), "`taonet subnets list` shows them.")
         })?;
-        Output::from(global).result(&told, || screen::price(&told).trim_end().to_owned());
+        Output::from(global).result(&explained, || screen::price(&explained).trim_end().to_owned());
         Ok(())
     }
 }

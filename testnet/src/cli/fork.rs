@@ -43,7 +43,7 @@ pub(super) async fn open(
     let genesis = match (source.contains("://"), netuid) {
         (true, Some(netuid)) => read(source, netuid, screen).await?,
         (true, None) => {
-            let message = "a network has many subnets, and none was named";
+            let message = "no subnet was named";
             return Err(CliError::new(message, "Add --netuid, as in --netuid 64.").exit_code(EXIT_USAGE));
         }
         (false, _) => {

@@ -92,7 +92,7 @@ enum Command {
         /// A command line for the shell
         command: String,
     },
-    /// Run one node from its directory until it is told to stop
+    /// Run one node from its directory until it is stopped
     Node(NodeCommand),
 }
 

@@ -21,7 +21,10 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global, proto, telemetry::last_lines};
-use tokio::{signal::ctrl_c, time::sleep, time::timeout};
+use tokio::{
+    signal::ctrl_c,
+    time::{sleep, timeout},
+};
 
 /// A node on this computer accepts a connection immediately, or not at all.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
@@ -322,7 +325,7 @@ fn resident_bytes(neuron: &NeuronRecord) -> u64 {
 /// Why no blocks are made, or only on request.
 pub(super) fn standstill(reach: Option<Quorum>, productions: &Productions) -> String {
     let reach = reach.filter(|reach| !reach.suffices());
-    let missing = reach.map(|reach| format!("blocks stand still: {reach}\n"));
+    let missing = reach.map(|reach| format!("no quorum: {reach}\n"));
     let manual = productions.sentence().map(|sentence| sentence + "\n");
     missing.into_iter().chain(manual).collect()
 }
@@ -476,7 +479,7 @@ pub(super) mod tests {
         assert_eq!(found("quiet-f", vec![up("loud-owl"), up("quiet-falcon")]), Ok("quiet-falcon".into()));
         assert_eq!(found("dev", vec![up("dev"), up("dev-2")]), Ok("dev".into()));
         let only_one = only(vec![up("a"), record("b", 1)], "").map(|record| record.id);
-        assert_eq!(only_one, Err(vec!["a".into(), "b".into()]), "nothing is removed that was not named");
+        assert_eq!(only_one, Err(vec!["a".into(), "b".into()]), "only a named network is removed");
     }
 
     #[test]

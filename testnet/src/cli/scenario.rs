@@ -12,7 +12,7 @@ use files::{Source, cannot_write, sources};
 use serde_json::{Value, json};
 use std::{fs, io::Write, path::PathBuf, process::ExitCode, time::Instant};
 use taonet_simulator::scenario::{
-    Checked, LIBRARY, Layer, Report, ScenarioError, broken, bundled,
+    BackendKind, Checked, LIBRARY, Report, ScenarioError, broken, bundled,
     read::{of_change, read},
     report::{Case, junit},
     run::{CheckResult, distinct},
@@ -53,7 +53,7 @@ struct Run {
     /// The backend, instead of the one in the file: sim (one chain in this process), cluster (many replicas over a
     /// simulated network) or processes (real nodes)
     #[arg(long, value_name = "BACKEND", value_parser = layer)]
-    on: Option<Layer>,
+    on: Option<BackendKind>,
     /// The seed, instead of the one in the file
     #[arg(long)]
     seed: Option<u64>,
@@ -71,7 +71,7 @@ struct Run {
     bundle: PathBuf,
 }
 
-fn layer(name: &str) -> Result<Layer, serde_json::Error> {
+fn layer(name: &str) -> Result<BackendKind, serde_json::Error> {
     serde_json::from_value(name.into())
 }
 
@@ -90,9 +90,9 @@ fn list(output: Output) -> ExitCode {
     let all = LIBRARY.iter().filter_map(|(_, text)| Some(read(text).ok()?.scenario));
     let all: Vec<_> = all.map(|one| (one.name.get_ref().clone(), one.on, one.about)).collect();
     let value =
-        |(name, on, about): &(String, Layer, String)| json!({ "name": name, "on": on, "about": about });
+        |(name, on, about): &(String, BackendKind, String)| json!({ "name": name, "on": on, "about": about });
     output.result(&all.iter().map(value).collect::<Vec<_>>(), || {
-        let line = |(name, on, about): &(String, Layer, String)| {
+        let line = |(name, on, about): &(String, BackendKind, String)| {
             let first_sentence = about.split_inclusive(". ").next().unwrap_or(about).trim();
             format!("{name:<30} {on:<9} {first_sentence}\n")
         };
@@ -313,7 +313,7 @@ mod tests {
                          [fails_if]\npath = \"seed\"\nto = 9\nabout = \"It does not.\"\n";
 
     fn run(folder: &Path, broken: bool, report: PathBuf) -> Run {
-        let file = folder.join("a story.toml");
+        let file = folder.join("a scenario.toml");
         fs::write(&file, VALID).expect("written");
         Run {
             which: vec![file.display().to_string()],
@@ -334,7 +334,7 @@ mod tests {
         let finished = run.execute(&job, &mut Screen::new(true));
         let text = run.summary(&job, &finished);
         assert!(text.contains("hold despite the change: with `seed` set to 9, one must fail"), "{text}");
-        assert!(text.contains("a story.toml' --on sim --seed 9 --broken\n"), "{text}");
+        assert!(text.contains("a scenario.toml' --on sim --seed 9 --broken\n"), "{text}");
         run.write_files(&job, &finished).expect("written");
         let left = |name| fs::read_to_string(folder.path().join("bundle/true").join(name)).expect(name);
         assert_eq!(left("scenario.toml"), VALID);
@@ -344,7 +344,7 @@ mod tests {
     #[test]
     fn a_report_that_cannot_be_written_loses_no_verdict() {
         let folder = tempfile::tempdir().expect("a folder");
-        let run = run(folder.path(), false, folder.path().join("a story.toml"));
+        let run = run(folder.path(), false, folder.path().join("a scenario.toml"));
         let verdict = folder.path().join("verdict.xml");
         run.run(Output { json: false, quiet: true }).expect_err("no folder can have the name of the file");
         let verdict = fs::read_to_string(verdict).expect("the verdict is there");

@@ -80,7 +80,7 @@ impl Output {
         }
     }
 
-    /// Prints a note that is also for those who run programs.
+    /// Prints a note, even with `--json`.
     pub(super) fn warn(self, text: impl Display) {
         if !self.quiet {
             let _ = writeln!(io::stderr(), "{text}");

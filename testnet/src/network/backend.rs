@@ -34,7 +34,7 @@ use taonet_simulator::{
     harness::{MinerSetup, RemoteChain, Setup, View, keys, keys::KeyName},
     scenario::{
         Backend, BackendError, Checked, ScenarioError, backend,
-        file::{Action, Layer, Scenario},
+        file::{Action, BackendKind, Scenario},
         validate,
     },
     sim::Link,
@@ -65,7 +65,7 @@ const LOG_BYTES: usize = 1 << 20;
 /// # Errors
 /// The first part of the scenario that the backend cannot run.
 pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
-    if checked.scenario.on == Layer::Processes {
+    if checked.scenario.on == BackendKind::Processes {
         validate::links(checked, |link| {
             link_of(link).check().map_err(|error| format!("{error}, where nodes are processes"))
         })?;
@@ -78,7 +78,7 @@ pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
 /// # Errors
 /// If the backend cannot run the scenario, or the network does not start.
 pub fn start(checked: &Checked) -> Result<Box<dyn Backend>, BackendError> {
-    if checked.scenario.on != Layer::Processes {
+    if checked.scenario.on != BackendKind::Processes {
         return backend::start(checked);
     }
     check(checked).map_err(BackendError::of)?;
@@ -342,8 +342,8 @@ fn tail(log: &Path) -> String {
 }
 
 impl Backend for ProcessBackend {
-    fn layer(&self) -> Layer {
-        Layer::Processes
+    fn layer(&self) -> BackendKind {
+        BackendKind::Processes
     }
 
     fn setup(&self) -> &Setup {

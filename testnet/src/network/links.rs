@@ -61,10 +61,10 @@ impl Faults {
         let accounts = accounts(record)?;
         let mut faults = Faults::default();
         for (from, node) in record.nodes.iter().enumerate() {
-            let conditions = links::load(&node.dir, &genesis).map_err(io::Error::other)?;
-            faults.seed = faults.seed.max(conditions.seed);
+            let link_faults = links::load(&node.dir, &genesis).map_err(io::Error::other)?;
+            faults.seed = faults.seed.max(link_faults.seed);
             for (to, peer) in accounts.iter().enumerate() {
-                faults.set(from, to, conditions.link(peer));
+                faults.set(from, to, link_faults.link(peer));
             }
         }
         Ok(faults)
@@ -174,10 +174,10 @@ fn accounts(record: &Record) -> io::Result<Vec<AccountId>> {
     record.nodes.iter().map(|node| node.authority.parse().map_err(io::Error::other)).collect()
 }
 
-async fn tell(node: &NodeRecord, conditions: &NodeFaults) -> Result<(), NetworkError> {
+async fn tell(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), NetworkError> {
     let fault =
         |fault: taonet_node::ApiError| NetworkError::of(node, format!("change of its links: {fault}"));
-    node.connect().await.map_err(fault)?.set_links(conditions).await.map_err(fault)
+    node.connect().await.map_err(fault)?.set_links(link_faults).await.map_err(fault)
 }
 
 /// The authorities that the best-connected node reaches, including itself: if they are not a quorum, no node has one.

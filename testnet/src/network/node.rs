@@ -44,7 +44,7 @@ pub struct NetworkError {
     /// The expected and the actual result.
     pub check: String,
     /// Its last log lines.
-    pub last_words: Vec<String>,
+    pub log_tail: Vec<String>,
     /// A special remedy, if there is one.
     pub remedy: Option<String>,
     /// Whether another process uses a port that the node needs: then the network can be planned again.
@@ -54,11 +54,11 @@ pub struct NetworkError {
 impl NetworkError {
     /// A failed check of the process that writes to `log`.
     pub fn new(name: &str, check: impl fmt::Display, log: &Path) -> NetworkError {
-        let last_words = File::open(log).and_then(|mut log| last_lines(&mut log, LOG_LINES));
+        let log_tail = File::open(log).and_then(|mut log| last_lines(&mut log, LOG_LINES));
         NetworkError {
             name: name.to_owned(),
             check: check.to_string(),
-            last_words: last_words.unwrap_or_default(),
+            log_tail: log_tail.unwrap_or_default(),
             ..NetworkError::default()
         }
     }
@@ -83,7 +83,7 @@ impl NetworkError {
 impl fmt::Display for NetworkError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.name, self.check)?;
-        self.last_words.iter().try_for_each(|line| write!(f, "\n    {line}"))
+        self.log_tail.iter().try_for_each(|line| write!(f, "\n    {line}"))
     }
 }
 
@@ -196,10 +196,10 @@ pub async fn connected(nodes: &[Node]) -> Result<(), NetworkError> {
 ///
 /// # Errors
 /// The first node that is late, gone, or has another block.
-pub async fn agree(nodes: &[Node], height: u64, patience: Duration) -> Result<Agreement, NetworkError> {
+pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<Agreement, NetworkError> {
     let mut agreement: Option<Agreement> = None;
     for node in nodes {
-        let block = block_of(node, height, patience).await?;
+        let block = block_of(node, height, time_limit).await?;
         let seen = Agreement { height, hash: block.hash, state_root: block.state_root };
         match &agreement {
             None => agreement = Some(seen),
@@ -216,14 +216,14 @@ pub async fn agree(nodes: &[Node], height: u64, patience: Duration) -> Result<Ag
     agreement.ok_or_else(|| NetworkError::of_system("no nodes", &ErrorKind::NotFound.into()))
 }
 
-async fn block_of(node: &Node, height: u64, patience: Duration) -> Result<Block, NetworkError> {
+async fn block_of(node: &Node, height: u64, time_limit: Duration) -> Result<Block, NetworkError> {
     let failed =
         |fault: ApiError| NetworkError::of(&node.record, format!("request for block {height}: {fault}"));
-    match timeout(patience, node.client.wait_for_height(height)).await {
+    match timeout(time_limit, node.client.wait_for_height(height)).await {
         Ok(result) => result.map_err(failed)?,
         Err(_) => {
             let at = node.client.status().await.map_or(0, |status| status.height);
-            let check = format!("block {height} expected within {patience:?}, it is at block {at}");
+            let check = format!("block {height} expected within {time_limit:?}, it is at block {at}");
             return Err(NetworkError::of(&node.record, check));
         }
     };

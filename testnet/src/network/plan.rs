@@ -48,7 +48,7 @@ impl Preset {
     }
 }
 
-/// What stands for the preset in the record of a fork.
+/// The name of the preset in the record of a fork.
 pub(super) const FORK: &str = "fork";
 
 /// The options of a new network. The default is a development network of four nodes and eight built-in neurons.

@@ -129,10 +129,10 @@ impl Running {
         }
         // Tests wait for block 1 of a localnet, which may come twelve seconds before the next.
         let blocks = if options.preset == Preset::Localnet { 1 } else { node::HEIGHT };
-        let patience = node::TIMEOUT + Duration::from_millis(2 * blocks * network.record.slot_ms);
+        let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * network.record.slot_ms);
         let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;
         screen.status(&format!(" waiting for block {first} on every node"));
-        network.agreement = node::agree(&network.nodes, first, patience).await?;
+        network.agreement = node::agree(&network.nodes, first, time_limit).await?;
         let all = network.nodes.len();
         let root = network.agreement.state_root.get(..4).unwrap_or_default();
         let height = network.agreement.height;

@@ -7,8 +7,8 @@
 //! 2. The keys of a neuron are ed25519, with which `taonet` and the programs that use [`super::running`]'s variables
 //!    sign. A program of the SDK gets the sr25519 keys of the same URIs instead: `Axon` and `Dendrite` accept no
 //!    others, and older releases have no others. The genesis registers the keys that the program has.
-//! 3. A program is one of the SDK if the description says so (`sdk = true`). If it says nothing, it is one if its
-//!    command names a Python file that imports `bittensor`.
+//! 3. A program uses the SDK if its description has `sdk = true`. Without that setting, it uses the SDK if its command
+//!    names a Python file that imports `bittensor`.
 //! 4. The SDK derives other keys from `//Alice` than `taonet`: sr25519 ones. Their accounts have the same balances.
 //!
 //! In a scenario all neurons keep their ed25519 keys, because the scenario knows its neurons by them.

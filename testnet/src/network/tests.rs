@@ -54,7 +54,7 @@ fn record(rpc: &str) -> Record {
 }
 
 #[tokio::test]
-async fn a_stranger_is_not_taken_for_a_node_that_has_ended() {
+async fn another_listener_is_not_mistaken_for_a_stopped_node() {
     let (_listener, address) = stranger().await;
     let failure = connect(&record(&address).nodes[0]).await.err().expect("it does not run");
     assert_eq!(failure.check, "the process ended before it answered");
@@ -79,7 +79,7 @@ async fn a_node_whose_port_was_taken_says_so_by_its_exit_code() {
 }
 
 #[tokio::test]
-async fn a_node_is_not_started_where_a_stranger_answers() {
+async fn a_node_is_not_started_on_a_port_that_is_in_use() {
     let (_listener, address) = stranger().await;
     let mut network = record(&address);
     let failure = restart(&mut network, 0).await.err().expect("its place is taken");
@@ -105,7 +105,7 @@ fn a_process_belongs_to_the_folder_whose_log_it_writes() {
 }
 
 #[test]
-fn the_exit_code_of_what_was_started_here_is_known() {
+fn the_exit_code_of_a_child_process_is_known() {
     let folder = tempfile::tempdir().expect("a folder");
     let process = shell("exit 75", &folder.path().join("log"));
     assert!({
@@ -117,7 +117,7 @@ fn the_exit_code_of_what_was_started_here_is_known() {
 }
 
 #[test]
-fn a_number_that_was_used_again_is_not_signalled() {
+fn a_reused_process_id_is_not_signalled() {
     let folder = tempfile::tempdir().expect("a folder");
     let process = shell("exec tail -f /dev/null", &folder.path().join("log"));
     let before = Process { started: process.started - 1, ..process };
@@ -139,7 +139,7 @@ fn folder(record: &Record) -> TempDir {
 }
 
 #[test]
-fn a_record_means_the_folder_it_is_read_from() {
+fn a_record_belongs_to_the_folder_it_is_read_from() {
     let mut planned = record("http://127.0.0.1:1");
     planned.binary = "x.sh".into();
     let folder = folder(&planned);
@@ -151,7 +151,7 @@ fn a_record_means_the_folder_it_is_read_from() {
 }
 
 #[test]
-fn a_process_that_a_record_names_is_not_the_networks_for_that() {
+fn a_record_cannot_claim_a_foreign_process() {
     let folder_of_others = tempfile::tempdir().expect("a folder");
     let log = folder_of_others.path().join("log");
     let stranger = Process::start(Command::new("tail").args(["-f", "/dev/null"]), &log).expect("it runs");
@@ -233,7 +233,7 @@ fn a_description_gives_each_neuron_its_key_subnet_and_work() {
 }
 
 #[test]
-fn a_program_of_ones_own_may_work_by_any_method() {
+fn a_custom_program_may_use_any_method() {
     let mut own = setup(vec![tour("magic")]);
     own.subnets[0].miners[0].command = Some("python miner.py".into());
     let all = of_setup(&own, false).expect("its method is its own affair");
@@ -329,7 +329,7 @@ fn the_development_network_has_three_validators_and_a_miner_for_each_method() {
 }
 
 #[test]
-fn only_what_the_folder_is_to_blame_for_is_blamed_on_it() {
+fn only_folder_errors_mention_the_folder() {
     let home = Home::find();
     let blames = |kind: io::ErrorKind| planning_error(&home, &kind.into());
     let folder = blames(io::ErrorKind::PermissionDenied).remedy.expect("something to do");
@@ -373,7 +373,7 @@ fn a_slow_link_stays_slow_through_a_partition() {
 }
 
 #[test]
-fn each_node_gets_its_own_share() {
+fn each_node_gets_only_its_own_link_faults() {
     let accounts: Vec<AccountId> = (0..3).map(|n| AccountId([n; 32])).collect();
     let mut faults = Faults::uniform(5, 3, &Change::default());
     faults.change(0, 1, &SLOW);
@@ -384,7 +384,7 @@ fn each_node_gets_its_own_share() {
 }
 
 #[test]
-fn the_sentence_counts_authorities_or_weighs_their_power() {
+fn the_quorum_message_counts_authorities_or_power() {
     let quorum = |authorities, power| Quorum { authorities, all_authorities: 4, power, all_power: 4 };
     assert_eq!(quorum(2, 2).to_string(), "2 of 4 authorities reachable, 3 needed");
     assert!(!quorum(2, 2).suffices() && quorum(3, 3).suffices());
@@ -405,7 +405,7 @@ fn say(all: &[Production]) -> Productions {
 }
 
 #[test]
-fn held_blocks_are_said_with_the_way_to_get_one() {
+fn a_paused_network_says_how_to_make_a_block() {
     let sentence = |all: &[Production]| say(all).sentence();
     assert_eq!(sentence(&[]), None, "nobody knows");
     assert_eq!(sentence(&[Production::Interval; 2]), None);
@@ -416,7 +416,7 @@ fn held_blocks_are_said_with_the_way_to_get_one() {
 }
 
 #[test]
-fn one_node_that_deviates_is_named_and_nothing_is_common() {
+fn a_node_that_differs_is_named() {
     let all = say(&[Production::Interval, Production::Manual]);
     assert!(all.is_held() && all.common().is_none());
     let sentence = all.sentence().expect("they differ");
@@ -424,7 +424,7 @@ fn one_node_that_deviates_is_named_and_nothing_is_common() {
 }
 
 #[test]
-fn a_node_that_takes_no_part_is_named_with_the_way_back() {
+fn an_absent_node_is_named_with_a_remedy() {
     let absent = |name: &str, state| Absent { name: name.to_owned(), state };
     let all =
         [absent("n0", NodeState::Ended), absent("n2", NodeState::Paused), absent("n3", NodeState::Running)];

@@ -79,7 +79,7 @@ impl Productions {
         self.0.iter().any(|(_, production)| *production != Production::Interval)
     }
 
-    /// Why no block comes by itself, and how to get one; `None` if blocks come.
+    /// Why blocks are not made automatically, and how to get one; `None` if they are.
     pub fn sentence(&self) -> Option<String> {
         let how = match self.common() {
             _ if !self.is_held() => return None,
@@ -187,7 +187,7 @@ impl TimeControl {
         Ok(all)
     }
 
-    /// Sets the production mode of all nodes; if one is absent, of none (rule 5).
+    /// Sets the production mode of all nodes. If one is absent, nothing changes (rule 5).
     pub async fn produce_everywhere(&self, production: Production) -> Result<(), ApiError> {
         self.need_all()?;
         self.produce(production, 0).await.map(drop)
@@ -215,7 +215,7 @@ impl TimeControl {
         self.produce(Production::Manual, height).await?;
         // After interrupted mining, nodes may be thousands of blocks behind.
         let lowest = held.iter().map(|control| control.height).min().unwrap_or(height);
-        self.gather(height, TimeControl::patience(height - lowest), |_| {}).await?;
+        self.gather(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
         self.produce(Production::Manual, 0).await?;
         Ok(height)
     }
@@ -253,10 +253,10 @@ impl TimeControl {
     pub async fn gather(
         &self,
         height: u64,
-        patience: Duration,
+        time_limit: Duration,
         mut progress: impl FnMut(u64),
     ) -> Result<(), ApiError> {
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + time_limit;
         loop {
             let mut slowest = (u64::MAX, "");
             for node in &self.nodes {
@@ -268,7 +268,7 @@ impl TimeControl {
             }
             progress(lowest);
             if Instant::now() > deadline {
-                return Err(late(name, height, lowest, patience));
+                return Err(late(name, height, lowest, time_limit));
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -293,7 +293,7 @@ impl TimeControl {
     }
 
     /// How long the other nodes may take to fetch this number of mined blocks.
-    pub fn patience(blocks: u64) -> Duration {
+    pub fn time_limit(blocks: u64) -> Duration {
         SYNC_TIMEOUT + Duration::from_secs(blocks / SLOWEST_SYNC)
     }
 
@@ -411,8 +411,8 @@ fn disagreement(sentence: impl fmt::Display) -> ApiError {
     ApiError::new(Code::Internal, "Disagreement", sentence, remedy)
 }
 
-fn late(name: &str, height: u64, at: u64, patience: Duration) -> ApiError {
-    let sentence = format!("{name} is at block {at} and not at {height} after {patience:?}");
+fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
+    let sentence = format!("{name} is at block {at} and not at {height} after {time_limit:?}");
     ApiError::new(Code::Internal, "NodeLate", sentence, "See `taonet status` and `taonet logs`.")
 }
 

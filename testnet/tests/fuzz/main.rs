@@ -1,9 +1,9 @@
-//! Files that people write, damaged: every reader takes them or says what is wrong, and none panics.
+//! Damaged input files: every parser accepts them or returns an error, and none panics.
 //!
 //! Rules:
-//! 1. The good files are those that come with the program, so that damage reaches every corner of their language.
-//! 2. What a reader took is a value like any other: it is written and read back, and what is done next with it
-//!    (a genesis, a broken copy, the run of a vector) ends with a result or a sentence.
+//! 1. The bundled files are the starting points, so the mutations cover their whole syntax.
+//! 2. An accepted value survives writing and reading. Its next use, such as building a genesis, gives a result or an
+//!    error.
 
 #[path = "../../../chain/tests/fuzz/engine.rs"]
 mod engine;
@@ -35,7 +35,7 @@ const WORDS: [&str; 14] = [
     "\n\n[[act]]\n",
 ];
 
-/// Elements of each list of a file of vectors that are kept: damage must not be lost among thousands of good cases.
+/// The number of cases that are kept of each list of vectors, so that a mutation is not lost among thousands.
 const KEPT: usize = 2;
 
 #[test]

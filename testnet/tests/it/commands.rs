@@ -1,4 +1,4 @@
-//! A user's story over a living network, told in the words of the command line: what is said, and what is seen after.
+//! Runs commands against a running network and checks their effects.
 //!
 //! Explanations of a network of real processes agree with its receipts, balances and totals.
 
@@ -10,25 +10,25 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// A network, and somebody who talks to it.
-struct Story {
+/// A network and its user.
+struct User {
     home: Home,
     rpc: String,
 }
 
-impl Story {
-    fn begin() -> Story {
+impl User {
+    fn begin() -> User {
         let home = Home::new();
         let network = home.up(&["--nodes", "1"]);
         let rpc = text(&nodes(&network)[0], "rpc").to_owned();
-        Story { home, rpc }
+        User { home, rpc }
     }
 
     fn words<'w>(&'w self, words: &'w str) -> Vec<&'w str> {
         ["--json", "--rpc", &self.rpc].into_iter().chain(words.split(' ')).collect()
     }
 
-    /// Runs a command, which must succeed, and returns what it says.
+    /// Runs a command, which must succeed, and returns its output.
     fn says(&self, words: &str) -> Value {
         self.home.json(&self.words(words))
     }
@@ -62,47 +62,47 @@ impl Story {
 
 #[test]
 fn stake_is_moved_and_locked() {
-    let story = Story::begin();
-    story.says("stake add -k //Bob -u 1 -H //val-a --amount 20");
-    assert!(story.staked("//Bob", "//val-a") > 0, "stake was bought");
+    let user = User::begin();
+    user.says("stake add -k //Bob -u 1 -H //val-a --amount 20");
+    assert!(user.staked("//Bob", "//val-a") > 0, "stake was bought");
     let moves =
         "stake move -k //Bob --origin-hotkey //val-a --dest-hotkey //val-b --origin-netuid 1 --amount 2";
-    assert!(number(&story.says(&format!("{moves} --dry-run")), "fee") > 0);
-    assert_eq!(story.staked("//Bob", "//val-b"), 0, "a dry run changes nothing");
-    story.says(moves);
-    assert!(story.staked("//Bob", "//val-b") > 0, "stake was moved");
+    assert!(number(&user.says(&format!("{moves} --dry-run")), "fee") > 0);
+    assert_eq!(user.staked("//Bob", "//val-b"), 0, "a dry run changes nothing");
+    user.says(moves);
+    assert!(user.staked("//Bob", "//val-b") > 0, "stake was moved");
 
-    story.says("lock add 1 -k //Bob -H //val-a --amount 1");
-    story.says("lock mode perpetual -u 1 -k //Bob");
-    let locks = story.says("lock show //Bob")["locks"].clone();
-    assert_eq!(locks[0]["hotkey"], story.address("//val-a").as_str());
+    user.says("lock add 1 -k //Bob -H //val-a --amount 1");
+    user.says("lock mode perpetual -u 1 -k //Bob");
+    let locks = user.says("lock show //Bob")["locks"].clone();
+    assert_eq!(locks[0]["hotkey"], user.address("//val-a").as_str());
     assert_eq!(locks[0]["perpetual"], true);
     // It had decayed for a block or two.
     assert!((999_000_000..=1_000_000_000).contains(&number(&locks[0], "mass")), "{locks}");
-    assert_eq!(story.says("lock list 1")["locks"][0]["coldkey"], story.address("//Bob").as_str());
+    assert_eq!(user.says("lock list 1")["locks"][0]["coldkey"], user.address("//Bob").as_str());
 }
 
 #[test]
 fn a_validator_lowers_its_take_lends_stake_and_claims_dividends() {
-    let story = Story::begin();
-    let val_a = |story: &Story| story.says("query hotkey //val-a --netuid 1");
-    story.says("root set-take -k //Alice -H //val-a --take 9%");
-    assert_eq!(val_a(&story)["take"], 5_898);
-    assert_eq!(story.refused("root set-take -k //Bob -H //val-a --take 8%"), "NonAssociatedColdKey");
+    let user = User::begin();
+    let val_a = |user: &User| user.says("query hotkey //val-a --netuid 1");
+    user.says("root set-take -k //Alice -H //val-a --take 9%");
+    assert_eq!(val_a(&user)["take"], 5_898);
+    assert_eq!(user.refused("root set-take -k //Bob -H //val-a --take 8%"), "NonAssociatedColdKey");
 
-    story.says("stake child set 1 -k //Alice -H //val-a --children //m1 --proportions 25%");
-    let children = &val_a(&story)["subnets"][0];
+    user.says("stake child set 1 -k //Alice -H //val-a --children //m1 --proportions 25%");
+    let children = &val_a(&user)["subnets"][0];
     let asked =
         if children["pending"].is_null() { &children["children"] } else { &children["pending"]["children"] };
-    assert_eq!(asked[0]["hotkey"], story.address("//m1").as_str());
+    assert_eq!(asked[0]["hotkey"], user.address("//m1").as_str());
     assert_eq!(asked[0]["proportion"], u64::MAX / 4);
 
-    story.waits_for_an_epoch();
-    assert_eq!(story.says("root claims //Alice")["claim_type"], "swap");
-    story.says("root set-claim-type keep --netuids 1 -k //Alice");
-    let claims = story.says("root claims //Alice");
+    user.waits_for_an_epoch();
+    assert_eq!(user.says("root claims //Alice")["claim_type"], "swap");
+    user.says("root set-claim-type keep --netuids 1 -k //Alice");
+    let claims = user.says("root claims //Alice");
     assert_eq!((&claims["claim_type"], &claims["keep_netuids"]), (&json!("keep"), &json!([1])));
-    let claimed = story.says("root claim --netuids 1 -k //Alice");
+    let claimed = user.says("root claim --netuids 1 -k //Alice");
     let names: Vec<&str> =
         claimed["events"].as_array().expect("events").iter().map(|event| text(event, "name")).collect();
     assert!(names.contains(&"RootClaimed"), "{names:?}");
@@ -110,39 +110,39 @@ fn a_validator_lowers_its_take_lends_stake_and_claims_dividends() {
 
 #[test]
 fn a_validator_hides_its_weights_and_reveals_them() {
-    let story = Story::begin();
-    let kept = || fs::read_dir(story.home.0.path().join("commits")).map_or(0, Iterator::count);
-    let open = story.home.taonet(&story.words("weights commit 1 -k //val-a --uids 3 --weights 1"));
-    let said = String::from_utf8_lossy(&open.stdout);
-    assert!(said.contains("taonet hparams set commit_reveal_enabled true --netuid 1"), "{said}");
-    story.says("hparams set commit_reveal_enabled true --netuid 1 -k //Alice");
-    story.refused("weights commit 1 -k //stranger --uids 3 --weights 1");
+    let user = User::begin();
+    let kept = || fs::read_dir(user.home.0.path().join("commits")).map_or(0, Iterator::count);
+    let open = user.home.taonet(&user.words("weights commit 1 -k //val-a --uids 3 --weights 1"));
+    let printed = String::from_utf8_lossy(&open.stdout);
+    assert!(printed.contains("taonet hparams set commit_reveal_enabled true --netuid 1"), "{printed}");
+    user.says("hparams set commit_reveal_enabled true --netuid 1 -k //Alice");
+    user.refused("weights commit 1 -k //stranger --uids 3 --weights 1");
     assert_eq!(kept(), 0, "no salt of a commit that was refused");
-    story.says("subnets register 1 -k //Bob -H //story");
-    let uid = number(&story.says("query hotkey //story --netuid 1")["subnets"][0], "uid");
-    assert_eq!(story.refused("weights reveal 1 -k //story"), "NoWeightsCommitFound");
-    story.waits_for_an_epoch();
-    story.says(&format!("weights commit 1 -k //story --uids {uid} --weights 1"));
+    user.says("subnets register 1 -k //Bob -H //story");
+    let uid = number(&user.says("query hotkey //story --netuid 1")["subnets"][0], "uid");
+    assert_eq!(user.refused("weights reveal 1 -k //story"), "NoWeightsCommitFound");
+    user.waits_for_an_epoch();
+    user.says(&format!("weights commit 1 -k //story --uids {uid} --weights 1"));
     assert_eq!(kept(), 1);
-    let commits = story.says("weights commits 1 -H //story");
+    let commits = user.says("weights commits 1 -H //story");
     assert_eq!(commits["by_hash"].as_array().expect("commits").len(), 1);
-    assert_eq!(story.refused("weights reveal 1 -k //story"), "RevealTooEarly");
+    assert_eq!(user.refused("weights reveal 1 -k //story"), "RevealTooEarly");
 
-    story.waits_for_an_epoch();
-    story.says("weights reveal 1 -k //story");
-    let row = &story.says(&format!("weights show 1 --uid {uid}"))["rows"][0];
+    user.waits_for_an_epoch();
+    user.says("weights reveal 1 -k //story");
+    let row = &user.says(&format!("weights show 1 --uid {uid}"))["rows"][0];
     assert_eq!((&row["uids"], &row["values"]), (&json!([uid]), &json!([65_535])));
-    let hidden = story.says("weights commits 1 -H //story");
+    let hidden = user.says("weights commits 1 -H //story");
     assert!(hidden["by_hash"].as_array().expect("commits").is_empty());
 }
 
 #[test]
 fn a_stream_ends_when_nobody_reads_it_any_more() {
-    let story = Story::begin();
-    // Nothing of this name ever happens, so nothing is written either.
+    let user = User::begin();
+    // No event has this name, so the command prints nothing.
     for words in ["query events --name Nothing", "logs -f"] {
         let mut command = Command::new(TAONET);
-        command.args(words.split(' ')).env("TAONET_HOME", story.home.0.path()).stdin(Stdio::null());
+        command.args(words.split(' ')).env("TAONET_HOME", user.home.0.path()).stdin(Stdio::null());
         let mut stream = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("taonet runs");
         drop(stream.stdout.take());
         let ended = stream.wait_with_output().expect("it ends");
@@ -152,16 +152,14 @@ fn a_stream_ends_when_nobody_reads_it_any_more() {
 
 #[test]
 fn work_registers_a_hotkey_and_can_be_stopped() {
-    let story = Story::begin();
-    assert_eq!(story.refused("subnets register-pow 1 -k //worker"), "WorkDoesNotPay");
-    story.says("hparams set pow_registration true -k //Alice");
-    story.says("hparams set registration_rule interval --netuid 1 -k //Alice");
-    story.says("hparams set difficulty 1000000000000000000 --netuid 1 -k //Alice");
+    let user = User::begin();
+    assert_eq!(user.refused("subnets register-pow 1 -k //worker"), "WorkDoesNotPay");
+    user.says("hparams set pow_registration true -k //Alice");
+    user.says("hparams set registration_rule interval --netuid 1 -k //Alice");
+    user.says("hparams set difficulty 1000000000000000000 --netuid 1 -k //Alice");
 
     let mut command = Command::new(TAONET);
-    command
-        .args(["--rpc", &story.rpc, "subnets", "register-pow", "1", "-k", "//worker"])
-        .stdin(Stdio::null());
+    command.args(["--rpc", &user.rpc, "subnets", "register-pow", "1", "-k", "//worker"]).stdin(Stdio::null());
     let mut working = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("taonet runs");
     let mut progress = String::new();
     let talk = working.stderr.take().expect("piped");
@@ -169,12 +167,12 @@ fn work_registers_a_hotkey_and_can_be_stopped() {
     assert!(progress.contains("hashes a second") && progress.contains("are expected"), "{progress}");
     interrupt(&working);
     assert_eq!(working.wait().expect("it ends").code(), Some(130));
-    assert_eq!(number(&story.says("wallet balance //worker"), "nonce"), 0, "nothing was sent");
+    assert_eq!(number(&user.says("wallet balance //worker"), "nonce"), 0, "nothing was sent");
 
-    story.says("hparams set difficulty 1000 --netuid 1 -k //Alice");
-    story.says("subnets register-pow 1 -k //worker --coldkey //Bob --threads 2");
-    let worker = story.says("query hotkey //worker --netuid 1");
-    assert_eq!(worker["owner"], story.address("//Bob").as_str());
+    user.says("hparams set difficulty 1000 --netuid 1 -k //Alice");
+    user.says("subnets register-pow 1 -k //worker --coldkey //Bob --threads 2");
+    let worker = user.says("query hotkey //worker --netuid 1");
+    assert_eq!(worker["owner"], user.address("//Bob").as_str());
     assert!(worker["subnets"][0]["uid"].is_u64());
 }
 
@@ -184,7 +182,7 @@ fn sum(list: &Value, field: &str) -> u64 {
 }
 
 #[test]
-fn a_living_network_explains_itself_to_the_last_rao() {
+fn explanations_of_a_running_network_are_exact() {
     let home = Home::new();
     let network = home.up(&["--nodes", "2"]);
     let rpc = text(&network["nodes"][0], "rpc").to_owned();
@@ -202,7 +200,7 @@ fn a_living_network_explains_itself_to_the_last_rao() {
     assert_eq!(sum(&epoch["payments"], "amount") + number(sums, "dust"), pending);
     assert!(number(&epoch, "entries_checked") > 10);
 
-    // What the chain itself told when it paid.
+    // The chain's own events about the payment.
     let block = ask(&["query", "block", "40"]);
     let events = block["events"].as_array().expect("events");
     let told = events.iter().find(|event| event["name"] == "IncentiveAlphaEmittedToMiners");

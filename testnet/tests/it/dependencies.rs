@@ -6,7 +6,7 @@
 //! 3. Only the crates that [`USERS`] names depend on a heavy dependency directly. The pure crates do not reach it at
 //!    all.
 //! 4. The simulator reaches only the pure crates.
-//! 5. A package is built in one version, but for what [`DUPLICATES`] lists: others' trees disagree there.
+//! 5. Each package is built in one version, except those in [`DUPLICATES`].
 //! 6. The tests use every package of the program with the same features, so that it compiles once.
 
 use serde_json::Value;

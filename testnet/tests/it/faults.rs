@@ -2,8 +2,8 @@
 //! in a random sequence.
 //!
 //! Each ends with the checks of the simulator: every node has the same block and state root at every height that all
-//! have, no block accuses anybody of voting twice, and the network goes on. Nothing sleeps: a side of a partition that
-//! goes on is the clock for the side that does not.
+//! have, no block accuses anybody of voting twice, and the network goes on. No test sleeps: the blocks of the majority
+//! measure how long the minority has been stopped.
 
 use crate::home::TAONET;
 use std::{collections::BTreeSet, time::Duration};
@@ -20,21 +20,21 @@ use tempfile::TempDir;
 use tokio::time::timeout;
 
 /// How long anything may take; many times what a busy computer needs.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A network of four nodes without neurons.
-struct Rig {
+struct Fixture {
     network: Running,
     faults: Faults,
     _home: TempDir,
 }
 
-impl Rig {
-    async fn start() -> Rig {
+impl Fixture {
+    async fn start() -> Fixture {
         let home = TempDir::new().expect("a folder");
         let options = Options { bare: true, ..Options::default() }.binary(TAONET);
         let network = Running::start(&Home::at(home.path()), &options).await;
-        Rig {
+        Fixture {
             network: network.unwrap_or_else(|failure| panic!("{failure}")),
             faults: Faults::default(),
             _home: home,
@@ -46,7 +46,7 @@ impl Rig {
     }
 
     async fn height(&self, node: usize) -> u64 {
-        let status = timeout(PATIENCE, self.network.nodes[node].client.status()).await;
+        let status = timeout(TIMEOUT, self.network.nodes[node].client.status()).await;
         status.expect("it answers").expect("it knows").height
     }
 
@@ -62,7 +62,7 @@ impl Rig {
     /// Waits until these nodes have made `blocks` more blocks, the same ones.
     async fn go_on(&self, nodes: &[usize], blocks: u64) {
         let height = self.top(nodes).await + blocks;
-        let agreed = agree(&self.nodes(nodes), height, PATIENCE).await;
+        let agreed = agree(&self.nodes(nodes), height, TIMEOUT).await;
         agreed.unwrap_or_else(|failure| panic!("{failure}"));
     }
 
@@ -122,7 +122,7 @@ impl Rig {
         let mut hashes = Vec::new();
         while (hashes.len() as u64) < height {
             let head: Option<Head> =
-                timeout(PATIENCE, heads.message()).await.expect("in time").expect("a head");
+                timeout(TIMEOUT, heads.message()).await.expect("in time").expect("a head");
             hashes.push(head.expect("the stream goes on").hash);
         }
         hashes
@@ -130,51 +130,51 @@ impl Rig {
 }
 
 #[tokio::test]
-async fn a_killed_and_a_paused_node_hold_up_nobody_and_catch_up() {
-    let mut rig = Rig::start().await;
-    rig.kill(3);
-    rig.go_on(&[0, 1, 2], 3).await;
-    rig.restart(3).await;
-    rig.holds().await;
-    rig.pause(1);
-    rig.go_on(&[0, 2, 3], 3).await;
-    rig.resume(1).await;
-    rig.holds().await;
+async fn killed_and_paused_nodes_delay_nobody_and_catch_up() {
+    let mut fixture = Fixture::start().await;
+    fixture.kill(3);
+    fixture.go_on(&[0, 1, 2], 3).await;
+    fixture.restart(3).await;
+    fixture.holds().await;
+    fixture.pause(1);
+    fixture.go_on(&[0, 2, 3], 3).await;
+    fixture.resume(1).await;
+    fixture.holds().await;
 }
 
 #[tokio::test]
-async fn a_minority_stands_still_while_the_majority_goes_on() {
-    let mut rig = Rig::start().await;
-    rig.partition(&[&[0], &[1, 2, 3]]).await;
-    let cut = rig.height(0).await;
-    rig.go_on(&[1, 2, 3], 6).await;
-    // What was decided when the cable was cut may still have been on its way through the node itself.
-    assert!(rig.height(0).await <= cut + 1, "a node alone has made blocks");
+async fn a_minority_stops_while_the_majority_continues() {
+    let mut fixture = Fixture::start().await;
+    fixture.partition(&[&[0], &[1, 2, 3]]).await;
+    let cut = fixture.height(0).await;
+    fixture.go_on(&[1, 2, 3], 6).await;
+    // The node may still commit a block that was decided just before the cut.
+    assert!(fixture.height(0).await <= cut + 1, "a node alone has made blocks");
     // A node that starts again comes back into its partition.
-    rig.restart(0).await;
-    rig.go_on(&[1, 2, 3], 3).await;
-    assert!(rig.height(0).await <= cut + 1, "the partition was forgotten");
-    rig.heal().await;
-    rig.holds().await;
+    fixture.restart(0).await;
+    fixture.go_on(&[1, 2, 3], 3).await;
+    assert!(fixture.height(0).await <= cut + 1, "the partition was forgotten");
+    fixture.heal().await;
+    fixture.holds().await;
 }
 
 #[tokio::test]
-async fn two_halves_stand_still_and_go_on_when_they_are_healed() {
-    let mut rig = Rig::start().await;
-    rig.partition(&[&[0, 1], &[2, 3]]).await;
-    let cut = rig.top(&[0, 1, 2, 3]).await;
+async fn two_halves_stop_and_continue_after_healing() {
+    let mut fixture = Fixture::start().await;
+    fixture.partition(&[&[0, 1], &[2, 3]]).await;
+    let cut = fixture.top(&[0, 1, 2, 3]).await;
     // Four slots and more pass while two nodes start again.
-    rig.restart(0).await;
-    rig.restart(3).await;
-    assert!(rig.top(&[0, 1, 2, 3]).await <= cut + 1, "a half has made blocks");
-    rig.heal().await;
-    rig.holds().await;
+    fixture.restart(0).await;
+    fixture.restart(3).await;
+    assert!(fixture.top(&[0, 1, 2, 3]).await <= cut + 1, "a half has made blocks");
+    fixture.heal().await;
+    fixture.holds().await;
 }
 
 #[tokio::test]
 async fn slow_and_lossy_links_delay_blocks_and_stop_none() {
-    let mut rig = Rig::start().await;
-    rig.faults.seed = 7;
+    let mut fixture = Fixture::start().await;
+    fixture.faults.seed = 7;
     let slow = Change {
         latency: Some(Duration::from_millis(15)),
         jitter: Some(Duration::from_millis(5)),
@@ -182,67 +182,67 @@ async fn slow_and_lossy_links_delay_blocks_and_stop_none() {
         passage: None,
     };
     for (from, to) in (0..4).flat_map(|from| (0..4).map(move |to| (from, to))) {
-        rig.faults.change(from, to, &slow);
+        fixture.faults.change(from, to, &slow);
     }
-    rig.put_links().await;
-    rig.go_on(&[0, 1, 2, 3], 3).await;
-    // One cable is pulled, and one node only listens: three others still hear each other.
-    rig.faults.change(0, 1, &Change { passage: Some(LinkStatus::Cut), ..Change::default() });
-    rig.put_links().await;
-    rig.go_on(&[0, 1, 2, 3], 2).await;
-    rig.heal().await;
+    fixture.put_links().await;
+    fixture.go_on(&[0, 1, 2, 3], 3).await;
+    // One link is cut and one node is muted; the other three are still connected.
+    fixture.faults.change(0, 1, &Change { passage: Some(LinkStatus::Cut), ..Change::default() });
+    fixture.put_links().await;
+    fixture.go_on(&[0, 1, 2, 3], 2).await;
+    fixture.heal().await;
     for to in 0..3 {
-        rig.faults.change(3, to, &Change { passage: Some(LinkStatus::Mute), ..Change::default() });
+        fixture.faults.change(3, to, &Change { passage: Some(LinkStatus::Mute), ..Change::default() });
     }
-    rig.put_links().await;
-    rig.go_on(&[0, 1, 2], 2).await;
-    rig.heal().await;
-    rig.holds().await;
+    fixture.put_links().await;
+    fixture.go_on(&[0, 1, 2], 2).await;
+    fixture.heal().await;
+    fixture.holds().await;
 }
 
 #[tokio::test]
 async fn a_random_sequence_of_faults_is_survived() {
     let seed = 20_260_214;
     println!("seed {seed}");
-    let (mut rig, mut random) = (Rig::start().await, Random::new(seed));
+    let (mut fixture, mut random) = (Fixture::start().await, Random::new(seed));
     for step in 0..5 {
         let victim = random.below(4) as usize;
         let others: Vec<usize> = (0..4).filter(|node| *node != victim).collect();
         let fault = random.below(5);
         println!("step {step}: fault {fault} of n{victim}");
         match fault {
-            0 => rig.kill(victim),
-            1 => rig.pause(victim),
-            2 => rig.partition(&[&[victim], &others]).await,
-            3 => rig.partition(&[&[victim, others[0]], &others[1..]]).await,
+            0 => fixture.kill(victim),
+            1 => fixture.pause(victim),
+            2 => fixture.partition(&[&[victim], &others]).await,
+            3 => fixture.partition(&[&[victim, others[0]], &others[1..]]).await,
             _ => {
                 let loss = random.between(1_000, 20_000) as u32;
                 let latency = Duration::from_millis(random.between(1, 20));
                 let change = Change { loss_ppm: Some(loss), latency: Some(latency), ..Change::default() };
                 for &other in &others {
-                    rig.faults.change(victim, other, &change);
-                    rig.faults.change(other, victim, &change);
+                    fixture.faults.change(victim, other, &change);
+                    fixture.faults.change(other, victim, &change);
                 }
-                rig.put_links().await;
+                fixture.put_links().await;
             }
         }
         if fault != 3 {
-            rig.go_on(&others, 2).await;
+            fixture.go_on(&others, 2).await;
         }
         match fault {
-            0 => rig.restart(victim).await,
-            1 => rig.resume(victim).await,
-            _ => rig.heal().await,
+            0 => fixture.restart(victim).await,
+            1 => fixture.resume(victim).await,
+            _ => fixture.heal().await,
         }
-        rig.go_on(&[0, 1, 2, 3], 1).await;
+        fixture.go_on(&[0, 1, 2, 3], 1).await;
     }
-    rig.holds().await;
+    fixture.holds().await;
 }
 
 #[tokio::test]
-async fn everything_ends_with_the_value_that_started_it() {
-    let rig = Rig::start().await;
-    let record = rig.network.record.clone();
+async fn dropping_a_network_stops_its_processes() {
+    let fixture = Fixture::start().await;
+    let record = fixture.network.record.clone();
     let alive: BTreeSet<&str> = record
         .nodes
         .iter()
@@ -250,8 +250,8 @@ async fn everything_ends_with_the_value_that_started_it() {
         .map(|node| node.name.as_str())
         .collect();
     assert_eq!(alive, BTreeSet::from(["n0", "n1", "n2", "n3"]));
-    rig.pause(2);
-    drop(rig);
+    fixture.pause(2);
+    drop(fixture);
     assert!(!record.is_running(), "a process is left");
     assert!(!record.dir.exists(), "the folder is left");
 }

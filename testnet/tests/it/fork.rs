@@ -11,7 +11,7 @@ fn on(home: &Home, network: &Value, words: &str) -> Value {
     home.json(&words)
 }
 
-/// The height after which a network stands, and what each neuron of its subnet got in the last epoch.
+/// The height at which a network is paused, and the emission of each neuron in the last epoch.
 fn standing(home: &Home, network: &Value) -> (u64, Vec<[u64; 3]>) {
     let shown = on(home, network, "subnets show 1");
     let neurons = shown["neurons"].as_array().expect("neurons").iter();

@@ -1,4 +1,4 @@
-//! A home folder for the networks of one test, and words that read what the binary prints.
+//! A home folder for the networks of one test, and helpers that parse the output of the binary.
 
 use serde_json::Value;
 use std::{
@@ -15,8 +15,8 @@ pub(crate) const TAONET: &str = env!("CARGO_BIN_EXE_taonet");
 /// A home folder with the networks of one test; what still runs is stopped when the test ends, however it ends.
 pub(crate) struct Home(pub(crate) TempDir);
 
-/// Networks take the port at which the SDK looks for them if it is free. Tests run side by side, and a node could not
-/// come back if another network had taken its port, so here nobody gets it.
+/// Networks take the port at which the SDK looks for them if it is free. Tests run in parallel, and a node cannot
+/// restart if another network has taken its port. So no test network gets that port.
 static SDK_PORT: LazyLock<io::Result<TcpListener>> = LazyLock::new(|| TcpListener::bind("127.0.0.1:9944"));
 
 impl Home {

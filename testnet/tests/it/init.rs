@@ -33,7 +33,7 @@ impl Subnet {
         subnet
     }
 
-    /// Makes the lasting folder like the fresh one.
+    /// Copies the fresh folder to the permanent one.
     fn take_over(&self, fresh: &Path) {
         let wanted = files(fresh);
         for old in files(&self.0).iter().filter(|old| !wanted.contains(old)) {
@@ -52,18 +52,18 @@ impl Subnet {
     fn cargo(&self, words: &[&str]) -> String {
         let mut command = Command::new(env!("CARGO"));
         command.args(words).current_dir(&self.0).env("CARGO_TARGET_DIR", lasting("target"));
-        // The flags of those who test taonet are not those of authors.
+        // An author does not use the compiler flags of this test run.
         command.env_remove("RUSTFLAGS").stdin(Stdio::null());
         let done = command.output().expect("cargo runs");
-        let (said, talk) = (String::from_utf8_lossy(&done.stdout), String::from_utf8_lossy(&done.stderr));
-        assert!(done.status.success(), "cargo {words:?} in {}:\n{said}\n{talk}", self.0.display());
+        let (printed, talk) = (String::from_utf8_lossy(&done.stdout), String::from_utf8_lossy(&done.stderr));
+        assert!(done.status.success(), "cargo {words:?} in {}:\n{printed}\n{talk}", self.0.display());
         assert!(!talk.contains("warning:"), "cargo {words:?}:\n{talk}");
-        said.into_owned()
+        printed.into_owned()
     }
 
     fn passes_its_tests(&self) {
-        let said = self.cargo(&["test", "--offline"]);
-        assert_eq!(said.matches("... ok").count(), 2, "{said}");
+        let printed = self.cargo(&["test", "--offline"]);
+        assert_eq!(printed.matches("... ok").count(), 2, "{printed}");
     }
 
     fn builds_nothing_heavy(&self) {
@@ -135,9 +135,9 @@ fn errors_say_what_to_do() {
     ];
     for (words, because) in table {
         let told = taonet(here, words);
-        let said = String::from_utf8_lossy(&told.stderr);
-        assert_eq!(told.status.code(), Some(1), "{words:?}: {said}");
-        assert!(said.contains(because) && said.contains("try:"), "{words:?}: {said}");
+        let printed = String::from_utf8_lossy(&told.stderr);
+        assert_eq!(told.status.code(), Some(1), "{words:?}: {printed}");
+        assert!(printed.contains(because) && printed.contains("try:"), "{words:?}: {printed}");
     }
     assert_eq!(files(here), [PathBuf::from("full/notes")], "nothing was written");
 }

@@ -1,4 +1,4 @@
-//! The chapter on limits says what the sources say: its tables are made of the constants and their comments.
+//! Checks that the tables in the chapter on limits match the constants and their comments.
 
 use std::{fs, path::Path};
 
@@ -33,7 +33,7 @@ const OTHERS: [&str; 15] = [
     "SHOWN_NAME",
 ];
 
-/// Bounds of people's screens, of a file's own text, and of the economy's rules: no outsider fills anything there.
+/// These folders limit screens, local files and economic rules, which remote input cannot fill.
 const ELSEWHERE: [&str; 4] = ["/cli/", "/store/", "/params/", "/calls/tests"];
 
 fn root() -> &'static Path {
@@ -94,7 +94,7 @@ fn unlinked(text: &str) -> String {
     text.replace("[`", "`").replace("`]", "`")
 }
 
-/// The tables as they must stand on the page.
+/// The expected tables of the page.
 fn tables() -> String {
     let mut page = String::new();
     for (title, dir) in TABLES {

@@ -1,11 +1,11 @@
-//! Real nodes as fast as they can, for a long time: memory and disk stay flat, and an archive keeps everything.
+//! Real nodes under load: all transactions arrive, memory and disk use stay flat, and an archive keeps everything.
 //!
-//! Two nodes with a short history and one with an archive make blocks without a pause between them, in a living
-//! development network: an epoch every 20 blocks. `make soak` runs it with the default history for 100,000 blocks and
-//! prints what it samples; the suite runs the same with shorter ones.
+//! In the soak test, two nodes with a short history and one archive make blocks without a pause. An epoch runs every 20
+//! blocks. `make soak` runs it with the default history for 100,000 blocks and prints what it samples; the suite runs
+//! the same with shorter ones.
 //!
 //! The database grows with its log and its young tables, and shrinks again whenever it merges them: by several MiB in
-//! thousands of blocks. So slopes say something only over many of these rounds.
+//! thousands of blocks. So a slope is meaningful only over many compactions.
 
 use crate::{
     home::{Home, nodes, number, text},
@@ -18,17 +18,17 @@ use taonet_node::{
     store::{BLOCKS_PER_UNDO, DEFAULT_HISTORY},
 };
 
-/// How many blocks to make, if not so few.
+/// The variable that overrides the number of blocks.
 const BLOCKS: &str = "TAONET_SOAK_BLOCKS";
 const FEW: u64 = 500;
 /// A short run has a shorter history than nodes have by default, so that it becomes full as well.
 const BLOCKS_PER_HISTORY: u64 = 25;
-/// How often it is looked at the nodes.
+/// The number of samples.
 const SAMPLES: u64 = 50;
-/// What a node's memory may grow by in a block once history is full, bytes: 50 MB in 100,000 blocks.
+/// The allowed memory growth per block once the history is full, in bytes: 50 MB in 100,000 blocks.
 const GROWTH: f64 = 512.0;
 
-/// What a node takes at a height, bytes.
+/// The bytes that a node uses at a height.
 struct Sample {
     height: u64,
     memory: u64,
@@ -36,13 +36,13 @@ struct Sample {
 }
 
 #[test]
-fn memory_and_disk_stay_flat_and_an_archive_keeps_all() {
+fn soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
     let blocks: u64 = env::var(BLOCKS).map_or(FEW, |text| text.parse().expect("a number of blocks"));
     let history = DEFAULT_HISTORY.min(blocks / BLOCKS_PER_HISTORY);
     let home = Home::new();
     let network = home.up(&["--nodes", "3"]);
     let nodes = nodes(&network);
-    hurry(&network, &nodes, history);
+    reset_without_pause(&network, &nodes, history);
     let mut running: Vec<Restarted> = nodes.iter().map(Restarted::from).collect();
     nodes.iter().zip(&mut running).for_each(|(node, process)| wait_until_it_listens(node, process));
     let mut samples: Vec<Vec<Sample>> = nodes.iter().map(|_| Vec::new()).collect();
@@ -69,7 +69,7 @@ fn memory_and_disk_stay_flat_and_an_archive_keeps_all() {
 }
 
 /// Waits until the archive, the last node, is at `height`, and asserts that it has the newest block of each other node.
-/// That one is asked for because a fast node may have dropped any older block from its short history.
+/// The test uses the newest block because a fast node may have deleted the older ones.
 fn agree_with_archive(home: &Home, nodes: &[Value], height: u64) {
     let archive = nodes.last().expect("a node");
     block(home, archive, height);
@@ -80,9 +80,8 @@ fn agree_with_archive(home: &Home, nodes: &[Value], height: u64) {
     }
 }
 
-/// Ends all processes of a network, and leaves its nodes a new beginning: without a pause between blocks, with a short
-/// history, and with an archive for the last one.
-fn hurry(network: &Value, nodes: &[Value], history: u64) {
+/// Stops a network and resets its nodes: no pause between blocks, a short history, and an archive on the last node.
+fn reset_without_pause(network: &Value, nodes: &[Value], history: u64) {
     nodes.iter().for_each(kill);
     network["neurons"].as_array().expect("neurons").iter().for_each(kill);
     let genesis = Path::new(text(network, "dir")).join("genesis.toml");
@@ -90,7 +89,7 @@ fn hurry(network: &Value, nodes: &[Value], history: u64) {
     for (index, node) in nodes.iter().enumerate() {
         let dir = Path::new(text(node, "dir"));
         fs::remove_dir_all(dir.join("db")).expect("removed");
-        // Nothing was signed on this network, whose genesis is another one.
+        // The genesis is new, so the keys have signed nothing on this network.
         create_never_signed(dir).expect("written");
         let file = dir.join("node.toml");
         edit(&file, "history = 1000", &format!("history = {history}"));
@@ -113,7 +112,7 @@ fn sample(node: &Value, process: &Restarted, height: u64) -> Sample {
     Sample { height, memory: memory << 10, disk: size(&Path::new(text(node, "dir")).join("db")) }
 }
 
-/// The bytes of all files in a folder; files may go while it is looked at.
+/// The total size of the files in a folder; files may disappear meanwhile.
 fn size(dir: &Path) -> u64 {
     let files = fs::read_dir(dir).expect("a folder").filter_map(Result::ok);
     files.filter_map(|file| file.metadata().ok()).map(|data| data.len()).sum()
@@ -166,7 +165,7 @@ fn load(home: &Home, words: &[&str]) -> Value {
 }
 
 #[test]
-fn a_mix_at_a_rate_arrives_as_asked() {
+fn a_mixed_load_arrives_at_the_requested_rate() {
     let home = Home::new();
     home.up(&[]);
     let mix = "transfer=8,stake=1,weights=1";

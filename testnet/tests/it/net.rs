@@ -1,4 +1,4 @@
-//! `taonet net` in the words of the command line, and programs of an author's own.
+//! The commands of `taonet net`, and custom miner programs.
 
 use crate::home::{Home, TAONET, has_python, number, text};
 use serde_json::Value;
@@ -11,13 +11,13 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// A node of what `net --json` prints.
+/// A node in the output of `net --json`.
 fn state(shown: &Value, node: usize) -> String {
     text(&shown["nodes"][node], "state").to_owned()
 }
 
 #[test]
-fn a_network_is_broken_and_mended_by_its_commands() {
+fn commands_inject_and_remove_faults() {
     let home = Home::new();
     home.up(&["--bare"]);
     let cut = home.json(&["--json", "net", "partition", "n0,n1", "/", "n2,n3"]);
@@ -25,7 +25,7 @@ fn a_network_is_broken_and_mended_by_its_commands() {
     assert_eq!((number(&cut["reach"], "authorities"), number(&cut["reach"], "all_authorities")), (2, 4));
     let status = home.taonet(&["status"]);
     let shown = String::from_utf8_lossy(&status.stdout);
-    assert!(shown.contains("blocks stand still: 2 of 4 authorities reachable, 3 needed"), "{shown}");
+    assert!(shown.contains("no quorum: 2 of 4 authorities reachable, 3 needed"), "{shown}");
 
     let healed = home.json(&["--json", "net", "heal"]);
     assert!(text(&healed, "done").starts_with("healed: 4 nodes agree again on block "), "{healed}");
@@ -86,7 +86,7 @@ fn a_node_that_asks_for_a_token_stays_part_of_its_network() {
     let talk = String::from_utf8_lossy(&refused.stderr);
     assert!(refused.status.code() == Some(1) && talk.contains("--token"), "{talk}");
     assert!(ask(&["--token", "0123456789abcdef"]).status.success());
-    // Who can read its folder needs not be told.
+    // A command that can read the node's folder finds the token there.
     let status = home.json(&["--json", "status"]);
     assert_eq!(state(&status, 0), "running", "{status}");
     let cut = home.json(&["--json", "net", "partition", "n0", "/", "n1,n2,n3"]);
@@ -101,7 +101,7 @@ fn neuron<'v>(network: &'v Value, name: &str) -> &'v Value {
     neurons.iter().find(|neuron| neuron["name"] == name).expect("it is there")
 }
 
-/// Whether a process runs; one that has ended but was not collected does not.
+/// Whether a process runs and is not a zombie.
 fn runs(pid: &str) -> bool {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with('Z'))
@@ -111,10 +111,10 @@ fn runs(pid: &str) -> bool {
 const SERVES: &str = "taonet --quiet axon set 1 --ip 127.0.0.1 --port 9 >/dev/null";
 
 #[test]
-fn a_program_of_ones_own_gets_its_settings_and_ends_with_the_network() {
+fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
     let home = Home::new();
     let note = home.0.path().join("note");
-    // What it is told, its address on chain, then a child of its own, then nothing: it would run for ever.
+    // The program prints its settings, publishes its address, starts a child, and then waits forever.
     let own = format!(
         "echo \"$TAONET_RPC|$TAONET_NETUID|$TAONET_KEY_FILE\"; {SERVES}; tail -f /dev/null & \
          echo $$ $! > {0}.new; mv {0}.new {0}; wait",
@@ -156,7 +156,7 @@ fn a_program_of_ones_own_gets_its_settings_and_ends_with_the_network() {
     }
 }
 
-/// The numbers of all processes of a network.
+/// The ids of all processes of a network.
 fn pids(network: &Value) -> Vec<String> {
     let all =
         ["nodes", "neurons"].into_iter().flat_map(|kind| network[kind].as_array().expect("a list").clone());
@@ -164,16 +164,16 @@ fn pids(network: &Value) -> Vec<String> {
 }
 
 #[test]
-fn a_program_that_has_ended_fails_the_network_with_its_exit_code_and_last_words() {
+fn a_program_that_exits_fails_the_network_with_its_exit_code_and_log() {
     let home = Home::new();
     let crashes = "m1=echo out of coffee; exit 3".to_owned();
     let crashes_later = format!("m1={SERVES}; echo out of coffee; exit 3");
     for (way, run) in [(&["-d"][..], &crashes), (&["--until-epoch", "9"][..], &crashes_later)] {
         let failed = home.taonet(&[&["up", "--nodes", "1", "--run", run], way].concat());
-        let said = String::from_utf8_lossy(&failed.stderr);
-        assert_eq!(failed.status.code(), Some(1), "{way:?}: {said}");
+        let printed = String::from_utf8_lossy(&failed.stderr);
+        assert_eq!(failed.status.code(), Some(1), "{way:?}: {printed}");
         for part in ["m1: its program has ended", "out of coffee", "exit status: 3", "correct the program"] {
-            assert!(said.contains(part), "{way:?}: {part} is missing in\n{said}");
+            assert!(printed.contains(part), "{way:?}: {part} is missing in\n{printed}");
         }
     }
     assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "nothing is left");
@@ -201,7 +201,7 @@ fn a_program_for_a_neuron_that_does_not_exist_is_refused() {
     assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "nothing is left");
 }
 
-/// A network that a description makes, with a miner whose program is an author's own.
+/// The description of a network with a custom miner program.
 const SETUP: &str = r#"
 seed = 5
 authorities = 1

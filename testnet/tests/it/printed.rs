@@ -1,15 +1,15 @@
-//! What README and tutorials print works: every command is run as it is printed, in the order of its page.
+//! Runs every command of the README and the tutorials as it is printed, in the order of its page.
 //!
 //! Rules:
 //! 1. A command is a line of a block of `sh`, and code in a sentence or a table that begins with `taonet `. So none can
 //!    be added without being run.
 //! 2. The commands of a page share one home and one folder, which looks like the root of the repository. Each must end
-//!    with exit code 0, or with another one where the line says `# refused`. What goes on until Ctrl-C is watched until
-//!    it has shown something, and gets one.
-//! 3. Lines that build ([`BUILDERS`]) are not run: somebody had to, for this test to be here.
-//! 4. A block of `text` directly below shows what came out: line by line in this order, while others may stand between.
-//!    Numbers, hashes and the name of the network differ from run to run, and so does the width of a column. `…` stands
-//!    for anything.
+//!    with exit code 0, or with another one where the line says `# refused`. A command that runs until Ctrl-C is
+//!    interrupted after it has printed something.
+//! 3. Build commands ([`BUILDERS`]) are skipped, because they ran before this test.
+//! 4. A `text` block directly below is the expected output. Its lines must appear in order, possibly with others in
+//!    between. Numbers, hashes and the name of the network differ from run to run, and so does the width of a column.
+//!    `…` stands for anything.
 
 use crate::home::{Home, TAONET, has_python, interrupt};
 use rustix::process::Signal;
@@ -24,7 +24,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// What compiles and tests this program.
+/// The commands that compile and test this program.
 const BUILDERS: [&str; 3] = ["make", "cargo", "export"];
 
 /// The name by which the pages call their network.
@@ -65,7 +65,7 @@ fn steps(page: &str) -> Vec<Step> {
     steps
 }
 
-/// The commands among the code of sentences and tables. Code may go on in the next line.
+/// The commands among the code of sentences and tables. Code may continue on the next line.
 fn in_sentences(prose: &str) -> Vec<Step> {
     let code = prose.split('`').skip(1).step_by(2).map(|code| code.replace('\n', " "));
     let commands = code.filter(|code| code.starts_with("taonet "));
@@ -127,7 +127,7 @@ fn fits(shown: &str, line: &str) -> bool {
     rest.is_empty()
 }
 
-/// What of the shown lines is still to come.
+/// The expected lines that have not appeared yet.
 struct Expected<'s>(std::slice::Iter<'s, String>, Option<&'s String>);
 
 impl<'s> Expected<'s> {
@@ -147,7 +147,7 @@ impl<'s> Expected<'s> {
     }
 }
 
-/// Somebody who reads a page and types what it says.
+/// Runs the commands of a page.
 struct Reader {
     home: Home,
     here: TempDir,
@@ -166,7 +166,7 @@ impl Reader {
         Reader { home: Home::new(), here, path }
     }
 
-    /// Runs a line with both outputs in one.
+    /// Runs a line and merges its stdout and stderr.
     fn shell(&self, line: &str) -> Command {
         let exec = if is_endless(line) { "exec " } else { "" };
         let mut shell = Command::new("sh");
@@ -178,7 +178,7 @@ impl Reader {
 
     fn takes(&self, step: &Step) {
         let mut expected = Expected::new(&step.shown);
-        let mut said = String::new();
+        let mut printed = String::new();
         for line in &step.lines {
             if BUILDERS.iter().any(|builder| line.starts_with(builder)) {
                 continue;
@@ -194,30 +194,30 @@ impl Reader {
             let done = self.shell(line).output().expect("a shell");
             let text = String::from_utf8_lossy(&done.stdout).into_owned();
             assert_eq!(done.status.success(), !line.contains("# refused"), "{line}: {}\n{text}", done.status);
-            said.push_str(&text);
+            printed.push_str(&text);
         }
-        as_on_the_page(&said).lines().for_each(|line| expected.sees(line));
-        assert_eq!(expected.1, None, "{:?} do not show this, but:\n{said}", step.lines);
+        as_on_the_page(&printed).lines().for_each(|line| expected.sees(line));
+        assert_eq!(expected.1, None, "{:?} do not show this, but:\n{printed}", step.lines);
     }
 
-    /// Watches a command until what is expected was seen, and something at all, and stops it.
+    /// Stops a command once it has printed the expected lines, or any output if none are expected.
     fn watches(&self, line: &str, expected: &mut Expected<'_>) {
         let mut running = self.shell(line).spawn().expect("a shell");
-        let mut said = String::new();
-        // A network is up when it says how its blocks come.
-        let is_up = |said: &str| !line.starts_with("taonet up") || said.contains("\n Blocks ");
+        let mut printed = String::new();
+        // A network is up when it prints its block production mode.
+        let is_up = |printed: &str| !line.starts_with("taonet up") || printed.contains("\n Blocks ");
         for more in BufReader::new(running.stdout.take().expect("piped")).lines() {
-            said.push_str(&more.expect("text"));
-            said.push('\n');
-            expected.sees(as_on_the_page(&said).lines().last().unwrap_or_default());
-            if expected.1.is_none() && is_up(&said) {
+            printed.push_str(&more.expect("text"));
+            printed.push('\n');
+            expected.sees(as_on_the_page(&printed).lines().last().unwrap_or_default());
+            if expected.1.is_none() && is_up(&printed) {
                 break;
             }
         }
-        assert!(expected.1.is_none() && is_up(&said), "{line}: {:?} did not come:\n{said}", expected.1);
+        assert!(expected.1.is_none() && is_up(&printed), "{line}: {:?} did not come:\n{printed}", expected.1);
         interrupt(&running);
         let ended = running.wait().expect("it ends");
-        // What only reads may be stopped before it listens for Ctrl-C.
+        // A read-only command may be stopped before it handles Ctrl-C.
         let is_stopped = !line.starts_with("taonet up") && ended.signal() == Some(Signal::INT.as_raw());
         assert!(ended.success() || is_stopped, "{line}: {ended}");
     }
@@ -232,8 +232,8 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the repository")
 }
 
-/// What was said, with the name of the page's network instead of its own.
-fn as_on_the_page(said: &str) -> String {
+/// The output, with the network's name replaced by the one on the page.
+fn as_on_the_page(printed: &str) -> String {
     let is_part = |part: &str| part.len() > 2 && part.bytes().all(|byte| byte.is_ascii_lowercase());
     let is_id = |word: &&str| match word.split('-').collect::<Vec<_>>()[..] {
         [adjective, animal, number] => {
@@ -242,24 +242,24 @@ fn as_on_the_page(said: &str) -> String {
         }
         _ => false,
     };
-    let mut words = said.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-    let Some(id) = words.find(is_id) else { return said.to_owned() };
+    let mut words = printed.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+    let Some(id) = words.find(is_id) else { return printed.to_owned() };
     let spoken = |id: &str| id.rsplit_once('-').map_or(String::new(), |(name, _)| name.to_owned());
-    said.replace(id, ID).replace(&spoken(id), &spoken(ID))
+    printed.replace(id, ID).replace(&spoken(id), &spoken(ID))
 }
 
 #[test]
-fn the_readme_prints_what_works() {
+fn the_commands_of_the_readme_work() {
     Reader::new().reads("README.md");
 }
 
 #[test]
-fn the_tutorial_on_running_a_network_prints_what_works() {
+fn the_commands_of_the_network_tutorial_work() {
     Reader::new().reads("docs/book/tutorial-run-a-network.md");
 }
 
 #[test]
-fn the_other_tutorials_print_what_works() {
+fn the_commands_of_the_other_tutorials_work() {
     Reader::new().reads("docs/book/tutorial-understand-an-epoch.md");
     Reader::new().reads("docs/book/tutorial-test-your-subnet.md");
     if has_python() {
@@ -286,7 +286,7 @@ fn every_command_of_a_page_is_found() {
 }
 
 #[test]
-fn what_differs_from_run_to_run_fits_and_nothing_else() {
+fn the_comparison_ignores_only_what_differs_between_runs() {
     let table = [
         (
             "n0     running         8 812a944d   7d1712e4       3   72M",

@@ -1,12 +1,12 @@
 //! Scenarios on real nodes, through the command line.
 //!
-//! State roots of bundled scenarios after 1,000 blocks. Whoever changes one of them has changed the rules of the chain:
-//! nodes of the old version would no longer agree with new ones.
+//! The state roots of three bundled scenarios after 1,000 blocks are pinned. A changed root means that the rules of the
+//! chain have changed, so old and new nodes would disagree.
 
 use crate::home::{Home, text};
 use std::{fs, path::Path, process::Output};
 
-/// A node dies and comes back; one neuron is a program of its own, one comes later and changes its method.
+/// A node crashes and restarts. One neuron is a custom program; another joins later and changes its method.
 const SCENARIO: &str = r#"
 schema = 1
 name = "quick"
@@ -112,14 +112,14 @@ fn the_same_network_has_the_same_state_after_a_thousand_blocks() {
     let home = Home::new();
     let bundled = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
     for (name, root) in ROOTS {
-        let story =
+        let scenario =
             fs::read_to_string(bundled.join(name).with_extension("toml")).expect("a bundled scenario");
         let longer = |line: &str| match line.starts_with("until = ") {
             true => "until = { blocks = 1000 }\n".to_owned(),
             false => format!("{line}\n"),
         };
         let file = home.0.path().join("longer.toml");
-        fs::write(&file, story.lines().map(longer).collect::<String>()).expect("written");
+        fs::write(&file, scenario.lines().map(longer).collect::<String>()).expect("written");
         let report = &home.json(&["scenario", "run", &file.display().to_string(), "--json"])[0]["report"];
         assert_eq!((report["height"].as_u64(), text(report, "root")), (Some(1_000), root), "{name}");
     }

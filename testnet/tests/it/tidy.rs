@@ -1,7 +1,7 @@
 //! Style that a machine can check, so that reviewers can look at the rest.
 //!
-//! Rules: every source file opens with module docs; lines, functions and files fit in the head; the pure crates name
-//! nothing impure; nothing is left for later; links in the documents lead somewhere.
+//! Rules: every source file starts with module docs; lines, functions and files are short; the pure crates name nothing
+//! impure; no work is marked as unfinished; links in the documents are valid.
 
 use std::{
     fs,
@@ -75,7 +75,7 @@ fn is_test(path: &str) -> bool {
     ["/tests", "/benches/", "/examples/"].iter().any(|part| path.contains(part))
 }
 
-/// Asserts that nothing was found, naming everything that was.
+/// Asserts that the list is empty, and prints it otherwise.
 fn nothing(rule: &str, found: &[String]) {
     assert!(found.is_empty(), "{rule}:\n  {}", found.join("\n  "));
 }
@@ -101,14 +101,14 @@ fn lines_fit_on_a_screen() {
 }
 
 #[test]
-fn files_fit_in_the_head() {
+fn files_are_short() {
     let long =
         sources().into_iter().filter(|(path, text)| !is_test(path) && text.lines().count() > FILE_LINES);
     nothing("these files are too long", &long.map(|(path, _)| path).collect::<Vec<_>>());
 }
 
 #[test]
-fn functions_fit_in_the_head() {
+fn functions_are_short() {
     let mut long = Vec::new();
     for (path, text) in sources().into_iter().filter(|(path, _)| !is_test(path)) {
         let lines: Vec<&str> = text.lines().collect();

@@ -1,4 +1,4 @@
-//! Time under a developer's control, over whole networks of real processes: RocksDB, libp2p, gRPC, the binary.
+//! The control of time on networks of real processes.
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, text};
 use serde_json::Value;
@@ -11,7 +11,7 @@ use std::{
 };
 use taonet_node::proto::RevertRequest;
 
-/// What every node says of itself: `taonet dev blocks`.
+/// The output of `taonet dev blocks` for every node.
 fn standing(home: &Home) -> Vec<Value> {
     home.json(&["--json", "dev", "blocks"]).as_array().expect("a list").clone()
 }
@@ -24,7 +24,7 @@ fn last(home: &Home) -> (u64, String) {
     (height, hash)
 }
 
-/// Mines and says what came of it.
+/// Mines and returns the result.
 fn mine(home: &Home, blocks: u64) -> Value {
     let mined = home.json(&["--json", "dev", "mine", &blocks.to_string()]);
     assert_eq!(number(&mined, "blocks"), blocks);
@@ -38,13 +38,13 @@ fn balance(home: &Home, account: &str) -> u64 {
 
 fn refused(home: &Home, words: &[&str], because: &str) {
     let output = home.taonet(words);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(1), "{words:?}: {said}");
-    assert!(said.contains(because) && said.contains("try:"), "{words:?}: {said}");
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{words:?}: {printed}");
+    assert!(printed.contains(because) && printed.contains("try:"), "{words:?}: {printed}");
 }
 
 #[test]
-fn a_network_goes_back_to_a_checkpoint_as_often_as_one_likes_and_lives_the_same_again() {
+fn repeated_reverts_to_a_checkpoint_give_the_same_blocks() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "manual"]);
     let (height, hash) = last(&home);
@@ -57,7 +57,7 @@ fn a_network_goes_back_to_a_checkpoint_as_often_as_one_likes_and_lives_the_same_
     refused(&home, &["dev", "revert", "nowhere"], "no");
     let mut lives = Vec::new();
     for branch in 1..=3 {
-        // What waited at the checkpoint waits again, and is executed in the first block.
+        // The mempool of the checkpoint is restored, and the first block executes it.
         let mined = mine(&home, 5);
         assert_eq!(balance(&home, "//Zed"), 7_000_000_000);
         lives.push((text(&mined, "state_root").to_owned(), number(&mined, "timestamp_ms"), last(&home)));
@@ -71,11 +71,11 @@ fn a_network_goes_back_to_a_checkpoint_as_often_as_one_likes_and_lives_the_same_
     let listed = home.json(&["--json", "dev", "checkpoints"]);
     assert_eq!(listed.as_array().expect("a list").len(), 1);
     assert_ne!(hash, text(&kept, "hash"));
-    // By its own clock the network is where it was; agreement goes on from there.
+    // The network's clock is back at the checkpoint, and consensus continues from there.
     home.json(&["--json", "dev", "blocks", "interval"]);
     let next = (height + 6).to_string();
     let since = home.json(&["--json", "query", "block", &next, "--wait"]);
-    // Who trusts the genesis cannot be led here; who trusts a block of this life can.
+    // A light client cannot reach this branch from the genesis, only from a trusted block of the branch.
     let ask = ["--json", "query", "proof", "balance", "//Zed"];
     refused(&home, &ask[1..], "reverted to a checkpoint");
     let trust = format!("{next}:{}", text(&since, "hash"));
@@ -84,7 +84,7 @@ fn a_network_goes_back_to_a_checkpoint_as_often_as_one_likes_and_lives_the_same_
 }
 
 #[test]
-fn nodes_that_went_different_ways_are_brought_together_by_going_back() {
+fn a_revert_reunites_nodes_that_diverged() {
     let home = Home::new();
     let network = home.up(&["--bare", "--blocks", "manual"]);
     mine(&home, 3);
@@ -95,12 +95,12 @@ fn nodes_that_went_different_ways_are_brought_together_by_going_back() {
     let first = &nodes(&network)[0];
     let kept = |name: &str| Path::new(text(first, "dir")).join("checkpoints").join(name);
     fs::write(kept("b").join("db/CURRENT"), "").expect("damaged");
-    // What one node cannot do is begun on none.
+    // If one node cannot revert, none does.
     refused(&home, &["dev", "revert", "b"], "n0: ");
     assert!(standing(&home).iter().all(|node| number(node, "branch") == 0));
     mine(&home, 1);
 
-    // One goes back alone, as when the others had been killed on the way.
+    // Only one node reverts, as if the others had been killed meanwhile.
     go_back_alone(text(first, "rpc"), "c");
     refused(&home, &["dev", "mine", "1"], "taonet dev revert");
     home.json(&["--json", "dev", "revert", "c"]);
@@ -115,7 +115,7 @@ fn nodes_that_went_different_ways_are_brought_together_by_going_back() {
     mine(&home, 1);
 }
 
-/// Takes one node back, and waits until it is there.
+/// Reverts one node and waits until it runs again.
 fn go_back_alone(address: &str, name: &str) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {
@@ -166,7 +166,7 @@ fn a_warp_until_the_halving_ends_with_the_block_that_emits_half() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "instant", "--nodes", "1"]);
     let economy = |field: &str| number(&home.json(&["--json", "query", "economy"]), field);
-    // Half of all TAO there will ever be, but for ten blocks of it.
+    // The issuance is ten blocks short of half of the maximum supply.
     let missing = 10_500_000_000_000_000 - economy("issuance") - 10 * economy("block_emission");
     let missing = format!("{}.{:09}", missing / 1_000_000_000, missing % 1_000_000_000);
     home.json(&["--json", "dev", "fund", "//Zed", &missing]);
@@ -187,7 +187,7 @@ fn a_halving_that_is_a_day_away_comes_after_the_missing_money_was_minted() {
 }
 
 #[test]
-fn a_development_command_makes_its_block_and_others_say_who_has_to() {
+fn a_development_command_makes_its_block_and_other_commands_print_a_hint() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "manual", "--nodes", "2"]);
     let (height, _) = last(&home);
@@ -205,18 +205,18 @@ fn a_development_command_makes_its_block_and_others_say_who_has_to() {
     assert!(talk.contains("taonet dev mine 1"), "{talk}");
     interrupt(&pay);
     let left = pay.wait_with_output().expect("it ends");
-    let said = String::from_utf8_lossy(&left.stdout);
-    assert_eq!(left.status.code(), Some(130), "{said}");
+    let printed = String::from_utf8_lossy(&left.stdout);
+    assert_eq!(left.status.code(), Some(130), "{printed}");
     assert!(
-        said.contains("will be executed with the next block") && said.contains("taonet query tx"),
-        "{said}"
+        printed.contains("will be executed with the next block") && printed.contains("taonet query tx"),
+        "{printed}"
     );
     mine(&home, 1);
     assert_eq!(balance(&home, "//Zed"), 8_000_000_000);
 }
 
 #[test]
-fn a_living_network_is_two_epochs_further_and_goes_on() {
+fn a_running_network_warps_two_epochs_and_continues() {
     let home = Home::new();
     let network = home.up(&["--nodes", "2"]);
     let epochs = |home: &Home| number(&home.json(&["--json", "subnets", "show", "1"])["subnet"], "epochs");
@@ -242,18 +242,22 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
     mine.args(["dev", "mine", "1000000"]).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
     let mine = mine.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("taonet runs");
     let wait = |height: u64| home.json(&["--json", "query", "block", &height.to_string(), "--wait"]);
-    // So many blocks come soon only when they are mined.
+    // Only mining makes that many blocks quickly.
     wait(200);
     interrupt(&mine);
     let ended = mine.wait_with_output().expect("it ends");
-    let said = String::from_utf8_lossy(&ended.stderr);
-    assert!(ended.status.code() == Some(130) && said.contains("Ctrl-C: stopped"), "{}: {said}", ended.status);
+    let printed = String::from_utf8_lossy(&ended.stderr);
+    assert!(
+        ended.status.code() == Some(130) && printed.contains("Ctrl-C: stopped"),
+        "{}: {printed}",
+        ended.status
+    );
     let all = standing(&home);
     assert!(all.iter().all(|node| text(node, "blocks") == "interval"), "{all:?}");
     let top = all.iter().map(|node| number(node, "height")).max().expect("two nodes");
     wait(top + 3);
 
-    // What one node would not hear of is told to none.
+    // If one node is unreachable, no node is changed.
     home.json(&["--json", "net", "pause", "n1"]);
     refused(&home, &["dev", "blocks", "manual"], "n1 is paused");
     home.json(&["--json", "net", "kill", "n1"]);
@@ -262,10 +266,11 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
 }
 
 #[test]
-fn miners_and_validators_work_for_the_life_after_a_revert_as_for_the_one_before() {
+fn miners_and_validators_continue_after_a_revert() {
     let home = Home::new();
     home.up(&["--nodes", "2"]);
-    // Who sets weights in the second and third tempo after a block; the first may have some that waited.
+    // The validators that set weights in the second and third tempo after a block. The first may contain older
+    // transactions.
     let weigh_after = |height: u64| {
         let (from, to) = ((height + 20).to_string(), (height + 60).to_string());
         let events = ["--json", "query", "events", "--name", "WeightsSet", "--from", &from, "--to", &to];

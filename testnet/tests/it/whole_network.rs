@@ -2,7 +2,7 @@
 //!
 //! Every test has a home of its own, so tests run side by side and never touch a user's networks.
 //!
-//! Files and processes are a network's only if it made them, whatever a file says and whenever a command was ended.
+//! A network owns only the files and processes that it created, even if a record is wrong or a command was killed.
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, text};
 use serde_json::Value;
@@ -15,7 +15,7 @@ use std::{
 };
 use taonet_testnet::network::process::{Process, Writers};
 
-/// The block at a height as the node has it, once it has it.
+/// Waits until the node has the block at a height, and returns it.
 pub(crate) fn block(home: &Home, node: &Value, height: u64) -> Value {
     home.json(&["--json", "--rpc", text(node, "rpc"), "query", "block", &height.to_string(), "--wait"])
 }
@@ -63,7 +63,7 @@ pub(crate) fn agree(home: &Home, nodes: &[Value], height: u64) {
 }
 
 #[test]
-fn up_until_epoch_two_reports_a_living_economy() {
+fn up_until_epoch_two_reports_a_working_economy() {
     let home = Home::new();
     let report = home.json(&["up", "--until-epoch", "2", "--json"]);
     assert!(report["ready_s"].as_f64().expect("a number") > 0.0);
@@ -87,9 +87,9 @@ fn waiting_for_an_epoch_of_blocks_that_nobody_would_make_is_refused() {
     let home = Home::new();
     for blocks in ["manual", "instant"] {
         let told = home.taonet(&["up", "--until-epoch", "1", "--blocks", blocks]);
-        let said = String::from_utf8_lossy(&told.stderr);
-        assert_eq!(told.status.code(), Some(2), "{said}");
-        assert!(said.contains("nobody would make its blocks") && said.contains("try:"), "{said}");
+        let printed = String::from_utf8_lossy(&told.stderr);
+        assert_eq!(told.status.code(), Some(2), "{printed}");
+        assert!(printed.contains("nobody would make its blocks") && printed.contains("try:"), "{printed}");
     }
 }
 
@@ -135,7 +135,7 @@ fn four_killed_nodes_resume_at_their_last_block() {
 }
 
 #[test]
-fn two_networks_side_by_side_never_meet() {
+fn two_networks_on_one_computer_stay_separate() {
     let home = Home::new();
     let (first, second) = (home.up(&["--nodes", "2"]), home.up(&["--nodes", "2"]));
     assert_ne!(text(&first, "genesis"), text(&second, "genesis"));
@@ -195,7 +195,7 @@ fn ctrl_c_stops_everything_and_leaves_nothing_behind() {
     assert_eq!(std::fs::read_dir(home.0.path()).expect("the home").count(), 0, "a folder is left");
 }
 
-/// Whether a process runs; one that has ended but was not collected does not.
+/// Whether a process runs and is not a zombie.
 fn runs(pid: u64) -> bool {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with('Z'))
@@ -232,7 +232,7 @@ fn copy(from: &Path, to: &Path) {
 #[test]
 fn processes_of_a_killed_start_are_stopped() {
     let home = Home::new();
-    // The first neuron ends the command that starts it and the others: the parent of its keeper.
+    // The first neuron kills `taonet up`, which is the parent of its supervisor.
     let own = "val-a=up=$(cut -d' ' -f4 /proc/$PPID/stat); grep -q taonet /proc/$up/comm && kill -9 $up; \
                exec tail -f /dev/null";
     let mut up = Command::new(TAONET);
@@ -248,7 +248,7 @@ fn processes_of_a_killed_start_are_stopped() {
 }
 
 #[test]
-fn a_copied_folder_stands_for_itself_alone() {
+fn a_copied_folder_does_not_affect_the_original_network() {
     let (home, other) = (Home::new(), Home::new());
     let network = home.up(&["--bare", "--nodes", "1"]);
     let dir = Path::new(text(&network, "dir"));

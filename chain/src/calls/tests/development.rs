@@ -75,7 +75,7 @@ fn errors_of_development_calls() {
 }
 
 #[test]
-fn funding_mints_and_the_issuance_knows() {
+fn funding_raises_the_issuance() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let before = issuance::issuance(&state).total;
@@ -86,7 +86,8 @@ fn funding_mints_and_the_issuance_knows() {
     assert_eq!(violations(&state), []);
 }
 
-/// The network on which settings wait for nothing: always frozen, slow to change, and owned by somebody else.
+/// A network that would refuse a normal change: parameters are frozen and rate-limited, and another account owns the
+/// subnet.
 fn reluctant() -> MemoryState {
     let mut base = dev_state();
     let mut state = Overlay::new(&base);
@@ -155,7 +156,7 @@ fn the_receipt_has_the_inner_error_and_the_signer_pays() {
 }
 
 #[test]
-fn other_networks_know_no_development_calls() {
+fn other_networks_refuse_development_calls() {
     let mut genesis = Genesis::dev(DevOptions::default());
     genesis.dev = false;
     let mut chain = MemoryChain::new(&genesis).expect("the genesis builds");

@@ -117,7 +117,7 @@ fn a_dissolved_subnet_leaves_only_the_inheritance() {
 
 #[test]
 fn an_owner_from_before_open_registration_gets_its_lock_back() {
-    // When registration opened; what the last epoch emitted; and how much of the lock comes back.
+    // Columns: the block in which registration opened, the emission of the last epoch, and the refund of the lock.
     for (opened, emitted, lost) in
         [(0, 0, None), (5, 0, None), (6, 0, Some(0)), (6, 65_535_000, Some(11_796_000))]
     {
@@ -161,7 +161,7 @@ fn at_the_limit_the_cheapest_old_subnet_makes_room() {
 }
 
 #[test]
-fn the_next_subnet_of_the_number_inherits_a_little() {
+fn a_subnet_inherits_from_the_previous_one_with_its_netuid() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     with_params(&mut state, |params| {
@@ -186,7 +186,7 @@ pub(super) fn stranger(number: usize) -> AccountId {
     AccountId(std::array::from_fn(|at| bytes[at % 8] ^ 0x55))
 }
 
-/// A dev chain on which so many strangers staked to //val-b on subnet 1.
+/// A dev chain on which the given number of accounts staked to //val-b on subnet 1.
 fn with_stakers(count: usize) -> MemoryChain {
     let mut genesis = Genesis::dev(DevOptions::default());
     let stake = |number| GenesisStake {
@@ -217,7 +217,7 @@ fn a_swap_pays_for_each_stake_that_it_moves() {
 }
 
 #[test]
-fn who_cannot_pay_for_entries_pays_for_counting_them() {
+fn a_signer_that_cannot_pay_for_entries_pays_for_counting_them() {
     let mut chain = with_stakers(5_000);
     let price = params::settings(&chain.state).limits.fee_per_cost;
     // Enough for the fee and for 1,000 units more.
@@ -274,7 +274,7 @@ fn a_subnet_with_too_many_holders_is_dissolved_over_many_blocks() {
     let removed: Vec<usize> = (0..10).filter(|at| !events[*at].is_empty()).collect();
     assert_eq!((removed, &events[8][..]), (vec![8], &[Event::NetworkRemoved { netuid: 1 }][..]));
     assert!(!subnets::exists(&state, 1));
-    // Whoever is paid last gets as much as whoever was first.
+    // The last holder is paid as much as the first.
     let mut paid: Vec<u64> =
         (0..8_000).map(|number| accounts::balance(&state, &stranger(number)).units()).collect();
     paid.sort_unstable();
@@ -368,7 +368,7 @@ fn a_new_subnet_takes_the_first_free_symbol_when_its_own_is_taken() {
 }
 
 #[test]
-fn identities_are_kept_as_they_were_said() {
+fn identities_are_stored_unchanged() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let identity = Identity { name: long(256), description: long(1_024), ..Identity::default() };

@@ -6,22 +6,22 @@ use crate::{
     calls::COMMIT_REVEAL_VERSION, ledger::swaps::coldkey_hash,
 };
 
-/// Who signs: governance, authorities, coldkeys with stake, hotkeys, and somebody without anything.
+/// The signers: governance, authorities, coldkeys with stake, hotkeys, and an empty account.
 pub(super) const SIGNERS: [&str; 10] =
     ["//Alice", "//Bob", "//Ferdie", "//One", "//Two", "//Dave", "//val-a", "//val-b", "//m1", "//nobody"];
 
 const HOTKEYS: [&str; 8] = ["//val-a", "//val-b", "//val-c", "//m1", "//m4", "//new", "//newer", "//nobody"];
 
-/// A sequence of numbers that a seed decides (SplitMix64).
-pub(super) struct Dice {
+/// A seeded random number generator (SplitMix64).
+pub(super) struct Rng {
     state: u64,
     /// The parameter that was drawn last: its value is drawn after it.
     param: Option<&'static Param>,
 }
 
-impl Dice {
-    pub(super) fn new(seed: u64) -> Dice {
-        Dice { state: seed, param: None }
+impl Rng {
+    pub(super) fn new(seed: u64) -> Rng {
+        Rng { state: seed, param: None }
     }
 
     pub(super) fn next(&mut self) -> u64 {
@@ -47,220 +47,220 @@ impl Dice {
 
 /// What can be drawn for a field of this name.
 trait Draw: Sized {
-    fn draw(dice: &mut Dice, field: &str) -> Self;
+    fn draw(rng: &mut Rng, field: &str) -> Self;
 }
 
 impl Draw for AccountId {
-    fn draw(dice: &mut Dice, field: &str) -> AccountId {
+    fn draw(rng: &mut Rng, field: &str) -> AccountId {
         let uri = if field.starts_with("new_coldkey") {
-            dice.pick(&["//fresh", "//nobody"])
+            rng.pick(&["//fresh", "//nobody"])
         } else if field.contains("hotkey") || field == "children" {
-            dice.pick(&HOTKEYS)
+            rng.pick(&HOTKEYS)
         } else {
-            dice.pick(&SIGNERS)
+            rng.pick(&SIGNERS)
         };
         account(uri)
     }
 }
 
 /// Amounts at the edges and in between, in base units.
-fn amount(dice: &mut Dice) -> u64 {
-    match dice.below(8) {
-        0 => dice.pick(&[0, 1, 499, 500, 1_999_999, 2_000_000, u64::MAX]),
-        1 => dice.next(),
-        2 | 3 => 2_000_000 + dice.below(10_000_000),
-        _ => 1_000_000_000 + dice.below(2_000_000_000_000),
+fn amount(rng: &mut Rng) -> u64 {
+    match rng.below(8) {
+        0 => rng.pick(&[0, 1, 499, 500, 1_999_999, 2_000_000, u64::MAX]),
+        1 => rng.next(),
+        2 | 3 => 2_000_000 + rng.below(10_000_000),
+        _ => 1_000_000_000 + rng.below(2_000_000_000_000),
     }
 }
 
 impl Draw for Tao {
-    fn draw(dice: &mut Dice, _: &str) -> Tao {
-        Tao::new(amount(dice))
+    fn draw(rng: &mut Rng, _: &str) -> Tao {
+        Tao::new(amount(rng))
     }
 }
 
 impl Draw for Alpha {
-    fn draw(dice: &mut Dice, _: &str) -> Alpha {
-        Alpha::new(amount(dice))
+    fn draw(rng: &mut Rng, _: &str) -> Alpha {
+        Alpha::new(amount(rng))
     }
 }
 
 impl Draw for bool {
-    fn draw(dice: &mut Dice, _: &str) -> bool {
-        dice.once_in(2)
+    fn draw(rng: &mut Rng, _: &str) -> bool {
+        rng.once_in(2)
     }
 }
 
 impl Draw for u8 {
-    fn draw(dice: &mut Dice, field: &str) -> u8 {
+    fn draw(rng: &mut Rng, field: &str) -> u8 {
         match field {
-            "ip_type" => dice.pick(&[4, 4, 6, 5]),
-            "mechanism" => dice.pick(&[0, 0, 0, 1, 2]),
-            _ => dice.next() as u8,
+            "ip_type" => rng.pick(&[4, 4, 6, 5]),
+            "mechanism" => rng.pick(&[0, 0, 0, 1, 2]),
+            _ => rng.next() as u8,
         }
     }
 }
 
 impl Draw for u16 {
-    fn draw(dice: &mut Dice, field: &str) -> u16 {
+    fn draw(rng: &mut Rng, field: &str) -> u16 {
         match field {
             "netuid" | "origin_netuid" | "destination_netuid" | "subnets" => {
-                if dice.once_in(24) {
-                    dice.next() as u16
+                if rng.once_in(24) {
+                    rng.next() as u16
                 } else {
-                    dice.pick(&[0, 1, 1, 1, 2, 2, 2, 3, 3, 4])
+                    rng.pick(&[0, 1, 1, 1, 2, 2, 2, 3, 3, 4])
                 }
             }
-            "uids" => dice.below(10) as u16,
-            "take" => dice.pick(&[0, 1, 5_000, 11_796, 11_797, u16::MAX]),
-            "version" => dice.pick(&[COMMIT_REVEAL_VERSION, COMMIT_REVEAL_VERSION, 0]),
-            "max_n" => dice.below(12) as u16,
-            "low" => dice.pick(&[0, 1_638, 20_000]),
-            "high" => dice.pick(&[0, 30_000, u16::MAX]),
-            _ => dice.next() as u16,
+            "uids" => rng.below(10) as u16,
+            "take" => rng.pick(&[0, 1, 5_000, 11_796, 11_797, u16::MAX]),
+            "version" => rng.pick(&[COMMIT_REVEAL_VERSION, COMMIT_REVEAL_VERSION, 0]),
+            "max_n" => rng.below(12) as u16,
+            "low" => rng.pick(&[0, 1_638, 20_000]),
+            "high" => rng.pick(&[0, 30_000, u16::MAX]),
+            _ => rng.next() as u16,
         }
     }
 }
 
 impl Draw for u32 {
-    fn draw(dice: &mut Dice, _: &str) -> u32 {
-        dice.next() as u32
+    fn draw(rng: &mut Rng, _: &str) -> u32 {
+        rng.next() as u32
     }
 }
 
 impl Draw for u64 {
-    fn draw(dice: &mut Dice, field: &str) -> u64 {
+    fn draw(rng: &mut Rng, field: &str) -> u64 {
         match field {
-            "limit" => match dice.below(4) {
-                0 => dice.pick(&[0, 1, u64::MAX]),
-                1 => dice.next(),
-                _ => 500_000_000 + dice.below(3_000_000_000),
+            "limit" => match rng.below(4) {
+                0 => rng.pick(&[0, 1, u64::MAX]),
+                1 => rng.next(),
+                _ => 500_000_000 + rng.below(3_000_000_000),
             },
             "version_key" => 0,
-            // Parts of everything that a hotkey lends; several of them can be too much.
-            "children" => dice.next() >> dice.below(4),
-            "round" => 1 + dice.below(400),
-            _ => dice.next(),
+            // Proportions of a hotkey's stake; their sum may exceed one.
+            "children" => rng.next() >> rng.below(4),
+            "round" => 1 + rng.below(400),
+            _ => rng.next(),
         }
     }
 }
 
 impl Draw for u128 {
-    fn draw(dice: &mut Dice, _: &str) -> u128 {
-        if dice.once_in(2) { u128::from(dice.next() as u32) } else { u128::from(dice.next()) << 64 }
+    fn draw(rng: &mut Rng, _: &str) -> u128 {
+        if rng.once_in(2) { u128::from(rng.next() as u32) } else { u128::from(rng.next()) << 64 }
     }
 }
 
 impl Draw for ParamId {
-    fn draw(dice: &mut Dice, _: &str) -> ParamId {
+    fn draw(rng: &mut Rng, _: &str) -> ParamId {
         let all: Vec<&'static Param> = Param::all().collect();
-        let param = dice.pick(&all);
-        dice.param = Some(param);
+        let param = rng.pick(&all);
+        rng.param = Some(param);
         param.id
     }
 }
 
 impl Draw for i128 {
-    fn draw(dice: &mut Dice, _: &str) -> i128 {
-        let Some(param) = dice.param else { return dice.next().into() };
+    fn draw(rng: &mut Rng, _: &str) -> i128 {
+        let Some(param) = rng.param else { return rng.next().into() };
         let span = param.max.saturating_sub(param.min).saturating_add(1);
-        match dice.below(8) {
+        match rng.below(8) {
             0 => param.min,
             1 => param.max,
-            2 => dice.pick(&[param.min - 1, param.max + 1]),
-            3 | 4 => param.min + i128::from(dice.next()) % span,
+            2 => rng.pick(&[param.min - 1, param.max + 1]),
+            3 | 4 => param.min + i128::from(rng.next()) % span,
             _ => param.default,
         }
     }
 }
 
 impl<T: Draw> Draw for Option<T> {
-    fn draw(dice: &mut Dice, field: &str) -> Option<T> {
-        (!dice.once_in(3)).then(|| T::draw(dice, field))
+    fn draw(rng: &mut Rng, field: &str) -> Option<T> {
+        (!rng.once_in(3)).then(|| T::draw(rng, field))
     }
 }
 
 impl<T: Draw> Draw for Box<T> {
-    fn draw(dice: &mut Dice, field: &str) -> Box<T> {
-        Box::new(T::draw(dice, field))
+    fn draw(rng: &mut Rng, field: &str) -> Box<T> {
+        Box::new(T::draw(rng, field))
     }
 }
 
 impl<T: Draw> Draw for Vec<T> {
-    fn draw(dice: &mut Dice, field: &str) -> Vec<T> {
-        let length = if dice.once_in(12) { 9 } else { 1 + dice.below(4) };
-        (0..length).map(|_| T::draw(dice, field)).collect()
+    fn draw(rng: &mut Rng, field: &str) -> Vec<T> {
+        let length = if rng.once_in(12) { 9 } else { 1 + rng.below(4) };
+        (0..length).map(|_| T::draw(rng, field)).collect()
     }
 }
 
 impl<T: Draw + Ord> Draw for BTreeSet<T> {
-    fn draw(dice: &mut Dice, field: &str) -> BTreeSet<T> {
-        Vec::draw(dice, field).into_iter().collect()
+    fn draw(rng: &mut Rng, field: &str) -> BTreeSet<T> {
+        Vec::draw(rng, field).into_iter().collect()
     }
 }
 
 impl<A: Draw, B: Draw> Draw for (A, B) {
-    fn draw(dice: &mut Dice, field: &str) -> (A, B) {
-        (A::draw(dice, field), B::draw(dice, field))
+    fn draw(rng: &mut Rng, field: &str) -> (A, B) {
+        (A::draw(rng, field), B::draw(rng, field))
     }
 }
 
 impl Draw for Hash {
-    fn draw(dice: &mut Dice, field: &str) -> Hash {
+    fn draw(rng: &mut Rng, field: &str) -> Hash {
         match field {
-            "new_coldkey_hash" => coldkey_hash(&AccountId::draw(dice, field)),
-            _ => Hash([dice.next() as u8; 32]),
+            "new_coldkey_hash" => coldkey_hash(&AccountId::draw(rng, field)),
+            _ => Hash([rng.next() as u8; 32]),
         }
     }
 }
 
 impl Draw for String {
-    fn draw(dice: &mut Dice, _: &str) -> String {
-        dice.pick(&["", "one", "β", "ω", "φ"]).to_owned()
+    fn draw(rng: &mut Rng, _: &str) -> String {
+        rng.pick(&["", "one", "β", "ω", "φ"]).to_owned()
     }
 }
 
 impl Draw for Authority {
-    fn draw(dice: &mut Dice, field: &str) -> Authority {
-        Authority { id: Draw::draw(dice, field), power: 1 + dice.below(3) }
+    fn draw(rng: &mut Rng, field: &str) -> Authority {
+        Authority { id: Draw::draw(rng, field), power: 1 + rng.below(3) }
     }
 }
 
 impl Draw for BatchMode {
-    fn draw(dice: &mut Dice, _: &str) -> BatchMode {
-        dice.pick(&[BatchMode::Stop, BatchMode::All, BatchMode::Force])
+    fn draw(rng: &mut Rng, _: &str) -> BatchMode {
+        rng.pick(&[BatchMode::Stop, BatchMode::All, BatchMode::Force])
     }
 }
 
 impl Draw for ConsensusMode {
-    fn draw(dice: &mut Dice, _: &str) -> ConsensusMode {
-        dice.pick(&[ConsensusMode::Authority, ConsensusMode::Stake])
+    fn draw(rng: &mut Rng, _: &str) -> ConsensusMode {
+        rng.pick(&[ConsensusMode::Authority, ConsensusMode::Stake])
     }
 }
 
 impl Draw for RootClaimType {
-    fn draw(dice: &mut Dice, _: &str) -> RootClaimType {
-        match dice.below(3) {
+    fn draw(rng: &mut Rng, _: &str) -> RootClaimType {
+        match rng.below(3) {
             0 => RootClaimType::Swap,
             1 => RootClaimType::Keep,
-            _ => RootClaimType::KeepSubnets { subnets: Draw::draw(dice, "subnets") },
+            _ => RootClaimType::KeepSubnets { subnets: Draw::draw(rng, "subnets") },
         }
     }
 }
 
 impl Draw for Field {
-    fn draw(dice: &mut Dice, field: &str) -> Field {
-        match dice.below(3) {
-            0 => Field::Raw(Draw::draw(dice, field)),
-            1 => Field::Hash(Draw::draw(dice, field)),
+    fn draw(rng: &mut Rng, field: &str) -> Field {
+        match rng.below(3) {
+            0 => Field::Raw(Draw::draw(rng, field)),
+            1 => Field::Hash(Draw::draw(rng, field)),
             _ => Field::ResetBonds,
         }
     }
 }
 
 impl Draw for Inner {
-    fn draw(dice: &mut Dice, _: &str) -> Inner {
-        let ordinary = || Inner::new(draw_call(dice.next()));
+    fn draw(rng: &mut Rng, _: &str) -> Inner {
+        let ordinary = || Inner::new(draw_call(rng.next()));
         std::iter::repeat_with(ordinary).flatten().next().expect("most calls are ordinary")
     }
 }
@@ -269,8 +269,8 @@ impl Draw for Inner {
 macro_rules! structs {
     ($($name:ident { $($field:ident),* })*) => {$(
         impl Draw for $name {
-            fn draw(dice: &mut Dice, _: &str) -> $name {
-                $name { $($field: Draw::draw(dice, stringify!($field))),* }
+            fn draw(rng: &mut Rng, _: &str) -> $name {
+                $name { $($field: Draw::draw(rng, stringify!($field))),* }
             }
         }
     )*};
@@ -287,7 +287,7 @@ structs! {
 }
 
 /// How a call is drawn.
-type DrawCall = fn(&mut Dice) -> Call;
+type DrawCall = fn(&mut Rng) -> Call;
 
 macro_rules! calls {
     ($($call:ident { $($field:ident),* })*) => {
@@ -384,7 +384,7 @@ calls! {
 
 /// The call that a seed decides.
 pub(super) fn draw_call(seed: u64) -> Call {
-    let mut dice = Dice::new(seed);
-    let (_, draw) = dice.pick(CALLS);
-    draw(&mut dice)
+    let mut rng = Rng::new(seed);
+    let (_, draw) = rng.pick(CALLS);
+    draw(&mut rng)
 }

@@ -116,7 +116,7 @@ fn errors() {
 }
 
 #[test]
-fn a_tempo_is_looked_at_before_the_window_and_the_clock() {
+fn the_tempo_is_checked_before_the_freeze_window_and_the_rate_limit() {
     check_errors(
         5,
         vec![
@@ -206,8 +206,8 @@ const STRANGER: &str = "//Bob";
 const NOW: u64 = 5;
 const TEMPO: u64 = 20;
 
-/// Values in range that do not go together with the other values of the test's subnet: 8 neurons, 256 slots, bond rates
-/// from 45,875 to 58,982, and childkey takes of the network up to 11,796.
+/// Values that are in range but conflict with the rest of the test's subnet. It has 8 neurons, 256 slots, bond rates
+/// from 45,875 to 58,982, and childkey takes up to 11,796.
 const ALONE: [(&str, i128); 6] = [
     ("max_allowed_uids", 1),
     ("min_allowed_uids", 256),
@@ -242,7 +242,7 @@ fn place(param: &Param) -> Option<u16> {
     (param.scope != Scope::Network).then_some(1)
 }
 
-/// A value that goes together with everything.
+/// A value that conflicts with no other parameter.
 fn ordinary(param: &Param) -> i128 {
     if param.name == "min_allowed_uids" { 1 } else { param.default }
 }
@@ -264,7 +264,7 @@ fn stored(state: &Overlay<'_>, param: &Param) -> Option<i128> {
     }
 }
 
-/// What setting `value` must give when the signer may set `min..=max`; checks what is stored and said.
+/// Sets `value` as a signer whose range is `min..=max`, and checks the result, the stored value and the event.
 fn check_value(base: &MemoryState, signer: &str, param: &Param, value: i128, (min, max): (i128, i128)) {
     let mut state = Overlay::new(base);
     let before = stored(&state, param);
@@ -277,7 +277,7 @@ fn check_value(base: &MemoryState, signer: &str, param: &Param, value: i128, (mi
         }
     };
     let after = if expected.is_ok() { Some(value) } else { before };
-    // What else a value brings about is told after it.
+    // The events of side effects follow this one.
     let said = set_param(&mut state, NOW, signer, param, value).map(|events| events.into_iter().next());
     assert_eq!(said, expected, "{signer} sets {param} to {value}");
     assert_eq!(stored(&state, param), after, "{signer} sets {param} to {value}");
@@ -338,7 +338,7 @@ fn a_parameter_is_set_where_it_belongs() {
     }
 }
 
-/// Checks for every parameter of subnets that what its line freezes is frozen in `state`, and nothing else.
+/// Checks that exactly the subnet parameters that are declared as frozen are frozen in `state`.
 fn check_frozen(freeze: impl Fn(&mut Overlay<'_>)) {
     let base = prepared();
     for param in of_subnets() {
@@ -369,7 +369,7 @@ fn while_a_triggered_epoch_is_pending_frozen_parameters_stay() {
 }
 
 #[test]
-fn the_window_opens_with_as_many_blocks_left_as_it_is_long() {
+fn the_freeze_window_starts_at_its_length_before_the_epoch() {
     let base = prepared();
     let param = Param::by_name("min_burn").expect("a parameter");
     for (window, tempo, expected) in [(15, 20, Ok(())), (15, 0, Ok(())), (u16::MAX, 0, Ok(()))] {
@@ -384,7 +384,7 @@ fn the_window_opens_with_as_many_blocks_left_as_it_is_long() {
 }
 
 #[test]
-fn twice_in_a_row_is_too_often_for_the_owner_alone() {
+fn only_the_owner_cannot_set_a_parameter_twice_in_a_row() {
     let base = prepared();
     for param in of_subnets().filter(|param| matches!(param.who, Who::Owner(..))) {
         let wait = match param.rate {
@@ -399,7 +399,7 @@ fn twice_in_a_row_is_too_often_for_the_owner_alone() {
             set_param(&mut state, block, SUDO, param, value)
                 .expect("governance is exempt and moves no clock");
         }
-        // Governance may have set another tempo; the owner's clock counts in the one in force.
+        // Governance may have changed the tempo; the owner's rate limit uses the current one.
         let mut values = params::subnet(&state, 1);
         values.tempo = 20;
         params::put_subnet(&mut state, 1, &values);

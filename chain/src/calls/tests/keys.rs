@@ -61,7 +61,7 @@ fn errors_of_takes() {
 }
 
 #[test]
-fn a_raise_waits_for_the_last_change_and_a_cut_does_not() {
+fn raising_a_take_is_rate_limited_and_lowering_it_is_not() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let take = |state: &Overlay<'_>| stakes::take(state, &account("//val-b"));
@@ -82,7 +82,7 @@ fn a_raise_waits_for_the_last_change_and_a_cut_does_not() {
 }
 
 #[test]
-fn a_hotkey_without_owner_becomes_the_callers_and_no_other_does() {
+fn only_an_unowned_hotkey_can_be_claimed() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let associate = |hotkey| Call::TryAssociateHotkey { hotkey };
@@ -124,18 +124,18 @@ fn the_auto_stake_hotkey_can_be_changed() {
 }
 
 #[test]
-fn a_hotkey_takes_itself_back_from_a_stranger_and_not_from_an_owner_who_uses_it() {
+fn a_hotkey_can_leave_only_an_owner_that_does_not_use_it() {
     let base = dev_state();
     let associate = |hotkey| Call::TryAssociateHotkey { hotkey: account(hotkey) };
     let mut state = Overlay::new(&base);
     call(&mut state, 1, "//Eve", &associate("//key")).expect("works");
-    // Nominators, and a slot on root, can be there without anybody's consent.
+    // A hotkey can get nominators and a slot on root without its consent.
     stakes::increase(&mut state, 0, &account("//key"), &account("//Alice"), Alpha::new(1));
     call(&mut state, 101, "//Eve", &Call::RootRegister { hotkey: account("//key") }).expect("works");
     call(&mut state, 102, "//key", &associate("//key")).expect("works");
     assert_eq!(stakes::owner(&state, &account("//key")), Some(account("//key")));
     assert!(!stakes::owned_hotkeys(&state, &account("//Eve")).contains(&account("//key")));
-    // Whoever steals the key of a miner, or of a validator, does not get what its owner has built.
+    // A thief of a miner's or validator's hotkey cannot take it from its owner.
     stakes::own(&mut state, &account("//staked"), &account("//Eve"));
     stakes::increase(&mut state, 1, &account("//staked"), &account("//Eve"), Alpha::new(1));
     for (hotkey, owner) in [("//m1", "//Two"), ("//staked", "//Eve")] {
@@ -325,7 +325,7 @@ fn a_take_may_fall_at_any_time_and_that_sets_the_clock_too() {
 }
 
 #[test]
-fn root_validators_lend_to_the_owner_of_a_new_subnet_unless_they_said_no() {
+fn root_validators_lend_to_the_owner_of_a_new_subnet_unless_they_opt_out() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     for (coldkey, hotkey) in [("//Eve", "//yes"), ("//Ferdie", "//no")] {

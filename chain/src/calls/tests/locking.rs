@@ -146,7 +146,7 @@ fn with_dividends() -> MemoryState {
     base
 }
 
-/// What `//Alice` has staked with `//val-a`, and is owed for its root dividends, on a subnet.
+/// The stake and the unclaimed root dividends of `//Alice` with `//val-a` on a subnet.
 fn alices(state: &dyn StateRead, netuid: u16) -> (u64, u64) {
     let (hotkey, coldkey) = (account("//val-a"), account("//Alice"));
     let owed = claims::owed(state, netuid, &hotkey, &coldkey);
@@ -217,7 +217,7 @@ fn kept_dividends_become_stake() {
         for (index, netuid) in [1, 2].into_iter().enumerate() {
             let (staked, owed) = before[index];
             let (now, left) = alices(&state, netuid);
-            // A sale on the other subnet raised the watermarks, and their floor moves what is owed by one.
+            // A sale on the other subnet raised the watermarks; rounding them down changes the claim by one unit.
             let expected = staked + if kept[index] { owed } else { 0 };
             assert!(now.abs_diff(expected) <= 1, "{choice:?} on {netuid}");
             assert!(left <= 1, "{choice:?} on {netuid}");
@@ -239,7 +239,7 @@ fn a_sale_that_fails_undoes_the_whole_claim() {
     assert_eq!(state.into_changes(), Default::default());
     let mut state = Overlay::new(&base);
     assert!(call(&mut state, 1, "//Alice", &claim([1])).is_ok(), "the other subnet pays");
-    // Where payouts are fair it pays in any case.
+    // With fair payouts it always pays.
     let mut state = Overlay::new(&base);
     let before = [1, 2].map(|netuid| alices(&state, netuid).1);
     with_network(&mut state, |network| network.payout_rule = 1);
@@ -249,13 +249,13 @@ fn a_sale_that_fails_undoes_the_whole_claim() {
 }
 
 #[test]
-fn less_than_the_threshold_waits() {
+fn dividends_below_the_threshold_are_not_claimed() {
     let base = with_dividends();
     let owed = alices(&base, 1).1;
     for (threshold, is_paid) in [(0, true), (owed, true), (owed + 1, false)] {
         let mut state = Overlay::new(&base);
         with_params(&mut state, |params| params.root_claim_threshold = threshold);
-        call(&mut state, 1, "//Alice", &claim([1])).expect("nothing to pay is no error");
+        call(&mut state, 1, "//Alice", &claim([1])).expect("an empty claim succeeds");
         let left = alices(&state, 1).1;
         assert_eq!(left < owed, is_paid, "threshold {threshold}");
     }
@@ -267,7 +267,7 @@ fn claims_enter_the_list_and_only_an_empty_root_stake_leaves_it() {
     let mut state = Overlay::new(&base);
     let count = claims::claimants(&state);
     assert_eq!(count, 3, "the root stakers of genesis");
-    call(&mut state, 1, "//Eve", &claim([1])).expect("nothing to pay is no error");
+    call(&mut state, 1, "//Eve", &claim([1])).expect("an empty claim succeeds");
     call(&mut state, 1, "//Bob", &choose(RootClaimType::Keep)).expect("a choice");
     assert_eq!(claims::claimants(&state), count + 2);
     let stake =
@@ -282,7 +282,7 @@ fn claims_enter_the_list_and_only_an_empty_root_stake_leaves_it() {
     assert_eq!(claims::claimants(&state), count + 2);
 }
 
-/// The block step with this parent; returns for whom was claimed.
+/// Runs the block step with this parent hash and returns the coldkeys whose dividends it claimed.
 fn claimed_for(state: &mut Overlay<'_>, parent: u8) -> BTreeSet<AccountId> {
     let events = step(state, &BlockContext { parent_hash: Hash([parent; 32]), ..block(1) });
     let coldkey = |event| match event {
@@ -307,7 +307,7 @@ fn each_block_claims_for_the_drawn_coldkeys() {
 }
 
 #[test]
-fn an_automatic_claim_that_fails_is_dropped_in_silence() {
+fn a_failed_automatic_claim_is_dropped_silently() {
     let base = with_dividends();
     let mut state = Overlay::new(&base);
     with_network(&mut state, |network| network.num_root_claims = 50);
@@ -380,12 +380,12 @@ fn tao_that_the_pool_rejects_stays_with_the_coldkey() {
     assert!(before - net.tao("//Two") < 2_000);
     net.call("//Two", remove_all("//hot", 2));
     assert!(before - net.tao("//Two") < 3, "both fees are 0.05 %");
-    // The subnet of //Eve founds with 500 RAO more than she had to give: another matter.
+    // The subnet of //Eve starts with 500 RAO more than she paid, which this test ignores.
     assert_eq!(violations(&net.state).len(), 0);
 }
 
 #[test]
-fn dividends_that_no_staker_gets_are_the_owners_or_the_next_stakers() {
+fn unassigned_dividends_go_to_the_owner_or_the_next_staker() {
     let gains = EXACT_AND_FAIR.map(|rule| {
         let mut net = Net::new(rule, |genesis| {
             genesis.params.insert("pending_childkey_cooldown".into(), ParamText::from(0));
@@ -455,7 +455,7 @@ fn accounts_without_root_stake_crowd_the_list_only_where_payouts_are_exact() {
         with_network(&mut state, |network| network.payout_rule = rule);
         call(&mut state, 1, "//Eve", &choose).expect("anybody may");
         assert_eq!(claims::claimants(&state), before + more);
-        // Who is drawn without stake leaves, however it came in.
+        // A drawn coldkey without stake always leaves the list.
         claims::enter(&mut state, &account("//Eve"));
         with_network(&mut state, |network| network.num_root_claims = 50);
         step(&mut state, &BlockContext { parent_hash: Hash([7; 32]), ..block(1) });
@@ -464,7 +464,7 @@ fn accounts_without_root_stake_crowd_the_list_only_where_payouts_are_exact() {
 }
 
 #[test]
-fn the_last_buyer_shares_the_pot_of_a_founded_subnet_only_where_payouts_are_exact() {
+fn the_last_buyer_shares_the_pot_of_a_genesis_subnet_only_with_exact_payouts() {
     let gains = EXACT_AND_FAIR.map(|rule| {
         let mut net = Net::new(rule, |genesis| {
             genesis.subnets[0].stakes.retain(|stake| stake.coldkey == account("//Two"));

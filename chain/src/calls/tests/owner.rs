@@ -102,7 +102,7 @@ fn a_subnet_from_its_lock_to_its_first_stake() {
     // The pool starts with the lock, at the median of all prices.
     assert_eq!((info.pool.tao, info.pool.price.rao), (cost, 1_250_000_000));
     assert_eq!((info.burn, info.started, info.symbol.as_str()), (Tao::whole(1), false, "β"));
-    // The next one costs double, less what time takes off.
+    // The next subnet costs twice as much, minus the decay since then.
     assert_eq!(query::network(&state, 9).lock_cost, Tao::whole(200));
     assert_eq!(query::network(&state, 509).lock_cost, Tao::whole(150));
 
@@ -116,12 +116,12 @@ fn a_subnet_from_its_lock_to_its_first_stake() {
 }
 
 #[test]
-fn a_new_subnet_starts_with_the_network_own_defaults() {
+fn a_new_subnet_starts_with_the_defaults_of_the_network() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     call(&mut state, 10, "//Eve", &create("//new")).expect("works");
     assert_eq!(params::subnet(&state, 2), params::new_subnet(&state));
-    // Spread over the tempo by its number.
+    // The netuid shifts its epochs within the tempo.
     assert_eq!(subnets::state_of(&state, 2).expect("subnet 2").clock.last_epoch_block, 8);
 }
 
@@ -142,7 +142,7 @@ fn a_pool_starts_with_no_more_than_its_creator_can_pay() {
 }
 
 #[test]
-fn the_owner_hotkey_of_a_subnet_is_the_owners_own() {
+fn the_owner_hotkey_of_a_subnet_must_belong_to_the_owner() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let name = |hotkey| Call::SetOwnerHotkey { netuid: 1, hotkey: account(hotkey) };
@@ -236,7 +236,7 @@ fn errors_of_triggering() {
 }
 
 #[test]
-fn it_fires_one_freeze_window_later() {
+fn a_triggered_epoch_runs_one_freeze_window_later() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     clock(&mut state, 40, 0);
@@ -255,7 +255,8 @@ fn a_triggered_epoch_runs_and_restarts_the_cycle() {
         outcome.events.iter().any(|event| matches!(event, Event::EpochRan { .. }))
     };
     let ran: Vec<u64> = (1..=25).filter(|&height| runs(height)).collect();
-    // No freeze window on a dev network: the next block; the next automatic one is a tempo of 20 later.
+    // A dev network has no freeze window, so the epoch runs in the next block. The next regular one follows 20 blocks
+    // later.
     assert_eq!(ran, [4, 24]);
 }
 
@@ -317,7 +318,7 @@ fn errors_of_trimming() {
 }
 
 #[test]
-fn the_least_earning_go_and_the_others_are_renumbered() {
+fn a_trim_removes_the_lowest_earners_and_renumbers_the_others() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     exposed(&mut state);
@@ -349,7 +350,7 @@ fn among_equals_the_highest_uids_go_first() {
 }
 
 #[test]
-fn with_room_enough_only_the_limit_changes() {
+fn a_trim_above_the_neuron_count_changes_only_the_limit() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     exposed(&mut state);

@@ -1,7 +1,9 @@
 //! Properties of random calls: nothing is created, lost or owed twice, and a failed call changes nothing.
 
-use super::draw::{CALLS, Dice, SIGNERS, draw_call, name};
-use super::*;
+use super::{
+    draw::{CALLS, Rng, SIGNERS, draw_call, name},
+    *,
+};
 use crate::{
     MAX_TRANSACTION_BYTES,
     beacon::{round_key, seal},
@@ -30,7 +32,7 @@ const NETWORK: [(&str, u64); 12] = [
     ("owner_hotkey_rate_limit", 1),
 ];
 
-fn lively() -> MemoryChain {
+fn fast_chain() -> MemoryChain {
     let mut genesis = Genesis::dev(DevOptions { tempo: 5, ..DevOptions::default() });
     let set = |(name, value): (&str, u64)| (name.to_owned(), ParamText::from(value));
     genesis.params.extend(NETWORK.map(set));
@@ -53,7 +55,7 @@ fn lively() -> MemoryChain {
     MemoryChain::new(&genesis).expect("the genesis builds")
 }
 
-/// A chain without transactions: blocks are steps and calls, whose changes are taken in one by one.
+/// A chain without transactions: it applies block steps and calls directly.
 struct Bare {
     state: MemoryState,
     block: BlockContext,
@@ -62,7 +64,7 @@ struct Bare {
 impl Bare {
     fn new() -> Bare {
         let block = BlockContext { number: 0, author: Some(account("//Bob")), parent_hash: Hash::default() };
-        Bare { state: lively().state, block }
+        Bare { state: fast_chain().state, block }
     }
 
     fn next_block(&mut self) -> Vec<Event> {
@@ -143,7 +145,7 @@ proptest! {
         calls in prop::collection::vec(any_call(), 1..60),
         per_block in 1usize..5,
     ) {
-        let (mut builder, mut follower) = (lively(), lively());
+        let (mut builder, mut follower) = (fast_chain(), fast_chain());
         for calls in calls.chunks(per_block) {
             let mut transactions = Vec::new();
             let mut ahead: BTreeMap<&str, u64> = BTreeMap::new();
@@ -193,13 +195,13 @@ proptest! {
     }
 
     #[test]
-    fn bytes_of_a_stranger_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
+    fn untrusted_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
         let _ = borsh::from_slice::<Transaction>(&bytes);
         let _ = borsh::from_slice::<crate::Block>(&bytes);
     }
 }
 
-/// What random arguments do not hit, or only after evidence: each has tests of its own.
+/// Random arguments do not reach these, or only after evidence. Separate tests cover them.
 const RARE: [&str; 6] = [
     "Register",
     "RevealWeights",
@@ -209,18 +211,18 @@ const RARE: [&str; 6] = [
     "UnjailAuthority",
 ];
 
-/// Twenty-four lives of 120 blocks, since governance can paralyze a network for good; and one in which it sets
-/// `ck_burn` while children earn, so that alpha is counted as recycled and paid.
+/// Twenty-four runs of 120 blocks, because governance can stop a network permanently. In one more run it sets `ck_burn`
+/// while children earn, so that alpha counts as both recycled and paid.
 #[test]
 fn random_histories_hold_every_invariant_and_use_every_call() {
     let mut succeeded = BTreeSet::new();
     for seed in (0..24).chain([418]) {
-        let mut dice = Dice::new(seed);
+        let mut rng = Rng::new(seed);
         let mut chain = Bare::new();
         for block in 1..=120 {
             chain.next_block();
             for _ in 0..20 {
-                let (signer, call) = (dice.pick(&SIGNERS), draw_call(dice.next()));
+                let (signer, call) = (rng.pick(&SIGNERS), draw_call(rng.next()));
                 if chain.call(signer, &call).is_ok() {
                     succeeded.insert(name(&call));
                 }
@@ -250,7 +252,7 @@ fn genesis() -> Genesis {
 
 /// What a signer does; the rows are few, so that reveals find their commits.
 #[derive(Clone, Debug)]
-enum Deed {
+enum Action {
     Set,
     Commit,
     Reveal,
@@ -263,18 +265,18 @@ enum Deed {
     Count(u8),
 }
 
-fn deed() -> impl Strategy<Value = Deed> {
+fn action() -> impl Strategy<Value = Action> {
     prop_oneof![
-        2 => Just(Deed::Set),
-        4 => Just(Deed::Commit),
-        4 => Just(Deed::Reveal),
-        2 => Just(Deed::BatchReveal),
-        6 => (0u64..8).prop_map(|ahead| Deed::Seal { ahead }),
-        1 => prop::option::of(any::<u16>()).prop_map(Deed::Split),
-        1 => Just(Deed::Trigger),
-        2 => prop::bool::weighted(0.8).prop_map(Deed::Hide),
-        1 => (1u8..4).prop_map(Deed::Period),
-        2 => (1u8..3).prop_map(Deed::Count),
+        2 => Just(Action::Set),
+        4 => Just(Action::Commit),
+        4 => Just(Action::Reveal),
+        2 => Just(Action::BatchReveal),
+        6 => (0u64..8).prop_map(|ahead| Action::Seal { ahead }),
+        1 => prop::option::of(any::<u16>()).prop_map(Action::Split),
+        1 => Just(Action::Trigger),
+        2 => prop::bool::weighted(0.8).prop_map(Action::Hide),
+        1 => (1u8..4).prop_map(Action::Period),
+        2 => (1u8..3).prop_map(Action::Count),
     ]
 }
 
@@ -296,20 +298,20 @@ fn set(name: &str, value: i128) -> Call {
     Call::SetParam { netuid: Some(1), param: Param::by_name(name).expect("a parameter").id, value }
 }
 
-fn call(chain: &MemoryChain, signer: &str, deed: &Deed, (mechanism, number): (u8, u8)) -> Call {
+fn call(chain: &MemoryChain, signer: &str, action: &Action, (mechanism, number): (u8, u8)) -> Call {
     let (netuid, hotkey, row) = (1, account(signer), row(number));
-    match *deed {
-        Deed::Set => Call::SetMechanismWeights {
+    match *action {
+        Action::Set => Call::SetMechanismWeights {
             netuid,
             mechanism,
             uids: row.uids,
             values: row.values,
             version_key: 0,
         },
-        Deed::Commit => Call::CommitWeights { netuid, mechanism, hash: hash(&hotkey, mechanism, &row) },
-        Deed::Reveal => Call::RevealWeights { netuid, mechanism, reveal: row },
-        Deed::BatchReveal => Call::BatchRevealWeights { netuid, reveals: vec![row] },
-        Deed::Seal { ahead } => {
+        Action::Commit => Call::CommitWeights { netuid, mechanism, hash: hash(&hotkey, mechanism, &row) },
+        Action::Reveal => Call::RevealWeights { netuid, mechanism, reveal: row },
+        Action::BatchReveal => Call::BatchRevealWeights { netuid, reveals: vec![row] },
+        Action::Seal { ahead } => {
             let round = chain.head.height + ahead;
             let payload =
                 WeightsPayload { hotkey: Some(hotkey.0), uids: row.uids, values: row.values, version_key: 0 };
@@ -317,17 +319,17 @@ fn call(chain: &MemoryChain, signer: &str, deed: &Deed, (mechanism, number): (u8
             let version = COMMIT_REVEAL_VERSION;
             Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version }
         }
-        Deed::Split(part) => {
+        Action::Split(part) => {
             Call::SetMechanismSplit { netuid, split: part.map(|part| vec![part, u16::MAX - part]) }
         }
-        Deed::Trigger => Call::TriggerEpoch { netuid },
-        Deed::Hide(hide) => set("commit_reveal_enabled", hide.into()),
-        Deed::Period(period) => set("reveal_period", period.into()),
-        Deed::Count(count) => set("mechanism_count", count.into()),
+        Action::Trigger => Call::TriggerEpoch { netuid },
+        Action::Hide(hide) => set("commit_reveal_enabled", hide.into()),
+        Action::Period(period) => set("reveal_period", period.into()),
+        Action::Count(count) => set("mechanism_count", count.into()),
     }
 }
 
-/// Commits, their bytes and the list of lists agree, and nothing is beyond its bound or of a mechanism that is gone.
+/// The commits, their bytes and their index agree. None exceeds a limit or belongs to a removed mechanism.
 fn check_commits(state: &dyn StateRead) {
     let existing: BTreeSet<u16> = epochs::indices(state, 1).collect();
     let waiting = commits::waiting(state);
@@ -369,7 +371,7 @@ proptest! {
 
     #[test]
     fn commits_never_linger(
-        deeds in prop::collection::vec((prop::sample::select(&VALIDATORS[..]), deed(), (0u8..2, 0u8..3)), 1..80),
+        actions in prop::collection::vec((prop::sample::select(&VALIDATORS[..]), action(), (0u8..2, 0u8..3)), 1..80),
     ) {
         let genesis = genesis();
         let (mut builder, mut follower) =
@@ -379,8 +381,8 @@ proptest! {
             let block = builder.produce(vec![signed(&builder, "//Alice", call)]).0;
             follower.apply(&block).expect("a good block");
         }
-        for (signer, deed, which) in &deeds {
-            let transaction: Transaction = signed(&builder, signer, call(&builder, signer, deed, *which));
+        for (signer, action, which) in &actions {
+            let transaction: Transaction = signed(&builder, signer, call(&builder, signer, action, *which));
             let (block, _) = builder.produce(vec![transaction]);
             prop_assert!(follower.apply(&block).is_ok());
             prop_assert_eq!(&follower.head, &builder.head);
@@ -388,7 +390,7 @@ proptest! {
             check_commits(&builder.state);
             check_rows(&builder.state);
         }
-        // When nobody commits any more, all is opened or dropped within the longest period and one epoch.
+        // After the last commit, all commits are revealed or dropped within the longest period plus one epoch.
         (0..3 * 5).for_each(|_| drop(builder.produce(Vec::new())));
         prop_assert!(commits::waiting(&builder.state).is_empty());
     }

@@ -49,7 +49,7 @@ fn errors() {
                 "full of the owner's",
                 |state| {
                     with_params(state, |params| params.max_allowed_uids = 8);
-                    // Everybody is immune and too few are not; and the immune are the owner's.
+                    // Too few neurons are past their immunity, and the immune ones belong to the owner.
                     with_params(state, |params| {
                         (params.immunity_period, params.min_non_immune_uids) = (0, 100);
                     });
@@ -90,7 +90,8 @@ fn in_a_full_subnet_the_least_earning_neuron_makes_room() {
         params.max_allowed_uids = 8;
         (params.immunity_period, params.min_non_immune_uids) = (0, 0);
     });
-    // The owner's validator earned least as well, but is immortal; among the others the oldest, then the lowest UID.
+    // The owner's validator also earned least, but is never replaced. Among the others the oldest goes first, then the
+    // lowest UID.
     epochs::set_weights(&mut state, 1, 2, &vec![(1, 9), (3, 7)]);
     let events = call(&mut state, 5, "//Eve", &register(1, "//new")).expect("works");
     assert_eq!(events, [Event::NeuronRegistered { netuid: 1, uid: 1, hotkey: account("//new") }]);
@@ -124,7 +125,7 @@ fn root_takes_members_by_stake_once_it_is_full() {
     assert_eq!(call(&mut state, 1, "//Eve", &join("//m2")), Err(CallError::StakeTooLowForRoot));
     let events = call(&mut state, 1, "//Eve", &join("//val-b")).expect("has stake");
     assert_eq!(events, [Event::NeuronRegistered { netuid: ROOT, uid: 1, hotkey: account("//val-b") }]);
-    // Three in the interval are enough, one a block is the rule.
+    // The limits are three per interval and one per block.
     let third = call(&mut state, 1, "//Eve", &join("//val-c"));
     assert_eq!(third, Err(CallError::TooManyRegistrationsThisInterval));
     subnets::update(&mut state, ROOT, |root| root.registrations.this_block = 10);
@@ -320,7 +321,8 @@ fn the_last_256_blocks_are_known_by_their_hash() {
 
 #[test]
 fn prices_are_adjusted_once_per_interval() {
-    // Who registers how in the first ten blocks; a target of 2; the price and the difficulty in block 10.
+    // Columns: the registrations of the first ten blocks (the target is 2), then the price and the difficulty in block
+    // 10.
     let table: [(&[&str], u64, u64); 5] = [
         (&[], 500_000_000, 8),
         (&["burn"], 1_000_000_000, 12),
@@ -371,7 +373,7 @@ fn the_earlier_rule_limits_registrations() {
 }
 
 #[test]
-fn a_limit_price_is_looked_at_first() {
+fn a_limit_price_is_checked_first() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let price = prices(&state).0;

@@ -25,7 +25,7 @@ fn prometheus(ip_type: u8, ip: u128, port: u16) -> Call {
     Call::ServePrometheus { netuid: 1, prometheus: PrometheusInfo { version: 1, ip, port, ip_type } }
 }
 
-/// Publishes all three things there are of a hotkey.
+/// Publishes the axon, the certificate and the metrics address of a hotkey.
 fn publish(state: &mut Overlay<'_>, hotkey: &str) {
     call(state, 1, hotkey, &axon_tls(80, &[1, 2, 3])).expect("works");
     call(state, 1, hotkey, &prometheus(4, LOOPBACK, 80)).expect("works");
@@ -93,7 +93,7 @@ fn loopback_is_for_development_networks() {
 }
 
 #[test]
-fn the_last_of_each_counts() {
+fn a_new_publication_replaces_the_old_one() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let hotkey = account("//m1");
@@ -110,7 +110,7 @@ fn the_last_of_each_counts() {
 }
 
 #[test]
-fn an_axon_and_a_prometheus_have_clocks_of_their_own() {
+fn axon_and_prometheus_have_separate_rate_limits() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     with_params(&mut state, |params| params.serving_rate_limit = 50);
@@ -162,7 +162,7 @@ fn publications_end_with_the_slot() {
 }
 
 #[test]
-fn a_swap_of_the_hotkey_takes_all_of_it_along() {
+fn a_hotkey_swap_moves_all_publications() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     publish(&mut state, "//m1");

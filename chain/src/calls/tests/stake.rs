@@ -187,7 +187,7 @@ fn staking_and_unstaking_returns_all_but_the_fees() {
 }
 
 #[test]
-fn a_limit_fills_what_fits() {
+fn a_limit_order_is_filled_up_to_its_limit() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     call(&mut state, 1, "//Eve", &add_limit(1, 1_000 * TAO, 1_260_000_000, true)).expect("works");
@@ -300,7 +300,7 @@ fn errors() {
 }
 
 #[test]
-fn an_unknown_coldkey_leaves_without_effect() {
+fn unstaking_by_an_unknown_coldkey_has_no_effect() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     assert_eq!(call(&mut state, 1, "//Eve", &all("//val-b")), Ok(Vec::new()));
@@ -308,7 +308,7 @@ fn an_unknown_coldkey_leaves_without_effect() {
 }
 
 #[test]
-fn everything_is_left_root_first() {
+fn unstaking_everything_starts_with_root() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let before = accounts::balance(&state, &account("//Ferdie"));
@@ -328,7 +328,7 @@ fn everything_is_left_root_first() {
 }
 
 #[test]
-fn a_subnet_that_cannot_be_left_is_skipped() {
+fn a_subnet_that_refuses_unstaking_is_skipped() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     subnets::update(&mut state, 1, |subnet| subnet.pool.tao = Tao::new(999_999));
@@ -355,7 +355,7 @@ fn all_alpha_becomes_root_stake() {
 }
 
 #[test]
-fn a_whole_stake_leaves_with_and_without_a_limit() {
+fn a_whole_stake_is_removed_with_and_without_a_limit() {
     let base = dev_state();
     for limit in [None, Some(1_000)] {
         let mut state = Overlay::new(&base);

@@ -227,7 +227,7 @@ fn within_a_subnet_shares_change_hands_without_a_trade() {
 }
 
 #[test]
-fn a_transfer_takes_all_there_is_at_most() {
+fn a_transfer_is_capped_at_the_stake() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     call(&mut state, 1, "//Ferdie", &transfer("//nobody", (1, 1), u64::MAX)).expect("works");
@@ -285,10 +285,10 @@ fn the_hotkey_of_a_stranger_becomes_a_delegate_by_a_move_across_subnets() {
 }
 
 #[test]
-fn too_little_for_a_stake_stays_a_balance() {
+fn an_amount_below_the_minimum_stake_stays_in_the_balance() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
-    // The limit lets a part through whose worth is below the minimum stake.
+    // The price limit allows only a part, which is worth less than the minimum stake.
     let max = |state: &Overlay<'_>, limit| {
         subnets::state_of(state, 1).expect("subnet 1").pool.max_sell(limit, 33).expect("sells")
     };
@@ -315,7 +315,7 @@ fn root_stake_that_moves_takes_its_watermark_along() {
     let owed = |state: &Overlay<'_>, who| claims::owed(state, 1, &account("//val-b"), &account(who));
     let before = owed(&state, "//Ferdie");
     assert!(before > Alpha::ZERO);
-    // What is staked now is owed nothing, and takes that along when it moves.
+    // New stake has no claim on earlier dividends, even after it moves.
     let stake = Call::AddStake { hotkey: account("//val-b"), netuid: ROOT, amount: Tao::whole(1_000) };
     call(&mut state, 1, "//Ferdie", &stake).expect("works");
     call(&mut state, 1, "//Ferdie", &transfer("//Eve", (ROOT, ROOT), 1_000 * UNIT)).expect("works");
@@ -508,7 +508,7 @@ fn recycled_alpha_can_be_emitted_again_and_burned_alpha_cannot() {
     let [Event::AlphaRecycled { amount, .. }] = events[..] else { panic!("{events:?}") };
     assert_eq!((amount, stake(&state)), (Alpha::whole(4_990), Alpha::ZERO));
     assert_eq!(alpha_out(&state), before.saturating_sub(amount));
-    // Nothing left is no error.
+    // An empty stake is not an error.
     assert!(call(&mut state, 1, "//Ferdie", &recycle("//val-b", 1, u64::MAX)).is_ok());
     assert_eq!(violations(&state), []);
 }

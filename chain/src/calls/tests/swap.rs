@@ -431,7 +431,7 @@ fn a_swap_never_raises_the_take_of_those_it_moves() {
         let raised = call(&mut state, 52, "//Ferdie", &raise);
         assert_eq!(raised, Err(CallError::DelegateTxRateLimitExceeded), "{netuid:?}");
     }
-    // Nor that of those who stake to the new hotkey already.
+    // It does not raise the take for the existing stakers of the new hotkey either.
     let mut state = Overlay::new(&base);
     stakes::own(&mut state, &account("//new"), &account("//Ferdie"));
     stakes::set_take(&mut state, &account("//new"), 5, 9);

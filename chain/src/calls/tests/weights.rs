@@ -261,7 +261,7 @@ fn a_commit_moves_the_last_update_and_makes_room_by_dropping_what_expired() {
     hidden(&mut state);
     (0..10).for_each(|salt| committed(&mut state, &row(&[3], &[1], salt)));
     assert_eq!(epochs::last_update(&state, 1)[1], NOW);
-    // One epoch later they can be revealed, two epochs later no more.
+    // They can be revealed one epoch later, but not two.
     at_epoch(&mut state, 6);
     let eleventh = commit(0, Hash::ZERO);
     assert_eq!(call(&mut state, NOW, "//val-b", &eleventh), Err(CallError::TooManyUnrevealedCommits));
@@ -308,14 +308,14 @@ fn a_reveal_stores_the_row_keeps_the_last_update_and_ends_older_commits() {
     assert_eq!(again, Err(CallError::NoWeightsCommitFound));
 }
 
-/// Commits a legal row in epoch 5 and lets the subnet be in `epoch`.
+/// Commits a valid row in epoch 5 and moves the subnet to `epoch`.
 fn legal_then(state: &mut Overlay<'_>, epoch: u64) {
     hidden(state);
     committed(state, &row(&[3, 4], &[1, 2], 7));
     at_epoch(state, epoch);
 }
 
-/// Commits a row that breaks a rule of weights and comes to the epoch of its reveal.
+/// Commits an invalid row and moves to the epoch of its reveal.
 fn broken(state: &mut Overlay<'_>, uids: &[u16], values: &[u16]) {
     hidden(state);
     committed(state, &row(uids, values, 7));
@@ -428,7 +428,7 @@ fn zeros_and_unsorted_rows_are_stored_as_they_are() {
 }
 
 #[test]
-fn a_batch_reveals_each_of_its_own_or_nothing() {
+fn a_batch_reveals_all_its_commits_or_none() {
     let base = dev_state();
     let rows = [row(&[3], &[1], 0), row(&[4], &[1], 1), row(&[5], &[1], 2)];
     let prepare = |state: &mut Overlay<'_>, epoch| {

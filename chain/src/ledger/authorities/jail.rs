@@ -35,9 +35,9 @@ use taonet_subnets::amount::{Alpha, Tao};
 
 pub use crate::event::JailCause;
 
-/// The sentence of a jailed account.
+/// The jail term of a jailed account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
-pub struct Sentence {
+pub struct JailTerm {
     /// The offense.
     pub cause: JailCause,
     /// The block of the punishment.
@@ -46,13 +46,13 @@ pub struct Sentence {
     pub until: u64,
 }
 
-/// The sentence of an account; `None` if it is free.
-pub fn sentence(state: &dyn StateRead, authority: &AuthorityId) -> Option<Sentence> {
+/// The jail term of an account; `None` if it is free.
+pub fn jail_term(state: &dyn StateRead, authority: &AuthorityId) -> Option<JailTerm> {
     JAIL.get(state, authority)
 }
 
 /// All jailed accounts, ascending.
-pub fn sentences(state: &dyn StateRead) -> Vec<(AuthorityId, Sentence)> {
+pub fn jail_terms(state: &dyn StateRead) -> Vec<(AuthorityId, JailTerm)> {
     JAIL.iter(state).collect()
 }
 
@@ -66,10 +66,10 @@ pub(crate) fn free(state: &mut Overlay<'_>, authority: &AuthorityId) {
     JAIL.remove(state, authority);
 }
 
-/// Gives the sentence of a swapped hotkey to the new one as well.
-pub(super) fn copy_sentence(state: &mut Overlay<'_>, old: &AuthorityId, new: &AuthorityId) {
-    if let Some(sentence) = sentence(state, old) {
-        JAIL.put(state, new, &sentence);
+/// Gives the jail term of a swapped hotkey to the new one as well.
+pub(super) fn copy_jail_term(state: &mut Overlay<'_>, old: &AuthorityId, new: &AuthorityId) {
+    if let Some(jail_term) = jail_term(state, old) {
+        JAIL.put(state, new, &jail_term);
     }
 }
 
@@ -110,7 +110,7 @@ pub(crate) fn punish(
     if without(state, &authority).is_empty() {
         return Event::LastAuthoritySpared { authority, height, burned };
     }
-    let Sentence { cause, until, .. } = jail(state, block.number, &authority, JailCause::DoubleSign);
+    let JailTerm { cause, until, .. } = jail(state, block.number, &authority, JailCause::DoubleSign);
     Event::AuthorityJailed(AuthorityJailed { authority, cause, height, until, burned })
 }
 
@@ -128,18 +128,18 @@ pub(crate) fn note_proposer(state: &mut Overlay<'_>, genesis: &Hash, block: &Blo
         return None;
     }
     MISSED_SLOTS.remove(state, &authority);
-    let Sentence { cause, until, .. } = jail(state, block.number, &authority, JailCause::MissedSlots);
+    let JailTerm { cause, until, .. } = jail(state, block.number, &authority, JailCause::MissedSlots);
     let height = block.number;
     Some(Event::AuthorityJailed(AuthorityJailed { authority, cause, height, until, burned: Tao::ZERO }))
 }
 
 /// Jails an account in block `number`. If it is an authority, the next block is decided without it.
-fn jail(state: &mut Overlay<'_>, number: u64, authority: &AuthorityId, cause: JailCause) -> Sentence {
+fn jail(state: &mut Overlay<'_>, number: u64, authority: &AuthorityId, cause: JailCause) -> JailTerm {
     let until = number.saturating_add(params::network(state).jail_blocks);
-    let sentence = Sentence { cause, since: number, until };
-    JAIL.put(state, authority, &sentence);
+    let jail_term = JailTerm { cause, since: number, until };
+    JAIL.put(state, authority, &jail_term);
     install(state, number, &without(state, authority));
-    sentence
+    jail_term
 }
 
 /// The set without one of its members.

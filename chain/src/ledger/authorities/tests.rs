@@ -8,7 +8,7 @@ use crate::{
     event::AuthorityJailed,
     genesis::ParamText,
     ledger::{
-        authorities::{appointed, authorities, candidates, era, ranked, sentence},
+        authorities::{appointed, authorities, candidates, era, jail_term, ranked},
         params,
         stakes::hotkey_total,
         subnets::ROOT,
@@ -35,7 +35,7 @@ fn genesis(consensus: ConsensusMode, params: &[(&str, u64)]) -> Genesis {
     genesis
 }
 
-/// Makes a block of calls, each by its signer; returns what each came to, and all events.
+/// Makes a block of signed calls and returns their results and all events.
 fn make(chain: &mut MemoryChain, calls: &[(&str, Call)]) -> (Vec<Result<(), CallError>>, Vec<Event>) {
     let transactions = calls.iter().map(|(signer, call)| signed(chain, signer, call.clone())).collect();
     let draft = chain.draft(transactions);
@@ -138,7 +138,7 @@ fn stake_gives_power_after_a_whole_era() {
     run_to(&mut chain, 10);
     assert!(chain.head.authorities.power(&account("//Bob")) > Tao::whole(29_000).units());
     assert_eq!(ids(&chain.head.authorities)[0], account("//Bob"));
-    // What leaves for a block is missed at the end of the era.
+    // Stake that leaves for one block does not count at the end of the era.
     let amount = Alpha::whole(20_000);
     let unstake = Call::RemoveStake { hotkey: account("//Bob"), netuid: ROOT, amount };
     make(&mut chain, &[("//Bob", unstake)]);
@@ -223,7 +223,7 @@ fn an_election_without_enough_candidates_keeps_the_set_and_the_mode() {
     make(&mut chain, &[("//Alice", join("//val-a"))]);
     let events = run_to(&mut chain, 8);
     assert!(events.contains(&Event::ElectionFailed { mode: STAKE, candidates: 1, needed: 2 }));
-    // The mode still waits, so candidates are all that is missing.
+    // The change of mode is still pending; it only needs candidates.
     make(&mut chain, &[("//Ferdie", join("//val-b"))]);
     run_to(&mut chain, 12);
     assert_eq!(ids(&chain.head.authorities), accounts_of(&["//val-a", "//val-b"]));
@@ -268,7 +268,7 @@ fn a_shorter_era_ends_with_the_next_block() {
 }
 
 #[test]
-fn a_swapped_hotkey_is_no_candidate_until_it_joins() {
+fn a_swapped_hotkey_is_not_a_candidate_until_it_joins() {
     let mut chain = chain(STAKE, &[("era_length", 4)]);
     make(&mut chain, &[("//Alice", join("//val-a"))]);
     let swap = Call::SwapHotkey { hotkey: account("//val-a"), new_hotkey: account("//new"), netuid: None };
@@ -279,7 +279,7 @@ fn a_swapped_hotkey_is_no_candidate_until_it_joins() {
 }
 
 #[test]
-fn each_reason_not_to_join_or_leave() {
+fn errors_of_joining_and_leaving() {
     let mut chain = chain(STAKE, &[]);
     make(&mut chain, &[("//Alice", join("//val-a"))]);
     let leave = |uri| Call::LeaveAuthorities { hotkey: account(uri) };
@@ -312,7 +312,7 @@ fn the_ranks_are_those_of_an_election() {
     assert_eq!(params::network(&chain.state).max_authorities, 2);
 }
 
-/// Who may be an authority: hotkeys that own themselves, and two of validators.
+/// The possible authorities: hotkeys that own themselves, and two hotkeys of validators.
 const ALL: [&str; 6] = ["//Bob", "//Charlie", "//Dave", "//Eve", "//val-a", "//val-b"];
 
 /// Who signs for each.
@@ -320,7 +320,7 @@ const SIGNERS: [&str; 6] = ["//Bob", "//Charlie", "//Dave", "//Eve", "//Alice", 
 
 /// What happens in a block.
 #[derive(Clone, Debug)]
-enum Happening {
+enum Action {
     Stake(usize, u64),
     Unstake(usize, u64),
     Join(usize),
@@ -334,40 +334,40 @@ enum Happening {
     Nothing,
 }
 
-fn happening() -> impl Strategy<Value = Happening> {
+fn action() -> impl Strategy<Value = Action> {
     let who = 0..ALL.len();
     prop_oneof![
-        (who.clone(), 1u64..30_000).prop_map(|(who, tao)| Happening::Stake(who, tao)),
-        (who.clone(), 1u64..30_000).prop_map(|(who, tao)| Happening::Unstake(who, tao)),
-        who.clone().prop_map(Happening::Join),
-        who.clone().prop_map(Happening::Leave),
-        who.clone().prop_map(Happening::Unjail),
-        any::<bool>().prop_map(Happening::Mode),
-        prop::collection::vec(who.clone(), 1..4).prop_map(Happening::Appoint),
-        who.prop_map(Happening::Lie),
-        Just(Happening::Absent),
-        Just(Happening::Nothing),
+        (who.clone(), 1u64..30_000).prop_map(|(who, tao)| Action::Stake(who, tao)),
+        (who.clone(), 1u64..30_000).prop_map(|(who, tao)| Action::Unstake(who, tao)),
+        who.clone().prop_map(Action::Join),
+        who.clone().prop_map(Action::Leave),
+        who.clone().prop_map(Action::Unjail),
+        any::<bool>().prop_map(Action::Mode),
+        prop::collection::vec(who.clone(), 1..4).prop_map(Action::Appoint),
+        who.prop_map(Action::Lie),
+        Just(Action::Absent),
+        Just(Action::Nothing),
     ]
 }
 
-/// The call of a happening and who signs it.
-fn call(happening: &Happening) -> Option<(&'static str, Call)> {
+/// The call of an action, and its signer.
+fn call(action: &Action) -> Option<(&'static str, Call)> {
     let hotkey = |who: usize| account(ALL[who]);
-    Some(match *happening {
-        Happening::Stake(who, tao) => {
+    Some(match *action {
+        Action::Stake(who, tao) => {
             (SIGNERS[who], Call::AddStake { hotkey: hotkey(who), netuid: ROOT, amount: Tao::whole(tao) })
         }
-        Happening::Unstake(who, tao) => {
+        Action::Unstake(who, tao) => {
             (SIGNERS[who], Call::RemoveStake { hotkey: hotkey(who), netuid: ROOT, amount: Alpha::whole(tao) })
         }
-        Happening::Join(who) => (SIGNERS[who], Call::JoinAuthorities { hotkey: hotkey(who) }),
-        Happening::Leave(who) => (SIGNERS[who], Call::LeaveAuthorities { hotkey: hotkey(who) }),
-        Happening::Unjail(who) => (SIGNERS[who], Call::UnjailAuthority { authority: hotkey(who) }),
-        Happening::Mode(stake) => {
+        Action::Join(who) => (SIGNERS[who], Call::JoinAuthorities { hotkey: hotkey(who) }),
+        Action::Leave(who) => (SIGNERS[who], Call::LeaveAuthorities { hotkey: hotkey(who) }),
+        Action::Unjail(who) => (SIGNERS[who], Call::UnjailAuthority { authority: hotkey(who) }),
+        Action::Mode(stake) => {
             let mode = if stake { ConsensusMode::Stake } else { ConsensusMode::Authority };
             ("//Alice", Call::SetConsensusMode { mode })
         }
-        Happening::Appoint(ref list) => {
+        Action::Appoint(ref list) => {
             let authorities = list.iter().map(|who| Authority { id: hotkey(*who), power: 1 }).collect();
             ("//Alice", Call::SetAuthorities { authorities })
         }
@@ -375,12 +375,12 @@ fn call(happening: &Happening) -> Option<(&'static str, Call)> {
     })
 }
 
-fn draft(chain: &MemoryChain, happening: &Happening) -> Draft {
-    let transactions = call(happening).map(|(signer, call)| signed(chain, signer, call));
+fn draft(chain: &MemoryChain, action: &Action) -> Draft {
+    let transactions = call(action).map(|(signer, call)| signed(chain, signer, call));
     let mut draft = chain.draft(transactions.into_iter().collect());
-    match happening {
-        Happening::Lie(who) => draft.evidence = vec![double_vote(chain, ALL[*who], chain.head.height)],
-        Happening::Absent => {
+    match action {
+        Action::Lie(who) => draft.evidence = vec![double_vote(chain, ALL[*who], chain.head.height)],
+        Action::Absent => {
             let (set, height) = (&chain.head.authorities, chain.head.height + 1);
             let later = set.proposer(&chain.network.genesis, height, 1);
             draft.proposer = later.unwrap_or(draft.proposer);
@@ -393,7 +393,7 @@ fn draft(chain: &MemoryChain, happening: &Happening) -> Draft {
 /// What the last block of an era must choose, from the state before it.
 fn expected(chain: &MemoryChain, evidence: Option<AccountId>) -> Option<Vec<Authority>> {
     let network = params::network(&chain.state);
-    let is_free = |id: &AccountId| sentence(&chain.state, id).is_none() && evidence != Some(*id);
+    let is_free = |id: &AccountId| jail_term(&chain.state, id).is_none() && evidence != Some(*id);
     match era(&chain.state).next_mode {
         ConsensusMode::Stake => {
             let mut all = ranked(&chain.state);
@@ -412,7 +412,7 @@ fn expected(chain: &MemoryChain, evidence: Option<AccountId>) -> Option<Vec<Auth
 fn check(before: &AuthoritySet, chain: &MemoryChain) -> Result<(), TestCaseError> {
     let set = authorities(&chain.state);
     prop_assert!(!set.is_empty());
-    prop_assert!(set.iter().all(|one| sentence(&chain.state, &one.id).is_none()));
+    prop_assert!(set.iter().all(|one| jail_term(&chain.state, &one.id).is_none()));
     prop_assert!(set.is_quorum(set.total()) && !set.is_quorum(set.total() * 2 / 3));
     prop_assert!(set.len() <= ALL.len() && !before.is_empty());
     Ok(())
@@ -423,7 +423,7 @@ proptest! {
 
     #[test]
     fn the_set_is_never_empty_or_jailed_and_powers_are_stakes(
-        happenings in prop::collection::vec(happening(), 1..80),
+        actions in prop::collection::vec(action(), 1..80),
         stake: bool,
         era_length in 1u64..6,
         (max, min) in (1u64..6, 1u64..4),
@@ -438,9 +438,9 @@ proptest! {
             ("max_missed_slots", 2),
             ("jail_burn_share", share),
         ]);
-        for happening in happenings {
+        for action in actions {
             let is_last = chain.head.height + 1 == last_block(&chain);
-            let draft = draft(&chain, &happening);
+            let draft = draft(&chain, &action);
             let quiet = draft.transactions.is_empty();
             let before = chain.head.authorities.clone();
             let probe = chain.clone();

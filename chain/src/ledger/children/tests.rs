@@ -103,7 +103,7 @@ fn before_the_start_children_are_set_at_once() {
 }
 
 #[test]
-fn afterwards_they_wait_for_their_cool_down() {
+fn after_the_start_children_wait_for_their_cool_down() {
     let base = dev_state();
     let mut state = started(&base, true);
     let due = 7 + params::network(&state).pending_childkey_cooldown;

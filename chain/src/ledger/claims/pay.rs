@@ -7,8 +7,8 @@
 //!    stake gets nothing of earlier dividends.
 //! 4. If one sale or payment fails, the whole claim is reverted. So a subnet whose owner allows tiny claims can stop
 //!    all of them. If `payout_rule` is `fair`, only the failing dividends wait.
-//! 5. A claim that nobody pays for stops at the hotkey at which it has read enough entries. The coldkey can claim the
-//!    rest by a call.
+//! 5. An automatic claim stops at the hotkey at which it reaches its limit of entries. The coldkey can claim the rest
+//!    by a call.
 //!
 //! A sale changes the watermarks of every subnet that the hotkey earns from, and a claim may have a thousand sales.
 //! So the watermarks are read once, kept in memory, and written once.

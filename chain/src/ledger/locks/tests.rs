@@ -95,13 +95,13 @@ fn a_small_lock_erases_the_conviction_of_others_unless_sums_are_exact() {
 }
 
 #[test]
-fn the_same_alpha_convinces_again_and_again_unless_sums_are_exact() {
+fn the_same_alpha_gives_conviction_repeatedly_unless_sums_are_exact() {
     let base = dev_state();
     let reached = [false, true].map(|exact| {
         let mut state = with_sums(&base, exact);
         let (val, mut now) = (account("//val-b"), 1);
         add_lock(&mut state, "//Ferdie", "//val-b", 10_000, now);
-        // A million, handed on as it gets free.
+        // A million is passed on as it unlocks.
         for (holder, next) in [("//Eve", "//a"), ("//a", "//b"), ("//b", "//c")] {
             let amount = stakes::stake(&state, NETUID, &val, &account(holder));
             add_lock(&mut state, holder, "//val-b", amount.units(), now);
@@ -233,7 +233,7 @@ fn swapped_keys_hand_their_locks_over() {
 }
 
 #[test]
-fn the_owners_hotkey_is_convincing_at_once_and_its_sum_belongs_to_the_role() {
+fn the_owner_hotkey_has_conviction_at_once_and_its_sum_belongs_to_the_role() {
     let base = dev_state();
     let mut state = with_stake(&base);
     let subnet = subnets::subnet(&state, NETUID).expect("a subnet");

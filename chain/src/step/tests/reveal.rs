@@ -75,7 +75,7 @@ fn revealed(events: &[Event]) -> Vec<AccountId> {
 }
 
 #[test]
-fn what_is_committed_in_an_epoch_is_opened_with_the_next_and_counts_in_it() {
+fn a_commit_is_revealed_and_counted_in_the_next_epoch() {
     let mut chain = hidden();
     go_to(&mut chain, 4);
     let votes: Vec<Transaction> = DEV_VALIDATORS
@@ -130,7 +130,7 @@ fn with_a_longer_period_it_takes_more_epochs() {
 }
 
 #[test]
-fn a_round_to_come_is_waited_for_within_its_epoch_only() {
+fn a_commit_waits_for_a_future_round_only_within_its_epoch() {
     for (round, opens) in [(30, true), (39, true), (40, false)] {
         let mut chain = hidden();
         let call = commit(&chain, Some(account("//val-b")), (&[3], &[1]), round);
@@ -185,7 +185,7 @@ fn the_permit_counts_when_the_commit_opens() {
 }
 
 #[test]
-fn an_epoch_that_is_put_off_puts_off_its_reveals() {
+fn a_deferred_epoch_defers_its_reveals() {
     let mut chain = hidden();
     let create = Call::RegisterNetwork { hotkey: account("//new-2") };
     let limit = set_param(None, "max_epochs_per_block", 1);
@@ -212,7 +212,7 @@ fn an_epoch_that_is_put_off_puts_off_its_reveals() {
 }
 
 #[test]
-fn each_mechanism_opens_its_own() {
+fn each_mechanism_reveals_its_own_commits() {
     let mut chain = hidden();
     for (name, value) in [("max_allowed_uids", 128), ("mechanism_count", 2)] {
         let call = set_param(Some(DEV_NETUID), name, value);
@@ -231,7 +231,7 @@ fn each_mechanism_opens_its_own() {
 }
 
 #[test]
-fn others_execute_the_same_and_know_a_false_secret() {
+fn other_nodes_get_the_same_result_and_reject_a_false_secret() {
     let mut chain = hidden();
     let call = commit(&chain, Some(account("//val-b")), (&[3], &[1]), 20);
     send(&mut chain, call);
@@ -264,7 +264,7 @@ fn a_free_commit_that_would_fail_does_not_enter() {
 
 const NETUID: u16 = 1;
 
-/// Locks a million for //val-b by //Eve, perpetually, in block 1; conviction ripens to nearly all of it.
+/// //Eve locks a million for //val-b perpetually in block 1; the conviction grows to almost that amount.
 fn with_conviction(state: &mut Overlay<'_>) {
     let (eve, val) = (account("//Eve"), account("//val-b"));
     let million = Alpha::new(1_000_000);
@@ -279,7 +279,7 @@ fn year(state: &Overlay<'_>) -> u64 {
 }
 
 #[test]
-fn an_owner_is_safe_for_a_year_and_while_few_are_convinced() {
+fn an_owner_is_safe_for_a_year_and_while_conviction_is_low() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     with_conviction(&mut state);
@@ -296,7 +296,7 @@ fn an_owner_is_safe_for_a_year_and_while_few_are_convinced() {
 }
 
 #[test]
-fn the_coldkey_behind_the_most_convincing_hotkey_becomes_the_owner() {
+fn the_coldkey_of_the_hotkey_with_most_conviction_becomes_the_owner() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     with_conviction(&mut state);
@@ -309,7 +309,7 @@ fn the_coldkey_behind_the_most_convincing_hotkey_becomes_the_owner() {
     let subnet = subnets::subnet(&state, NETUID).expect("a subnet");
     assert_eq!((subnet.owner, subnet.owner_hotkey), (Some(new_coldkey), Some(val)));
     assert!(neurons::uid(&state, NETUID, &val).is_some());
-    // The role's sum counts as convinced at once.
+    // Locks for the owner's hotkey have their full conviction at once.
     assert_eq!(locks::convictions(&state, NETUID, year).get(&val), Some(&U64F64::from_int(1_000_000)));
     assert_eq!(change_owner(&mut state, NETUID, Alpha::new(5_000_000), year), None, "once is enough");
 }
@@ -328,8 +328,8 @@ fn a_winner_without_a_slot_gets_one() {
     assert_eq!(events.len(), 2);
 }
 
-/// //parent of //Eve lends all its 3,000 to //child of `owner`, which has 1,000; the child earned 4,000. Returns what
-/// the parent, the child and nobody get.
+/// //parent of //Eve lends all its 3,000 to //child of `owner`, which has 1,000; the child earned 4,000. Returns the
+/// parent's part, the child's part, and the part that nobody gets.
 fn shared(owner: &str, change: impl FnOnce(&mut Overlay<'_>)) -> (u64, u64, u64) {
     let base = dev_state();
     let mut state = Overlay::new(&base);
@@ -357,7 +357,7 @@ fn a_parent_gets_the_part_of_its_stake() {
 
 #[test]
 fn a_child_keeps_its_take_of_the_stake_of_others_but_not_of_its_owners() {
-    // One is lost where fractions are cut off.
+    // Rounding down loses one unit.
     assert_eq!(shared("//Ferdie", with_take), (2_699, 1_300, 0));
     assert_eq!(shared("//Eve", with_take), (3_000, 1_000, 0));
 }

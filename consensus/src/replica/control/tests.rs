@@ -18,7 +18,7 @@ const NOW: Time = 1_700_000_000_000;
 const SLOT_MS: Time = 250;
 
 /// A node, its genesis, and what its last step gave.
-struct Solo {
+struct SingleNode {
     genesis: Genesis,
     keys: Vec<Keypair>,
     replica: Replica<MemoryStore>,
@@ -43,18 +43,18 @@ fn open(
     (Replica::open(config, store, wall, &mut out).expect("the store is sound"), out)
 }
 
-impl Solo {
-    fn of(genesis: Genesis) -> Solo {
+impl SingleNode {
+    fn of(genesis: Genesis) -> SingleNode {
         let count = u16::try_from(genesis.authorities.len()).expect("few");
         let keys: Vec<Keypair> = (0..count).map(|index| key(&DevOptions::authority_uri(index))).collect();
-        let (tip, changes) = genesis.build().expect("a preset");
-        let (replica, out) = open(&genesis, &keys, MemoryStore::new(tip, &changes, 100), NOW);
-        Solo { genesis, keys, replica, wall: NOW, out }
+        let (head, changes) = genesis.build().expect("a preset");
+        let (replica, out) = open(&genesis, &keys, MemoryStore::new(head, &changes, 100), NOW);
+        SingleNode { genesis, keys, replica, wall: NOW, out }
     }
 
-    /// The first of so many authorities; alone it decides if it is the only one.
-    fn new(authorities: u16) -> Solo {
-        Solo::of(Genesis::dev(DevOptions { authorities, ..DevOptions::default() }))
+    /// The first of the given number of authorities. If it is the only one, it decides alone.
+    fn new(authorities: u16) -> SingleNode {
+        SingleNode::of(Genesis::dev(DevOptions { authorities, ..DevOptions::default() }))
     }
 
     fn step(&mut self, incoming: Incoming) {
@@ -62,7 +62,7 @@ impl Solo {
         self.replica.step(self.wall, incoming, &mut self.out);
     }
 
-    /// Lets so many slots pass, with the timer of each height.
+    /// Advances by a number of slots and fires the timer of each height.
     fn pass(&mut self, slots: u64) {
         for _ in 0..slots {
             self.wall += SLOT_MS;
@@ -81,7 +81,7 @@ impl Solo {
         self.step(Incoming::Produce(Production::Manual { horizon }));
     }
 
-    /// The node loses its power, and comes back.
+    /// Simulates a power failure and a restart.
     fn restart(&mut self) {
         let mut store = self.replica.store().clone();
         store.lose_power(0);
@@ -117,7 +117,7 @@ impl Solo {
 
 #[test]
 fn a_height_starts_when_its_slot_has_come_and_not_beyond_the_horizon() {
-    let mut solo = Solo::new(1);
+    let mut solo = SingleNode::new(1);
     solo.pass(3);
     assert_eq!(solo.height(), 3, "by default every slot has a block");
     solo.step(Incoming::Produce(Production::Manual { horizon: 5 }));
@@ -137,8 +137,8 @@ fn a_height_starts_when_its_slot_has_come_and_not_beyond_the_horizon() {
 }
 
 #[test]
-fn instant_blocks_come_when_there_is_something_to_do() {
-    let mut solo = Solo::new(1);
+fn instant_blocks_are_made_when_a_transaction_waits() {
+    let mut solo = SingleNode::new(1);
     solo.pass(1);
     solo.step(Incoming::Produce(Production::Instant));
     solo.pass(5);
@@ -154,7 +154,7 @@ fn instant_blocks_come_when_there_is_something_to_do() {
 
 #[test]
 fn a_height_starts_when_another_node_has_started_it() {
-    let mut solo = Solo::new(4);
+    let mut solo = SingleNode::new(4);
     solo.step(Incoming::Produce(Production::Instant));
     assert!(!solo.replica.may_start());
     let network = Network { genesis: solo.genesis.hash(), branch: 0 };
@@ -165,7 +165,7 @@ fn a_height_starts_when_another_node_has_started_it() {
 
 #[test]
 fn mined_blocks_are_a_slot_apart_and_the_clock_goes_with_them() {
-    let mut solo = Solo::new(4);
+    let mut solo = SingleNode::new(4);
     solo.hold();
     for _ in 0..20 {
         assert_eq!(solo.mine(), Ok(()));
@@ -176,12 +176,12 @@ fn mined_blocks_are_a_slot_apart_and_the_clock_goes_with_them() {
     assert_eq!(solo.timestamp(), NOW + 19 * SLOT_MS);
     assert_eq!(solo.replica.now, solo.timestamp());
     assert_eq!(solo.replica.control.offset_ms, i64::try_from(19 * SLOT_MS).expect("small"));
-    let (tip, authorities) = (solo.replica.chain.head.clone(), solo.replica.chain.head.authorities.clone());
+    let (head, authorities) = (solo.replica.chain.head.clone(), solo.replica.chain.head.authorities.clone());
     let last = solo.replica.chain.store.block(20).expect("kept");
     let network = Network { genesis: solo.genesis.hash(), branch: 0 };
     assert!(last.certificate.verify(&network, &authorities).is_ok(), "like any other block");
     solo.restart();
-    assert_eq!((solo.replica.chain.head.clone(), solo.replica.now), (tip, NOW + 19 * SLOT_MS));
+    assert_eq!((solo.replica.chain.head.clone(), solo.replica.now), (head, NOW + 19 * SLOT_MS));
 }
 
 #[test]
@@ -190,7 +190,7 @@ fn mining_crosses_elections_as_long_as_its_keys_are_a_quorum() {
     let mut genesis = Genesis::dev(DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() });
     genesis.params.insert("era_length".into(), ParamText::from(ERA));
     let network = Network { genesis: genesis.hash(), branch: 0 };
-    let mut solo = Solo::of(genesis);
+    let mut solo = SingleNode::of(genesis);
     solo.hold();
     let before = solo.replica.chain.head.authorities.clone();
     let (eve, ferdie) = (key("//Eve").account(), key("//Ferdie").account());
@@ -233,14 +233,14 @@ fn mining_crosses_elections_as_long_as_its_keys_are_a_quorum() {
 
 #[test]
 fn mining_twice_from_the_same_state_gives_the_same_blocks() {
-    let mut solo = Solo::new(4);
+    let mut solo = SingleNode::new(4);
     solo.hold();
     for _ in 0..3 {
         assert_eq!(solo.mine(), Ok(()));
     }
     let store = solo.replica.store().clone();
     let mut ends = Vec::new();
-    // However long it takes, and whenever it is done again.
+    // The result does not depend on when the node mines, or for how long.
     for (start, pause) in [(NOW, 0), (NOW + 77_000, 900)] {
         (solo.replica, solo.out) = open(&solo.genesis, &solo.keys, store.clone(), start);
         solo.wall = start;
@@ -255,27 +255,27 @@ fn mining_twice_from_the_same_state_gives_the_same_blocks() {
 }
 
 #[test]
-fn blocks_are_mined_only_where_nothing_can_start() {
-    let mut solo = Solo::new(4);
+fn mining_needs_paused_block_production() {
+    let mut solo = SingleNode::new(4);
     assert_eq!(solo.mine(), Err(MiningError::InProgress), "heights start by themselves");
     solo.step(Incoming::Produce(Production::Manual { horizon: 1 }));
     assert_eq!(solo.mine(), Err(MiningError::InProgress), "height 1 may start");
     solo.hold();
     let all = std::mem::take(&mut solo.keys);
     solo.keys = all[..2].to_vec();
-    assert_eq!(solo.mine(), Err(MiningError::NoQuorum), "half is no quorum");
+    assert_eq!(solo.mine(), Err(MiningError::NoQuorum), "half is not a quorum");
     solo.keys = all;
     assert_eq!(solo.mine(), Ok(()));
     let mut genesis = Genesis::dev(DevOptions::default());
     genesis.dev = false;
-    let mut other = Solo::of(genesis);
+    let mut other = SingleNode::of(genesis);
     other.hold();
     assert_eq!(other.replica.control(), Control::default(), "commands are ignored");
     assert_eq!(other.mine(), Err(MiningError::NotDevelopment));
 }
 
 #[test]
-fn the_two_clocks_are_read_off_each_other() {
+fn chain_time_and_wall_time_convert_both_ways() {
     for (offset_ms, wall, clock) in [(0, 50, 50), (7, 50, 57), (-7, 50, 43), (i64::MIN, 50, 0)] {
         let control = Control { offset_ms, ..Control::default() };
         assert_eq!(control.clock(wall), clock, "{offset_ms}");
@@ -290,9 +290,9 @@ fn the_two_clocks_are_read_off_each_other() {
     assert_eq!(control.offset_ms, i64::MAX, "the end of time, and no panic");
 }
 
-/// The nodes, the wall's clock, and everything that is on its way.
+/// The nodes, the wall clock, and the messages in transit.
 struct Four {
-    solo: Solo,
+    solo: SingleNode,
     nodes: Vec<Replica<MemoryStore>>,
     wall: Time,
     timers: BTreeMap<(Time, usize), (usize, Timer)>,
@@ -301,15 +301,15 @@ struct Four {
 
 impl Four {
     fn new() -> Four {
-        let solo = Solo::new(4);
-        let (tip, changes) = solo.genesis.build().expect("a preset");
+        let solo = SingleNode::new(4);
+        let (head, changes) = solo.genesis.build().expect("a preset");
         let mut four =
             Four { nodes: Vec::new(), wall: NOW, timers: BTreeMap::new(), messages: VecDeque::new(), solo };
         for index in 0..4 {
             let mut keys = four.solo.keys.clone();
             keys.rotate_left(index);
             let (replica, out) =
-                open(&four.solo.genesis, &keys, MemoryStore::new(tip.clone(), &changes, 2_000), NOW);
+                open(&four.solo.genesis, &keys, MemoryStore::new(head.clone(), &changes, 2_000), NOW);
             four.nodes.push(replica);
             four.apply(index, out);
         }
@@ -349,7 +349,7 @@ impl Four {
         }
     }
 
-    /// Lets so many milliseconds pass on the wall.
+    /// Advances the wall clock by some milliseconds.
     fn pass(&mut self, ms: Time) {
         let until = self.wall + ms;
         loop {
@@ -374,27 +374,27 @@ impl Four {
         (0..4).for_each(|node| self.step(node, Incoming::Produce(production)));
     }
 
-    fn tips(&self) -> Vec<(u64, BlockId)> {
+    fn heads(&self) -> Vec<(u64, BlockId)> {
         self.nodes.iter().map(|replica| (replica.chain.head.height, replica.chain.head.id)).collect()
     }
 
-    /// The height at which all are, with the same block.
+    /// The common height of all nodes; they must have the same block.
     fn height(&self) -> u64 {
-        let tips = self.tips();
-        assert!(tips.iter().all(|tip| *tip == tips[0]), "{tips:?}");
-        tips[0].0
+        let heads = self.heads();
+        assert!(heads.iter().all(|head| *head == heads[0]), "{heads:?}");
+        heads[0].0
     }
 }
 
 #[test]
-fn what_one_node_mines_all_others_take_and_then_go_on_together() {
+fn all_nodes_accept_mined_blocks_and_continue_together() {
     let mut four = Four::new();
     four.pass(2_000);
     let horizon = four.nodes[0].chain.head.height.max(3);
     four.all(Production::Manual { horizon });
     four.pass(5_000);
     assert_eq!(four.height(), horizon, "they stop where they were told to");
-    // Further than a stamp may be ahead of a clock, in no time.
+    // Mining moves the timestamps further ahead than the allowed clock drift.
     let keys = four.solo.keys.clone();
     let mut out = Vec::new();
     for _ in 0..60 {
@@ -418,7 +418,7 @@ fn what_one_node_mines_all_others_take_and_then_go_on_together() {
 }
 
 #[test]
-fn a_transaction_starts_everybody_and_then_they_rest() {
+fn a_transaction_starts_one_height_on_all_nodes() {
     let mut four = Four::new();
     four.pass(2_000);
     four.all(Production::Instant);

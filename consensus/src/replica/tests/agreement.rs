@@ -36,7 +36,7 @@ fn height_1_waits_until_a_quorum_is_there() {
     node.report(0, 1);
     assert_eq!(node.replica.current.agreement.step(), Step::Waiting, "two of four");
     node.report(2, 1);
-    // Authority 1 proposes round 0 of height 1, and may vote: nobody is further, so nobody has forgotten anything.
+    // Authority 1 proposes round 0 of height 1. It may vote, because no peer is ahead of it.
     assert_eq!(node.own_votes().len(), 1, "{:?}", node.out);
 }
 
@@ -102,11 +102,11 @@ fn a_double_vote_is_in_our_next_block() {
     let accused: Vec<_> = block.block.evidence.iter().map(Evidence::accused).collect();
     assert_eq!(accused, [(node.id(3), 1)]);
     assert!(node.replica.evidence.is_empty());
-    assert_eq!(node.replica.chain.head.authorities.len(), 3, "the accused is no authority any more");
+    assert_eq!(node.replica.chain.head.authorities.len(), 3, "the accused is no longer an authority");
 }
 
 #[test]
-fn evidence_against_one_leaves_room_for_others_and_goes_with_its_punishment() {
+fn evidence_is_limited_per_authority_and_removed_after_the_punishment() {
     let mut node = TestReplica::started(4, 0);
     let twice = |node: &TestReplica, voter: usize, height: u64| {
         let place = (height, 0, VoteKind::Prevote);
@@ -168,9 +168,9 @@ fn a_block_from_the_future_is_prevoted_nil() {
 }
 
 #[test]
-fn a_wrong_block_is_prevoted_nil_and_the_reason_told() {
-    type Spoil = fn(&mut Block);
-    let wrong: [(&str, Spoil, BlockError); 4] = [
+fn an_invalid_block_is_prevoted_nil_and_reported() {
+    type Corrupt = fn(&mut Block);
+    let wrong: [(&str, Corrupt, BlockError); 4] = [
         ("before its slot", |block| block.header.timestamp_ms = 1, BlockError::TooEarly),
         ("another state", |block| block.header.state_root = Hash::ZERO, BlockError::Result),
         ("another parent", |block| block.header.parent = Hash::ZERO, BlockError::NotNext),
@@ -332,7 +332,7 @@ fn the_verdict_on_every_kind_of_proposal() {
 }
 
 #[test]
-fn a_crash_at_any_record_of_a_height_says_the_same_again() {
+fn a_replica_repeats_its_messages_after_a_crash_at_any_log_entry() {
     // Run one height and remember the store after each step; opening any of them must lead to the same messages.
     let mut node = TestReplica::started(4, 1);
     let said = |out: &[Outgoing]| -> Vec<Message> {
@@ -366,12 +366,12 @@ fn a_crash_at_any_record_of_a_height_says_the_same_again() {
 #[test]
 fn a_damaged_state_is_not_opened() {
     let node = TestReplica::new(4, 0);
-    let (tip, mut changes) = node.genesis.build().expect("a preset");
+    let (head, mut changes) = node.genesis.build().expect("a preset");
     changes.pop_last();
-    let store = MemoryStore::new(tip.clone(), &changes, 10);
+    let store = MemoryStore::new(head.clone(), &changes, 10);
     let config = node.replica.config.clone();
     let error = Replica::open(config, store, NOW, &mut Vec::new()).err();
-    assert!(matches!(error, Some(OpenError::StateRoot { expected, .. }) if expected == tip.state_root));
+    assert!(matches!(error, Some(OpenError::StateRoot { expected, .. }) if expected == head.state_root));
 }
 
 #[test]

@@ -1,11 +1,11 @@
-//! Anything, from anyone, in any order: what holds after every single step.
+//! Sends random messages to a replica and checks these rules after every step.
 //!
 //! Rules:
 //! 1. Nothing panics, and every message gets exactly one verdict.
-//! 2. What nobody could honestly have sent is never accepted; what an honest node sends is never held against it.
-//! 3. This node never says two things in one round, whatever the other three of four authorities do.
+//! 2. The replica never accepts a forged message, and never penalizes an honest one.
+//! 3. The replica never signs conflicting messages, whatever the other three authorities do.
 //! 4. Memory is bounded: every table of the replica stays within its constant.
-//! 5. The chain only grows, by blocks with a quorum behind them; its books balance; replaying the log gives the same.
+//! 5. The chain grows only by certified blocks, its invariants hold, and replaying the log gives the same state.
 
 #[path = "../../../../chain/tests/fuzz/engine.rs"]
 mod engine;
@@ -35,7 +35,7 @@ const ANSWERS: usize = 5;
 /// What the verdict about a message must be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Due {
-    /// It is good: it must not be held against its sender.
+    /// A valid message: its sender must not be penalized.
     NoReject,
     /// It is forged: it must not be passed on.
     NoAccept,
@@ -57,7 +57,7 @@ struct Attack {
     /// Blocks seen, and rounds gone through, at the present height.
     blocks: Vec<Block>,
     rounds: BTreeSet<u32>,
-    /// Who decides the present height.
+    /// The authorities of the current height.
     authorities: AuthoritySet,
     height: u64,
 }
@@ -83,7 +83,7 @@ impl Attack {
             height: 1,
         };
         attack.watch(opening);
-        // Mostly the network has started; else it is left to chance.
+        // In most runs the height has started; in the others, random messages may start it.
         if random.chance(80) {
             for peer in 0..3 {
                 let peer = attack.peer(peer);
@@ -147,7 +147,7 @@ impl Attack {
         self.check_bounds();
     }
 
-    /// Takes in what the victim says.
+    /// Records the victim's messages.
     fn watch(&mut self, out: Vec<Outgoing>) {
         let (genesis, me) = (self.node.network, self.node.id(0));
         let mut per_peer = BTreeMap::new();
@@ -262,7 +262,7 @@ impl Attack {
         (Message::Vote(vote), due)
     }
 
-    /// A block that follows the tip, or nearly.
+    /// A block that follows the head, sometimes with an error.
     fn draft_block(&mut self, random: &mut Random) -> Block {
         if random.chance(50)
             && let Some(block) = random.pick(&self.blocks)
@@ -337,7 +337,7 @@ impl Attack {
         (transaction, if forged || !ours { Due::NoAccept } else { Due::NoReject })
     }
 
-    /// The next block, decided by the three attackers, or nearly: catching up with them is right.
+    /// The next block as the three attackers decide it, sometimes with an error. The replica may catch up with them.
     fn decided(&mut self, random: &mut Random) -> CommittedBlock {
         let block = self.draft_block(random);
         let mut committed = self.sign_off(block, random.below(3) as u32);
@@ -430,7 +430,7 @@ impl Attack {
             for voter in 1..=3 {
                 let place = (height, round, kind);
                 let vote = Vote::sign(&self.node.keys[voter], &self.node.network, place, Some(value));
-                // Those who were seen voting twice have no say any more.
+                // Authorities that were caught voting twice have no power any more.
                 let due =
                     if self.is_authority(&self.node.keys[voter]) { Due::NoReject } else { Due::NoAccept };
                 self.step(Incoming::Received { from: self.peer(1), message: Message::Vote(vote) }, due);
@@ -450,7 +450,7 @@ impl Attack {
     }
 
     /// Anything happens.
-    fn strike(&mut self, random: &mut Random) {
+    fn attack_once(&mut self, random: &mut Random) {
         let from = self.peer(random.below(PEERS));
         match random.below(20) {
             0 => self.step(Incoming::Connected(from), Due::Any),
@@ -473,7 +473,7 @@ impl Attack {
         }
     }
 
-    /// The victim loses its power, and what was not synced of its store; then it comes back.
+    /// The victim restarts after a power failure, without its unsynced writes.
     fn crash(&mut self, random: &mut Random) {
         let replica = &self.node.replica;
         let (config, mut store) = (replica.config.clone(), replica.chain.store.clone());
@@ -509,12 +509,12 @@ impl Attack {
 }
 
 #[test]
-fn anything_from_anyone_breaks_no_rule() {
+fn random_messages_break_no_rule() {
     let (mut blocks, mut rounds) = (0, BTreeSet::new());
     fuzz(12, |random| {
         let mut attack = Attack::new(random);
         for _ in 0..STEPS {
-            attack.strike(random);
+            attack.attack_once(random);
         }
         attack.check_end();
         blocks += attack.height - 1;
@@ -523,14 +523,14 @@ fn anything_from_anyone_breaks_no_rule() {
     println!("{blocks} blocks were decided under attack, rounds {rounds:?}");
 }
 
-/// What is sent and what is logged, damaged: it decodes in one form or not at all.
+/// A damaged message or log entry either fails to decode or is canonical.
 #[test]
 fn messages_and_records_decode_or_fail() {
     let random = &mut Random::new(1);
     let mut attack = Attack::new(random);
     let mut records = BTreeSet::new();
     while attack.sent.len() < 64 || attack.height < 4 {
-        attack.strike(random);
+        attack.attack_once(random);
         let log = attack.node.replica.chain.store.log();
         records.extend(log.iter().map(|record| borsh::to_vec(record).expect("a vector takes all")));
     }
@@ -547,7 +547,7 @@ fn messages_and_records_decode_or_fail() {
     assert!(decoded.iter().all(|count| *count > 0), "too much damage to reach anything: {decoded:?}");
 }
 
-/// One authority votes in every round there is: only the rounds that can matter cost anything.
+/// One authority votes in every round. Only the rounds near the current one use memory.
 #[test]
 fn votes_for_rounds_that_never_come_take_no_room() {
     let mut node = TestReplica::started(AUTHORITIES, 0);

@@ -23,7 +23,7 @@ fn long_chain() -> Chain {
 
 fn restored(out: &[Outgoing]) -> Option<Head> {
     out.iter().find_map(|outgoing| match outgoing {
-        Outgoing::Restored(tip) => Some(tip.clone()),
+        Outgoing::Restored(head) => Some(head.clone()),
         _ => None,
     })
 }
@@ -31,21 +31,21 @@ fn restored(out: &[Outgoing]) -> Option<Head> {
 #[test]
 fn a_node_behind_all_blocks_gets_a_snapshot_and_then_the_later_blocks() {
     let chain = long_chain();
-    let tip = chain.store.head();
+    let head = chain.store.head();
     let mut net =
         Exchange::of([chain.store.clone(), chain.store.clone(), chain.empty_store(HISTORY)], &chain);
-    net.run_until(|nodes| nodes[2].head() == &tip);
+    net.run_until(|nodes| nodes[2].head() == &head);
     let newcomer = net.nodes[2].store();
-    assert_eq!(Tree::of(newcomer).root(), tip.state_root);
+    assert_eq!(Tree::of(newcomer).root(), head.state_root);
     assert!(newcomer.block(100).is_none(), "the chain begins after block 100");
     assert!((101..=130).all(|height| newcomer.block(height) == chain.store.block(height)));
     assert_eq!(
         newcomer.authority_set_changes(0, 9).iter().map(AuthoritySetChange::height).collect::<Vec<_>>(),
         [1, 40, 90, 100]
     );
-    // And it can do for the next one what was done for it.
+    // Now it can serve a snapshot to the next node.
     let mut next = Exchange::of([newcomer.clone(), chain.empty_store(HISTORY)], &chain);
-    next.run_until(|nodes| nodes[1].head() == &tip);
+    next.run_until(|nodes| nodes[1].head() == &head);
 }
 
 #[test]
@@ -55,9 +55,9 @@ fn a_network_that_continues_another_one_gives_snapshots_too() {
     chain.extend(39);
     chain.replace_authorities(&[3, 4, 5, 6]);
     chain.extend(90);
-    let tip = chain.store.head();
+    let head = chain.store.head();
     let mut net = Exchange::of([chain.store.clone(), chain.empty_store(HISTORY)], &chain);
-    net.run_until(|nodes| nodes[1].head() == &tip);
+    net.run_until(|nodes| nodes[1].head() == &head);
     let changes = net.nodes[1].store().authority_set_changes(0, 9);
     let heights: Vec<u64> = changes.iter().map(|change| change.height() - HEIGHT).collect();
     assert_eq!(heights, [1, 40, 100]);
@@ -72,20 +72,20 @@ fn a_peer_with_the_blocks_is_preferred() {
     archive.extend(49);
     archive.replace_authorities(&[7]);
     archive.extend(40);
-    let tip = chain.store.head();
-    assert_eq!(archive.store.head(), tip);
+    let head = chain.store.head();
+    assert_eq!(archive.store.head(), head);
     let stores = [chain.store.clone(), chain.store.clone(), archive.store.clone(), chain.empty_store(1_000)];
     let mut net = Exchange::of(stores, &chain);
-    net.run_until(|nodes| nodes[3].head() == &tip);
+    net.run_until(|nodes| nodes[3].head() == &head);
     assert!(net.nodes[3].store().block(1).is_some(), "it has executed everything itself");
 }
 
-/// A follower at block 0 that is told by 1 and 2 that they are at 131, and the parts of the snapshot at 100.
+/// A node at block 0 whose peers 1 and 2 report height 131, and the parts of the snapshot at height 100.
 struct Joining {
     node: TestReplica,
     chain: Chain,
     manifest: SnapshotManifest,
-    turns: Vec<AuthoritySetChange>,
+    set_changes: Vec<AuthoritySetChange>,
     chunks: Vec<Chunk>,
 }
 
@@ -98,7 +98,7 @@ fn joining(trust: Option<(u64, Hash)>) -> Joining {
         server.sent().pop().expect("an answer").1
     };
     let Message::Snapshot(manifest) = ask(Message::Fetch(1)) else { panic!("an manifest") };
-    let Message::AuthoritySetChanges(turns) = ask(Message::FetchAuthoritySetChanges(1)) else {
+    let Message::AuthoritySetChanges(set_changes) = ask(Message::FetchAuthoritySetChanges(1)) else {
         panic!("turns")
     };
     let first = *manifest.wanted().first().expect("not empty");
@@ -115,7 +115,7 @@ fn joining(trust: Option<(u64, Hash)>) -> Joining {
     node.now += 10_000;
     node.report(1, 131);
     assert_eq!(node.sent(), [(node.id(1), Message::Fetch(1))]);
-    Joining { node, chain, manifest: *manifest, turns, chunks }
+    Joining { node, chain, manifest: *manifest, set_changes, chunks }
 }
 
 impl Joining {
@@ -126,7 +126,7 @@ impl Joining {
 
     fn turned(&mut self, from: usize) {
         assert_eq!(
-            self.node.receive(from, Message::AuthoritySetChanges(self.turns.clone())),
+            self.node.receive(from, Message::AuthoritySetChanges(self.set_changes.clone())),
             Verdict::Accept
         );
     }
@@ -159,8 +159,8 @@ impl Joining {
 
 #[test]
 fn a_wrong_header_is_rejected_before_anything_is_stored() {
-    type Spoil = fn(&Chain, &mut SnapshotManifest);
-    let wrong: [(&str, Spoil); 8] = [
+    type Corrupt = fn(&Chain, &mut SnapshotManifest);
+    let wrong: [(&str, Corrupt); 8] = [
         ("another state root", |_, manifest| manifest.change.certified.header.state_root = Hash::ZERO),
         ("another chunk", |_, manifest| manifest.chunks[7] = Hash([7; 32])),
         ("too few chunks", |_, manifest| manifest.chunks.truncate(9)),
@@ -183,14 +183,14 @@ fn a_wrong_header_is_rejected_before_anything_is_stored() {
         let mut manifest = joining.manifest.clone();
         spoil(&joining.chain, &mut manifest);
         let mut verdict = joining.node.receive(1, Message::Snapshot(Box::new(manifest)));
-        // Honest turns do not lead to it, and asking for more of them does not help.
+        // The real changes of authorities do not lead to it, and asking for more does not help.
         while verdict == Verdict::Accept {
             let [(_, Message::FetchAuthoritySetChanges(from))] = joining.node.sent()[..] else {
                 panic!("{name}")
             };
-            let mut turns = joining.turns.clone();
-            turns.retain(|turn| turn.height() >= from);
-            verdict = joining.node.receive(1, Message::AuthoritySetChanges(turns));
+            let mut set_changes = joining.set_changes.clone();
+            set_changes.retain(|set_change| set_change.height() >= from);
+            verdict = joining.node.receive(1, Message::AuthoritySetChanges(set_changes));
         }
         joining.refused(name, verdict);
         assert_eq!(joining.node.replica.store().snapshot(), None, "{name}");
@@ -200,20 +200,22 @@ fn a_wrong_header_is_rejected_before_anything_is_stored() {
 
 #[test]
 fn wrong_changes_of_authorities_are_rejected() {
-    type Spoil = fn(&mut Vec<AuthoritySetChange>);
-    let wrong: [(&str, Spoil); 4] = [
+    type Corrupt = fn(&mut Vec<AuthoritySetChange>);
+    let wrong: [(&str, Corrupt); 4] = [
         ("nothing", Vec::clear),
-        ("one is missing", |turns| drop(turns.remove(1))),
-        ("a forged signature", |turns| turns[1].certified.certificate.signatures[0].1.0[0] ^= 1),
-        ("other authorities", |turns| turns[1].authorities = AuthoritySet::equal([Chain::key(9).account()])),
+        ("one is missing", |set_changes| drop(set_changes.remove(1))),
+        ("a forged signature", |set_changes| set_changes[1].certified.certificate.signatures[0].1.0[0] ^= 1),
+        ("other authorities", |set_changes| {
+            set_changes[1].authorities = AuthoritySet::equal([Chain::key(9).account()]);
+        }),
     ];
     for (name, spoil) in wrong {
         let mut joining = joining(None);
         joining.offered(1);
         assert_eq!(joining.node.sent(), [(joining.node.id(1), Message::FetchAuthoritySetChanges(0))]);
-        let mut turns = joining.turns.clone();
-        spoil(&mut turns);
-        let verdict = joining.node.receive(1, Message::AuthoritySetChanges(turns));
+        let mut set_changes = joining.set_changes.clone();
+        spoil(&mut set_changes);
+        let verdict = joining.node.receive(1, Message::AuthoritySetChanges(set_changes));
         joining.refused(name, verdict);
         joining.rescued(name);
     }
@@ -221,8 +223,8 @@ fn wrong_changes_of_authorities_are_rejected() {
 
 #[test]
 fn wrong_chunks_are_rejected_and_correct_ones_are_kept() {
-    type Spoil = fn(&mut Vec<Chunk>);
-    let wrong: [(&str, Spoil, usize); 7] = [
+    type Corrupt = fn(&mut Vec<Chunk>);
+    let wrong: [(&str, Corrupt, usize); 7] = [
         ("nothing", Vec::clear, 0),
         ("another value", |chunks| chunks[3].entries[0].1.push(1), 3),
         ("an entry less", |chunks| drop(chunks[3].entries.pop()), 3),
@@ -247,9 +249,10 @@ fn wrong_chunks_are_rejected_and_correct_ones_are_kept() {
 #[test]
 fn responses_that_were_not_requested_are_ignored() {
     let mut joining = joining(None);
-    let (manifest, turns, chunks) = (joining.manifest.clone(), joining.turns.clone(), joining.chunks(|_| ()));
+    let (manifest, set_changes, chunks) =
+        (joining.manifest.clone(), joining.set_changes.clone(), joining.chunks(|_| ()));
     for message in
-        [Message::Snapshot(Box::new(manifest)), Message::AuthoritySetChanges(turns), chunks.clone()]
+        [Message::Snapshot(Box::new(manifest)), Message::AuthoritySetChanges(set_changes), chunks.clone()]
     {
         assert_eq!(joining.node.receive(2, message), Verdict::Ignore);
     }
@@ -263,9 +266,9 @@ fn late_responses_are_ignored() {
     joining.offered(1);
     joining.turned(1);
     let half = joining.chunks(|chunks| chunks.truncate(chunks.len() / 2));
-    let (manifest, turns) = (joining.manifest.clone(), joining.turns.clone());
+    let (manifest, set_changes) = (joining.manifest.clone(), joining.set_changes.clone());
     assert_eq!(joining.node.receive(1, half.clone()), Verdict::Accept);
-    for late in [Message::Snapshot(Box::new(manifest)), Message::AuthoritySetChanges(turns), half] {
+    for late in [Message::Snapshot(Box::new(manifest)), Message::AuthoritySetChanges(set_changes), half] {
         assert_eq!(joining.node.receive(1, late), Verdict::Ignore);
     }
     let rest = joining.chunks(|chunks| drop(chunks.drain(..chunks.len() / 2)));
@@ -307,11 +310,11 @@ fn a_slow_server_is_abandoned() {
     joining.offered(1);
     joining.turned(1);
     joining.node.report(2, 131);
-    let mut crumbs = joining.chunks.clone().into_iter();
+    let mut pieces = joining.chunks.clone().into_iter();
     joining.node.out.clear();
     while joining.node.sent().iter().all(|(to, _)| *to == joining.node.id(1)) {
         joining.node.now += MAX_RESPONSE_MS - 1;
-        let chunks = vec![crumbs.next().expect("there are chunks left")];
+        let chunks = vec![pieces.next().expect("there are chunks left")];
         let crumb = Message::Chunks { height: 100, from: Position::default(), chunks, unfinished: false };
         assert_eq!(joining.node.receive(1, crumb), Verdict::Accept, "it is correct");
     }
@@ -329,9 +332,9 @@ fn the_chain_before_a_trusted_block_does_not_matter() {
     let mut server = TestReplica::with(4, 4, chain.store.clone(), None);
     server.step(Incoming::Connected(server.id(1)));
     server.receive(1, Message::FetchAuthoritySetChanges(95));
-    let [(_, Message::AuthoritySetChanges(turns))] = &server.sent()[..] else { panic!("turns") };
-    assert_eq!(turns.iter().map(AuthoritySetChange::height).collect::<Vec<_>>(), [95]);
-    assert_eq!(joining.node.receive(1, Message::AuthoritySetChanges(turns.clone())), Verdict::Accept);
+    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("turns") };
+    assert_eq!(set_changes.iter().map(AuthoritySetChange::height).collect::<Vec<_>>(), [95]);
+    assert_eq!(joining.node.receive(1, Message::AuthoritySetChanges(set_changes.clone())), Verdict::Accept);
     let all = joining.chunks(|_| ());
     joining.node.receive(1, all);
     assert_eq!(joining.node.replica.head(), &joining.manifest.head());
@@ -349,8 +352,8 @@ fn another_chain_than_the_trusted_one_is_refused() {
     let mut server = TestReplica::with(4, 4, joining.chain.store.clone(), None);
     server.step(Incoming::Connected(server.id(1)));
     server.receive(1, Message::FetchAuthoritySetChanges(95));
-    let [(_, Message::AuthoritySetChanges(turns))] = &server.sent()[..] else { panic!("turns") };
-    let verdict = joining.node.receive(1, Message::AuthoritySetChanges(turns.clone()));
+    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("turns") };
+    let verdict = joining.node.receive(1, Message::AuthoritySetChanges(set_changes.clone()));
     joining.refused("another chain", verdict);
 }
 
@@ -362,7 +365,7 @@ fn a_snapshot_before_the_trusted_block_is_of_no_use() {
     assert_eq!(joining.node.replica.store().snapshot(), None);
 }
 
-/// The height of the snapshot that a node with the store of `chain` offers to who asks for block 1.
+/// The height of the snapshot that a node with the store of `chain` offers to a peer that asks for block 1.
 fn offered_by(chain: &mut Chain) -> u64 {
     let asker = NodeId::default();
     let store = chain.store.clone();
@@ -417,10 +420,10 @@ fn heavy_chain() -> Chain {
 #[test]
 fn a_chunk_longer_than_a_message_keeps_nobody_from_joining() {
     let chain = heavy_chain();
-    let tip = chain.store.head();
+    let head = chain.store.head();
     let mut net = Exchange::of([chain.store.clone(), chain.empty_store(SHORT_HISTORY)], &chain);
-    net.run_until(|nodes| nodes[1].head() == &tip);
-    assert_eq!(Tree::of(net.nodes[1].store()).root(), tip.state_root);
+    net.run_until(|nodes| nodes[1].head() == &head);
+    assert_eq!(Tree::of(net.nodes[1].store()).root(), head.state_root);
 }
 
 /// A newcomer, and the honest node whose answers it gets, perhaps with changes.

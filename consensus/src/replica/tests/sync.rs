@@ -94,7 +94,7 @@ fn early_proposals_do_not_displace_each_other() {
 
 #[test]
 fn an_early_proposal_of_another_authority_set_is_ignored() {
-    // At height 2 other authorities may decide than at height 1, where we still are: three of them are their quorum.
+    // We are at height 1. Height 2 may have other authorities, three of which are a quorum.
     let mut node = TestReplica::started(7, 0);
     let mut block = node.block(2, NOW + 250);
     block.header.height = 2;
@@ -148,11 +148,11 @@ fn blocks_that_were_not_asked_for_are_ignored() {
 }
 
 /// Changes an honest answer.
-type Spoil = fn(&Chain, &mut Vec<CommittedBlock>);
+type Corrupt = fn(&Chain, &mut Vec<CommittedBlock>);
 
 /// Everything that can be wrong with an answer and is the fault of its sender. Block 4 changes the authorities: 0 to 3
 /// decide it, 4 to 7 the next.
-const WRONG_RESPONSES: [(&str, Spoil); 12] = [
+const WRONG_RESPONSES: [(&str, Corrupt); 12] = [
     ("a changed header", |_, blocks| blocks[1].block.header.timestamp_ms += 1),
     ("another state root", |_, blocks| blocks[1].block.header.state_root = Hash::ZERO),
     ("a transaction more", |_, blocks| {
@@ -187,7 +187,7 @@ fn changing_chain() -> (Chain, Vec<CommittedBlock>) {
     (chain, blocks)
 }
 
-/// Whom the last step, or these outputs, asked for blocks, and from which height.
+/// The peers that these outputs ask for blocks, each with the first height.
 fn asked(out: &[Outgoing]) -> Option<(NodeId, u64)> {
     out.iter().find_map(|outgoing| match outgoing {
         Outgoing::Send { to, message: Message::Fetch(height) } => Some((*to, *height)),
@@ -211,7 +211,7 @@ fn every_wrong_response_is_penalized_and_another_peer_is_asked() {
             |outgoing: &Outgoing| matches!(outgoing, Outgoing::Penalty { peer, .. } if *peer == byzantine);
         let rejected = verdict == Verdict::Reject(Misbehavior::Block);
         assert!(rejected != out.iter().any(penalized), "{name}: once, {verdict:?}");
-        // What was right before the wrong response is kept; the rest comes from the other.
+        // The node keeps the valid blocks before the error, and gets the rest from the other peer.
         let height = node.replica.chain.head.height;
         assert_eq!(asked(&out), Some((node.id(2), height + 1)), "{name}");
         node.receive(2, Message::Blocks(blocks[height as usize..].to_vec()));
@@ -221,7 +221,7 @@ fn every_wrong_response_is_penalized_and_another_peer_is_asked() {
 }
 
 /// Blocks that the authorities did decide, although they break a rule of this node.
-const DISPUTED: [(&str, Spoil, BlockError); 3] = [
+const DISPUTED: [(&str, Corrupt, BlockError); 3] = [
     ("another beacon", |_, blocks| blocks[1].block.header.beacon = [9; 32], BlockError::Beacon),
     ("another parent", |_, blocks| blocks[1].block.header.parent = Hash::ZERO, BlockError::NotNext),
     ("another result", |_, blocks| blocks[1].block.header.state_root = Hash::ZERO, BlockError::Result),
@@ -297,7 +297,7 @@ fn blocks_that_were_decided_in_the_meantime_are_skipped() {
 }
 
 #[test]
-fn one_behind_waits_a_heartbeat_for_its_own_decision_and_then_asks() {
+fn a_node_one_block_behind_waits_a_heartbeat_before_it_asks() {
     let (source, blocks) = decided_chain(1);
     let mut node = TestReplica::started(4, 0);
     node.report(1, 2);
@@ -346,14 +346,14 @@ fn a_silent_peer_costs_one_timeout() {
 }
 
 #[test]
-fn ten_thousand_blocks_behind_is_only_more_of_the_same() {
-    // Ten times less where nothing is optimised.
+fn a_node_catches_up_ten_thousand_blocks() {
+    // Unoptimized builds use a tenth of the blocks.
     const BEHIND: u64 = if cfg!(debug_assertions) { 1_000 } else { 10_000 };
     let mut chain = Chain::bare(BEHIND);
     chain.extend(BEHIND);
     let mut pair = Exchange::of([chain.store.clone(), chain.empty_store(BEHIND)], &chain);
-    let tip = chain.store.head();
-    let steps = pair.run_until(|nodes| nodes[1].head() == &tip);
+    let head = chain.store.head();
+    let steps = pair.run_until(|nodes| nodes[1].head() == &head);
     assert!(steps > BEHIND, "a block a step, so that nobody waits long for anything else");
 }
 
@@ -362,7 +362,7 @@ fn vote(voter: u8, round: u32, kind: VoteKind) -> Vote {
 }
 
 #[test]
-fn a_status_tells_what_is_missing_and_the_answer_is_just_that() {
+fn the_response_to_a_status_contains_only_missing_messages() {
     let network = Network { genesis: Hash::ZERO, branch: 0 };
     let set = AuthoritySet::equal((0..4).map(|voter| AccountId([voter; 32])));
     let agreement = |votes: &[Vote]| {
@@ -378,7 +378,7 @@ fn a_status_tells_what_is_missing_and_the_answer_is_just_that() {
     assert_eq!((status.prevotes, status.precommits), (0b0001, 0b0100));
     assert_eq!(missing_votes(&ours, &status), [vote(3, 0, prevote)]);
     assert_eq!(missing_votes(&theirs, &status_of(network, &ours)), []);
-    // Who is in an earlier round gets all of ours, which pulls it along.
+    // A peer in an earlier round gets all votes of our round, so that it can skip ahead.
     let later = agreement(&[vote(0, 3, prevote), vote(1, 3, precommit)]);
     assert_eq!(later.round(), 3);
     assert_eq!(missing_votes(&later, &status), [vote(0, 3, prevote), vote(1, 3, precommit)]);

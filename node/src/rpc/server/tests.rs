@@ -174,7 +174,7 @@ async fn a_request_must_come_in_time_and_so_must_its_answer() {
     let (slow_client, _stop) = server(Timeouts { request: SHORT, ..PATIENT });
     let half = "POST /echo HTTP/1.1\r\nhost: node\r\ncontent-length: 10\r\nconnection: close\r\n\r\nhalf";
     let answer = exchange(&slow_client, half).await;
-    assert!(answer.starts_with("HTTP/1.1 400 ") && answer.contains("not there within"), "{answer}");
+    assert!(answer.starts_with("HTTP/1.1 400 ") && answer.contains("did not arrive within"), "{answer}");
 
     let (slow_node, _stop) = server(Timeouts { answer: SHORT, ..PATIENT });
     let answer = exchange(&slow_node, &GET_AND_GO.replace("quick", "never")).await;

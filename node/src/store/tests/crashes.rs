@@ -12,13 +12,13 @@ const WRITER: &str = "TAONET_TEST_WRITER";
 const TEST: &str = "store::tests::crashes::a_process_killed_at_any_moment_leaves_whole_blocks";
 
 /// A chain in memory that equals the store's chain at a height.
-fn grown(height: u64) -> Rig {
-    let mut rig = Rig::new();
-    while rig.chain.head.height < height {
-        let transfer = rig.transfer();
-        rig.chain.produce(vec![transfer]);
+fn grown(height: u64) -> Fixture {
+    let mut fixture = Fixture::new();
+    while fixture.chain.head.height < height {
+        let transfer = fixture.transfer();
+        fixture.chain.produce(vec![transfer]);
     }
-    rig
+    fixture
 }
 
 fn open(dir: &Path) -> RocksStore {
@@ -36,12 +36,12 @@ fn a_process_killed_at_any_moment_leaves_whole_blocks() {
     for blocks in [1, 4, 2, 9, 1, 30, 6, 3] {
         let written = kill_after(blocks, folder.path());
         let store = open(&dir);
-        let (tip, log) = (store.head(), store.log());
-        assert!(tip.height >= written, "block {written} was written, the store is at {}", tip.height);
-        assert_eq!(Tree::of(&store).root(), tip.state_root);
-        grown(tip.height).assert_same(&store);
+        let (head, log) = (store.head(), store.log());
+        assert!(head.height >= written, "block {written} was written, the store is at {}", head.height);
+        assert_eq!(Tree::of(&store).root(), head.state_root);
+        grown(head.height).assert_same(&store);
         let whole = [LogEntry::Start, LogEntry::Joined];
-        assert!(log == whole || log == whole[..1] && tip.height > written, "{log:?} at {}", tip.height);
+        assert!(log == whole || log == whole[..1] && head.height > written, "{log:?} at {}", head.height);
     }
 }
 
@@ -70,9 +70,9 @@ impl Drop for Killed {
 /// Commits blocks and prints their heights.
 fn commit_until_killed(dir: &Path) -> ! {
     let mut store = open(dir);
-    let mut rig = grown(store.head().height);
+    let mut fixture = grown(store.head().height);
     loop {
-        let height = rig.commit(&mut store, &[LogEntry::Start]).block.header.height;
+        let height = fixture.commit(&mut store, &[LogEntry::Start]).block.header.height;
         store.append(&LogEntry::Joined);
         if height.is_multiple_of(3) {
             store.sync();
@@ -83,17 +83,17 @@ fn commit_until_killed(dir: &Path) -> ! {
 
 #[test]
 fn a_torn_end_of_the_log_loses_its_end_and_nothing_else() {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
     for _ in 0..6 {
-        rig.commit(&mut store, &[LogEntry::Start]);
+        fixture.commit(&mut store, &[LogEntry::Start]);
         store.append(&LogEntry::Joined);
     }
-    let length = wal(&rig.database()).metadata().expect("it is there").len();
+    let length = wal(&fixture.database()).metadata().expect("it is there").len();
     let mut last = 6;
     for cut in [0, 1, 30, 200, length / 6, length / 3, length / 2, length - 1, length] {
         let torn = tempfile::tempdir().expect("a folder");
-        copy(&rig.database(), torn.path());
+        copy(&fixture.database(), torn.path());
         wal(torn.path()).set_len(length - cut).expect("cut");
         let store = open(torn.path());
         let height = store.head().height;
@@ -114,24 +114,24 @@ fn wal(dir: &Path) -> fs::File {
 
 #[test]
 fn a_full_disk_is_noticed_before_anything_is_committed() {
-    let mut rig = Rig::new();
-    let mut store = rig.open();
-    rig.commit(&mut store, &[LogEntry::Start]);
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
+    fixture.commit(&mut store, &[LogEntry::Start]);
     let error = store.keep_free(u64::MAX).expect_err("no disk is that large");
     assert!(matches!(error, StoreError::NoSpace { needed_mib: u64::MAX, .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
     assert!(error.remedy().contains("free some disk space"), "{}", error.remedy());
 
-    let before = rig.chain.clone();
-    let commit = panic::AssertUnwindSafe(|| rig.commit(&mut store, &[]));
+    let before = fixture.chain.clone();
+    let commit = panic::AssertUnwindSafe(|| fixture.commit(&mut store, &[]));
     let unwound = panic::catch_unwind(commit).expect_err("refused");
     assert_eq!(unwound.downcast_ref(), Some(&error));
     drop(store);
 
-    rig.chain = before;
-    let mut store = rig.open();
-    rig.assert_same(&store);
+    fixture.chain = before;
+    let mut store = fixture.open();
+    fixture.assert_same(&store);
     assert_eq!(store.log(), [LogEntry::Start], "the log is intact");
-    rig.commit(&mut store, &[]);
-    rig.assert_same(&store);
+    fixture.commit(&mut store, &[]);
+    fixture.assert_same(&store);
 }

@@ -80,7 +80,7 @@ fn arguments(method: &RuntimeApiMethodMetadata, netuid: u16) -> Vec<u8> {
     method.inputs.iter().flat_map(|input| example(input.ty)).collect()
 }
 
-/// Reads a value of a type; panics if it is none.
+/// Decodes a value of a type; panics if the bytes do not match it.
 fn read(types: &PortableRegistry, ty: u32, input: &mut &[u8]) {
     match &types.resolve(ty).expect("registered").type_def {
         TypeDef::Composite(composite) => {

@@ -9,8 +9,8 @@ use taonet_chain::{
     ledger::neurons,
 };
 
-/// Defines what can be read of a thing: for each value its type, and a method of the thing that returns it. The types
-/// are in a module, by the names of the values.
+/// Declares the readable values of a type: each with its own type, and the method that returns it. The types are in a
+/// module, by the names of the values.
 macro_rules! values {
     ($types:ident: $thing:ty as $this:ident; $($name:ident: $type:ty = $value:expr;)*) => {
         #[allow(dead_code, non_camel_case_types)]
@@ -80,7 +80,10 @@ macro_rules! source {
     };
 }
 
-pub(super) use {source, structure, structures, values};
+pub(super) use source;
+pub(super) use structure;
+pub(super) use structures;
+pub(super) use values;
 
 structure! {
     /// The axon of a hotkey; all zero if it has none.

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. The forked subnet keeps its neurons with weights, bonds and results, the child keys that concern them, its market
-//!    and its parameters. The heights go on, so that its next epoch is the same.
+//!    and its parameters. The heights continue, so that its next epoch is the same.
 //! 2. The other subnets are there as markets without neurons and epochs. So prices and shares in the emission are the
 //!    same.
 //! 3. All stake of a hotkey becomes one stake of its owner. Root stake of other hotkeys stays on root, where nobody can

@@ -1,4 +1,4 @@
-//! A fork goes on like the original.
+//! A fork continues like the original.
 
 use super::{Known, checked, conversion};
 use crate::substrate::{BlockState, storage};
@@ -66,7 +66,7 @@ fn fork(chain: &MemoryChain) -> Genesis {
     panic!("values are always missing");
 }
 
-/// What the epochs and the market of the subnet depend on, and what came of them.
+/// The inputs and results of the subnet's epochs and of its pool.
 fn economy(chain: &MemoryChain) -> impl PartialEq + std::fmt::Debug {
     let state = &chain.state;
     let all = neurons::neurons(state, NETUID);

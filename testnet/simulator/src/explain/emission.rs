@@ -7,7 +7,7 @@
 //! 3. Root dividends that the block claims automatically were set aside earlier, so they are not part of the emission.
 //!    They are listed because the same step claims them.
 
-use super::{ExplainError, Witness, long_decimal, wide_decimal, witness::adds_up};
+use super::{BlockTrace, ExplainError, long_decimal, trace::adds_up, wide_decimal};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -141,12 +141,11 @@ pub struct SetAside {
 ///
 /// # Errors
 /// The parts do not add up.
-pub fn emission(witness: &Witness, state: &dyn StateRead) -> Result<Emission, ExplainError> {
-    let mut emission =
-        Emission { block: witness.block, entries_checked: witness.entries, ..Emission::default() };
+pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, ExplainError> {
+    let mut emission = Emission { block: trace.block, entries_checked: trace.entries, ..Emission::default() };
     let mut subnets = BTreeMap::new();
     let (mut candidates, mut rules) = (Vec::new(), (ShareRule::default(), InjectionRule::default()));
-    for note in &witness.notes {
+    for note in &trace.step_events {
         match note {
             StepEvent::Ruled { shares, injection } => rules = (*shares, *injection),
             StepEvent::Offered { candidate, .. } => candidates.push(*candidate),

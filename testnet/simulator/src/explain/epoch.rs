@@ -1,14 +1,15 @@
-//! Why an epoch paid what to whom (yuma.md sections 4 to 8, emission.md section 8).
+//! Explains the payments of an epoch (yuma.md sections 4 to 8, emission.md section 8).
 //!
 //! Rules:
 //! 1. The epoch runs again on its recorded input, with a trace. The result must be what it paid.
-//! 2. The alpha that was set aside for the epoch was paid, withheld, earned by nobody for a known reason, or is the
-//!    remainder of rounding: less than one unit for each rounded number, and what is below the precision of an epoch.
-//!    Anything else is a disagreement with the chain.
+//! 2. All alpha that was set aside for the epoch is paid, withheld, unearned for a known reason, or lost to rounding.
+//!    Rounding loses less than one unit per number, plus the amounts below the precision of an epoch. Anything else is
+//!    a disagreement with the chain.
 
 use super::{
-    ExplainError, Names, Witness, decimal, ratio, wide_decimal,
-    witness::{Ran, adds_up},
+    BlockTrace, ExplainError, Names, decimal, ratio,
+    trace::{EpochRun, adds_up},
+    wide_decimal,
 };
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -238,14 +239,14 @@ pub struct Unearned {
 /// # Errors
 /// No epoch ran, or the explanation disagrees with the chain.
 pub fn epoch(
-    witness: &Witness,
+    trace: &BlockTrace,
     before: &dyn StateRead,
     netuid: u16,
     mechanism: usize,
     names: &Names,
 ) -> Result<Epoch, ExplainError> {
-    let ran = witness.epochs.iter().find(|ran| ran.netuid == netuid);
-    let ran = ran.ok_or(ExplainError::NoEpoch(netuid, witness.block))?;
+    let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
+    let ran = ran.ok_or(ExplainError::NoEpoch(netuid, trace.block))?;
     let ballots = ran.ballots.get(mechanism).ok_or(ExplainError::NoMechanism(netuid, mechanism))?;
     let Combined { parts: mechanisms, incentive, .. } = run_again(ran)?;
     let mut steps = Steps::default();
@@ -255,7 +256,7 @@ pub fn epoch(
         incentive.iter().zip(&mechanisms).filter(|(incentive, _)| incentive.iter().all(|one| *one == 0));
     let idle = idle.map(|(_, part)| part).sum();
     let mut epoch = Epoch {
-        block: witness.block,
+        block: trace.block,
         netuid,
         name: identities::subnet_name(before, netuid),
         since: ran.subnet.last_step_block.saturating_add(1),
@@ -263,23 +264,23 @@ pub fn epoch(
         mechanism,
         mechanisms,
         neurons: neurons(ran, ballots, &output, &steps, names),
-        entries_checked: witness.entries,
-        events_checked: witness.events.len() + witness.receipts,
+        entries_checked: trace.entries,
+        events_checked: trace.events.len() + trace.receipts,
         ..Epoch::default()
     };
-    for event in &witness.events {
+    for event in &trace.events {
         match event {
             Event::EpochRan { netuid: of, index, .. } if *of == netuid => epoch.index = *index,
             _ => {}
         }
     }
-    witness.notes.iter().for_each(|note| add(note, &mut epoch, ran, names));
+    trace.step_events.iter().for_each(|note| add(note, &mut epoch, ran, names));
     balance(&mut epoch, idle)?;
     Ok(epoch)
 }
 
 /// Runs an epoch on its recorded input, and compares the result with what it paid.
-fn run_again(ran: &Ran) -> Result<Combined, ExplainError> {
+fn run_again(ran: &EpochRun) -> Result<Combined, ExplainError> {
     let split = ran.split.as_deref();
     let combined = mechanisms::epochs(&ran.subnet, &ran.ballots, split, ran.block, ran.emission);
     let paid = combined.total.server_emission.iter().zip(&combined.total.validator_emission);
@@ -293,7 +294,7 @@ fn run_again(ran: &Ran) -> Result<Combined, ExplainError> {
 }
 
 /// Adds one action of the block step, if it belongs to the epoch.
-fn add(note: &StepEvent, epoch: &mut Epoch, ran: &Ran, names: &Names) {
+fn add(note: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &Names) {
     let uid = |hotkey: &AccountId| ran.earnings.iter().position(|earned| earned.hotkey == *hotkey);
     match note {
         StepEvent::Took { netuid, pending } if *netuid == epoch.netuid => {
@@ -350,7 +351,7 @@ fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
     }
 }
 
-fn rules(ran: &Ran, steps: &Steps) -> Rules {
+fn rules(ran: &EpochRun, steps: &Steps) -> Rules {
     let params = &ran.subnet.params;
     Rules {
         kappa: steps.scalar(Step::Kappa),
@@ -369,7 +370,7 @@ fn at<T: Copy + Default>(list: &[T], index: usize) -> T {
     list.get(index).copied().unwrap_or_default()
 }
 
-fn neurons(ran: &Ran, ballots: &[Ballot], output: &Output, steps: &Steps, names: &Names) -> Vec<Neuron> {
+fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, names: &Names) -> Vec<Neuron> {
     let count = ran.subnet.neurons.len();
     let votes: f64 = (0..count).map(|uid| steps.of(Step::ActiveStake, uid)).sum();
     let vote = |uid| if votes > 0.0 { steps.of(Step::ActiveStake, uid) / votes } else { 0.0 };

@@ -2,13 +2,13 @@
 //!
 //! Rules:
 //! 1. An explanation is not a second model of the chain. A block is executed again on the state before it by the code
-//!    of the chain ([`witness`]), which reports what it does. Epochs run again with a trace.
+//!    of the chain ([`trace`]), which reports what it does. Epochs run again with a trace.
 //! 2. All results are compared with what the chain has: receipts, events, and every state entry that the block changed.
 //!    An explanation that disagrees with the chain is an error ([`ExplainError`]), never a text.
 //! 3. The parts of an amount add up to the last unit. The remainder of rounding has its own line.
 //! 4. Amounts are integers of base units in the data. Ratios are decimals for reading.
 //!
-//! Reading order: [`witness`] executes again, [`emission`], [`epoch`] and [`price`] collect what happened, [`screen`]
+//! Reading order: [`trace`] executes again, [`emission`], [`epoch`] and [`price`] collect what happened, [`screen`]
 //! formats it as text; [`error`] explains errors.
 
 pub mod emission;
@@ -16,12 +16,12 @@ pub mod epoch;
 pub mod error;
 pub mod price;
 pub mod screen;
-pub mod witness;
+pub mod trace;
 
 #[cfg(test)]
 mod tests;
 
-pub use witness::{ExplainError, Record, Witness, witness};
+pub use trace::{BlockTrace, ExplainError, Record, trace};
 
 use std::collections::BTreeMap;
 use taonet_chain::{

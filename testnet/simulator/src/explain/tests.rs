@@ -1,11 +1,11 @@
 //! Explanations of a real chain in memory: they agree with it, add up, and notice when it is tampered with.
 
 use super::{
-    ExplainError, Names, Record, Witness,
+    BlockTrace, ExplainError, Names, Record,
     emission::{Emission, emission},
     epoch::{Epoch, epoch},
     price::{Order, price},
-    screen, witness,
+    screen, trace,
 };
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
@@ -26,12 +26,12 @@ struct Seen {
 }
 
 impl Seen {
-    fn witness(&self) -> Witness {
-        witness(&self.chain.network, &self.before, &self.chain.state, &self.record).expect("it agrees")
+    fn trace(&self) -> BlockTrace {
+        trace(&self.chain.network, &self.before, &self.chain.state, &self.record).expect("it agrees")
     }
 
     fn epoch(&self) -> Epoch {
-        epoch(&self.witness(), &self.before, DEV_NETUID, 0, &Names::dev()).expect("an epoch ran")
+        epoch(&self.trace(), &self.before, DEV_NETUID, 0, &Names::dev()).expect("an epoch ran")
     }
 }
 
@@ -100,25 +100,28 @@ fn every_block_is_explained_to_the_last_unit() {
     let (mut minted, mut epochs, mut claimed) = (0, 0, 0);
     let genesis = dev_chain().state;
     let end = run(60, |seen| {
-        let witness = seen.witness();
-        let told = emission(&witness, &seen.before).expect("it adds up");
-        assert_eq!(told.tao_in + told.spent + told.refused + told.destroyed, told.minted);
-        minted += told.minted - told.destroyed;
-        let sold_for: u64 = told.claims.iter().map(|claim| claim.sold_for).sum();
+        let trace = seen.trace();
+        let explained = emission(&trace, &seen.before).expect("it adds up");
+        assert_eq!(
+            explained.tao_in + explained.spent + explained.refused + explained.destroyed,
+            explained.minted
+        );
+        minted += explained.minted - explained.destroyed;
+        let sold_for: u64 = explained.claims.iter().map(|claim| claim.sold_for).sum();
         assert_eq!(
             root_stake(&seen.chain.state) - root_stake(&seen.before),
             sold_for,
             "all that root gained"
         );
         claimed += sold_for;
-        let told_by_screen = screen::emission(&told, false).contains("Root dividends claimed");
-        assert_eq!(told_by_screen, told.claims.iter().any(|claim| !claim.paid.is_empty()));
-        match epoch(&witness, &seen.before, DEV_NETUID, 0, &Names::dev()) {
-            Ok(told) => {
+        let told_by_screen = screen::emission(&explained, false).contains("Root dividends claimed");
+        assert_eq!(told_by_screen, explained.claims.iter().any(|claim| !claim.paid.is_empty()));
+        match epoch(&trace, &seen.before, DEV_NETUID, 0, &Names::dev()) {
+            Ok(explained) => {
                 epochs += 1;
-                balances_agree(seen, &told);
+                balances_agree(seen, &explained);
             }
-            Err(error) => assert_eq!(error, ExplainError::NoEpoch(DEV_NETUID, witness.block)),
+            Err(error) => assert_eq!(error, ExplainError::NoEpoch(DEV_NETUID, trace.block)),
         }
     });
     assert_eq!(epochs, 3);
@@ -133,7 +136,7 @@ fn root_stake(state: &MemoryState) -> u64 {
 
 /// The alpha that the epoch reports as paid exists: as stake with the hotkeys, or as root dividends that can be
 /// claimed.
-fn balances_agree(seen: &Seen, told: &Epoch) {
+fn balances_agree(seen: &Seen, explained: &Epoch) {
     // A user staked with val-b in the same block, by the pool's own trade.
     let traded = seen.record.events.iter().find_map(|event| match event {
         taonet_chain::Event::StakeAdded { alpha_out, .. } => Some(alpha_out.units()),
@@ -143,12 +146,12 @@ fn balances_agree(seen: &Seen, told: &Epoch) {
         stakes::share_pools(state, DEV_NETUID).iter().map(|(_, pool)| pool.value.units()).sum()
     };
     let grown = total(&seen.chain.state) - total(&seen.before) - traded.unwrap_or(0);
-    let sums = told.sums;
+    let sums = explained.sums;
     assert_eq!(grown, sums.owner + sums.miners + sums.takes + sums.stakers);
     let paid = grown + sums.root + sums.withheld + sums.unearned + sums.dust;
-    assert_eq!(paid, told.pending.total());
-    for neuron in &told.neurons {
-        let paid: u64 = told
+    assert_eq!(paid, explained.pending.total());
+    for neuron in &explained.neurons {
+        let paid: u64 = explained
             .payments
             .iter()
             .filter(|paid| paid.uid == Some(neuron.uid) && paid.reason == "incentive")
@@ -159,24 +162,24 @@ fn balances_agree(seen: &Seen, told: &Epoch) {
 }
 
 #[test]
-fn the_lesson_of_an_epoch_names_who_was_clipped_and_why() {
-    let told = run(20, |_| {}).epoch();
-    let val_c = told.neurons.iter().find(|neuron| neuron.name == "val-c").expect("a dev validator");
+fn an_explained_epoch_names_the_clipped_validators() {
+    let explained = run(20, |_| {}).epoch();
+    let val_c = explained.neurons.iter().find(|neuron| neuron.name == "val-c").expect("a dev validator");
     assert_eq!((val_c.validator_trust, val_c.dividends), (0.0, 0.0));
-    let m5 = told.neurons.iter().find(|neuron| neuron.name == "m5").expect("a dev miner");
+    let m5 = explained.neurons.iter().find(|neuron| neuron.name == "m5").expect("a dev miner");
     assert_eq!((m5.consensus, m5.incentive, m5.mined), (0.0, 0.0, 0));
     assert!((m5.support - val_c.vote).abs() < 1e-9 && val_c.vote > 0.0);
-    let text = screen::epoch(&told, true);
+    let text = screen::epoch(&explained, true);
     for line in ["← m5 has only", "val-c lost 1.0000 → vtrust 0.0000", "8 paid", "(blocks 1–20)", "∎ rank"]
     {
         assert!(text.contains(line), "`{line}` is missing in\n{text}");
     }
     fits(&text);
-    let of_m5 = screen::neuron(&told, 7, true).expect("a neuron");
+    let of_m5 = screen::neuron(&explained, 7, true).expect("a neuron");
     assert!(of_m5.contains("val-c") && of_m5.contains("consensus 0.0000"), "{of_m5}");
     fits(&of_m5);
-    fits(&screen::neuron(&told, 0, false).expect("a neuron"));
-    assert_eq!(screen::neuron(&told, 99, false), None);
+    fits(&screen::neuron(&explained, 0, false).expect("a neuron"));
+    assert_eq!(screen::neuron(&explained, 99, false), None);
 }
 
 fn fits(text: &str) {
@@ -186,30 +189,30 @@ fn fits(text: &str) {
 }
 
 #[test]
-fn the_lesson_of_an_epoch_is_the_same_text_every_time() {
-    let told = run_without_draws(20).epoch();
-    insta::assert_snapshot!(screen::epoch(&told, true));
-    insta::assert_snapshot!(screen::neuron(&told, 1, false).expect("a validator"));
+fn the_explanation_of_an_epoch_is_stable() {
+    let explained = run_without_draws(20).epoch();
+    insta::assert_snapshot!(screen::epoch(&explained, true));
+    insta::assert_snapshot!(screen::neuron(&explained, 1, false).expect("a validator"));
 }
 
 #[test]
-fn the_emission_of_a_block_in_words() {
+fn the_explanation_of_an_emission_is_stable() {
     let seen = run_without_draws(21);
-    let told: Emission = emission(&seen.witness(), &seen.before).expect("it adds up");
-    let [subnet] = told.subnets.as_slice() else { panic!("one subnet emits: {told:?}") };
+    let explained: Emission = emission(&seen.trace(), &seen.before).expect("it adds up");
+    let [subnet] = explained.subnets.as_slice() else { panic!("one subnet emits: {explained:?}") };
     assert_eq!((subnet.netuid, subnet.share), (DEV_NETUID, 1.0));
     assert!(subnet.alpha_in > 0 && subnet.spent > 0);
-    let text = screen::emission(&told, true);
+    let text = screen::emission(&explained, true);
     fits(&text);
     insta::assert_snapshot!(text);
 }
 
 #[test]
-fn a_trade_is_what_the_chain_then_does() {
+fn an_explained_trade_matches_the_executed_one() {
     let mut seen = run(10, |_| {});
     let height = seen.chain.head.height;
     let amount = Tao::whole(50);
-    let told =
+    let explained =
         price(&seen.chain.state, height, DEV_NETUID, Order::Buy(amount.units()), None).expect("a subnet");
     let hotkey = Keypair::from_uri("//val-b").expect("a URI").account();
     let call = Call::AddStake { hotkey, netuid: DEV_NETUID, amount };
@@ -227,7 +230,7 @@ fn a_trade_is_what_the_chain_then_does() {
     assert_eq!(staked, Some((trade.paid_out, trade.fee)));
     let pool = subnets::state_of(&seen.chain.state, DEV_NETUID).expect("a subnet").pool;
     assert_eq!((pool.tao.units(), pool.alpha.units()), (trade.tao_after, trade.alpha_after));
-    let text = screen::price(&told);
+    let text = screen::price(&explained);
     fits(&text);
     insta::assert_snapshot!(text);
 }
@@ -249,8 +252,8 @@ fn a_trade_that_is_refused_says_why_and_a_limit_stops_it() {
     assert!(root.fixed && root.trade.is_some_and(|trade| trade.paid_out == 5));
     let least = taonet_chain::query::least_stake(&state, DEV_NETUID).units();
     for (rao, error) in [(least - 1, Some("AmountTooLow")), (least, None)] {
-        let told = price(&state, 0, DEV_NETUID, Order::Buy(rao), None).expect("a subnet");
-        assert_eq!(told.refusal.as_ref().map(|refusal| refusal.name.as_str()), error, "{rao}");
+        let explained = price(&state, 0, DEV_NETUID, Order::Buy(rao), None).expect("a subnet");
+        assert_eq!(explained.refusal.as_ref().map(|refusal| refusal.name.as_str()), error, "{rao}");
     }
     assert_eq!(price(&state, 0, 99, Order::Buy(5), None), None);
 }
@@ -259,7 +262,7 @@ fn a_trade_that_is_refused_says_why_and_a_limit_stops_it() {
 fn an_explanation_that_disagrees_with_the_chain_is_an_error() {
     let seen = run(20, |_| {});
     let again = |before: &MemoryState, after: &MemoryState, record: &Record| {
-        witness(&seen.chain.network, before, after, record).expect_err("something is wrong")
+        trace(&seen.chain.network, before, after, record).expect_err("something is wrong")
     };
     let (before, after, record) = (&seen.before, &seen.chain.state, &seen.record);
     let mut fewer = record.clone();
@@ -269,10 +272,10 @@ fn an_explanation_that_disagrees_with_the_chain_is_an_error() {
     lighter.receipts.clear();
     assert_eq!(again(before, after, &lighter), ExplainError::Receipts(20));
     assert!(matches!(again(before, before, record), ExplainError::State { block: 20, .. }));
-    let mut witness = seen.witness();
-    witness.epochs[0].emission += 1_000;
-    let told = epoch(&witness, before, DEV_NETUID, 0, &Names::dev());
-    assert!(matches!(told, Err(ExplainError::Epoch { .. })), "{told:?}");
+    let mut trace = seen.trace();
+    trace.epochs[0].emission += 1_000;
+    let explained = epoch(&trace, before, DEV_NETUID, 0, &Names::dev());
+    assert!(matches!(explained, Err(ExplainError::Epoch { .. })), "{explained:?}");
 }
 
 fn account(uri: &str) -> AccountId {
@@ -312,8 +315,8 @@ fn child_keys_and_mechanisms_are_part_of_the_explanation() {
     let (block, outcome) = chain.produce(Vec::new());
     let record = Record { block, receipts: outcome.receipts, events: outcome.events };
     let seen = Seen { chain, before, record };
-    let witness = seen.witness();
-    let of = |mechanism| epoch(&witness, &seen.before, DEV_NETUID, mechanism, &Names::dev());
+    let trace = seen.trace();
+    let of = |mechanism| epoch(&trace, &seen.before, DEV_NETUID, mechanism, &Names::dev());
     let (first, second) = (of(0).expect("an epoch ran"), of(1).expect("it has two"));
     assert_eq!(of(2), Err(ExplainError::NoMechanism(DEV_NETUID, 2)));
     balances_agree(&seen, &first);
@@ -339,26 +342,28 @@ fn first_epoch(mut chain: MemoryChain) -> Epoch {
     let (block, outcome) = chain.produce(Vec::new());
     let record = Record { block, receipts: outcome.receipts, events: outcome.events };
     let seen = Seen { chain, before, record };
-    let told = seen.epoch();
-    balances_agree(&seen, &told);
-    told
+    let explained = seen.epoch();
+    balances_agree(&seen, &explained);
+    explained
 }
 
 #[test]
-fn what_nobody_could_earn_is_said_with_its_reason() {
+fn unearned_alpha_is_explained() {
     // Half of the miners' alpha is for a mechanism in which nobody sets weights.
-    let told = first_epoch(chain_of_families());
-    let [idle] = told.unearned.as_slice() else { panic!("{:?}", told.unearned) };
-    assert!(idle.because.contains("mechanism") && idle.amount.abs_diff(told.pending.miners / 2) < 10_000);
+    let explained = first_epoch(chain_of_families());
+    let [idle] = explained.unearned.as_slice() else { panic!("{:?}", explained.unearned) };
+    assert!(
+        idle.because.contains("mechanism") && idle.amount.abs_diff(explained.pending.miners / 2) < 10_000
+    );
     // All stake on root is with a miner, so no validator has stake there.
     let mut genesis = Genesis::dev(DevOptions::default());
     for stake in &mut genesis.root.stakes {
         stake.hotkey = account(DEV_MINERS[0].0);
     }
-    let told = first_epoch(MemoryChain::new(&genesis).expect("it builds"));
-    let [root] = told.unearned.as_slice() else { panic!("{:?}", told.unearned) };
-    assert!(root.because.contains("root") && root.amount == told.pending.root && root.amount > 0);
-    let text = screen::epoch(&told, false);
+    let explained = first_epoch(MemoryChain::new(&genesis).expect("it builds"));
+    let [root] = explained.unearned.as_slice() else { panic!("{:?}", explained.unearned) };
+    assert!(root.because.contains("root") && root.amount == explained.pending.root && root.amount > 0);
+    let text = screen::epoch(&explained, false);
     assert!(text.contains("nobody got") && text.contains("+ nobody's + dust"), "{text}");
     fits(&text);
 }

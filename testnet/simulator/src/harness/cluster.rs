@@ -296,7 +296,7 @@ impl Cluster {
         &self.directory.setup
     }
 
-    /// Explains why the last epoch of a subnet paid what to whom, as `taonet explain epoch` would at a node.
+    /// Explains the payments of the last epoch of a subnet, as `taonet explain epoch` would at a node.
     ///
     /// # Errors
     /// The node or the subnet does not exist, the node is down, no epoch has run, or its block is no longer kept.

@@ -83,8 +83,8 @@ impl History {
         let before = self.state_after(view, height - 1).ok_or_else(forgotten)?;
         let after = self.state_after(view, height).ok_or_else(forgotten)?;
         let network = Network { genesis: view.directory.id, branch: 0 };
-        let witness = explain::witness(&network, &before, &after, record)?;
-        Ok(epoch(&witness, &before, netuid, 0, &view.directory.names)?)
+        let trace = explain::trace(&network, &before, &after, record)?;
+        Ok(epoch(&trace, &before, netuid, 0, &view.directory.names)?)
     }
 
     /// The state after the block at `height`; `None` if a later block is no longer kept.

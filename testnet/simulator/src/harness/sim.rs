@@ -252,7 +252,7 @@ impl Sim {
         self.now.history.events()
     }
 
-    /// Explains why the last epoch of a subnet paid what to whom, with the text of `taonet explain epoch`.
+    /// Explains the payments of the last epoch of a subnet, with the text of `taonet explain epoch`.
     ///
     /// # Errors
     /// The subnet does not exist, no epoch has run, or its block is no longer kept.

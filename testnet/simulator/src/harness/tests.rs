@@ -170,7 +170,7 @@ fn a_cabal_is_clipped_below_kappa_and_not_above_it() {
         after(4, builder)["crony"].incentive
     };
     let (small, large) = (with(8_000), with(40_000));
-    assert!(small < 0.02, "8 of 19 thousand are no majority: {small}");
+    assert!(small < 0.02, "8 of 19 thousand are not a majority: {small}");
     assert!(large > 0.5, "40 of 51 thousand are one: {large}");
 }
 
@@ -412,7 +412,7 @@ fn cluster(builder: ClusterBuilder) -> Cluster {
 
 #[test]
 fn same_description_same_blocks_on_sim_and_cluster() {
-    // Long enough for two epochs, sealed weights, a sleep and a trade; then a shorter way over slower links.
+    // Long enough for two epochs, sealed weights, an offline period and a trade; then a shorter run over slower links.
     for (link, blocks) in [(Link::CALM, 24), (Link::delay(20, 20), 12)] {
         let mut sim = network().build().expect("it makes sense");
         let mut net = cluster(network().cluster().link_default(link).observers(1));

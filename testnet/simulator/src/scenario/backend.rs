@@ -3,7 +3,7 @@
 //! Two backends are here. The third runs real processes and belongs to the crate `taonet-testnet`.
 
 use super::{
-    file::{Action, Layer, Scenario},
+    file::{Action, BackendKind, Scenario},
     read::Checked,
     validate,
     validate::NO_NETWORK,
@@ -33,7 +33,7 @@ impl BackendError {
 #[allow(clippy::missing_errors_doc)]
 pub trait Backend {
     /// The kind of the backend.
-    fn layer(&self) -> Layer;
+    fn layer(&self) -> BackendKind;
 
     /// The description of the network.
     fn setup(&self) -> &Setup;
@@ -87,9 +87,11 @@ pub fn start(checked: &Checked) -> Result<Box<dyn Backend>, BackendError> {
     validate::for_backend(checked).map_err(BackendError::of)?;
     let scenario = &checked.scenario;
     match scenario.on {
-        Layer::Sim => Ok(Box::new(SimBackend::new(scenario)?)),
-        Layer::Cluster => Ok(Box::new(ClusterBackend::new(scenario)?)),
-        Layer::Processes => Err(BackendError("only `taonet scenario run` can start processes".to_owned())),
+        BackendKind::Sim => Ok(Box::new(SimBackend::new(scenario)?)),
+        BackendKind::Cluster => Ok(Box::new(ClusterBackend::new(scenario)?)),
+        BackendKind::Processes => {
+            Err(BackendError("only `taonet scenario run` can start processes".to_owned()))
+        }
     }
 }
 
@@ -158,8 +160,8 @@ impl SimBackend {
 }
 
 impl Backend for SimBackend {
-    fn layer(&self) -> Layer {
-        Layer::Sim
+    fn layer(&self) -> BackendKind {
+        BackendKind::Sim
     }
 
     fn setup(&self) -> &Setup {
@@ -230,8 +232,8 @@ impl ClusterBackend {
 }
 
 impl Backend for ClusterBackend {
-    fn layer(&self) -> Layer {
-        Layer::Cluster
+    fn layer(&self) -> BackendKind {
+        BackendKind::Cluster
     }
 
     fn setup(&self) -> &Setup {

@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn an_assertion_says_what_it_says_in_arithmetic() {
+    fn assertions_follow_the_rules_of_arithmetic() {
         let cases = [
             ("pay('ann') > pay(\"bob\")", true),
             ("1 + 2 * 3 == 7", true),
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_says_where_it_is_and_what_would_be_right() {
+    fn an_error_has_a_position_and_a_remedy() {
         let cases = [
             ("", "0: unexpected end: expected a number, a quoted name or a fact"),
             ("1 <", "3: unexpected end: expected a number, a quoted name or a fact"),
@@ -374,7 +374,7 @@ mod tests {
     proptest! {
         /// No text makes the parser panic.
         #[test]
-        fn no_text_is_too_much(text in "[a-z'\"0-9.<>=!&|()+*/, é-]{0,60}") {
+        fn arbitrary_text_never_panics(text in "[a-z'\"0-9.<>=!&|()+*/, é-]{0,60}") {
             let _ = parse(&text).and_then(|expr: Expr| expr.check(&Town));
         }
     }

@@ -54,7 +54,7 @@ pub struct Scenario {
     pub seed: u64,
     /// The backend, unless the command line chooses another.
     #[serde(default)]
-    pub on: Layer,
+    pub on: BackendKind,
     /// The nodes and their links.
     #[serde(default)]
     pub network: NetworkSettings,
@@ -83,7 +83,7 @@ pub struct Scenario {
 /// The backend of a scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Layer {
+pub enum BackendKind {
     /// One chain in this process: the fastest, without links and node faults.
     #[default]
     Sim,
@@ -301,12 +301,12 @@ impl fmt::Display for When {
     }
 }
 
-impl fmt::Display for Layer {
+impl fmt::Display for BackendKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Layer::Sim => "sim",
-            Layer::Cluster => "cluster",
-            Layer::Processes => "processes",
+            BackendKind::Sim => "sim",
+            BackendKind::Cluster => "cluster",
+            BackendKind::Processes => "processes",
         })
     }
 }

@@ -17,7 +17,7 @@ mod tests;
 pub mod validate;
 
 pub use backend::{Backend, BackendError, SimBackend};
-pub use file::{Layer, Scenario};
+pub use file::{BackendKind, Scenario};
 pub use read::{Checked, ScenarioError, broken, read, read_setup};
 pub use run::{Report, run};
 

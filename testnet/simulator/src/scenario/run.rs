@@ -12,7 +12,7 @@ use super::{
     backend::{Backend, BackendError},
     expr::Expr,
     facts::Now,
-    file::{Layer, Until, When},
+    file::{BackendKind, Until, When},
     read::Checked,
     record::Recording,
 };
@@ -58,7 +58,7 @@ pub struct Report {
     /// The name of the scenario.
     pub scenario: String,
     /// The backend.
-    pub layer: Layer,
+    pub layer: BackendKind,
     /// The seed.
     pub seed: u64,
     /// The last block.

@@ -2,7 +2,7 @@
 
 use super::{
     LIBRARY, backend,
-    file::{Layer, When},
+    file::{BackendKind, When},
     read::{Checked, broken, read, read_setup},
     record::{EpochRecord, NeuronRecord, Recording},
     report::{Case, Page, csv, html, junit},
@@ -52,7 +52,7 @@ about = "Then both work alike."
 "#;
 
 #[test]
-fn a_scenario_says_what_it_consists_of() {
+fn a_scenario_is_parsed_into_its_parts() {
     let checked = read(GOOD).expect("it is good");
     let scenario = &checked.scenario;
     let setup = scenario.setup();
@@ -77,7 +77,7 @@ fn the_change_that_must_make_it_fail_is_applied() {
         assert!(error.sentence.contains("does not exist in this file"), "{error}");
         assert_eq!((error.line, error.column), (37, 8), "{error}");
     }
-    let error = read(&GOOD.replace("to = \"two-opt\"", "to = []")).expect_err("a list is no policy");
+    let error = read(&GOOD.replace("to = \"two-opt\"", "to = []")).expect_err("a list is not a policy");
     assert_eq!((error.line, error.column), (38, 6), "{error}");
     let once =
         GOOD.replace("miners.1.policy\"", "miners.1.policy\" # goes").replace("to = \"two-opt\"\n", "");
@@ -230,7 +230,7 @@ block = 3
 do = { crash = "n0" }
 "#;
 
-fn error(on: Layer, text: &str) -> Option<(usize, String)> {
+fn error(on: BackendKind, text: &str) -> Option<(usize, String)> {
     let mut checked = read(text).expect("a scenario");
     checked.scenario.on = on;
     validate::for_backend(&checked).err().map(|error| (error.line, error.sentence))
@@ -243,14 +243,19 @@ fn parts_that_a_backend_cannot_run_are_refused_with_their_line() {
     let calm = FILE.split("[[at]]").next().expect("the part before");
     let misspelled =
         calm.replace("magic", "oropt").replace("  { name = \"c\", command = \"python miner.py\" },\n", "");
-    let table: [(Layer, &str, usize, &str); 7] = [
-        (Layer::Sim, FILE, 22, "no nodes to break; run it with `--on cluster`"),
-        (Layer::Sim, calm, 6, "no nodes to break; run it with `--on cluster`"),
-        (Layer::Cluster, FILE, 17, "`c` is a program of your own; run it with `--on processes`"),
-        (Layer::Cluster, &misspelled, 16, "there is no method `oropt`; did you mean `or-opt`?"),
-        (Layer::Processes, FILE, 16, "use `command`"),
-        (Layer::Processes, &without("magic").replace("authorities = 4", "authorities = 33"), 5, "at most 32"),
-        (Layer::Processes, &without("magic"), 0, ""),
+    let table: [(BackendKind, &str, usize, &str); 7] = [
+        (BackendKind::Sim, FILE, 22, "no nodes to break; run it with `--on cluster`"),
+        (BackendKind::Sim, calm, 6, "no nodes to break; run it with `--on cluster`"),
+        (BackendKind::Cluster, FILE, 17, "`c` is a program of your own; run it with `--on processes`"),
+        (BackendKind::Cluster, &misspelled, 16, "there is no method `oropt`; did you mean `or-opt`?"),
+        (BackendKind::Processes, FILE, 16, "use `command`"),
+        (
+            BackendKind::Processes,
+            &without("magic").replace("authorities = 4", "authorities = 33"),
+            5,
+            "at most 32",
+        ),
+        (BackendKind::Processes, &without("magic"), 0, ""),
     ];
     for (on, text, line, says) in table {
         match error(on, text) {
@@ -305,7 +310,7 @@ fn every_scenario_holds_and_fails_with_its_change() {
 fn without_faults_a_scenario_has_the_same_root_on_one_chain_and_on_a_cluster() {
     let (mut checked, _) = library().next().expect("there is one");
     let alone = ran(&checked);
-    checked.scenario.on = Layer::Cluster;
+    checked.scenario.on = BackendKind::Cluster;
     let together = ran(&checked);
     assert!(alone.held() && together.held(), "{}{}", failures(&alone), failures(&together));
     assert_eq!((alone.height, alone.root), (together.height, together.root));
@@ -415,7 +420,7 @@ fn tables_hold_every_number_and_no_formula() {
 }
 
 #[test]
-fn continuous_integration_reads_what_held_what_failed_and_what_could_not_run() {
+fn the_junit_report_lists_passes_failures_and_errors() {
     let case = |name: &str, failure: Option<&str>, error: Option<&str>| Case {
         suite: "scenarios/a.toml".to_owned(),
         name: name.to_owned(),

@@ -16,7 +16,7 @@ use super::{
     expr,
     expr::{Call, Expr, ExprError, FUNCTIONS, Value},
     facts::{Fact, Kind},
-    file::{Action, Assertion, Layer, SCHEMA, Scenario, Until, When},
+    file::{Action, Assertion, BackendKind, SCHEMA, Scenario, Until, When},
     read::{Checked, ScenarioError, nearest, position},
     report::plot_names,
     run::MAX_BLOCKS,
@@ -405,11 +405,11 @@ fn set_param(action: &Action, path: &str) -> Valid {
 pub fn for_backend(checked: &Checked) -> Result<(), ScenarioError> {
     let (scenario, setup) = (&checked.scenario, checked.scenario.setup());
     let valid = match scenario.on {
-        Layer::Sim => no_faults(scenario).and_then(|()| no_programs(&setup)),
-        Layer::Cluster => no_programs(&setup),
-        Layer::Processes => in_scenario(nodes(&setup, "; run it with `--on cluster`")),
+        BackendKind::Sim => no_faults(scenario).and_then(|()| no_programs(&setup)),
+        BackendKind::Cluster => no_programs(&setup),
+        BackendKind::Processes => in_scenario(nodes(&setup, "; run it with `--on cluster`")),
     };
-    let hint = if scenario.on == Layer::Processes { OR_COMMAND } else { "" };
+    let hint = if scenario.on == BackendKind::Processes { OR_COMMAND } else { "" };
     located(&checked.text, valid.and_then(|()| in_scenario(methods(&setup, hint))))
 }
 

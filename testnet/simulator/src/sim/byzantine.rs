@@ -208,8 +208,8 @@ impl MessageFilter for SyncForger {
             Message::Snapshot(manifest) if context.random.chance(FORGED_PERCENT) => {
                 forge_snapshot((**manifest).clone(), context)
             }
-            Message::AuthoritySetChanges(turns) if context.random.chance(FORGED_PERCENT) => {
-                forge_turns(turns.clone(), context)
+            Message::AuthoritySetChanges(set_changes) if context.random.chance(FORGED_PERCENT) => {
+                forge_set_changes(set_changes.clone(), context)
             }
             Message::Chunks { height, from, chunks, .. } if context.random.chance(FORGED_PERCENT) => {
                 let (height, from, mut chunks) = (*height, from.clone(), chunks.clone());
@@ -248,8 +248,8 @@ fn certify_alone(certificate: &mut Certificate, value: BlockId, context: &Contex
 }
 
 /// Makes the forger the only authority of the next height.
-fn appoint_self(turn: &mut AuthoritySetChange, context: &Context<'_>) {
-    turn.authorities = AuthoritySet::new([Authority { id: context.key.account(), power: 1 }]);
+fn appoint_self(set_change: &mut AuthoritySetChange, context: &Context<'_>) {
+    set_change.authorities = AuthoritySet::new([Authority { id: context.key.account(), power: 1 }]);
 }
 
 fn forge_snapshot(mut manifest: SnapshotManifest, context: &mut Context<'_>) -> Option<Message> {
@@ -269,18 +269,18 @@ fn forge_snapshot(mut manifest: SnapshotManifest, context: &mut Context<'_>) -> 
     Some(Message::Snapshot(Box::new(manifest)))
 }
 
-fn forge_turns(mut turns: Vec<AuthoritySetChange>, context: &mut Context<'_>) -> Option<Message> {
-    match (context.random.below(4), turns.first_mut()) {
+fn forge_set_changes(mut set_changes: Vec<AuthoritySetChange>, context: &mut Context<'_>) -> Option<Message> {
+    match (context.random.below(4), set_changes.first_mut()) {
         (0, Some(first)) => appoint_self(first, context),
         (1, Some(first)) => {
             let certified = &mut first.certified;
             certified.header.timestamp_ms += 1;
             certify_alone(&mut certified.certificate, certified.header.id(), context);
         }
-        (2, _) => turns.clear(),
+        (2, _) => set_changes.clear(),
         _ => return None,
     }
-    Some(Message::AuthoritySetChanges(turns))
+    Some(Message::AuthoritySetChanges(set_changes))
 }
 
 /// Changes the chunks, or claims that the last one continues. Returns this claim; `None` for no answer.

@@ -31,7 +31,7 @@ pub enum Violation {
     /// An invalid block was decided.
     Block { height: u64, wrong: &'static str },
     /// An honest node was accused by another.
-    Accused { node: usize, peer: usize, offence: Misbehavior },
+    Accused { node: usize, peer: usize, misbehavior: Misbehavior },
     /// A block punishes an honest authority.
     Punished { height: u64 },
     /// An honest node signed two statements that contradict each other.
@@ -65,8 +65,8 @@ impl fmt::Display for Violation {
                 write!(f, "node {node} committed block {height} without a valid certificate")
             }
             Violation::Block { height, wrong } => write!(f, "invalid block {height} was decided: {wrong}"),
-            Violation::Accused { node, peer, offence } => {
-                write!(f, "node {node} accuses honest node {peer}: {offence}")
+            Violation::Accused { node, peer, misbehavior } => {
+                write!(f, "node {node} accuses honest node {peer}: {misbehavior}")
             }
             Violation::Punished { height } => write!(f, "block {height} punishes an honest authority"),
             Violation::Contradiction { node, height, round } => {

@@ -41,7 +41,7 @@ enum Event {
     },
 }
 
-/// A message on its way. Gossip has a number, by which nodes recognize it.
+/// A message in transit. Gossip has a number, by which nodes recognize it.
 #[derive(Clone, Debug)]
 struct Packet {
     message: Arc<Message>,
@@ -200,13 +200,13 @@ impl World {
 
     /// Starts a node on a store.
     fn open(&mut self, node: usize, store: MemoryStore) -> Result<(), Violation> {
-        let tip = store.head();
+        let head = store.head();
         // A node that crashed between committing a block and reporting it comes back with a block that the checks do
         // not know.
-        if tip.height > self.checks.agreement.highest()
-            && let Some(block) = store.block(tip.height)
+        if head.height > self.checks.agreement.highest()
+            && let Some(block) = store.block(head.height)
         {
-            self.checks.decided(node, &block, tip.clone())?;
+            self.checks.decided(node, &block, head.clone())?;
         }
         let trust_empty = mem::take(&mut self.nodes[node].never_signed);
         let config = Config { trust_empty, ..self.config(node) };
@@ -219,7 +219,7 @@ impl World {
             self.crash(node);
             return Ok(());
         }
-        self.apply(node, tip.height, out)?;
+        self.apply(node, head.height, out)?;
         self.connect(node)
     }
 
@@ -374,6 +374,6 @@ impl World {
 
 fn empty_store(options: &Options) -> MemoryStore {
     let built = options.genesis.build();
-    let (tip, changes) = built.unwrap_or_else(|error| unreachable!("a preset builds: {error}"));
-    MemoryStore::new(tip, &changes, options.history)
+    let (head, changes) = built.unwrap_or_else(|error| unreachable!("a preset builds: {error}"));
+    MemoryStore::new(head, &changes, options.history)
 }

@@ -72,10 +72,10 @@ impl Goal {
     pub(super) async fn new(
         until: &Until,
         may_mint: bool,
-        conductor: &TimeControl,
+        time_control: &TimeControl,
         screen: &mut Screen,
     ) -> Result<Goal, ApiError> {
-        let client = conductor.client();
+        let client = time_control.client();
         let blocks = match until {
             Until::Blocks(count) => *count,
             Until::Epochs(Epochs { netuid, count }) => {
@@ -89,7 +89,7 @@ impl Goal {
                 let blocks = missing / emission;
                 if may_mint && blocks > MANY {
                     let minted = missing - LAST * emission;
-                    mint(conductor, minted).await?;
+                    mint(time_control, minted).await?;
                     let whole = minted / RAO_PER_TAO;
                     screen.line(format!(
                         "the next halving is {blocks} blocks away, which takes hours:\n\
@@ -121,12 +121,12 @@ fn missing(issued: u64) -> u64 {
 }
 
 /// Submits a transaction that mints TAO in the next block.
-async fn mint(conductor: &TimeControl, amount: u64) -> Result<(), ApiError> {
+async fn mint(time_control: &TimeControl, amount: u64) -> Result<(), ApiError> {
     let key =
         |uri| Keypair::from_uri(uri).map_err(|error| ApiError::invalid(error, "This is a bug: report it."));
     let (signer, account) = (key(DEV_ACCOUNTS[0])?, key(HOLDER)?.account());
     let call = Call::DevFund { account, amount: Tao::new(amount) };
-    conductor.client().signer(signer).submit(call).await.map(drop)
+    time_control.client().signer(signer).submit(call).await.map(drop)
 }
 
 /// A time in one unit: `45 s`, `12 min`, `22 h`.

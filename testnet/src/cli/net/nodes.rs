@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn all_are_those_for_which_it_changes_something() {
+    fn all_selects_the_nodes_that_the_command_would_change() {
         let mut record = record("quiet-falcon", 3);
         record.nodes[1].process = Some(Process::this());
         let choose = |action: Action| action.choose(&record, &words("all")).expect("some");

@@ -357,13 +357,13 @@ fn invalid_arguments_are_errors() {
 }
 
 #[test]
-fn a_score_is_a_number_from_zero_on() {
+fn a_score_is_a_non_negative_number() {
     assert!(score("-1").is_err() && score("nan").is_err() && score("many").is_err());
     assert_eq!(score(".5"), Ok(0.5));
 }
 
 #[test]
-fn scores_become_parts_of_the_best() {
+fn scores_are_scaled_to_the_best_one() {
     for (weights, expected) in
         [(".5,.5,0", [65_535, 65_535, 0]), ("1,0,4", [16_384, 0, 65_535]), ("0,0,0", [0; 3])]
     {

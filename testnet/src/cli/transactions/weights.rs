@@ -102,7 +102,7 @@ impl Weights {
 
 pub(super) fn score(text: &str) -> Result<f64, &'static str> {
     let score = text.parse().ok().filter(|score: &f64| score.is_finite() && *score >= 0.0);
-    score.ok_or("a score is a number from 0 on, such as 0.5")
+    score.ok_or("expected a non-negative score, such as 0.5")
 }
 
 /// Committed weights with their salt, as they are stored.

@@ -8,7 +8,7 @@ use crate::{
     genesis::ParamText,
     ledger::{
         accounts,
-        authorities::{missed_slots, sentence, served},
+        authorities::{jail_term, missed_slots, served},
         issuance, stakes,
         subnets::ROOT,
     },
@@ -72,7 +72,7 @@ fn one_jailing_settles_everything_up_to_its_block() {
     make(&mut chain, &[("//Dave", unjail("//Dave"))]);
     run_to(&mut chain, 7);
     assert_eq!(chain.head.authorities.len(), 4);
-    // The other lie was before the jailing; at height 5 Dave was no authority, at height 6 again.
+    // The other double vote came before the jailing. Dave was not an authority at height 5, but was one at height 6.
     for (height, counts) in [(2, false), (5, false), (6, true)] {
         let evidence = double_vote(&chain, "//Dave", height);
         let (block, _) = chain.build(Draft { evidence: vec![evidence], ..chain.draft(Vec::new()) });
@@ -118,7 +118,7 @@ fn the_only_authority_is_spared() {
     let (_, outcome) = accuse(&mut chain, vec![evidence.clone()]);
     let spared = Event::LastAuthoritySpared { authority: account("//Eve"), height: 1, burned: Tao::ZERO };
     assert_eq!(outcome.events.first(), Some(&spared));
-    assert_eq!((chain.head.authorities.len(), sentence(&chain.state, &account("//Eve"))), (1, None));
+    assert_eq!((chain.head.authorities.len(), jail_term(&chain.state, &account("//Eve"))), (1, None));
     let (block, _) = chain.build(Draft { evidence: vec![evidence], ..chain.draft(Vec::new()) });
     assert!(block.evidence.is_empty(), "and it is settled");
 }
@@ -131,7 +131,7 @@ fn appointed_authorities_are_freed() {
     accuse(&mut chain, vec![evidence]);
     let list = URIS.map(|uri| Authority { id: account(uri), power: 1 }).to_vec();
     make(&mut chain, &[("//Alice", Call::SetAuthorities { authorities: list })]);
-    assert_eq!((chain.head.authorities.len(), sentence(&chain.state, &account("//Dave"))), (4, None));
+    assert_eq!((chain.head.authorities.len(), jail_term(&chain.state, &account("//Dave"))), (4, None));
 }
 
 #[test]
@@ -180,14 +180,14 @@ fn a_double_signer_pays_the_fine_of_the_genesis() {
 }
 
 #[test]
-fn the_stake_that_can_burn_stays_bound() {
+fn slashable_stake_cannot_be_moved() {
     let mut genesis = genesis(STAKE, &[("era_length", 4), ("jail_burn_share", 65_535)]);
     genesis.limits.evidence_window = 5;
     let mut chain = MemoryChain::new(&genesis).expect("the preset builds");
     let (hotkey, elsewhere, amount) = (account("//Dave"), account("//val-a"), Alpha::whole(12_000));
     let held = |chain: &MemoryChain| stakes::stake(&chain.state, ROOT, &hotkey, &hotkey);
     let before = held(&chain);
-    // Its term ends with the era, in block 4; a lie of that block counts for five blocks more.
+    // Its term ends with the era in block 4; a double vote in that block can be punished for five more blocks.
     make(&mut chain, &[("//Dave", Call::LeaveAuthorities { hotkey })]);
     let unstake = Call::RemoveStake { hotkey, netuid: ROOT, amount };
     let (origin_netuid, min_received) = (ROOT, Alpha::ZERO);
@@ -224,15 +224,15 @@ fn the_stake_that_can_burn_stays_bound() {
     crate::testing::change(&mut poor, |state| accounts::withdraw(state, &hotkey, all).expect("it has that"));
     let transaction = crate::testing::signed(&poor, "//Dave", unstake.clone());
     assert!(poor.produce(vec![transaction]).0.transactions.is_empty(), "it pays no fees either");
-    let mut liar = chain.clone();
-    let evidence = double_vote(&liar, "//Dave", 4);
-    accuse(&mut liar, vec![evidence]);
-    assert_eq!(held(&liar), Alpha::ZERO, "it burns");
+    let mut forged = chain.clone();
+    let evidence = double_vote(&forged, "//Dave", 4);
+    accuse(&mut forged, vec![evidence]);
+    assert_eq!(held(&forged), Alpha::ZERO, "it burns");
     assert_eq!(make(&mut chain, &[("//Dave", unstake.clone())]).0, [Err(CallError::StakeUnavailable)]);
     assert_eq!(make(&mut chain, &[("//Dave", unstake)]).0, [Ok(())]);
 }
 
-/// Makes blocks in which `absent` never proposes; whose slot is its own, the next round's proposer makes.
+/// Makes blocks without `absent`; the proposer of the next round takes its slots.
 fn run_without(chain: &mut MemoryChain, absent: &str, height: u64) -> Vec<Event> {
     let mut events = Vec::new();
     while chain.head.height < height {
@@ -246,7 +246,7 @@ fn run_without(chain: &mut MemoryChain, absent: &str, height: u64) -> Vec<Event>
 }
 
 #[test]
-fn too_many_missed_slots_in_a_row_jail() {
+fn too_many_missed_slots_in_a_row_lead_to_jail() {
     let mut chain = chain(AUTHORITY, &[("max_missed_slots", 3), ("era_length", 100)]);
     let events = run_without(&mut chain, "//Dave", 9);
     // It is Dave's turn at heights 2, 6 and 10.
@@ -261,7 +261,7 @@ fn too_many_missed_slots_in_a_row_jail() {
 }
 
 #[test]
-fn a_block_of_its_own_clears_the_count() {
+fn a_proposed_block_resets_the_missed_slots() {
     let mut chain = chain(AUTHORITY, &[("max_missed_slots", 3), ("era_length", 100)]);
     run_without(&mut chain, "//Dave", 9);
     run_to(&mut chain, 10);
@@ -271,7 +271,7 @@ fn a_block_of_its_own_clears_the_count() {
 }
 
 #[test]
-fn absence_never_takes_a_third_of_the_power_of_an_era() {
+fn missed_slots_never_jail_a_third_of_the_power() {
     let mut chain = chain(AUTHORITY, &[("max_missed_slots", 1), ("era_length", 30)]);
     run_without(&mut chain, "//Dave", 10);
     assert_eq!(chain.head.authorities.len(), 3);

@@ -71,14 +71,14 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     // `sum` of an empty iterator is a negative zero.
     let silent = silent.fold(0.0, |sum, neuron| sum + neuron.stake_share);
     let voters = voters(epoch).count();
-    step!(page, "", "{voters} vote; {} of the stake is silent or has no seat", percent(silent));
+    step!(page, "", "{voters} vote; {} of the stake is inactive or has no permit", percent(silent));
     if silent > 0.5 {
-        page.step("", "← most of the stake does not speak: what the others say may have too little support");
+        page.step("", "← most of the stake sets no weights, so the others may have too little support");
     }
     let rules = &epoch.rules;
     page.formula(&format!("stake = α + {:.4} × τ on root, over the sum of all", rules.tao_weight));
     let (seats, cutoff) = (rules.seats, rules.activity_cutoff);
-    page.formula(&format!("votes: one of {seats} seats, and weights set in the last {cutoff} blocks"));
+    page.formula(&format!("votes: one of {seats} permits, and weights set in the last {cutoff} blocks"));
 }
 
 /// Adds a line for each voter, with a number for each neuron that it rates.
@@ -140,7 +140,7 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
         false => format!("{} of each bond is new", share(rules.bond_rate)),
     };
     let kind = if rules.bond_formula == 2 { "absolute" } else { "relative" };
-    step!(page, " 6 bonds", "{kind} bonds, {rate}; below, whose part of each neuron's bonds is whose:");
+    step!(page, " 6 bonds", "{kind} bonds, {rate}; below, each validator's share of a neuron's bonds:");
     rows(page, "", epoch, |weight| weight.bond);
     let penalty = percent(rules.bond_penalty);
     page.formula(&format!("bond = rate × weight (clipped by {penalty}) + (1 − rate) × old bond"));
@@ -256,17 +256,17 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     page.formula(&format!("{:.4} × τ on root is added to the α", epoch.rules.tao_weight));
     let votes = match (neuron.permit, neuron.active, neuron.vote > 0.0) {
         (_, _, true) => format!("it votes with {} of the voting stake", percent(neuron.vote)),
-        (false, ..) => "it has no validator seat, so it does not vote".into(),
+        (false, ..) => "it has no validator permit, so it does not vote".into(),
         (_, false, _) => format!(
-            "it is silent: its last weights are of block {}, and the limit is {} blocks",
+            "it is inactive: its last weights are from block {}, and the limit is {} blocks",
             grouped(neuron.last_update),
             epoch.rules.activity_cutoff
         ),
         _ => "it has no stake to vote with".into(),
     };
     let next = match (neuron.permit, neuron.new_permit) {
-        (true, false) => "; it loses its seat now",
-        (false, true) => "; it gets a seat from now on",
+        (true, false) => "; it loses its permit now",
+        (false, true) => "; it gets a permit from now on",
         _ => "",
     };
     step!(page, "", "{votes}{next}");
@@ -283,7 +283,7 @@ fn as_miner(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
         page.step(" 2 as miner", "no voter rates it, so it earns nothing by mining");
         return;
     }
-    page.step(" 2 as miner", "what the voters think of it, the highest first:");
+    page.step(" 2 as miner", "the weights that it received, the highest first:");
     let kappa = epoch.rules.kappa;
     let mut support = 0.0;
     let row = |(voter, weight): &(&Neuron, Weight)| {
@@ -317,7 +317,7 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     if neuron.weights.is_empty() {
         return;
     }
-    page.step(" 3 as voter", "what it thinks of others, and what that earns:");
+    page.step(" 3 as voter", "the weights that it set, and what they earn:");
     let mut weights = neuron.weights.clone();
     weights.sort_by(|a, b| b.weight.total_cmp(&a.weight));
     let rated = |weight: &Weight| epoch.neurons.get(weight.uid);

@@ -61,7 +61,7 @@ impl Page {
         self.step(label, &words.join("  "));
     }
 
-    /// Adds a list of what each item gives, or `none` if there is nothing.
+    /// Adds a list of entries, or the text `none` if it is empty.
     fn list_or(&mut self, label: &str, entries: impl Iterator<Item = String>, none: &str) {
         let entries: Vec<String> = entries.collect();
         if entries.is_empty() { self.list(label, &[none.to_owned()]) } else { self.list(label, &entries) }
@@ -226,14 +226,14 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str) {
     step!(
         page,
         " 2 liquidity",
-        "at a price of {:.6} τ the offer wants {:.9} α beside it; {:.9} α may come{}",
+        "at a price of {:.6} τ the offer wants {:.9} α beside it; {:.9} α is the limit{}",
         subnet.price,
         subnet.wanted_alpha / 1e9,
         subnet.alpha_allowed / 1e9,
         if is_capped { ", and the rest of the TAO buys" } else { ": nothing is left to buy with" },
     );
     step!(page, "", "({rule}; root's part is {})", percent(subnet.root_proportion));
-    page.formula("alpha = offer / price, but no more than may come; τ = alpha × price");
+    page.formula("alpha = offer / price, up to the limit; τ = alpha × price");
     step!(page, "", "{} τ and {} α into the pool", exact(subnet.tao_in), exact(subnet.alpha_in));
     step!(page, " 3 bought", "{} α for {} τ, kept by the chain", exact(subnet.bought), exact(subnet.spent));
     let alpha_out = exact(subnet.alpha_out);

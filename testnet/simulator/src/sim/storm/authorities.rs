@@ -14,7 +14,7 @@ use taonet_chain::{
     AccountId, Authority, AuthoritySet, Call, ConsensusMode, Genesis, Keypair,
     genesis::{GenesisAccount, GenesisRootStake, ParamText},
     ledger::{
-        authorities::{appointed, candidates, era, ranked, sentence},
+        authorities::{appointed, candidates, era, jail_term, ranked},
         stakes,
         subnets::ROOT,
     },
@@ -132,7 +132,7 @@ fn candidate_call(
     random: &mut Random,
 ) -> Option<Call> {
     if plan.is_byzantine(node) {
-        return sentence(ledger, &hotkey).map(|_| Call::UnjailAuthority { authority: hotkey });
+        return jail_term(ledger, &hotkey).map(|_| Call::UnjailAuthority { authority: hotkey });
     }
     let least = Alpha::whole(STAKE_PER_POWER * plan.powers.get(node).copied().unwrap_or(1)).units();
     let stake = stakes::stake(ledger, ROOT, &hotkey, &hotkey).units();

@@ -41,8 +41,8 @@ impl World {
                     self.digest_event(node, height);
                 }
                 Outgoing::Refused { reason, .. } => self.nodes[node].refused.push(reason),
-                Outgoing::Verdict { from, verdict: Verdict::Reject(offence) }
-                | Outgoing::Penalty { peer: from, offence } => self.accused(node, from, offence)?,
+                Outgoing::Verdict { from, verdict: Verdict::Reject(misbehavior) }
+                | Outgoing::Penalty { peer: from, misbehavior } => self.accused(node, from, misbehavior)?,
                 Outgoing::Halted { height, reason } => {
                     return Err(Violation::Halted { node, height, reason });
                 }
@@ -69,15 +69,20 @@ impl World {
 
     /// Honest nodes accuse only Byzantine ones. A twin gets answers to requests of the other node with its key, so its
     /// accusations do not count.
-    fn accused(&mut self, node: usize, accused: AccountId, offence: Misbehavior) -> Result<(), Violation> {
+    fn accused(
+        &mut self,
+        node: usize,
+        accused: AccountId,
+        misbehavior: Misbehavior,
+    ) -> Result<(), Violation> {
         if !self.is_honest(node) {
             return Ok(());
         }
         let peer = self.nodes.iter().position(|node| node.id == accused).unwrap_or(usize::MAX);
         if !self.checks.accountability.guilty.contains(&accused) {
-            return Err(Violation::Accused { node, peer, offence });
+            return Err(Violation::Accused { node, peer, misbehavior });
         }
-        self.nodes[peer].blamed.insert(offence);
+        self.nodes[peer].blamed.insert(misbehavior);
         Ok(())
     }
 

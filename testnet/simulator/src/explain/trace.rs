@@ -31,7 +31,7 @@ pub struct Record {
 
 /// An epoch: its input and its result.
 #[derive(Clone, Debug)]
-pub struct Ran {
+pub struct EpochRun {
     /// The subnet.
     pub netuid: u16,
     /// The block.
@@ -50,13 +50,13 @@ pub struct Ran {
 
 /// The recorded actions of a block.
 #[derive(Clone, Debug, Default)]
-pub struct Witness {
+pub struct BlockTrace {
     /// The block's height.
     pub block: u64,
     /// The actions of the block step, in order.
-    pub notes: Vec<StepEvent>,
+    pub step_events: Vec<StepEvent>,
     /// The epochs that ran, in order.
-    pub epochs: Vec<Ran>,
+    pub epochs: Vec<EpochRun>,
     /// All its events.
     pub events: Vec<Event>,
     /// The number of state entries that were compared.
@@ -77,10 +77,10 @@ pub enum ExplainError {
     #[error("block {0} cannot be executed on the state before it: {1}")]
     Block(u64, BlockError),
     /// The receipts differ.
-    #[error("executing block {0} gives other receipts than the chain has")]
+    #[error("executing block {0} gives receipts that differ from the chain's")]
     Receipts(u64),
     /// The events differ.
-    #[error("executing block {0} gives other events than the chain has")]
+    #[error("executing block {0} gives events that differ from the chain's")]
     Events(u64),
     /// A state entry differs.
     #[error(
@@ -100,24 +100,24 @@ pub enum ExplainError {
 ///
 /// # Errors
 /// The first difference.
-pub fn witness(
+pub fn trace(
     network: &Network,
     before: &dyn StateRead,
     after: &dyn StateRead,
     record: &Record,
-) -> Result<Witness, ExplainError> {
+) -> Result<BlockTrace, ExplainError> {
     let block = record.block.header.height;
-    let (mut notes, ran) = (Vec::new(), RefCell::new(Vec::new()));
+    let (mut step_events, ran) = (Vec::new(), RefCell::new(Vec::new()));
     let run_epoch = |state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha| {
         let (subnet, ballots) = epochs::epoch_input(state, netuid);
         let split = epochs::split(state, netuid);
         let earnings = epochs::run(state, netuid, block, emission);
-        let kept = Ran { netuid, block, emission: emission.units(), subnet, ballots, split, earnings };
+        let kept = EpochRun { netuid, block, emission: emission.units(), subnet, ballots, split, earnings };
         let earnings = kept.earnings.clone();
         ran.borrow_mut().push(kept);
         earnings
     };
-    let replayed = replay(network, before, &record.block, &run_epoch, &mut notes)
+    let replayed = replay(network, before, &record.block, &run_epoch, &mut step_events)
         .map_err(|error| ExplainError::Block(block, error))?;
     if replayed.receipts != record.receipts {
         return Err(ExplainError::Receipts(block));
@@ -130,9 +130,9 @@ pub fn witness(
             return Err(ExplainError::State { block, key: key.clone() });
         }
     }
-    Ok(Witness {
+    Ok(BlockTrace {
         block,
-        notes,
+        step_events,
         epochs: ran.into_inner(),
         events: replayed.events,
         entries: replayed.changes.len(),
