@@ -20,7 +20,7 @@ no log replay after a crash%consensus/src/replica.rs%log.into_iter().for_each(|e
 log without timeouts%consensus/src/replica.rs%self.log(LogEntry::Timeout { round, step });%self.feed(crate::tendermint::Input::Timeout { round, step });
 nothing synced before it is sent%consensus/src/replica/agreement.rs%self.must_sync = true;%self.must_sync = false;
 a damaged log is read%consensus/src/store.rs%LogEntry::Vote(vote) => vote.height == height .*,%LogEntry::Vote(_) => true,
-wiped nodes vote at once%consensus/src/replica.rs%chain.head.height > 0 \&\& %
+wiped nodes vote at once%consensus/src/replica.rs%!chain.is_new() \&\& %
 ignore the lock (L23)%$rules%self.locked.is_none_or(|(_, locked)| locked == value);%true;
 never lock (L38)%$rules%self.locked = Some((self.round, value));%
 quorum is a bare majority%chain/src/authority.rs%power \* 3 > self.total() \* 2%power * 2 > self.total()
