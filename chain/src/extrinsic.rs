@@ -18,7 +18,6 @@ pub mod calls;
 pub mod types;
 
 use crate::{
-    call::Call,
     crypto::{AccountId, Hash, Signature},
     error::errors,
     ledger::accounts,
@@ -182,7 +181,7 @@ impl Extrinsic {
             valid_from: self.birth,
             valid_until,
             tip: Tao::new(parts.tip),
-            call: Call::try_from(call.map_err(|_| ExtrinsicError::Call)?)?,
+            call: call.map_err(|_| ExtrinsicError::Call)?.0?,
         })
     }
 

@@ -11,6 +11,7 @@ use super::{
     ExtrinsicError::{self, NotText, Unavailable},
     types::{
         BoundedVec, CommitmentInfo, FixedI128, FixedU128, MultiAddress, RootClaimTypeEnum, SubnetIdentityV3,
+        enum_type,
     },
 };
 use crate::{
@@ -18,8 +19,8 @@ use crate::{
     crypto::{AccountId, Hash},
     params::ParamId,
 };
-use parity_scale_codec::{Decode, Encode};
-use scale_info::TypeInfo;
+use parity_scale_codec::{Compact, Decode, Error, Input};
+use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
 use taonet_subnets::amount::{Alpha, Tao};
 
@@ -28,123 +29,95 @@ type TaoBalance = u64;
 type U64F64 = FixedU128;
 type MechId = u8;
 
-/// Declares the calls of a pallet: number, name, arguments, and the call of this network.
+/// A decoded call: the call of this network that it means, or why there is none.
+pub struct RuntimeCall(pub(super) Result<Call, ExtrinsicError>);
+
+/// Declares the pallets with their calls: number, name, arguments, and the call of this network.
 macro_rules! pallets {
     ($(
-        $(#[$doc:meta])* $pallet:ident {$(
-            $number:tt $call:ident { $($(#[$codec:meta])* $field:ident: $type:ty),* } => $native:expr;
+        $(#[$doc:meta])* $index:literal $pallet:ident {$(
+            $number:literal $call:ident { $($field:ident: $type:ty),* } => $native:expr;
         )*}
-    )*) => {$(
-        $(#[$doc])*
-        #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
-        #[allow(non_camel_case_types, missing_docs)]
-        pub enum $pallet {
-            $(#[codec(index = $number)] $call { $($(#[$codec])* $field: $type),* }),*
+    )*) => {
+        #[allow(unreachable_code, unused_variables)]
+        fn read_call(input: &mut impl Input) -> Result<Call, ExtrinsicError> {
+            Ok(match read::<[u8; 2]>(input)? {
+                $($([$index, $number] => {
+                    $(let $field: $type = read(input)?;)*
+                    $native
+                })*)*
+                _ => return Err(ExtrinsicError::Call),
+            })
         }
 
-        impl TryFrom<$pallet> for Call {
-            type Error = ExtrinsicError;
+        impl TypeInfo for RuntimeCall {
+            type Identity = Self;
 
-            #[allow(unreachable_code, unused_variables)]
-            fn try_from(call: $pallet) -> Result<Call, ExtrinsicError> {
-                Ok(match call { $($pallet::$call { $($field),* } => $native),* })
+            fn type_info() -> Type {
+                enum_type(module_path!(), "RuntimeCall", &[$(
+                    ($index, stringify!($pallet), &[(None, meta_type::<$pallet>, Some(stringify!($pallet)))])
+                ),*])
             }
         }
-    )*};
+
+        $(
+            $(#[$doc])*
+            pub struct $pallet;
+
+            impl TypeInfo for $pallet {
+                type Identity = Self;
+
+                fn type_info() -> Type {
+                    enum_type(module_path!(), stringify!($pallet), &[$((
+                        $number,
+                        stringify!($call),
+                        &[$((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*],
+                    )),*])
+                }
+            }
+        )*
+    };
 }
 
-/// A call with its pallet.
-#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
-#[allow(missing_docs)]
-pub enum RuntimeCall {
-    #[codec(index = 0)]
-    System(System),
-    #[codec(index = 2)]
-    Timestamp(Timestamp),
-    #[codec(index = 5)]
-    Balances(Balances),
-    #[codec(index = 7)]
-    SubtensorModule(SubtensorModule),
-    #[codec(index = 11)]
-    Utility(Utility),
-    #[codec(index = 12)]
-    Sudo(Sudo),
-    #[codec(index = 18)]
-    Commitments(Commitments),
-    #[codec(index = 19)]
-    AdminUtils(AdminUtils),
-    #[codec(index = 30)]
-    MevShield(MevShield),
-}
-
-impl TryFrom<RuntimeCall> for Call {
-    type Error = ExtrinsicError;
-
-    fn try_from(call: RuntimeCall) -> Result<Call, ExtrinsicError> {
-        match call {
-            RuntimeCall::System(call) => call.try_into(),
-            RuntimeCall::Timestamp(call) => call.try_into(),
-            RuntimeCall::Balances(call) => call.try_into(),
-            RuntimeCall::SubtensorModule(call) => call.try_into(),
-            RuntimeCall::Utility(call) => call.try_into(),
-            RuntimeCall::Sudo(call) => call.try_into(),
-            RuntimeCall::Commitments(call) => call.try_into(),
-            RuntimeCall::AdminUtils(call) => call.try_into(),
-            RuntimeCall::MevShield(call) => call.try_into(),
+impl Decode for RuntimeCall {
+    fn decode<I: Input>(input: &mut I) -> Result<RuntimeCall, Error> {
+        match read_call(input) {
+            Err(ExtrinsicError::Call) => Err("invalid call".into()),
+            call => Ok(RuntimeCall(call)),
         }
     }
 }
 
+/// Reads an argument. One copy for each type keeps the build short.
+#[inline(never)]
+fn read<T: Decode>(input: &mut impl Input) -> Result<T, ExtrinsicError> {
+    T::decode(input).map_err(|_| ExtrinsicError::Call)
+}
+
 pallets! {
     /// Calls about the chain itself.
-    System {
+    0 System {
         0 remark { remark: Vec<u8> } => return Err(Unavailable("System.remark"));
         4 set_storage { items: Vec<(Vec<u8>, Vec<u8>)> } => stored(&items)?;
     }
 
     /// The time of a block; shown as its first extrinsic.
-    Timestamp {
-        0 set { #[codec(compact)] now: u64 } => return Err(Unavailable("Timestamp.set"));
+    2 Timestamp {
+        0 set { now: Compact<u64> } => return Err(Unavailable("Timestamp.set"));
     }
 
     /// Transfers of TAO.
-    Balances {
-        0 transfer_allow_death { dest: MultiAddress, #[codec(compact)] value: u64 }
-            => Call::Transfer { to: account(dest), amount: Tao::new(value) };
-        3 transfer_keep_alive { dest: MultiAddress, #[codec(compact)] value: u64 }
-            => Call::TransferKeepAlive { to: account(dest), amount: Tao::new(value) };
+    5 Balances {
+        0 transfer_allow_death { dest: MultiAddress, value: Compact<u64> }
+            => Call::Transfer { to: account(dest), amount: Tao::new(value.0) };
+        3 transfer_keep_alive { dest: MultiAddress, value: Compact<u64> }
+            => Call::TransferKeepAlive { to: account(dest), amount: Tao::new(value.0) };
         4 transfer_all { dest: MultiAddress, keep_alive: bool }
             => Call::TransferAll { to: account(dest), keep_alive };
     }
 
-    /// Several calls in one extrinsic.
-    Utility {
-        0 batch { calls: Vec<RuntimeCall> } => batch(calls.into_iter().map(Call::try_from), BatchMode::Stop)?;
-        2 batch_all { calls: Vec<RuntimeCall> } => batch(calls.into_iter().map(Call::try_from), BatchMode::All)?;
-        4 force_batch { calls: Vec<RuntimeCall> }
-            => batch(calls.into_iter().map(Call::try_from), BatchMode::Force)?;
-    }
-
-    /// Calls of governance.
-    Sudo {
-        0 sudo { call: Box<RuntimeCall> } => Call::try_from(*call)?;
-    }
-
-    /// Public commitments of hotkeys.
-    Commitments {
-        0 set_commitment { netuid: u16, info: Box<CommitmentInfo> }
-            => Call::SetCommitment { netuid, fields: info.fields.0.into_iter().map(Field::from).collect() };
-        2 set_max_space { new_limit: u32 } => of_network(ParamId::commitment_space, new_limit);
-    }
-
-    /// Encrypted extrinsics. A node decrypts what such a call contains and accepts it as well; the call itself does
-    /// nothing.
-    MevShield {
-        1 submit_encrypted { ciphertext: BoundedVec<u8> } => Call::Batch { calls: Vec::new(), mode: BatchMode::Stop };
-    }
-
     /// Subnets, neurons, weights and stake.
-    SubtensorModule {
+    7 SubtensorModule {
         0 set_weights { netuid: u16, dests: Vec<u16>, weights: Vec<u16>, version_key: u64 }
             => Call::SetWeights { netuid, uids: dests, values: weights, version_key };
         2 add_stake { hotkey: AccountId, netuid: u16, amount_staked: u64 }
@@ -307,8 +280,27 @@ pallets! {
         142 set_reject_locked_alpha { enabled: bool } => Call::SetRejectLockedAlpha { enabled };
     }
 
+    /// Several calls in one extrinsic.
+    11 Utility {
+        0 batch { calls: Vec<RuntimeCall> } => batch(calls, BatchMode::Stop)?;
+        2 batch_all { calls: Vec<RuntimeCall> } => batch(calls, BatchMode::All)?;
+        4 force_batch { calls: Vec<RuntimeCall> } => batch(calls, BatchMode::Force)?;
+    }
+
+    /// Calls of governance.
+    12 Sudo {
+        0 sudo { call: Box<RuntimeCall> } => call.0?;
+    }
+
+    /// Public commitments of hotkeys.
+    18 Commitments {
+        0 set_commitment { netuid: u16, info: Box<CommitmentInfo> }
+            => Call::SetCommitment { netuid, fields: info.fields.0.into_iter().map(Field::from).collect() };
+        2 set_max_space { new_limit: u32 } => of_network(ParamId::commitment_space, new_limit);
+    }
+
     /// Parameters.
-    AdminUtils {
+    19 AdminUtils {
         2 sudo_set_tx_rate_limit { tx_rate_limit: u64 } => of_network(ParamId::tx_rate_limit, tx_rate_limit);
         3 sudo_set_serving_rate_limit { netuid: u16, serving_rate_limit: u64 }
             => of_subnet(netuid, ParamId::serving_rate_limit, serving_rate_limit);
@@ -429,6 +421,12 @@ pallets! {
         96 sudo_set_max_epochs_per_block { max_epochs_per_block: u8 }
             => of_network(ParamId::max_epochs_per_block, max_epochs_per_block);
     }
+
+    /// Encrypted extrinsics. A node decrypts what such a call contains and accepts it as well; the call itself does
+    /// nothing.
+    30 MevShield {
+        1 submit_encrypted { ciphertext: BoundedVec<u8> } => Call::Batch { calls: Vec::new(), mode: BatchMode::Stop };
+    }
 }
 
 fn account(MultiAddress::Id(account): MultiAddress) -> AccountId {
@@ -482,12 +480,9 @@ fn signed(value: FixedU128) -> i128 {
     i128::try_from(value.bits).unwrap_or(i128::MAX)
 }
 
-fn batch(
-    calls: impl Iterator<Item = Result<Call, ExtrinsicError>>,
-    mode: BatchMode,
-) -> Result<Call, ExtrinsicError> {
-    let inner = |call: Result<Call, ExtrinsicError>| Inner::new(call?).ok_or(ExtrinsicError::Nested);
-    Ok(Call::Batch { calls: calls.map(inner).collect::<Result<_, _>>()?, mode })
+fn batch(calls: Vec<RuntimeCall>, mode: BatchMode) -> Result<Call, ExtrinsicError> {
+    let inner = |RuntimeCall(call)| Inner::new(call?).ok_or(ExtrinsicError::Nested);
+    Ok(Call::Batch { calls: calls.into_iter().map(inner).collect::<Result<_, _>>()?, mode })
 }
 
 impl TryFrom<SubnetIdentityV3> for SubnetIdentity {

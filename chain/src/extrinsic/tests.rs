@@ -1,10 +1,8 @@
 //! Extrinsics that the official SDK signed, and what is refused.
 
 use super::{
-    Era, Extrinsic, ExtrinsicError, SPEC_VERSION, TRANSACTION_VERSION,
-    calls::{AdminUtils, Balances, MevShield, RuntimeCall, SubtensorModule, Sudo, System, Utility},
-    era,
-    types::{BoundedVec, MultiAddress, MultiSignature},
+    Era, Extrinsic, ExtrinsicError, SPEC_VERSION, TRANSACTION_VERSION, era,
+    types::{MultiAddress, MultiSignature},
 };
 use crate::{
     AccountId, BatchMode, Call, Hash, InvalidTransaction, Keypair, Receipt, Sr25519Keypair, Transaction,
@@ -49,7 +47,7 @@ fn signatures_of_the_sdk_are_valid_for_exactly_what_was_signed() {
 }
 
 /// An extrinsic as a tool makes it, signed with ed25519 at `birth`, for the era with this period; 0 for none.
-fn extrinsic(chain: &MemoryChain, signer: &str, call: &RuntimeCall, birth: u64, period: u64) -> Extrinsic {
+fn extrinsic(chain: &MemoryChain, signer: &str, call: &[u8], birth: u64, period: u64) -> Extrinsic {
     let key = key(signer);
     let nonce = accounts::nonce(&chain.state, &key.account()) as u32;
     let bits = period.trailing_zeros().saturating_sub(1) as u16 | ((birth % period.max(1)) << 4) as u16;
@@ -60,21 +58,33 @@ fn extrinsic(chain: &MemoryChain, signer: &str, call: &RuntimeCall, birth: u64, 
     let known =
         if birth + 1 == next { Some(chain.head.id) } else { blocks::recent(&chain.state, birth, next) };
     let birth_hash = known.expect("a recent block");
-    let mut signed = [call.encode(), extensions.clone()].concat();
+    let mut signed = [call.to_vec(), extensions.clone()].concat();
     (SPEC_VERSION, TRANSACTION_VERSION, genesis, birth_hash).encode_to(&mut signed);
     if signed.len() > 256 {
         signed = Blake2b::<U32>::digest(&signed).to_vec();
     }
     let signature = MultiSignature::Ed25519(key.sign_raw(&signed).0);
     let head = (0x84u8, MultiAddress::Id(key.account()), signature).encode();
-    let body = [head, extensions, call.encode()].concat();
+    let body = [head, extensions, call.to_vec()].concat();
     let bytes = [Compact(body.len() as u32).encode(), body].concat();
     Extrinsic { genesis, spec_version: SPEC_VERSION, birth, birth_hash, bytes }
 }
 
-fn transfer(to: &str, value: u64) -> RuntimeCall {
-    let dest = MultiAddress::Id(account(to));
-    RuntimeCall::Balances(Balances::transfer_keep_alive { dest, value })
+/// An encoded call, by the numbers that its pallet and it have on the public network.
+fn call(numbers: [u8; 2], arguments: impl Encode) -> Vec<u8> {
+    (numbers, arguments).encode()
+}
+
+fn transfer(to: &str, value: u64) -> Vec<u8> {
+    call([5, 3], (MultiAddress::Id(account(to)), Compact(value)))
+}
+
+fn sudo(inner: Vec<u8>) -> Vec<u8> {
+    [call([12, 0], ()), inner].concat()
+}
+
+fn batch_all(calls: &[Vec<u8>]) -> Vec<u8> {
+    [call([11, 2], Compact(calls.len() as u32)), calls.concat()].concat()
 }
 
 fn execute(chain: &mut MemoryChain, extrinsic: Extrinsic) -> Result<Receipt, InvalidTransaction> {
@@ -139,47 +149,34 @@ fn nobody_signs_for_accounts_without_a_key() {
 fn invalid_extrinsics_are_rejected() {
     let chain = chain();
     let good = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 64);
-    let of = |call: RuntimeCall| extrinsic(&chain, "//Alice", &call, 0, 64).decode().map(|body| body.call);
+    let of = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 64).decode().map(|body| body.call);
     let cut = Extrinsic { bytes: good.bytes[..80].to_vec(), ..good.clone() };
     assert_eq!(cut.decode(), Err(ExtrinsicError::Format));
     let long = Extrinsic { bytes: [&good.bytes[..], &[0]].concat(), ..good.clone() };
     assert_eq!(long.decode(), Err(ExtrinsicError::Format));
-    assert_eq!(
-        of(RuntimeCall::System(System::remark { remark: vec![1] })),
-        Err(ExtrinsicError::Unavailable("System.remark"))
-    );
-    let deep =
-        (0..200).fold(transfer("//Bob", 1), |call, _| RuntimeCall::Sudo(Sudo::sudo { call: Box::new(call) }));
+    assert_eq!(of(call([2, 0], Compact(1u64))), Err(ExtrinsicError::Unavailable("Timestamp.set")));
+    let deep = (0..200).fold(transfer("//Bob", 1), |call, _| sudo(call));
     assert_eq!(of(deep), Err(ExtrinsicError::Call));
-    let batch = |calls| RuntimeCall::Utility(Utility::batch { calls });
-    assert_eq!(of(batch(vec![batch(Vec::new())])), Err(ExtrinsicError::Nested));
-    let sealed = SubtensorModule::commit_timelocked_weights {
-        netuid: 1,
-        commit: vec![1],
-        reveal_round: 1,
-        commit_reveal_version: 4,
-    };
-    assert_eq!(of(RuntimeCall::SubtensorModule(sealed)), Err(ExtrinsicError::Beacon));
+    assert_eq!(of(batch_all(&[batch_all(&[])])), Err(ExtrinsicError::Nested));
+    let timelocked_weights = call([7, 113], (1u16, vec![1u8], 1u64, 4u16));
+    assert_eq!(of(timelocked_weights), Err(ExtrinsicError::Beacon));
 }
 
 #[test]
 fn calls_mean_the_same_here() {
     let chain = chain();
-    let of = |call: RuntimeCall| extrinsic(&chain, "//Alice", &call, 0, 0).decode().expect("a call").call;
-    let sudo = |call| RuntimeCall::Sudo(Sudo::sudo { call: Box::new(call) });
-    let tempo = AdminUtils::sudo_set_tempo { netuid: 1, tempo: 33 };
+    let of = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 0).decode().expect("a call").call;
     let expected = Call::SetParam { netuid: Some(1), param: crate::params::ParamId::tempo, value: 33 };
-    assert_eq!(of(sudo(RuntimeCall::AdminUtils(tempo))), expected);
+    assert_eq!(of(sudo(call([19, 30], (1u16, 33u16)))), expected);
     let pay = transfer("//Bob", 7);
-    let batch = RuntimeCall::Utility(Utility::batch_all { calls: vec![pay.clone(), pay] });
+    let batch = batch_all(&[pay.clone(), pay]);
     assert!(matches!(of(batch), Call::Batch { calls, mode: BatchMode::All } if calls.len() == 2));
 }
 
 #[test]
 fn the_call_around_an_encrypted_extrinsic_does_nothing() {
     let mut chain = chain();
-    let call = MevShield::submit_encrypted { ciphertext: BoundedVec(vec![7; 300]) };
-    let signed = extrinsic(&chain, "//Alice", &RuntimeCall::MevShield(call), 0, 8);
+    let signed = extrinsic(&chain, "//Alice", &call([30, 1], vec![7u8; 300]), 0, 8);
     assert_eq!(signed.encrypted(), Some(vec![7; 300]));
     let receipt = execute(&mut chain, signed).expect("valid");
     assert_eq!((receipt.result, receipt.fee.is_zero()), (Ok(()), false));
@@ -193,8 +190,7 @@ fn the_moving_price_can_be_written_as_the_tests_of_the_sdk_do() {
     let key =
         hex::decode("658faa385070e074c85bf6b568cf05551abf1b0f4fd14f7b72ee50f9d91d59150100").expect("hex");
     let items = vec![(key, b"003665c4ffc99a3b0000000000000000".to_vec())];
-    let call =
-        RuntimeCall::Sudo(Sudo::sudo { call: Box::new(RuntimeCall::System(System::set_storage { items })) });
+    let call = sudo(call([0, 4], items));
     let signed = extrinsic(&chain, "//Alice", &call, 0, 64);
     assert_eq!(execute(&mut chain, signed).expect("valid").result, Ok(()));
     let price = subnets::state_of(&chain.state, 1).expect("it exists").moving_price;

@@ -9,7 +9,7 @@ use crate::{
 };
 use parity_scale_codec::{Compact, Decode, Encode, Error, Input, Output};
 use scale_info::{
-    Path, Type, TypeInfo, TypeParameter,
+    MetaType, Path, Type, TypeDefArray, TypeDefComposite, TypeDefVariant, TypeInfo, TypeParameter, Variant,
     build::{Fields, FieldsBuilder, UnnamedFields, Variants},
     form::MetaForm,
     meta_type,
@@ -35,8 +35,7 @@ macro_rules! thirty_two_bytes {
             type Identity = Self;
 
             fn type_info() -> Type {
-                let bytes = Fields::unnamed().field(|field| field.ty::<[u8; 32]>().type_name("[u8; 32]"));
-                Type::builder().path(Path::new($name, $module)).composite(bytes)
+                struct_type($module, $name, &[(None, meta_type::<[u8; 32]>, Some("[u8; 32]"))])
             }
         }
     )*};
@@ -45,6 +44,35 @@ macro_rules! thirty_two_bytes {
 thirty_two_bytes! {
     AccountId = "sp_core::crypto"::"AccountId32";
     Hash = "primitive_types"::"H256";
+}
+
+/// A field in the metadata: its name, its type, and the name of the type. Large types are tables of these, which
+/// compile much faster than what `derive(TypeInfo)` writes.
+pub type FieldInfo = (Option<&'static str>, fn() -> MetaType, Option<&'static str>);
+
+fn fields(table: &[FieldInfo]) -> Vec<scale_info::Field> {
+    let field = |&(name, kind, type_name): &FieldInfo| {
+        // Tools expect the name of the number, however it is encoded.
+        let type_name = type_name.map(|name| if name == "Compact<u64>" { "u64" } else { name });
+        scale_info::Field::new(name, kind(), type_name, Vec::new())
+    };
+    table.iter().map(field).collect()
+}
+
+/// The type of a struct.
+pub fn struct_type(module: &'static str, name: &'static str, table: &[FieldInfo]) -> Type {
+    Type::new(Path::new(name, module), [], TypeDefComposite::new(fields(table)), Vec::new())
+}
+
+/// The type of an enum. Each variant has a number, a name and fields.
+pub fn enum_type(
+    module: &'static str,
+    name: &'static str,
+    table: &[(u8, &'static str, &[FieldInfo])],
+) -> Type {
+    let variants =
+        table.iter().map(|&(index, name, table)| Variant::new(name, fields(table), index, Vec::new()));
+    Type::new(Path::new(name, module), [], TypeDefVariant::new(variants), Vec::new())
 }
 
 /// The only field of a struct or variant, without a name.
@@ -221,11 +249,31 @@ impl Decode for Data {
     }
 }
 
-macro_rules! raw_variants {
+/// Stands for `[u8; N]` in the metadata, with little code for each length.
+struct Array<const N: usize>;
+
+impl<const N: usize> TypeInfo for Array<N> {
+    type Identity = [u8; N];
+
+    fn type_info() -> Type {
+        array_type(N)
+    }
+}
+
+#[inline(never)]
+fn array_type(length: usize) -> Type {
+    TypeDefArray::new(u32::try_from(length).unwrap_or(u32::MAX), meta_type::<u8>()).into()
+}
+
+macro_rules! data_type {
     ($($length:literal)*) => {
-        Variants::new()$(.variant(concat!("Raw", $length), |raw| {
-            raw.index($length + 1).fields(one_field::<[u8; $length]>())
-        }))*
+        enum_type("pallet_commitments::types", "Data", &[
+            $(($length + 1, concat!("Raw", $length), &[(None, meta_type::<Array<$length>>, None)]),)*
+            (0, "None", &[]),
+            (BLAKE_TWO, "BlakeTwo256", &[(None, meta_type::<[u8; 32]>, None)]),
+            (RESET_BONDS, "ResetBondsFlag", &[]),
+            (BIG_RAW, "BigRaw", &[(None, meta_type::<Vec<u8>>, None)]),
+        ])
     };
 }
 
@@ -233,18 +281,12 @@ impl TypeInfo for Data {
     type Identity = Self;
 
     fn type_info() -> Type {
-        let variants = raw_variants!(
+        data_type!(
             0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38
             39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61 62 63 64 65 66 67 68 69 70 71 72 73 74
             75 76 77 78 79 80 81 82 83 84 85 86 87 88 89 90 91 92 93 94 95 96 97 98 99 100 101 102 103 104 105 106 107
             108 109 110 111 112 113 114 115 116 117 118 119 120 121 122 123 124 125 126 127 128
-        );
-        let variants = variants
-            .variant("None", |none| none.index(0))
-            .variant("BlakeTwo256", |hash| hash.index(BLAKE_TWO).fields(one_field::<[u8; 32]>()))
-            .variant("ResetBondsFlag", |reset| reset.index(RESET_BONDS))
-            .variant("BigRaw", |big| big.index(BIG_RAW).fields(one_field::<Vec<u8>>()));
-        Type::builder().path(Path::new("Data", "pallet_commitments::types")).variant(variants)
+        )
     }
 }
 

@@ -10,15 +10,12 @@ mod engine;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use engine::{Random, damaged, damaged_text, fuzz, one_form};
-use parity_scale_codec::Encode;
+use parity_scale_codec::{Compact, Encode};
 use taonet_chain::{
     AccountId, AxonInfo, Block, Body, Call, Certificate, CommittedBlock, DevOptions, Evidence, Extrinsic,
     Genesis, Hash, Head, Keypair, Network, Proposal, Receipt, Reveal, Transaction, Vote, VoteKind,
     call::Field,
-    extrinsic::{
-        calls::{AdminUtils, Balances, Commitments, RuntimeCall, SubtensorModule, Sudo, System, Utility},
-        types::{BoundedVec, CommitmentInfo, Data, MultiAddress, MultiSignature},
-    },
+    extrinsic::types::{BoundedVec, CommitmentInfo, Data, MultiAddress, MultiSignature},
     keys::DEV_ACCOUNTS,
     ledger::accounts,
     memory::MemoryChain,
@@ -102,27 +99,22 @@ fn transactions_decode_or_fail() {
 /// Extrinsics with calls of all pallets, without a valid signature.
 fn extrinsics() -> Vec<Vec<u8>> {
     let dest = || MultiAddress::Id(key().account());
-    let pay = || RuntimeCall::Balances(Balances::transfer_keep_alive { dest: dest(), value: 7 });
-    let sudo = |call| RuntimeCall::Sudo(Sudo::sudo { call: Box::new(call) });
+    let pay = || ([5u8, 3], dest(), Compact(7u64));
     let info =
         Box::new(CommitmentInfo { fields: BoundedVec(vec![Data::Raw(vec![1; 9]), Data::Raw(vec![2; 200])]) });
+    // A transfer, a batch, a parameter and raw storage through Sudo, a commitment, and weights.
     let calls = [
-        pay(),
-        RuntimeCall::Utility(Utility::batch_all { calls: vec![pay(), pay()] }),
-        sudo(RuntimeCall::AdminUtils(AdminUtils::sudo_set_tempo { netuid: 1, tempo: 20 })),
-        sudo(RuntimeCall::System(System::set_storage { items: vec![(vec![1; 34], vec![2; 32])] })),
-        RuntimeCall::Commitments(Commitments::set_commitment { netuid: 1, info }),
-        RuntimeCall::SubtensorModule(SubtensorModule::set_weights {
-            netuid: 1,
-            dests: vec![0, 1],
-            weights: vec![1, 2],
-            version_key: 0,
-        }),
+        pay().encode(),
+        ([11u8, 2], vec![pay(), pay()]).encode(),
+        ([12u8, 0, 19, 30], 1u16, 20u16).encode(),
+        ([12u8, 0, 0, 4], vec![(vec![1u8; 34], vec![2u8; 32])]).encode(),
+        ([18u8, 0], 1u16, info).encode(),
+        ([7u8, 0], 1u16, vec![0u16, 1], vec![1u16, 2], 0u64).encode(),
     ];
-    let extrinsic = |call: &RuntimeCall| {
+    let extrinsic = |call: &Vec<u8>| {
         let signature = MultiSignature::Sr25519([1; 64]);
         // An era of 64 blocks that begins with block 0, the first nonce, and no tip.
-        (0x84u8, dest(), signature, [5u8, 0, 0, 0], call).encode().encode()
+        [(0x84u8, dest(), signature, [5u8, 0, 0, 0]).encode(), call.clone()].concat().encode()
     };
     calls.iter().map(extrinsic).collect()
 }

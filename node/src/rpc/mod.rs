@@ -253,6 +253,13 @@ impl StateReader {
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
+        let (reply, answer) = oneshot::channel();
+        self.run(Box::new(move |reader| drop(reply.send(reader.read(read))))).await?;
+        answer.await.map_err(|_| ApiError::stopping())?
+    }
+
+    /// The part of a read that is compiled once for all kinds of answers.
+    async fn run(&self, read: Box<dyn FnOnce(&Reader) + Send>) -> Result<(), ApiError> {
         let permit = loop {
             let permit = Arc::clone(&self.running).acquire_owned().await.map_err(|_| ApiError::stopping())?;
             if !self.limiter.is_full() {
@@ -263,15 +270,14 @@ impl StateReader {
         };
         let reader = self.lock().clone().ok_or_else(ApiError::stopping)?;
         let done = tokio::task::spawn_blocking(move || {
-            let answer = reader.read(read);
+            read(&reader);
             // The permit is dropped last: `close` relies on the reader being dropped before it.
             drop(reader);
             drop(permit);
-            answer
         });
-        done.await.unwrap_or_else(|error| {
+        done.await.map_err(|error| {
             let remedy = "Keep the log for a bug report, and sync the node again.";
-            Err(ApiError::new(Kind::Internal, "Broken", format!("the state cannot be read: {error}"), remedy))
+            ApiError::new(Kind::Internal, "Broken", format!("the state cannot be read: {error}"), remedy)
         })
     }
 

@@ -24,7 +24,7 @@ use crate::api_error::{ApiError, quoted};
 use frame_metadata::v15::{RuntimeApiMetadata, RuntimeApiMethodMetadata, RuntimeApiMethodParamMetadata};
 use neurons::{NeuronInfo, NeuronInfoLite};
 use parity_scale_codec::{DecodeAll, Encode};
-use scale_info::meta_type;
+use scale_info::{MetaType, meta_type};
 use stakes::{DelegateInfo, Delegated, LockState, SimSwapResult, StakeAvailability, StakeInfo, SubnetPrice};
 use std::collections::BTreeMap;
 use subnets::{
@@ -62,23 +62,27 @@ macro_rules! apis {
             Err(ApiError::not_found(sentence, "Connect again to read the current metadata, which lists all of them."))
         }
 
-        /// The methods with their types.
-        pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
-            vec![$(RuntimeApiMetadata {
-                name: stringify!($api),
-                methods: vec![$(RuntimeApiMethodMetadata {
-                    name: stringify!($name),
-                    inputs: vec![$(RuntimeApiMethodParamMetadata {
-                        name: stringify!($argument),
-                        ty: meta_type::<$type>(),
-                    }),*],
-                    output: meta_type::<$result>(),
-                    docs: Vec::new(),
-                }),*],
-                docs: Vec::new(),
-            }),*]
-        }
+        const APIS: &[(&str, &[Method])] = &[$((stringify!($api), &[$(
+            (stringify!($name), &[$((stringify!($argument), meta_type::<$type>)),*], meta_type::<$result>)
+        ),*])),*];
     };
+}
+
+/// The name of a method, the names and types of its arguments, and the type of its result.
+type Method = (&'static str, &'static [(&'static str, fn() -> MetaType)], fn() -> MetaType);
+
+/// The methods with their types.
+pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
+    let method = |&(name, inputs, output): &Method| {
+        let inputs = inputs.iter().map(|&(name, kind)| RuntimeApiMethodParamMetadata { name, ty: kind() });
+        RuntimeApiMethodMetadata { name, inputs: inputs.collect(), output: output(), docs: Vec::new() }
+    };
+    let api = |&(name, methods): &(&'static str, &[Method])| RuntimeApiMetadata {
+        name,
+        methods: methods.iter().map(method).collect(),
+        docs: Vec::new(),
+    };
+    APIS.iter().map(api).collect()
 }
 
 apis! { at;

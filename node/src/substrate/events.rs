@@ -7,11 +7,11 @@
 //! 3. An error is its place in [`CallError::ALL`]. Clients find its name and its sentence in the metadata.
 
 use parity_scale_codec::Encode;
-use scale_info::{
-    Path, Type, TypeInfo,
-    build::{Fields, Variants},
+use scale_info::{Path, Type, TypeInfo, build::Variants, meta_type};
+use taonet_chain::{
+    AccountId, CallError, Event, Hash, Receipt,
+    extrinsic::types::{RootClaimTypeEnum, enum_type},
 };
-use taonet_chain::{AccountId, CallError, Event, Hash, Receipt, extrinsic::types::RootClaimTypeEnum};
 
 /// The number of the pallet to which all errors belong.
 pub(super) const SUBTENSOR_MODULE: u8 = 7;
@@ -176,12 +176,9 @@ macro_rules! subtensor_events {
             type Identity = Self;
 
             fn type_info() -> Type {
-                let variants = Variants::new()$(.variant(stringify!($name), |variant| {
-                    variant.index($number).fields(
-                        Fields::unnamed()$(.field(|field| field.ty::<$type>().type_name(stringify!($type))))*
-                    )
-                }))*;
-                Type::builder().path(Path::new("Event", "pallet_subtensor::pallet")).variant(variants)
+                enum_type("pallet_subtensor::pallet", "Event", &[$(
+                    ($number, stringify!($name), &[$((None, meta_type::<$type>, Some(stringify!($type)))),*])
+                ),*])
             }
         }
 

@@ -181,8 +181,8 @@ fn with_short_paths(registry: Registry) -> PortableRegistry {
             && own.starts_with("taonet_")
         {
             // SDK 11 finds the outcome of a call only if this type has its public path.
-            let own = if name == "EventRecord" { "frame_system" } else { own };
-            *path = vec![own.to_owned(), name.clone()];
+            let own = if *name == "EventRecord" { "frame_system" } else { own };
+            *path = vec![own, name];
         }
     }
     registry

@@ -6,6 +6,7 @@ use super::{
     metadata, shield, storage,
 };
 use crate::{api_error::ApiError, driver::Request, store::View};
+use futures::{TryFutureExt, future::BoxFuture};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use taonet_chain::{
@@ -271,20 +272,22 @@ impl Endpoint {
         }
     }
 
-    /// Runs `read` on a snapshot of the database.
-    pub(super) async fn read<T: Send + 'static>(
+    /// Runs `read` on a snapshot of the database. It is never refused: a connection has one read at a time.
+    pub(super) fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
-    ) -> Answer<T> {
-        Ok(self.reader.read(read).await?)
+    ) -> BoxFuture<'_, Answer<T>> {
+        // With the box, what follows is compiled once for each type of answer, not for each caller.
+        let read: Box<dyn FnOnce(&View<'_>) -> _ + Send> = Box::new(read);
+        Box::pin(self.reader.read_for_stream(read).err_into())
     }
 
     /// Runs `read` on the state after a block; `None` stands for the last one.
-    pub(super) async fn at<T: Send + 'static>(
+    pub(super) fn at<T: Send + 'static>(
         self: &Arc<Self>,
         block: Option<Hash>,
         read: impl FnOnce(&super::BlockState<'_>) -> T + Send + 'static,
-    ) -> Answer<T> {
+    ) -> BoxFuture<'_, Answer<T>> {
         let endpoint = Arc::clone(self);
         let read = move |view: &View<'_>| {
             let height = blocks::height(view, &endpoint.context, block)?.ok_or_else(|| {
@@ -293,7 +296,7 @@ impl Endpoint {
             })?;
             blocks::with_state(view, (&endpoint.context, &endpoint.history), height, read)
         };
-        self.read(read).await
+        self.read(read)
     }
 
     /// Puts an extrinsic into the mempool, and after it the encrypted one that it contains.

@@ -294,7 +294,7 @@ impl Session {
                             (next..end).map(|height| blocks::header(view, &endpoint.context, height));
                         headers.filter_map(Result::transpose).collect::<Result<_, ApiError>>()
                     };
-                    self.headers = (next..end, self.endpoint.reader.read_for_stream(read).await?);
+                    self.headers = (next..end, self.endpoint.read(read).await?);
                 }
                 Ok(News { method, results: self.headers.1.clone(), rest: rest(end, topic) })
             }
@@ -323,7 +323,7 @@ impl Session {
                     None if view.head()?.height >= valid_until => Ok(vec!["dropped".into()]),
                     None => Ok(Vec::new()),
                 };
-                let results: Vec<Value> = self.endpoint.reader.read_for_stream(read).await?;
+                let results: Vec<Value> = self.endpoint.read(read).await?;
                 let rest = if results.is_empty() { rest(after, topic) } else { None };
                 Ok(News { method: "author_extrinsicUpdate", results, rest })
             }

@@ -20,7 +20,7 @@ use super::BlockState;
 use blake2::{Blake2b, Digest, digest::consts::U16};
 use frame_metadata::v15::{StorageEntryMetadata, StorageEntryModifier, StorageEntryType, StorageHasher};
 use parity_scale_codec::{Decode, DecodeAll, Encode};
-use scale_info::{TypeInfo, meta_type};
+use scale_info::{MetaType, TypeInfo, meta_type};
 use std::{collections::BTreeMap, sync::LazyLock};
 use twox_hash::XxHash64;
 
@@ -69,14 +69,29 @@ impl Item {
     fn new<K: Decode + TypeInfo + 'static, V: Encode + TypeInfo + 'static>(
         pallet: &'static str,
         name: &'static str,
-        parts: Vec<Part>,
+        parts: &[fn() -> Part],
         default: Option<V>,
         read: impl Fn(&BlockState<'_>, K) -> Option<V> + Send + Sync + 'static,
     ) -> Item {
-        let zeros = vec![0; parts.iter().map(|part| part.bytes).sum()];
-        debug_assert!(K::decode_all(&mut zeros.as_slice()).is_ok(), "the parts of {name} are not its key");
+        let read = move |at: &BlockState<'_>, key: &[u8]| {
+            let key = K::decode_all(&mut &*key).ok()?;
+            read(at, key).as_ref().map(V::encode)
+        };
+        let types = (meta_type::<K>(), meta_type::<V>());
+        Item::encoded(pallet, name, parts, types, default.as_ref().map(V::encode), Box::new(read))
+    }
+
+    /// The part of [`Item::new`] that is compiled once for all types.
+    fn encoded(
+        pallet: &'static str,
+        name: &'static str,
+        parts: &[fn() -> Part],
+        (key, value): (MetaType, MetaType),
+        default: Option<Vec<u8>>,
+        read: Box<Reader>,
+    ) -> Item {
+        let parts: Vec<Part> = parts.iter().map(|part| part()).collect();
         let hashers: Vec<StorageHasher> = parts.iter().map(|part| part.hasher.clone()).collect();
-        let value = meta_type::<V>();
         let entry = StorageEntryMetadata {
             name,
             modifier: match default {
@@ -85,16 +100,12 @@ impl Item {
             },
             ty: match hashers.is_empty() {
                 true => StorageEntryType::Plain(value),
-                false => StorageEntryType::Map { hashers, key: meta_type::<K>(), value },
+                false => StorageEntryType::Map { hashers, key, value },
             },
-            default: default.map_or(vec![0], |default| default.encode()),
+            default: default.unwrap_or(vec![0]),
             docs: Vec::new(),
         };
-        let read = move |at: &BlockState<'_>, key: &[u8]| {
-            let key = K::decode_all(&mut &*key).ok()?;
-            read(at, key).map(|value| value.encode())
-        };
-        Item { pallet, entry, parts, read: Box::new(read) }
+        Item { pallet, entry, parts, read }
     }
 }
 

@@ -8,10 +8,7 @@ use scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive, meta_typ
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
     call::Field,
-    extrinsic::{
-        calls::{Balances, RuntimeCall},
-        types::{MultiAddress, MultiSignature},
-    },
+    extrinsic::types::{MultiAddress, MultiSignature},
     ledger::params,
     memory::MemoryChain,
     query,
@@ -57,7 +54,7 @@ fn with_state<T>(chain: &MemoryChain, test: impl FnOnce(&BlockState<'_>) -> T) -
 /// A transfer with a signature of zeros, as tools send it to learn its fee.
 fn transfer() -> Vec<u8> {
     let dest = MultiAddress::Id(key("//Bob").account());
-    let call = RuntimeCall::Balances(Balances::transfer_keep_alive { dest, value: 1_000 });
+    let call = ([5u8, 3], dest, Compact(1_000u64));
     let head = (0x84u8, MultiAddress::Id(key("//Alice").account()), MultiSignature::Sr25519([0; 64]));
     (head, (0u8, Compact(0u32), Compact(7u64)), call).encode().encode()
 }

@@ -40,10 +40,9 @@ macro_rules! structure {
             type Identity = Self;
 
             fn type_info() -> scale_info::Type {
-                let path = scale_info::Path::new(stringify!($name), "pallet_subtensor::rpc_info");
-                let fields = scale_info::build::Fields::named();
-                let fields = fields$(.field(|field| field.name(stringify!($field)).ty::<$type>()))*;
-                scale_info::Type::builder().path(path).composite(fields)
+                taonet_chain::extrinsic::types::struct_type("pallet_subtensor::rpc_info", stringify!($name), &[
+                    $((Some(stringify!($field)), scale_info::meta_type::<$type>, None)),*
+                ])
             }
         }
     };

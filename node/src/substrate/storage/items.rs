@@ -46,21 +46,17 @@ const NOBODY: AccountId = AccountId([0; 32]);
 
 /// All items.
 pub(super) fn all() -> Vec<Item> {
-    let mut all = declared();
-    all.extend(of_subnet_params());
-    all.extend(of_network_params());
-    all
+    [DECLARED, OF_SUBNETS, OF_NETWORK].concat().iter().map(|item| item()).collect()
 }
 
 macro_rules! items {
     ($($pallet:ident {
         $($name:ident[$($hasher:ident $list:expr),*] = $default:expr, $read:expr;)*
     })*) => {
-        fn declared() -> Vec<Item> {
-            vec![$($(Item::new(
-                stringify!($pallet), stringify!($name), vec![$(Part::new($hasher, $list)),*], $default, $read
-            )),*),*]
-        }
+        // A function for each item compiles faster than one for all.
+        const DECLARED: &[fn() -> Item] = &[$($(|| Item::new(
+            stringify!($pallet), stringify!($name), &[$(|| Part::new($hasher, $list)),*], $default, $read
+        )),*),*];
     };
 }
 
@@ -303,7 +299,7 @@ type Setter<P> = fn(&mut P, &[u8]) -> Result<(), Error>;
 /// parameters of other networks are read.
 macro_rules! parameters {
     (
-        $function:ident $table:ident: $params:ident[$($hasher:ident $list:expr)?], $read:ident,
+        $items:ident $table:ident: $params:ident[$($hasher:ident $list:expr)?], $read:ident,
         $($field:ident $name:ident),*
     ) => {
         pub(in crate::substrate) const $table: &[(&str, Setter<$params>)] = &[$(
@@ -313,18 +309,18 @@ macro_rules! parameters {
             })
         ),*];
 
-        fn $function() -> Vec<Item> {
-            let parts = || vec![$(Part::new($hasher, $list))?];
-            vec![$(Item::new(
-                "SubtensorModule", stringify!($name), parts(), Some($params::DEFAULT.$field),
+        const $items: &[fn() -> Item] = {
+            const PARTS: &[fn() -> Part] = &[$(|| Part::new($hasher, $list))?];
+            &[$(|| Item::new(
+                "SubtensorModule", stringify!($name), PARTS, Some($params::DEFAULT.$field),
                 $read(|params| params.$field)
             )),*]
-        }
+        };
     };
 }
 
 parameters! {
-    of_subnet_params SUBNET_PARAMS: SubnetParams[I netuids], of_params,
+    OF_SUBNETS SUBNET_PARAMS: SubnetParams[I netuids], of_params,
     activity_cutoff ActivityCutoff, activity_cutoff_factor ActivityCutoffFactorMilli, adjustment_alpha AdjustmentAlpha,
     adjustment_interval AdjustmentInterval, alpha_sigmoid_steepness AlphaSigmoidSteepness,
     bonds_moving_average BondsMovingAverage, bonds_penalty BondsPenalty, bonds_reset_enabled BondsResetOn,
@@ -345,7 +341,7 @@ parameters! {
 }
 
 parameters! {
-    of_network_params NETWORK_PARAMS: NetworkParams[], of_network,
+    OF_NETWORK NETWORK_PARAMS: NetworkParams[], of_network,
     admin_freeze_window AdminFreezeWindow, childkey_take_max MaxChildkeyTake, childkey_take_min MinChildkeyTake,
     ck_burn CKBurn, flow_smoothing FlowEmaSmoothingFactor, lock_reduction_interval NetworkLockReductionInterval,
     maturity_rate MaturityRate, max_delegate_take MaxDelegateTake, max_epochs_per_block MaxEpochsPerBlock,

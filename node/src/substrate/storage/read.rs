@@ -84,29 +84,29 @@ pub(super) fn none<K>(_: &BlockState<'_>, (): ()) -> Vec<K> {
 }
 
 /// A value of a subnet that rarely changes.
-pub(super) fn of_subnet<V>(read: impl Fn(Subnet) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
-    move |at: &BlockState<'_>, netuid| subnets::subnet(at.state, netuid).map(&read)
+pub(super) fn of_subnet<V>(read: fn(Subnet) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+    move |at: &BlockState<'_>, netuid| subnets::subnet(at.state, netuid).map(read)
 }
 
 /// A value of a subnet that changes in every block.
-pub(super) fn of_state<V>(read: impl Fn(&SubnetState) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
-    move |at: &BlockState<'_>, netuid| subnets::state_of(at.state, netuid).as_ref().map(&read)
+pub(super) fn of_state<V>(read: fn(&SubnetState) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+    move |at: &BlockState<'_>, netuid| subnets::state_of(at.state, netuid).as_ref().map(read)
 }
 
 /// A parameter of a subnet.
-pub(super) fn of_params<V>(read: impl Fn(&SubnetParams) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+pub(super) fn of_params<V>(read: fn(&SubnetParams) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
     move |at: &BlockState<'_>, netuid| {
         subnets::exists(at.state, netuid).then(|| read(&params::subnet(at.state, netuid)))
     }
 }
 
 /// A parameter of the network.
-pub(super) fn of_network<V>(read: impl Fn(&NetworkParams) -> V) -> impl Fn(&BlockState<'_>, ()) -> Option<V> {
+pub(super) fn of_network<V>(read: fn(&NetworkParams) -> V) -> impl Fn(&BlockState<'_>, ()) -> Option<V> {
     move |at: &BlockState<'_>, ()| Some(read(&params::network(at.state)))
 }
 
 /// A result of the last epoch of a subnet.
-pub(super) fn of_vectors<V>(read: impl Fn(Vectors) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+pub(super) fn of_vectors<V>(read: fn(Vectors) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
     move |at: &BlockState<'_>, netuid| {
         subnets::exists(at.state, netuid).then(|| read(epochs::vectors(at.state, netuid)))
     }
