@@ -72,6 +72,8 @@ calls! {
     /// Makes several calls. None can move entries of others that cost extra.
     3 batch Batch { calls: Vec<Inner>, mode: BatchMode }
         costs calls.iter().map(|call| call.call().cost()).fold(100, u64::saturating_add);
+    /// Does nothing; its bytes stay in the block.
+    4 remark Remark { bytes: Vec<u8> } costs 100;
 
     // Stake (staking.md sections 1 to 7 and 9). A limit is a price in RAO per whole alpha. With `allow_partial` a call
     // trades what fits within the limit; otherwise it fails if not everything fits.

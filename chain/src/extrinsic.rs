@@ -11,6 +11,7 @@
 //!    window of an expired extrinsic.
 //! 4. With sr25519 anybody can sign for the account of 32 zero bytes. So neither that one nor the account of a subnet
 //!    can be a signer.
+//! 5. The fee follows from the decoded call. So a call cannot have more bytes than that fee pays for.
 //!
 //! Deviation: there are no extensions besides the six that the signature covers here.
 
@@ -18,10 +19,11 @@ pub mod calls;
 pub mod types;
 
 use crate::{
+    Head,
     crypto::{AccountId, Hash, Signature},
     error::errors,
     ledger::accounts,
-    transaction::Body,
+    transaction::{BYTES_PER_COST, Body, MAX_TRANSACTION_BYTES},
 };
 use blake2::{Blake2b, Digest, digest::consts::U32};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -56,6 +58,8 @@ errors! {
     /// Why an extrinsic cannot be a transaction here.
     ExtrinsicError {
         Format "the extrinsic is not signed, not of version 4, or cut off";
+        TooLong "an extrinsic has at most {MAX_TRANSACTION_BYTES} bytes";
+        Padded "the call has bytes without an effect, such as repeated members of a set; leave them out";
         Signer "nobody can sign for this account";
         Era "the era of the extrinsic is longer than {MAX_ERA} blocks, or does not begin with the named block";
         Call "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
@@ -131,6 +135,9 @@ struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     fn read(bytes: &'a [u8]) -> Result<Parts<'a>, ExtrinsicError> {
+        if bytes.len() > MAX_TRANSACTION_BYTES {
+            return Err(ExtrinsicError::TooLong);
+        }
         let format = |_| ExtrinsicError::Format;
         let input = &mut &*bytes;
         let Compact(length) = Compact::<u32>::decode(input).map_err(format)?;
@@ -174,7 +181,7 @@ impl Extrinsic {
             _ => return Err(ExtrinsicError::Era),
         };
         let call = RuntimeCall::decode_all_with_depth_limit(MAX_DEPTH, &mut &*parts.call);
-        Ok(Body {
+        let body = Body {
             signer: parts.signer,
             nonce: parts.nonce.into(),
             genesis: self.genesis,
@@ -182,7 +189,9 @@ impl Extrinsic {
             valid_until,
             tip: Tao::new(parts.tip),
             call: call.map_err(|_| ExtrinsicError::Call)?.0?,
-        })
+        };
+        let is_paid = parts.call.len() as u64 / BYTES_PER_COST <= body.cost();
+        if is_paid { Ok(body) } else { Err(ExtrinsicError::Padded) }
     }
 
     /// Whether the signature is the signer's.
@@ -197,6 +206,12 @@ impl Extrinsic {
             MultiSignature::Ed25519(bytes) => parts.signer.verify_raw(&signed, &Signature(bytes)),
             MultiSignature::Sr25519(bytes) => parts.signer.verify_sr25519(&signed, &Signature(bytes)),
         }
+    }
+
+    /// Whether the extrinsic is signed for a block after `head`, or for another block of that height. The state knows
+    /// only the hashes of earlier blocks, so a mempool needs this check too.
+    pub fn contradicts(&self, head: &Head) -> bool {
+        self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
     }
 
     /// The number of the pallet of the call.

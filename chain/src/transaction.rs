@@ -22,7 +22,7 @@ pub const MAX_TRANSACTION_BYTES: usize = 32 * 1024;
 
 /// This many bytes cost as much as a microsecond of work, so that a block that is full by bytes costs as much as one
 /// that is full by work.
-const BYTES_PER_COST: u64 = 4;
+pub(crate) const BYTES_PER_COST: u64 = 4;
 
 /// Everything a signer signs.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]

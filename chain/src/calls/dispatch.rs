@@ -73,6 +73,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
             transfer(state, origin, to, amount)
         }
         Call::Batch { calls, mode } => batch(state, block, origin, calls, *mode),
+        Call::Remark { .. } => Ok(Vec::new()),
 
         Call::AddStake { hotkey, netuid, amount } => {
             stake::add_stake(state, block, position(hotkey, netuid), *amount, None)

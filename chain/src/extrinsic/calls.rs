@@ -97,7 +97,7 @@ fn read<T: Decode>(input: &mut impl Input) -> Result<T, ExtrinsicError> {
 pallets! {
     /// Calls about the chain itself.
     0 System {
-        0 remark { remark: Vec<u8> } => return Err(Unavailable("System.remark"));
+        0 remark { remark: Vec<u8> } => Call::Remark { bytes: remark };
         4 set_storage { items: Vec<(Vec<u8>, Vec<u8>)> } => stored(&items)?;
     }
 
@@ -425,7 +425,7 @@ pallets! {
     /// Encrypted extrinsics. A node decrypts what such a call contains and accepts it as well; the call itself does
     /// nothing.
     30 MevShield {
-        1 submit_encrypted { ciphertext: BoundedVec<u8> } => Call::Batch { calls: Vec::new(), mode: BatchMode::Stop };
+        1 submit_encrypted { ciphertext: BoundedVec<u8> } => Call::Remark { bytes: ciphertext.0 };
     }
 }
 

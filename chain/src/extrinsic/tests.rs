@@ -123,7 +123,7 @@ fn an_expired_extrinsic_cannot_be_dated_again() {
     assert_eq!(execute(&mut chain, signed.clone()), Err(InvalidTransaction::Expired(6)));
     let moved = Extrinsic { birth: 7, ..signed.clone() };
     let moved = Transaction::from_extrinsic(moved).expect("its era fits");
-    // A mempool does not know the hash of block 7 yet, but no block takes the transaction.
+    // The state does not have the hash of block 7 yet, but no block takes the transaction.
     let (block, _) = chain.build(chain.draft(vec![moved.clone()]));
     assert!(block.transactions.is_empty());
     chain.produce(Vec::new());
@@ -181,6 +181,18 @@ fn the_call_around_an_encrypted_extrinsic_does_nothing() {
     let receipt = execute(&mut chain, signed).expect("valid");
     assert_eq!((receipt.result, receipt.fee.is_zero()), (Ok(()), false));
     assert_eq!(extrinsic(&chain, "//Alice", &transfer("//Bob", 1), 0, 8).encrypted(), None);
+}
+
+#[test]
+fn every_byte_of_a_call_is_paid_for() {
+    let chain = chain();
+    let cost = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 0).decode().map(|body| body.cost());
+    let encrypted = |bytes| call([30, 1], vec![7u8; bytes]);
+    assert!(cost(encrypted(30_000)).expect("a call") >= 7_500);
+    assert_eq!(cost(encrypted(40_000)), Err(ExtrinsicError::TooLong));
+    let keep_subnets = |times| call([7, 122], (2u8, vec![1u16; times]));
+    assert!(cost(keep_subnets(2)).is_ok());
+    assert_eq!(cost(keep_subnets(15_000)), Err(ExtrinsicError::Padded));
 }
 
 /// The key and the value that the SDK's own tests write.

@@ -50,17 +50,25 @@ impl<S: Store> Replica<S> {
 
     /// Broadcasts a client's transaction, or rejects it.
     pub(super) fn submit(&mut self, transaction: Transaction) {
-        let height = self.height();
-        self.outgoing.push(match self.mempool.insert(&self.chain.store, height, transaction.clone()) {
-            Ok(_) => Outgoing::Broadcast(Message::Transaction(transaction)),
+        let added = self.add_to_mempool(transaction.clone());
+        self.outgoing.push(match added {
+            Ok(()) => Outgoing::Broadcast(Message::Transaction(transaction)),
             Err(reason) => Outgoing::Refused { transaction: transaction.id(), reason },
         });
     }
 
-    fn on_transaction(&mut self, transaction: Transaction) -> Verdict {
+    fn add_to_mempool(&mut self, transaction: Transaction) -> Result<(), MempoolError> {
+        // No block would take it, so it could displace others with a tip that it never pays.
+        if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.contradicts(&self.chain.head)) {
+            return Err(MempoolError::Invalid(InvalidTransaction::UnknownBlock));
+        }
         let height = self.height();
-        match self.mempool.insert(&self.chain.store, height, transaction) {
-            Ok(_) => Verdict::Accept,
+        self.mempool.insert(&self.chain.store, height, transaction).map(drop)
+    }
+
+    fn on_transaction(&mut self, transaction: Transaction) -> Verdict {
+        match self.add_to_mempool(transaction) {
+            Ok(()) => Verdict::Accept,
             Err(MempoolError::Invalid(
                 InvalidTransaction::BadSignature
                 | InvalidTransaction::WrongNetwork

@@ -147,6 +147,7 @@ arguments! {
     Transfer { to, amount.units };
     TransferKeepAlive { to, amount.units };
     TransferAll { to, keep_alive };
+    Remark { bytes } = json!({ "bytes": hex::encode(bytes) });
     Batch { calls, mode } = {
         let call = |call: &Inner| json!({ "call": call.call().name(), "arguments": arguments(call.call()) });
         json!({ "mode": mode, "calls": calls.iter().map(call).collect::<Vec<Value>>() })

@@ -308,6 +308,7 @@ calls! {
     TransferKeepAlive { to, amount }
     TransferAll { to, keep_alive }
     Batch { calls, mode }
+    Remark { bytes }
     AddStake { hotkey, netuid, amount }
     AddStakeLimit { hotkey, netuid, amount, limit, allow_partial }
     RemoveStake { hotkey, netuid, amount }

@@ -137,6 +137,25 @@ fn a_height_starts_when_its_slot_has_come_and_not_beyond_the_horizon() {
 }
 
 #[test]
+fn an_extrinsic_for_an_invented_head_does_not_enter_the_mempool() {
+    let mut solo = SingleNode::new(1);
+    solo.pass(1);
+    let (alice, genesis, head) = (key("//Alice"), solo.genesis.hash(), solo.replica.chain.head.id);
+    for (birth, birth_hash, waiting) in [(1, genesis, 0), (2, genesis, 0), (1, head, 1)] {
+        // An empty remark with an era of 64 blocks.
+        let (call, extensions, versions) = ([0; 3], [birth << 4 | 5, 0, 0, 0], [1, 0, 0, 0, 1, 0, 0, 0]);
+        let signed = [&call[..], &extensions, &versions, &genesis.0, &birth_hash.0].concat();
+        let signature = alice.sign_raw(&signed).0;
+        let bytes =
+            [&[169, 1, 0x84, 0][..], &alice.account().0, &[0], &signature, &extensions, &call].concat();
+        let extrinsic =
+            taonet_chain::Extrinsic { genesis, spec_version: 1, birth: birth.into(), birth_hash, bytes };
+        solo.step(Incoming::Submitted(Transaction::from_extrinsic(extrinsic).expect("a remark")));
+        assert_eq!(solo.replica.mempool().len(), waiting, "{birth}");
+    }
+}
+
+#[test]
 fn instant_blocks_are_made_when_a_transaction_waits() {
     let mut solo = SingleNode::new(1);
     solo.pass(1);
