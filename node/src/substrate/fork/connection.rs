@@ -83,7 +83,8 @@ impl Connection {
         while let Some(message) = self.socket.next().await {
             let Message::Text(text) = message.map_err(|error| error.to_string())? else { continue };
             let answer: Value = serde_json::from_str(&text).map_err(|error| error.to_string())?;
-            if answer["id"] == self.last {
+            // A server that could not read the request answers without its id.
+            if answer["id"] == self.last || answer.get("error").is_some() {
                 return Ok(answer);
             }
         }

@@ -28,6 +28,7 @@ use taonet_chain::{
     },
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
+        children::MAX_CHILDREN,
         subnets::{Clock, Pending, ROOT},
     },
     params::{NetworkParams, SubnetParams},
@@ -43,6 +44,9 @@ const MAX_NETUID: u16 = 1_024;
 
 /// The most neurons of a subnet.
 const MAX_NEURONS: u16 = 256;
+
+/// The most parents of a neuron. The time to link them grows with the square of their number.
+const MAX_PARENTS: usize = 512;
 
 /// The genesis, if all values are known. Otherwise the result means nothing.
 pub(super) fn genesis(chain: &Known, netuid: u16) -> Result<Genesis, ApiError> {
@@ -155,7 +159,7 @@ fn add_neurons(chain: &Known, subnet: &mut GenesisSubnet) -> Result<Vec<(Account
         return Err(ApiError::invalid(sentence, "Name another one with --netuid."));
     }
     let hotkeys: Vec<AccountId> = (0..count).map(|uid| chain.get("Keys", &(netuid, uid))).collect();
-    let children = children(chain, netuid, &hotkeys);
+    let children = children(chain, netuid, &hotkeys)?;
     let mut known: BTreeSet<AccountId> = hotkeys.iter().copied().collect();
     let parents = children.iter().map(|child| child.parent).filter(|parent| known.insert(*parent));
     let all: Vec<AccountId> = hotkeys.iter().copied().chain(parents).collect();
@@ -182,6 +186,10 @@ fn add_neurons(chain: &Known, subnet: &mut GenesisSubnet) -> Result<Vec<(Account
         root: alpha("PendingRootAlphaDivs"),
         owner: alpha("PendingOwnerCut"),
     };
+    if history.pending.for_epoch().saturating_add(history.pending.owner) > alpha("SubnetAlphaOut") {
+        let sentence = format!("the next epoch of subnet {netuid} would pay more alpha than the subnet has");
+        return Err(ApiError::invalid(sentence, "Name another node."));
+    }
     history.clock = Clock {
         last_epoch_block: chain.get("LastEpochBlock", &netuid),
         pending_epoch_at: chain.get("PendingEpochAt", &netuid),
@@ -228,7 +236,7 @@ fn neurons(chain: &Known, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<G
 }
 
 /// What hotkeys lend to each other, if one of the two is a neuron. The parents of a neuron keep their order.
-fn children(chain: &Known, netuid: u16, hotkeys: &[AccountId]) -> Vec<GenesisChild> {
+fn children(chain: &Known, netuid: u16, hotkeys: &[AccountId]) -> Result<Vec<GenesisChild>, ApiError> {
     let link = |parent: AccountId, child: AccountId, proportion| GenesisChild {
         parent,
         coldkey: chain.get("Owner", &parent),
@@ -236,15 +244,20 @@ fn children(chain: &Known, netuid: u16, hotkeys: &[AccountId]) -> Vec<GenesisChi
         child,
         proportion,
     };
-    let links = |name, hotkey: &AccountId| chain.get::<Vec<(u64, AccountId)>>(name, &(*hotkey, netuid));
+    let links = |name, hotkey: &AccountId, max| {
+        let links = chain.get::<Vec<(u64, AccountId)>>(name, &(*hotkey, netuid));
+        if links.len() > max { Err(unreadable(name)) } else { Ok(links) }
+    };
     let mut all = Vec::new();
     for child in hotkeys {
-        let parents = links("ParentKeys", child).into_iter();
+        let parents = links("ParentKeys", child, MAX_PARENTS)?.into_iter();
         all.extend(parents.map(|(proportion, parent)| link(parent, *child, proportion)));
     }
     for parent in hotkeys {
-        let others = links("ChildKeys", parent).into_iter().filter(|(_, child)| !hotkeys.contains(child));
+        let others = links("ChildKeys", parent, MAX_CHILDREN)?
+            .into_iter()
+            .filter(|(_, child)| !hotkeys.contains(child));
         all.extend(others.map(|(proportion, child)| link(*parent, child, proportion)));
     }
-    all
+    Ok(all)
 }

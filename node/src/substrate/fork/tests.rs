@@ -2,6 +2,7 @@
 
 use super::{Known, checked, conversion};
 use crate::substrate::{BlockState, storage};
+use parity_scale_codec::Encode;
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
     ledger::{accounts, epochs, neurons, stakes, subnets},
@@ -49,17 +50,21 @@ fn original() -> MemoryChain {
     chain
 }
 
-/// Forks the subnet of a chain as a client does.
 fn fork(chain: &MemoryChain) -> Genesis {
+    conversion::genesis(&values(chain), NETUID).and_then(checked).expect("a genesis")
+}
+
+/// Reads the values for a fork as a client does.
+fn values(chain: &MemoryChain) -> Known {
     let (height, hash, state) = (chain.head.height, chain.head.id, &chain.state);
     let at = BlockState { state, height, hash, timestamp_ms: 0, slot_ms: 250, events: &Vec::new };
     let mut known = Known::default();
     for _ in 0..10 {
-        let genesis = conversion::genesis(&known, NETUID);
+        drop(conversion::genesis(&known, NETUID));
         let missing = known.missing.take();
         if missing.is_empty() {
             assert_eq!(known.unreadable.take(), None);
-            return genesis.and_then(checked).expect("a genesis");
+            return known;
         }
         known.values.extend(missing.into_iter().map(|key| (key.clone(), storage::value(&at, &key))));
     }
@@ -125,4 +130,43 @@ fn a_missing_subnet_is_an_error_with_the_others() {
     known.values.extend(missing.into_iter().map(|key| (key, None)));
     let error = conversion::genesis(&known, NETUID).expect_err("no subnet");
     assert!(error.sentence.contains("no subnet 1"), "{error}");
+}
+
+#[test]
+fn a_node_cannot_name_parents_without_end() {
+    let mut known = values(&original());
+    let key = storage::raw_key("SubtensorModule", "ParentKeys", &(account("//val-b"), NETUID).encode());
+    known.values.insert(key, Some(vec![(1u64, account("//val-a")); 10_000].encode()));
+    let error = conversion::genesis(&known, NETUID).expect_err("too many");
+    assert!(error.sentence.contains("ParentKeys"), "{error}");
+}
+
+#[test]
+fn a_false_value_is_refused_or_the_fork_runs_an_epoch() {
+    let mut known = values(&original());
+    let (mut refused, mut ran) = (0, 0);
+    for (key, value) in known.values.clone() {
+        let Some(value) = value else { continue };
+        for byte in [0, 0xff] {
+            // The first byte of a list is its length.
+            let mut lie = value.clone();
+            lie[usize::from(value.len() % 2 == 1)..].fill(byte);
+            if lie == value {
+                continue;
+            }
+            known.values.insert(key.clone(), Some(lie));
+            let Ok(genesis) = conversion::genesis(&known, NETUID).and_then(checked) else {
+                refused += 1;
+                continue;
+            };
+            let mut fork = MemoryChain::new(&genesis).expect("it was checked");
+            for _ in 0..6 {
+                fork.produce(Vec::new());
+            }
+            assert_eq!(violations(&fork.state), [], "{} filled with {byte}", hex::encode(&key));
+            ran += 1;
+        }
+        known.values.insert(key, Some(value));
+    }
+    assert!(refused > 0 && ran > 100, "{refused} {ran}");
 }
