@@ -56,8 +56,10 @@ pub(crate) enum Request {
     NextNonce { account: AccountId, reply: oneshot::Sender<u64> },
     /// The state of block production, after changing it if `change` is given.
     Control { change: Option<Production>, reply: oneshot::Sender<ControlStatus> },
-    /// The transactions in the mempool.
-    Mempool { reply: oneshot::Sender<Vec<Transaction>> },
+    /// The first `limit` transactions in the mempool.
+    Mempool { limit: usize, reply: oneshot::Sender<Vec<Transaction>> },
+    /// Whether a transaction is in the mempool.
+    IsWaiting { id: taonet_chain::Hash, reply: oneshot::Sender<bool> },
     /// Mines until the goal is reached or the client leaves.
     Mine {
         until: Until,
@@ -276,8 +278,11 @@ impl Driver {
                 }
                 let _ = reply.send(self.control_status());
             }
-            Request::Mempool { reply } => {
-                let _ = reply.send(self.replica.mempool().transactions().cloned().collect());
+            Request::IsWaiting { id, reply } => {
+                let _ = reply.send(self.replica.mempool().contains(&id));
+            }
+            Request::Mempool { limit, reply } => {
+                let _ = reply.send(self.replica.mempool().transactions().take(limit).cloned().collect());
             }
             Request::Mine { until, progress, reply } => {
                 let _ = reply.send(self.start_mining(until, progress));

@@ -109,7 +109,8 @@ impl Guard {
             ));
         }
         let origin = request.headers().get(ORIGIN).map(|origin| origin.to_str().unwrap_or_default().parse());
-        let is_local = |origin: http::Uri| origin.host().is_some_and(is_local_host);
+        // A page can have any IP address as its origin.
+        let is_local = |origin: http::Uri| matches!(origin.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
         let is_foreign = origin.is_some_and(|origin| !origin.is_ok_and(is_local));
         if is_foreign || self.is_open && !is_addressed_locally(request) {
             let sentence = "a page of another site cannot use this node";
@@ -198,6 +199,21 @@ mod tests {
             assert_eq!(status(false, "GET", "/metrics", &[("host", host)]).await, locked, "{host}");
         }
         assert_eq!(status(true, "GET", "http://evil.example/metrics", &[]).await, 403, "as HTTP/2 has it");
+    }
+
+    #[test]
+    fn a_websocket_needs_the_token_and_no_foreign_origin() {
+        let accepts = |token, path: &str, origin: &str| {
+            let request = Request::builder().uri(path).header(HOST, "127.0.0.1:9944").header(ORIGIN, origin);
+            Guard::new(token, token.is_none()).check_upgrade(&request.body(()).expect("a request")).is_ok()
+        };
+        for origin in ["http://203.0.113.5", "http://[2001:db8::1]:80", "https://evil.example", "null", ""] {
+            assert!(!accepts(None, "/", origin), "{origin}");
+        }
+        for origin in ["http://localhost:3000", "http://127.0.0.1", "http://[::1]:80"] {
+            assert!(accepts(None, "/", origin) && accepts(Some("secret"), "/secret", origin), "{origin}");
+            assert!(!accepts(Some("secret"), "/", origin) && !accepts(Some("secret"), "/other", origin));
+        }
     }
 
     #[test]

@@ -147,9 +147,12 @@ apis! { at;
         ) -> Option<StakeInfo> = Some(stakes::one(at, hotkey_account, coldkey_account, netuid));
         get_stake_availability_for_coldkeys(
             coldkey_accounts: Vec<AccountId>, netuids: Option<Vec<u16>>
-        ) -> BTreeMap<AccountId, BTreeMap<u16, StakeAvailability>> =
+        ) -> BTreeMap<AccountId, BTreeMap<u16, StakeAvailability>> = {
+            let mut chosen = ledger::netuids(at.state);
+            chosen.retain(|netuid| netuids.as_ref().is_none_or(|only| only.contains(netuid)));
             stakes::distinct(coldkey_accounts)?.into_iter()
-                .map(|coldkey| (coldkey, stakes::availability(at, &coldkey, netuids.as_deref()))).collect();
+                .map(|coldkey| (coldkey, stakes::availability(at, &coldkey, &chosen))).collect()
+        };
         get_coldkey_lock(coldkey: AccountId, netuid: u16) -> Option<LockState> = stakes::lock(at, &coldkey, netuid);
         get_hotkey_conviction(hotkey: AccountId, netuid: u16) -> FixedU128 = stakes::conviction(at, &hotkey, netuid);
         get_most_convicted_hotkey_on_subnet(netuid: u16) -> Option<AccountId> = stakes::most_convicted(at, netuid);

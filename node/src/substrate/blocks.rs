@@ -11,7 +11,7 @@ use crate::{
 };
 use parity_scale_codec::{Compact, Encode};
 use serde_json::{Value, json};
-use taonet_chain::{Extrinsic, Hash, Transaction, block::Header, extrinsic::blake2_256};
+use taonet_chain::{Extrinsic, Hash, Transaction, block::Header, extrinsic::blake2_256, ledger::params};
 
 /// The number of the pallet for calls of governance.
 const SUDO: u8 = 12;
@@ -132,10 +132,12 @@ pub(super) fn with_state<T>(
 
 fn events_of(view: &View<'_>, height: u64) -> Result<Vec<EventRecord>, ApiError> {
     let StoredBlock { committed, results } = StoredBlock::read(view, height)?;
+    let sudo = params::settings(view).sudo;
     let signed = |transaction: &Transaction| Signed {
         who: transaction.body.signer,
         tip: transaction.body.tip.units(),
-        is_sudo: transaction.extrinsic().and_then(Extrinsic::pallet) == Some(SUDO),
+        is_sudo: transaction.body.signer == sudo
+            && transaction.extrinsic().and_then(Extrinsic::pallet) == Some(SUDO),
         encrypted: transaction.extrinsic().and_then(Extrinsic::encrypted).map(|bytes| blake2_256(&bytes)),
     };
     let signed: Vec<Signed> = committed.block.transactions.iter().map(signed).collect();

@@ -5,6 +5,7 @@
 //! 2. Every extrinsic ends with its outcome, after the fee that it paid. From these two events a client learns whether
 //!    its call succeeded.
 //! 3. An error is its place in [`CallError::ALL`]. Clients find its name and its sentence in the metadata.
+//! 4. `Sudo.sudo` of the account that governs always succeeds. The event `Sudid` has the outcome of the call in it.
 
 use parity_scale_codec::Encode;
 use scale_info::{Path, Type, TypeInfo, build::Variants, meta_type};
@@ -296,8 +297,9 @@ pub(super) fn records(all: &[Event], receipts: &[Receipt], signed: &[Signed]) ->
         for event in receipt.events(all).iter().filter_map(public) {
             add(phase, event);
         }
-        if *is_sudo && receipt.result.is_ok() {
-            add(phase, RuntimeEvent::Sudo(SudoEvent::Sudid { sudo_result: Ok(()) }));
+        if *is_sudo {
+            let sudo_result = receipt.result.map_err(DispatchError::from);
+            add(phase, RuntimeEvent::Sudo(SudoEvent::Sudid { sudo_result }));
         }
         if let Some(id) = *encrypted {
             add(phase, RuntimeEvent::MevShield(MevShieldEvent::EncryptedSubmitted { id, who: *who }));
@@ -309,11 +311,11 @@ pub(super) fn records(all: &[Event], receipts: &[Receipt], signed: &[Signed]) ->
         };
         add(phase, RuntimeEvent::TransactionPayment(paid));
         let outcome = match receipt.result {
-            Ok(()) => success(),
-            Err(error) => RuntimeEvent::System(SystemEvent::ExtrinsicFailed {
+            Err(error) if !is_sudo => RuntimeEvent::System(SystemEvent::ExtrinsicFailed {
                 dispatch_error: error.into(),
                 dispatch_info: info(),
             }),
+            _ => success(),
         };
         add(phase, outcome);
     }

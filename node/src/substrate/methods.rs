@@ -3,14 +3,15 @@
 use super::{
     Endpoint, apis,
     blocks::{self, hex_text},
+    json_rpc::{Answer, Params, RpcError},
     metadata, shield, storage,
 };
-use crate::{api_error::ApiError, driver::Request, store::View};
+use crate::{api_error::ApiError, driver::Request, rpc::MAX_ANSWER_BYTES, store::View};
 use futures::{TryFutureExt, future::BoxFuture};
 use serde_json::{Value, json};
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 use taonet_chain::{
-    AccountId, Extrinsic, Hash, MAX_TRANSACTION_BYTES, Transaction,
+    AccountId, Extrinsic, Hash, Transaction,
     extrinsic::{self, SPEC_VERSION, TRANSACTION_VERSION},
     ledger::accounts,
 };
@@ -66,89 +67,8 @@ const MAX_KEYS: usize = 65_536;
 /// The most keys in a page.
 const MAX_PAGE: usize = 1_000;
 
-/// An error as JSON-RPC has it.
-#[derive(Debug)]
-pub(super) struct RpcError {
-    code: i32,
-    message: String,
-    data: Option<String>,
-}
-
-impl RpcError {
-    pub(super) fn new(code: i32, message: impl Into<String>) -> RpcError {
-        RpcError { code, message: message.into(), data: None }
-    }
-
-    /// The parameters are invalid.
-    pub(super) fn params(message: impl Into<String>) -> RpcError {
-        RpcError::new(-32602, message)
-    }
-
-    /// A transaction is refused before it reaches a block. Clients show `data`.
-    pub(super) fn refused(error: &ApiError) -> RpcError {
-        // SDK 11 signs again with the next nonce if it finds these words of the public network.
-        let public = if error.name == "NonceUsed" { "Transaction is outdated. " } else { "" };
-        let data = Some(format!("{public}{}: {} {}", error.name, error.sentence, error.remedy));
-        RpcError { code: 1010, message: "Invalid Transaction".to_owned(), data }
-    }
-
-    pub(super) fn to_json(&self) -> Value {
-        let mut error = json!({ "code": self.code, "message": self.message });
-        if let Some(data) = &self.data {
-            error["data"] = data.as_str().into();
-        }
-        error
-    }
-}
-
-impl From<ApiError> for RpcError {
-    fn from(error: ApiError) -> RpcError {
-        RpcError::new(-32000, format!("{}: {} {}", error.name, error.sentence, error.remedy))
-    }
-}
-
-pub(super) type Answer<T = Value> = Result<T, RpcError>;
-
-/// The parameters of a request, by position.
-pub(super) struct Params<'a>(pub(super) &'a [Value]);
-
-impl Params<'_> {
-    fn optional(&self, index: usize) -> Option<&Value> {
-        self.0.get(index).filter(|value| !value.is_null())
-    }
-
-    pub(super) fn text(&self, index: usize) -> Answer<&str> {
-        let text = self.optional(index).and_then(Value::as_str);
-        text.ok_or_else(|| RpcError::params(format!("parameter {index} must be text")))
-    }
-
-    /// Bytes in hex, with or without `0x`.
-    pub(super) fn bytes(&self, index: usize) -> Answer<Vec<u8>> {
-        parse_hex(self.text(index)?)
-    }
-
-    /// The hash of a block; `None` for the last one.
-    fn block(&self, index: usize) -> Answer<Option<Hash>> {
-        if self.optional(index).is_none() {
-            return Ok(None);
-        }
-        let hash = Hash::from_hex(self.text(index)?);
-        hash.map(Some).ok_or_else(|| RpcError::params(format!("parameter {index} must be a block hash")))
-    }
-
-    /// Keys of the state, as a list of hex texts.
-    pub(super) fn keys(&self, index: usize) -> Answer<Vec<Vec<u8>>> {
-        let list = self.optional(index).and_then(Value::as_array);
-        let list =
-            list.ok_or_else(|| RpcError::params(format!("parameter {index} must be a list of keys")))?;
-        list.iter().map(|key| parse_hex(key.as_str().unwrap_or("?"))).collect()
-    }
-}
-
-fn parse_hex(text: &str) -> Answer<Vec<u8>> {
-    let digits = text.strip_prefix("0x").unwrap_or(text);
-    hex::decode(digits).map_err(|_| RpcError::params("bytes must be written as hex digits"))
-}
+/// The most extrinsics in the answer of `author_pendingExtrinsics`: consensus waits while they are copied.
+const MAX_PENDING: usize = 128;
 
 impl Endpoint {
     /// Answers a request that is not a subscription.
@@ -183,7 +103,8 @@ impl Endpoint {
                 Ok(hex_text(&hash.0).into())
             }
             "author_pendingExtrinsics" => {
-                let waiting = self.context.ask(|reply| Request::Mempool { reply }).await?;
+                let waiting =
+                    self.context.ask(|reply| Request::Mempool { limit: MAX_PENDING, reply }).await?;
                 let texts = waiting.iter().map(|transaction| hex_text(&blocks::extrinsic(transaction)));
                 Ok(texts.collect::<Vec<String>>().into())
             }
@@ -261,12 +182,7 @@ impl Endpoint {
             }
             "state_queryStorageAt" => {
                 let (keys, block) = (params.keys(0)?, params.block(1)?);
-                let read = move |at: &super::BlockState<'_>| {
-                    let changes: Vec<Value> =
-                        keys.iter().map(|key| change(key, storage::value(at, key))).collect();
-                    json!([{ "block": hex_text(&at.hash.0), "changes": changes }])
-                };
-                self.at(block, read).await
+                Ok(vec![self.at(block, move |at| changes(at, &keys)).await??].into())
             }
             _ => Err(unknown(method)),
         }
@@ -323,9 +239,6 @@ impl Endpoint {
 
     /// The transaction of an extrinsic that was signed at or shortly before the last block.
     async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
-        if bytes.len() > MAX_TRANSACTION_BYTES {
-            return Err(RpcError::params(format!("an extrinsic has at most {MAX_TRANSACTION_BYTES} bytes")));
-        }
         let invalid = |error: taonet_chain::ExtrinsicError| {
             let remedy = "Look at the calls in the metadata of this network.";
             RpcError::refused(&ApiError::invalid(error, remedy))
@@ -368,9 +281,18 @@ impl Endpoint {
     }
 }
 
-/// A value of the state with its key.
-pub(super) fn change(key: &[u8], value: Option<Vec<u8>>) -> Value {
-    json!([hex_text(key), value.map(|value| hex_text(&value))])
+/// The values of keys after a block. Each is read once, and reading ends as soon as the answer is too long.
+pub(super) fn changes(at: &super::BlockState<'_>, keys: &[Vec<u8>]) -> Answer {
+    let (mut known, mut changes, mut digits) = (BTreeMap::new(), Vec::new(), 0);
+    for key in keys {
+        let value = known.entry(key.clone()).or_insert_with(|| storage::value(at, key));
+        digits += 2 * value.as_ref().map_or(0, Vec::len);
+        if digits > MAX_ANSWER_BYTES {
+            return Err(RpcError::too_long());
+        }
+        changes.push(json!([hex_text(key), value.as_deref().map(hex_text)]));
+    }
+    Ok(json!({ "block": hex_text(&at.hash.0), "changes": changes }))
 }
 
 /// What tools need to decode the state and to sign.

@@ -16,6 +16,7 @@ mod apis;
 mod blocks;
 mod events;
 mod fork;
+mod json_rpc;
 mod metadata;
 mod methods;
 mod server;

@@ -3,25 +3,29 @@
 //! Rules:
 //! 1. A connection has one task. It answers one message at a time, and reads the next one when the client has taken the
 //!    answer. So a client that does not read costs one answer, and its connection is closed after a while.
+//!    While clients have left too much unread, long answers are refused.
 //! 2. A subscription remembers the next height, not a queue of blocks. Every block is reported once and in order.
-//! 3. An extrinsic is watched until it is in a block or can no longer be in one.
+//! 3. An extrinsic is watched until it is in a block or has left the mempool.
+//! 4. When all connections are taken, a new one replaces the one without subscriptions that was silent longest.
 
 use super::{
     BlockState, Endpoint,
     blocks::{self, hex_text},
-    methods::{Answer, Params, RpcError, change, runtime_version},
+    json_rpc::{Answer, Params, RpcError, notification, parse, response},
+    methods::{changes, runtime_version},
     storage,
 };
 use crate::{
     api_error::ApiError,
     connections::{Connection, ConnectionLimiter, Limits, accept},
+    driver::Request as DriverRequest,
     rpc::MAX_ANSWER_BYTES,
     store::View,
 };
 use futures::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, ops::Range, sync::Arc, time::Duration};
-use taonet_chain::{AccountId, Hash, ledger::accounts};
+use taonet_chain::{Hash, extrinsic::blake2_256};
 use tokio::{
     net::{TcpListener, TcpStream},
     task::JoinSet,
@@ -30,9 +34,15 @@ use tokio::{
 use tokio_tungstenite::{
     WebSocketStream, accept_hdr_async_with_config,
     tungstenite::{
-        Message,
+        Bytes, Message,
         handshake::server::{ErrorResponse, Request, Response},
-        protocol::WebSocketConfig,
+        protocol::{
+            WebSocketConfig,
+            frame::{
+                Frame,
+                coding::{Data, OpCode},
+            },
+        },
     },
 };
 
@@ -42,12 +52,14 @@ const MAX_CONNECTIONS: usize = 512;
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
 /// Bytes of a message: some thousand storage keys.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
-/// Requests of a batch.
-const MAX_BATCH: usize = 1_024;
+/// Bytes of a frame of an answer. A connection keeps a buffer of its longest frame.
+const MAX_FRAME_BYTES: usize = 64 << 10;
 /// Subscriptions of a connection.
 const MAX_SUBSCRIPTIONS: usize = 1_024;
-/// Keys of a subscription to the state.
-const MAX_WATCHED_KEYS: usize = 256;
+/// Keys of all subscriptions of a connection to the state; each is read after every block.
+const MAX_WATCHED_KEYS: usize = 1_024;
+/// Bytes of such a key: more than any storage item needs.
+const MAX_KEY_BYTES: usize = 256;
 /// Blocks that are reported at a time; meanwhile the client's requests wait.
 const MAX_REPORTED: u64 = 64;
 /// How long a client may take for the handshake.
@@ -55,13 +67,13 @@ const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 /// How long a client may take to read an answer.
 const UNREAD_TIME: Duration = Duration::from_secs(60);
 
-/// The other bounds are unused, because a connection has one answer at a time.
+/// Requests need no limit, because a connection has one at a time.
 const LIMITS: Limits = Limits {
     connections: MAX_CONNECTIONS,
     connections_per_address: MAX_CONNECTIONS_PER_ADDRESS,
     requests_per_address: usize::MAX,
-    unread_bytes: usize::MAX,
-    unread_bytes_per_address: usize::MAX,
+    unread_bytes: 8 * MAX_ANSWER_BYTES,
+    unread_bytes_per_address: 2 * MAX_ANSWER_BYTES,
 };
 
 /// Serves clients on `listener` until the driver has ended.
@@ -71,15 +83,19 @@ pub(crate) async fn serve(listener: TcpListener, endpoint: Arc<Endpoint>) {
     tokio::select! {
         () = async { while progress.changed().await.is_ok() {} } => {}
         () = accept(&listener, &limiter, &mut open, |stream, connection| {
-            let endpoint = Arc::clone(&endpoint);
-            async move { handle(endpoint, stream, &connection).await }
+            handle(Arc::clone(&endpoint), Arc::clone(&limiter), stream, connection)
         }) => {}
     }
     // Dropping the set closes all connections.
 }
 
 /// Serves one connection until the client leaves or breaks a rule.
-async fn handle(endpoint: Arc<Endpoint>, stream: TcpStream, connection: &Arc<Connection>) {
+async fn handle(
+    endpoint: Arc<Endpoint>,
+    limiter: Arc<ConnectionLimiter>,
+    stream: TcpStream,
+    connection: Arc<Connection>,
+) {
     let guard = endpoint.guard;
     // The result type is that of the library.
     #[allow(clippy::result_large_err)]
@@ -95,10 +111,8 @@ async fn handle(endpoint: Arc<Endpoint>, stream: TcpStream, connection: &Arc<Con
         .max_frame_size(Some(MAX_MESSAGE_BYTES));
     let handshake = accept_hdr_async_with_config(stream, check, Some(config));
     let Ok(Ok(socket)) = timeout(HANDSHAKE_TIME, handshake).await else { return };
-    // While a client is connected, a newer one does not replace it.
-    let Some(_permit) = connection.begin_request() else { return };
-    let mut session =
-        Session { endpoint, socket, subscriptions: BTreeMap::new(), next: 1, headers: (0..0, Vec::new()) };
+    let (subscriptions, headers) = Default::default();
+    let mut session = Session { endpoint, limiter, connection, socket, subscriptions, next: 1, headers };
     if let Err(reason) = session.run().await {
         tracing::debug!("a connection of the Substrate endpoint ends: {reason}");
     }
@@ -107,6 +121,8 @@ async fn handle(endpoint: Arc<Endpoint>, stream: TcpStream, connection: &Arc<Con
 /// A connection with its subscriptions.
 struct Session {
     endpoint: Arc<Endpoint>,
+    limiter: Arc<ConnectionLimiter>,
+    connection: Arc<Connection>,
     socket: WebSocketStream<TcpStream>,
     subscriptions: BTreeMap<u64, Subscription>,
     /// The number of the next subscription.
@@ -125,10 +141,10 @@ struct Subscription {
 enum Topic {
     /// The headers of new blocks, with the name of the notification.
     Heads(&'static str),
-    /// The values of these keys when they change, with those of the last report.
-    Storage(Vec<(Vec<u8>, Option<Vec<u8>>)>),
+    /// The values of these keys when they change, with the hashes of the values that were reported last.
+    Storage(Vec<(Vec<u8>, Option<Hash>)>),
     /// The block of a transaction.
-    Extrinsic { id: Hash, signer: AccountId, nonce: u64, valid_until: u64 },
+    Extrinsic(Hash),
     /// The version of the metadata, which never changes while the node runs.
     Version,
 }
@@ -140,6 +156,7 @@ impl Session {
     async fn run(&mut self) -> Result<(), Ended> {
         let mut progress = self.endpoint.context.progress.clone();
         loop {
+            let _permit = (!self.subscriptions.is_empty()).then(|| self.connection.begin_request());
             tokio::select! {
                 message = self.socket.next() => match message {
                     Some(Ok(Message::Text(text))) => self.on_message(text.as_str()).await?,
@@ -162,42 +179,65 @@ impl Session {
 
     /// Answers a request, or a batch of them.
     async fn on_message(&mut self, text: &str) -> Result<(), Ended> {
-        let answer = match serde_json::from_str(text) {
-            Ok(Value::Array(requests)) if (1..=MAX_BATCH).contains(&requests.len()) => {
-                let (mut answers, mut bytes) = (Vec::with_capacity(requests.len()), 0);
-                for request in &requests {
-                    let answer = self.answer(request).await;
-                    bytes += answer.to_string().len();
-                    answers.push(answer);
-                    // The whole batch is refused then, so nothing more is read for it.
-                    if bytes > MAX_ANSWER_BYTES {
-                        break;
-                    }
-                }
-                Value::Array(answers)
-            }
-            Ok(request @ Value::Object(_)) => self.answer(&request).await,
-            Ok(_) => failure(&Value::Null, &RpcError::new(-32600, "Invalid Request")),
-            Err(error) => failure(&Value::Null, &RpcError::new(-32700, format!("Parse error: {error}"))),
+        let _permit = self.connection.begin_request();
+        let (requests, is_batch) = match parse(text) {
+            Ok(parsed) => parsed,
+            Err(error) => return self.send(vec![response(&Value::Null, Err(error))]).await,
         };
-        self.send(&answer).await
-    }
-
-    async fn send(&mut self, value: &Value) -> Result<(), Ended> {
-        let mut text = value.to_string();
-        if text.len() > MAX_ANSWER_BYTES {
-            let error = RpcError::new(-32000, "the answer is too long; ask for less at a time");
-            text = failure(&value["id"], &error).to_string();
+        let (mut parts, mut bytes, mut refusal) = (Vec::new(), 0, None);
+        for request in requests {
+            if is_batch {
+                parts.push(if parts.is_empty() { "[" } else { "," }.into());
+            }
+            // After a refusal the other requests are not executed, but each gets an answer.
+            let part = match refusal.take() {
+                Some(error) => Err(error),
+                None => {
+                    let text = response(&request, self.answer(&request).await);
+                    bytes += text.len();
+                    self.count(text, bytes)
+                }
+            };
+            refusal = part.as_ref().err().cloned();
+            parts.push(part.unwrap_or_else(|error| response(&request, Err(error))));
         }
-        let sent = timeout(UNREAD_TIME, self.socket.send(Message::text(text))).await;
-        sent.map_err(|_| "the client does not read its answers".to_owned())?
-            .map_err(|error| error.to_string())
+        parts.extend(is_batch.then(|| "]".into()));
+        self.send(parts).await
     }
 
-    async fn answer(&mut self, request: &Value) -> Value {
+    /// Counts a part of a message until it is sent. With it the message has `total` bytes.
+    fn count(&self, part: Bytes, total: usize) -> Answer<Bytes> {
+        let busy = || ApiError::busy("unread answers").into();
+        match total {
+            ..=MAX_FRAME_BYTES => Ok(part),
+            _ if total > MAX_ANSWER_BYTES => Err(RpcError::too_long()),
+            _ if self.limiter.is_full() => Err(busy()),
+            _ => self.connection.count_bytes(part).ok_or_else(busy),
+        }
+    }
+
+    /// Sends the parts as one message.
+    async fn send(&mut self, parts: Vec<Bytes>) -> Result<(), Ended> {
+        let send = async {
+            let (mut kind, mut left) = (Data::Text, parts.iter().map(Bytes::len).sum::<usize>());
+            for part in &parts {
+                for chunk in part.chunks(MAX_FRAME_BYTES) {
+                    left -= chunk.len();
+                    let frame = Frame::message(part.slice_ref(chunk), OpCode::Data(kind), left == 0);
+                    self.socket.feed(Message::Frame(frame)).await?;
+                    kind = Data::Continue;
+                }
+            }
+            self.socket.flush().await
+        };
+        let sent = timeout(UNREAD_TIME, send).await.map_err(|_| "the client does not read its answers")?;
+        sent.map_err(|error| error.to_string())
+    }
+
+    async fn answer(&mut self, request: &Value) -> Answer {
         let method = request["method"].as_str().unwrap_or_default();
         let params = Params(request["params"].as_array().map_or(&[], Vec::as_slice));
-        let answer = match method {
+        match method {
             "author_submitAndWatchExtrinsic" => self.watch_extrinsic(&params).await,
             "state_subscribeStorage" => self.subscribe_storage(&params),
             "state_subscribeRuntimeVersion" => self.subscribe(Topic::Version),
@@ -211,29 +251,25 @@ impl Session {
                 Ok(id.and_then(|id: u64| self.subscriptions.remove(&id)).is_some().into())
             }
             _ => self.endpoint.answer(method, params).await,
-        };
-        match answer {
-            Ok(result) => json!({ "jsonrpc": "2.0", "id": request["id"], "result": result }),
-            Err(error) => failure(&request["id"], &error),
         }
     }
 
     async fn watch_extrinsic(&mut self, params: &Params<'_>) -> Answer {
         self.check_room()?;
         let transaction = self.endpoint.submit(params.bytes(0)?).await?;
-        let body = &transaction.body;
-        let (id, signer, nonce, valid_until) = (transaction.id(), body.signer, body.nonce, body.valid_until);
-        self.subscribe_from(0, Topic::Extrinsic { id, signer, nonce, valid_until })
+        self.subscribe_from(0, Topic::Extrinsic(transaction.id()))
     }
 
     fn subscribe_storage(&mut self, params: &Params<'_>) -> Answer {
         let keys = params.keys(0)?;
-        if keys.len() > MAX_WATCHED_KEYS {
-            return Err(RpcError::params(format!("a subscription has at most {MAX_WATCHED_KEYS} keys")));
+        let count = |one: &Subscription| if let Topic::Storage(keys) = &one.topic { keys.len() } else { 0 };
+        let watched = keys.len() + self.subscriptions.values().map(count).sum::<usize>();
+        if watched > MAX_WATCHED_KEYS || keys.iter().any(|key| key.len() > MAX_KEY_BYTES) {
+            let message =
+                format!("a connection watches at most {MAX_WATCHED_KEYS} keys of {MAX_KEY_BYTES} bytes");
+            return Err(RpcError::params(message));
         }
-        // No value equals this one, so that the first report has all of them.
-        let unknown = || Some(vec![0; 1 << 10]);
-        self.subscribe_from(0, Topic::Storage(keys.into_iter().map(|key| (key, unknown())).collect()))
+        self.subscribe_from(0, Topic::Storage(keys.into_iter().map(|key| (key, None)).collect()))
     }
 
     fn subscribe(&mut self, topic: Topic) -> Answer {
@@ -266,8 +302,10 @@ impl Session {
             let reported =
                 self.news(next, height, topic).await.map_err(|error| error.to_json().to_string())?;
             for result in reported.results {
-                let params = json!({ "subscription": id.to_string(), "result": result });
-                self.send(&json!({ "jsonrpc": "2.0", "method": reported.method, "params": params })).await?;
+                let text = notification(reported.method, id, result);
+                let bytes = text.len();
+                let text = self.count(text, bytes).map_err(|error| error.to_json().to_string())?;
+                self.send(vec![text]).await?;
             }
             if let Some(subscription) = reported.rest {
                 self.subscriptions.insert(id, subscription);
@@ -298,32 +336,30 @@ impl Session {
                 }
                 Ok(News { method, results: self.headers.1.clone(), rest: rest(end, topic) })
             }
-            Topic::Storage(known) => {
+            Topic::Storage(mut known) => {
                 let read = move |at: &BlockState<'_>| {
-                    let now = known.iter().map(|(key, _)| (key.clone(), storage::value(at, key)));
-                    let now: Vec<_> = now.collect();
-                    let changed = now.iter().zip(&known).filter(|(new, old)| new != old);
-                    let changes: Vec<Value> =
-                        changed.map(|((key, value), _)| change(key, value.clone())).collect();
-                    (json!({ "block": hex_text(&at.hash.0), "changes": changes }), changes.is_empty(), now)
+                    let mut changed = Vec::new();
+                    for (key, last) in &mut known {
+                        let hash = storage::value(at, key).map_or(Hash::ZERO, |value| blake2_256(&value));
+                        changed.extend((last.replace(hash) != Some(hash)).then(|| key.clone()));
+                    }
+                    ((!changed.is_empty()).then(|| changes(at, &changed)), known)
                 };
-                let (result, is_empty, now) = self.endpoint.at(None, read).await?;
-                let results = if is_empty { Vec::new() } else { vec![result] };
+                let (result, now) = self.endpoint.at(None, read).await?;
+                let results = Vec::from_iter(result.transpose()?);
                 Ok(News { method: "state_storage", results, rest: rest(after, Topic::Storage(now)) })
             }
-            Topic::Extrinsic { id, signer, nonce, valid_until } => {
-                let read = move |view: &View<'_>| match view.location_of(&id)? {
-                    Some(location) => {
-                        let block = view.block(location.height)?;
-                        let hash =
-                            hex_text(&block.map(|block| block.block.header.id()).unwrap_or_default().0);
-                        Ok(vec!["ready".into(), json!({ "inBlock": hash }), json!({ "finalized": hash })])
-                    }
-                    None if accounts::nonce(view, &signer) > nonce => Ok(vec!["invalid".into()]),
-                    None if view.head()?.height >= valid_until => Ok(vec!["dropped".into()]),
-                    None => Ok(Vec::new()),
+            Topic::Extrinsic(id) => {
+                // In this order, because a block is stored before its transactions leave the mempool.
+                let is_waiting =
+                    self.endpoint.context.ask(|reply| DriverRequest::IsWaiting { id, reply }).await?;
+                let read = move |view: &View<'_>| {
+                    let Some(location) = view.location_of(&id)? else { return Ok(vec!["dropped".into()]) };
+                    let block = view.block(location.height)?;
+                    let hash = hex_text(&block.map(|block| block.block.header.id()).unwrap_or_default().0);
+                    Ok(vec!["ready".into(), json!({ "inBlock": hash }), json!({ "finalized": hash })])
                 };
-                let results: Vec<Value> = self.endpoint.read(read).await?;
+                let results = if is_waiting { Vec::new() } else { self.endpoint.read(read).await? };
                 let rest = if results.is_empty() { rest(after, topic) } else { None };
                 Ok(News { method: "author_extrinsicUpdate", results, rest })
             }
@@ -337,8 +373,4 @@ struct News {
     results: Vec<Value>,
     /// The subscription, if it continues.
     rest: Option<Subscription>,
-}
-
-fn failure(id: &Value, error: &RpcError) -> Value {
-    json!({ "jsonrpc": "2.0", "id": id, "error": error.to_json() })
 }

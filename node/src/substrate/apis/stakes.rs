@@ -135,11 +135,11 @@ fn info(
     }
 }
 
-/// The stake and the lock of a coldkey on all subnets, or on some, where it has any.
+/// The stake and the lock of a coldkey on those of these subnets where it has any.
 pub(super) fn availability(
     at: &BlockState<'_>,
     coldkey: &AccountId,
-    only: Option<&[u16]>,
+    netuids: &[u16],
 ) -> BTreeMap<u16, StakeAvailability> {
     let stakes = by_subnet(at.state, coldkey);
     let on = |netuid| {
@@ -150,8 +150,7 @@ pub(super) fn availability(
         let (total, locked, available) = (Compact(total.units()), Compact(locked), Compact(available));
         (total.0 > 0 || locked.0 > 0).then_some((netuid, StakeAvailability { total, locked, available }))
     };
-    let netuids = subnets::netuids(at.state).into_iter();
-    netuids.filter(|netuid| only.is_none_or(|only| only.contains(netuid))).filter_map(on).collect()
+    netuids.iter().copied().filter_map(on).collect()
 }
 
 /// The lock of a coldkey on a subnet.

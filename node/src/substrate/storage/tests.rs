@@ -4,6 +4,7 @@ use super::{ITEMS, keys, value};
 use crate::substrate::{
     BlockState,
     events::{Signed, records},
+    methods::changes,
 };
 use parity_scale_codec::{Decode, Encode};
 use taonet_chain::{
@@ -194,4 +195,13 @@ fn items_show_the_real_state() {
         let of_subnet = keys(at, &raw_key("SubtensorModule", "Uids", &[netuid]), None, 100);
         assert_eq!(of_subnet.len(), 8);
     });
+}
+
+#[test]
+fn reading_ends_when_the_values_are_too_long_for_an_answer() {
+    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
+    let (state, hash) = (&chain.state, chain.head.id);
+    let at = BlockState { state, height: 0, hash, timestamp_ms: 0, slot_ms: 250, events: &Vec::new };
+    let keys = vec![super::raw_key("MevShield", "NextKey", &[]); 15_000];
+    assert!(changes(&at, &keys[..100]).is_ok() && changes(&at, &keys).is_err());
 }

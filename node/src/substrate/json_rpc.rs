@@ -1,0 +1,140 @@
+//! The messages of JSON-RPC: requests with their parameters, responses, errors and notifications.
+
+use crate::api_error::ApiError;
+use serde_json::{Value, json};
+use taonet_chain::Hash;
+use tokio_tungstenite::tungstenite::Bytes;
+
+/// JSON values of a message. A parsed value takes up to a hundred times the bytes of its text.
+const MAX_VALUES: usize = 16_384;
+/// Requests of a batch.
+const MAX_BATCH: usize = 1_024;
+
+/// An error as JSON-RPC has it.
+#[derive(Clone, Debug)]
+pub(super) struct RpcError {
+    code: i32,
+    message: String,
+    data: Option<String>,
+}
+
+impl RpcError {
+    pub(super) fn new(code: i32, message: impl Into<String>) -> RpcError {
+        RpcError { code, message: message.into(), data: None }
+    }
+
+    /// The parameters are invalid.
+    pub(super) fn params(message: impl Into<String>) -> RpcError {
+        RpcError::new(-32602, message)
+    }
+
+    /// An answer would exceed its limit.
+    pub(super) fn too_long() -> RpcError {
+        RpcError::new(-32000, "the answer is too long; ask for less at a time")
+    }
+
+    /// A transaction is refused before it reaches a block. Clients show `data`.
+    pub(super) fn refused(error: &ApiError) -> RpcError {
+        // SDK 11 signs again with the next nonce if it finds these words of the public network.
+        let public = if error.name == "NonceUsed" { "Transaction is outdated. " } else { "" };
+        // A client that remembers a reverted block signs for it, and the node checks against the new one.
+        let revert = if error.name == "BadSignature" { " After a revert, connect again." } else { "" };
+        let data = Some(format!("{public}{}{revert}", describe(error)));
+        RpcError { code: 1010, message: "Invalid Transaction".to_owned(), data }
+    }
+
+    pub(super) fn to_json(&self) -> Value {
+        let mut error = json!({ "code": self.code, "message": self.message });
+        if let Some(data) = &self.data {
+            error["data"] = data.as_str().into();
+        }
+        error
+    }
+}
+
+impl From<ApiError> for RpcError {
+    fn from(error: ApiError) -> RpcError {
+        RpcError::new(-32000, describe(&error))
+    }
+}
+
+fn describe(error: &ApiError) -> String {
+    format!("{}: {}. {}", error.name, error.sentence.trim_end_matches('.'), error.remedy)
+}
+
+pub(super) type Answer<T = Value> = Result<T, RpcError>;
+
+/// The parameters of a request, by position.
+pub(super) struct Params<'a>(pub(super) &'a [Value]);
+
+impl Params<'_> {
+    pub(super) fn optional(&self, index: usize) -> Option<&Value> {
+        self.0.get(index).filter(|value| !value.is_null())
+    }
+
+    pub(super) fn text(&self, index: usize) -> Answer<&str> {
+        let text = self.optional(index).and_then(Value::as_str);
+        text.ok_or_else(|| RpcError::params(format!("parameter {index} must be text")))
+    }
+
+    /// Bytes in hex, with or without `0x`.
+    pub(super) fn bytes(&self, index: usize) -> Answer<Vec<u8>> {
+        parse_hex(self.text(index)?)
+    }
+
+    /// The hash of a block; `None` for the last one.
+    pub(super) fn block(&self, index: usize) -> Answer<Option<Hash>> {
+        if self.optional(index).is_none() {
+            return Ok(None);
+        }
+        let hash = Hash::from_hex(self.text(index)?);
+        hash.map(Some).ok_or_else(|| RpcError::params(format!("parameter {index} must be a block hash")))
+    }
+
+    /// Keys of the state, as a list of hex texts.
+    pub(super) fn keys(&self, index: usize) -> Answer<Vec<Vec<u8>>> {
+        let list = self.optional(index).and_then(Value::as_array);
+        let list =
+            list.ok_or_else(|| RpcError::params(format!("parameter {index} must be a list of keys")))?;
+        list.iter().map(|key| parse_hex(key.as_str().unwrap_or("?"))).collect()
+    }
+}
+
+fn parse_hex(text: &str) -> Answer<Vec<u8>> {
+    let digits = text.strip_prefix("0x").unwrap_or(text);
+    hex::decode(digits).map_err(|_| RpcError::params("bytes must be written as hex digits"))
+}
+
+/// The requests of a message, and whether they are a batch.
+pub(super) fn parse(text: &str) -> Answer<(Vec<Value>, bool)> {
+    if text.bytes().filter(|byte| matches!(byte, b'[' | b'{' | b',' | b':')).count() > MAX_VALUES {
+        return Err(RpcError::new(-32700, format!("Parse error: a message has at most {MAX_VALUES} values")));
+    }
+    match serde_json::from_str(text) {
+        Ok(Value::Array(requests)) if (1..=MAX_BATCH).contains(&requests.len()) => Ok((requests, true)),
+        Ok(request @ Value::Object(_)) => Ok((vec![request], false)),
+        Ok(_) => Err(RpcError::new(-32600, "Invalid Request")),
+        Err(error) => Err(RpcError::new(-32700, format!("Parse error: {error}"))),
+    }
+}
+
+pub(super) fn response(request: &Value, answer: Answer) -> Bytes {
+    let mut response = json!({ "jsonrpc": "2.0", "id": request["id"] });
+    match answer {
+        Ok(result) => response["result"] = result,
+        Err(error) => {
+            response["error"] = error.to_json();
+            // SDK 9 and 10 ignore errors of this method and show the default value, such as a balance of 0. JSON-RPC
+            // allows no result beside an error, but only one that they cannot decode makes them fail.
+            if request["method"] == "state_getStorageAt" {
+                response["result"] = "error".into();
+            }
+        }
+    }
+    response.to_string().into()
+}
+
+pub(super) fn notification(method: &str, subscription: u64, result: Value) -> Bytes {
+    let params = json!({ "subscription": subscription.to_string(), "result": result });
+    json!({ "jsonrpc": "2.0", "method": method, "params": params }).to_string().into()
+}
