@@ -24,7 +24,7 @@ install() {
     mkdir -p "$cache"
     python3 -m venv "$cache/$name" >/dev/null 2>&1 ||
         die "Python 3 with its module venv is missing" "install it (Debian: apt-get install python3-venv) and run this again"
-    "$cache/$name/bin/pip" install --quiet --disable-pip-version-check --retries 1 --timeout 30 "$@" >&2 ||
+    "$cache/$name/bin/pip" install --quiet --disable-pip-version-check --retries 3 --timeout 60 "$@" >&2 ||
         die "PyPI did not deliver the packages" "check the network and run this again"
     printf '%s' "$*" > "$cache/$name/packages"
 }

@@ -1,6 +1,9 @@
 """Networks for the tests with the official SDK and btcli. `make test-sdk` runs them.
 
-Rules: every network has a folder and ports of its own. No test sleeps; each waits for a block or an event.
+Rules:
+1. Every network has a folder and ports of its own.
+2. No result depends on the speed of the computer. Most networks make a block only for a transaction or on request, so
+   no era, epoch or price moves while a tool is slow. On the others a test waits for what it expects.
 """
 
 import json
@@ -13,8 +16,8 @@ from pathlib import Path
 
 import pytest
 
+BOOK = Path(__file__).parents[2] / "docs/book"
 # The programs of the virtual environment come first, as if it were activated.
-CHAPTER = Path(__file__).parents[2] / "docs/book/bring-your-subnet.md"
 PATH = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
 
 
@@ -37,22 +40,18 @@ class Network:
         """Runs a command of `taonet`, and returns its result."""
         return json.loads(self.run("taonet", "--json", *command.split()) or "null")
 
-    def run_page(self, heading):
-        """Runs the code in a section of the chapter `Bring your subnet`, with this network as the local one."""
-        section = CHAPTER.read_text().split(f"\n## {heading}\n")[1]
-        language, code = re.search(r"```(sh|python)\n(.*?)```", section, re.DOTALL).groups()
+    def run_page(self, name):
+        """Runs the code on a page of the chapter `Bring your subnet`, with this network as the local one."""
+        language, code = re.search(r"```(sh|python)\n(.*?)```", (BOOK / name).read_text(), re.DOTALL).groups()
         self.environment |= dict.fromkeys(["BT_SUBTENSOR_CHAIN_ENDPOINT", "BT_CHAIN_ENDPOINT"], self.url)
         code = code.replace("--network local", f"--network {self.url}")
         return "".join(self.run(language, "-c", part) for part in (code.splitlines() if language == "sh" else [code]))
 
 
-@pytest.fixture(autouse=True)
-def limit():
-    """Ends the tests, and their networks, if one waits for what does not come."""
+def pytest_runtest_logstart():
+    """Ends the tests, and their networks, if one or its fixtures wait for what does not come."""
     signal.signal(signal.SIGALRM, signal.default_int_handler)
-    signal.alarm(180)
-    yield
-    signal.alarm(0)
+    signal.alarm(600)
 
 
 @pytest.fixture(scope="module")
@@ -71,4 +70,4 @@ def start(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def localnet(start):
-    return start("--preset", "localnet")
+    return start("--preset", "localnet", "--blocks", "instant")

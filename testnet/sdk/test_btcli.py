@@ -2,7 +2,7 @@
 
 
 def test_the_commands_of_the_page(localnet):
-    shown = localnet.run_page("btcli")
+    shown = localnet.run_page("bring-your-subnet.md")
     # btcli ends with exit code 0 also when a transaction fails.
     assert "❌" not in shown, shown
     owner, bob = localnet.taonet("query metagraph 2")["neurons"]

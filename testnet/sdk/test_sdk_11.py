@@ -22,10 +22,10 @@ def client(localnet):
 
 
 @pytest.fixture(scope="module")
-def netuid(client):
+def netuid(client, localnet):
     """A subnet of Alice, on which Bob and Charlie are registered too, and weights are open."""
     netuid = client.execute(bt.RegisterSubnet(), ALICE).raise_for_failure().data["netuid"]
-    client.wait_for_block(client.block + 4)
+    localnet.taonet("dev mine 4")
     client.execute(bt.StartCall(netuid=netuid), ALICE).raise_for_failure()
     sudo(client, bt.calls.AdminUtils.sudo_set_admin_freeze_window(window=0))
     sudo(client, bt.calls.AdminUtils.sudo_set_commit_reveal_weights_enabled(netuid=netuid, enabled=False))
@@ -42,15 +42,14 @@ def sudo(client, call):
 
 
 def test_the_program_of_the_page(localnet):
-    localnet.run_page("SDK 11")
+    localnet.run_page("sdk-11.md")
 
 
-def test_balances_and_blocks(client):
+def test_balances_now_and_earlier(client):
     dave = Keypair.create_from_uri("//Dave//new").ss58_address
     client.execute(bt.Transfer(dest_ss58=dave, amount_tao=3), BOB).raise_for_failure()
     assert client.balances.get(dave) == bt.tao(3)
     assert client.balances.get(dave, block=1) == bt.tao(0)
-    assert client.wait_for_block(client.block + 2).number > 2
 
 
 def test_the_metagraph_knows_everybody(client, netuid):
@@ -77,7 +76,6 @@ def test_stake_moves(client, netuid):
 def test_weights(client, netuid):
     client.execute(bt.SetWeights(netuid=netuid, weights={1: 0.25, 2: 0.75}), ALICE).raise_for_failure()
     assert client.weights.weights(netuid) == {0: {1: 0.25, 2: 0.75}}
-    assert client.wait_for_epoch(netuid).netuid == netuid
 
 
 def test_identity_axon_and_children(client, netuid):
@@ -104,9 +102,12 @@ def test_failures_have_names(client, netuid):
 def test_neurons_among_built_in_ones(start):
     miner, validator = "m1=python neurons/miner_11.py", "val-a=python neurons/validator_11.py"
     with bt.Subtensor(start("--run", miner, "--run", validator).url) as client:
-        for _ in range(2):
-            client.wait_for_epoch(1)
-        neurons = client.subnets.metagraph(1).neurons
-        assert neurons[0].dividends > 0 and neurons[3].incentive > 0
-        # The built-in miners answered too.
-        assert len(client.weights.weights(1)[0]) == 5
+        block = client.block
+        assert client.wait_for_block(block + 2).number >= block + 2
+        # Both earn, and the built-in miners answer the validator too. A late answer only delays that.
+        seen = set()
+        while not seen >= {"dividends", "incentive", 3, 4, 5, 6, 7}:
+            assert client.wait_for_epoch(1).netuid == 1
+            neurons = client.subnets.metagraph(1).neurons
+            seen |= {name for uid, name in [(0, "dividends"), (3, "incentive")] if getattr(neurons[uid], name) > 0}
+            seen |= set(client.weights.weights(1)[0])

@@ -35,7 +35,7 @@ def here(localnet, tmp_path_factory):
     netuid = subtensor.get_total_subnets()
     here = SimpleNamespace(subtensor=subtensor, netuid=netuid, alice=alice, bob=bob, charlie=charlie)
     succeeds(subtensor.register_subnet(alice))
-    subtensor.wait_for_block(subtensor.block + 4)
+    localnet.taonet("dev mine 4")
     succeeds(subtensor.start_call(alice, netuid=netuid))
     set_parameter(here, "admin_freeze_window", window=0)
     set_parameter(here, "commit_reveal_weights_enabled", netuid=netuid, enabled=False)
@@ -56,7 +56,7 @@ def set_parameter(here, name, **value):
 
 
 def test_the_program_of_the_page(localnet):
-    localnet.run_page("SDK 9 and 10")
+    localnet.run_page("sdk-9.md" if IS_9 else "sdk-10.md")
 
 
 def test_balances_and_blocks(here):
@@ -65,7 +65,6 @@ def test_balances_and_blocks(here):
     succeeds(subtensor.transfer(here.bob, dave, TAO(3)))
     assert subtensor.get_balance(dave) == TAO(3)
     assert subtensor.get_balance(dave, block=block) == TAO(0)
-    assert subtensor.wait_for_block(block + 4) and subtensor.block >= block + 4
     assert subtensor.get_block_hash(block) != subtensor.get_block_hash(block + 1)
 
 
@@ -103,15 +102,16 @@ def test_stake_moves(here):
     assert stake(charlie, of=charlie) > alpha(0.4)
 
 
-def test_weights_openly_and_by_hash(here):
+def test_weights_openly_and_by_hash(here, localnet):
     subtensor, alice, netuid = here.subtensor, here.alice, here.netuid
     wait = {"wait_for_inclusion": True, "wait_for_finalization": True}
     succeeds(subtensor.set_weights(alice, netuid=netuid, uids=[1, 2], weights=[0.25, 0.75], **wait))
     assert dict(subtensor.weights(netuid))[0] == [(1, 21845), (2, 65535)]
     set_parameter(here, "commit_reveal_weights_enabled", netuid=netuid, enabled=True)
     sealed = {"netuid": netuid, "uids": [1, 2], "weights": [65535, 3], "salt": [1, 2, 3], **wait}
+    localnet.taonet(f"dev mine {subtensor.get_next_epoch_start_block(netuid) + 1 - subtensor.block}")
     succeeds(subtensor.commit_weights(alice, **sealed))
-    subtensor.wait_for_block(subtensor.get_next_epoch_start_block(netuid) + 1)
+    localnet.taonet(f"dev mine {subtensor.get_next_epoch_start_block(netuid) + 1 - subtensor.block}")
     succeeds(subtensor.reveal_weights(alice, **sealed))
     assert dict(subtensor.weights(netuid))[0] == [(1, 65535), (2, 3)]
     set_parameter(here, "commit_reveal_weights_enabled", netuid=netuid, enabled=False)
@@ -142,6 +142,14 @@ def test_failures_have_names(here):
         assert not outcome[0] and name in outcome[1], outcome
 
 
+def test_sudo_reports_the_outcome_of_its_call_in_an_event(here):
+    substrate = here.subtensor.substrate
+    wrong = call(here, "Sudo", "sudo", call=call(here, "AdminUtils", "sudo_set_tempo", netuid=999, tempo=20))
+    for wallet, governs in [(here.alice, True), (here.bob, False)]:
+        receipt = substrate.submit_extrinsic(substrate.create_signed_extrinsic(wrong, wallet.coldkey), True)
+        assert receipt.is_success == ("'sudo_result': {'Err'" in str(receipt.triggered_events)) == governs
+
+
 def test_blocks_by_hand_and_a_revert(start, localnet, tmp_path):
     network = start("--bare", "--nodes", "1", "--blocks", "manual")
     subtensor, wallet = bt.Subtensor(network.url), make_wallet(tmp_path, "Alice")
@@ -155,17 +163,23 @@ def test_blocks_by_hand_and_a_revert(start, localnet, tmp_path):
     assert (subtensor.block, subtensor.get_balance(bob)) == (block + 1, TAO(2))
     gone = subtensor.get_block_hash(block + 1)
     network.taonet("dev revert before")
-    anew = bt.Subtensor(network.url)
-    assert (anew.block, anew.get_balance(bob)) == (block, TAO(0))
+    assert (subtensor.block, subtensor.get_balance(bob)) == (block, TAO(0))
+    # The client remembers the hash of the reverted block. That must not read as a balance of 0.
+    with pytest.raises(ValueError, match="non-hexadecimal"):
+        subtensor.get_balance(wallet.coldkey.ss58_address, block=block + 1)
     with pytest.raises(SubstrateRequestException, match="After a revert, connect again"):
         subtensor.substrate.rpc_request("state_getStorage", ["0x00", gone])
     network.taonet("net restart n0")
-    assert anew.block == block
+    subtensor.transfer(wallet, bob, TAO(3), wait_for_inclusion=False, wait_for_finalization=False)
+    network.taonet("dev mine 1")
+    assert (subtensor.block, subtensor.get_balance(bob)) == (block + 1, TAO(3))
 
 
 def test_a_subnet_of_unchanged_programs_earns(start):
     network = start("--setup", "neurons/subnet.toml", PYTHONPATH="neurons/offline")
     subtensor = bt.Subtensor(network.url)
-    subtensor.wait_for_block(subtensor.get_next_epoch_start_block(1) + 1)
+    # The validator has set weights. The first epoch makes its bonds, and the second surely pays for them.
+    block = subtensor.get_next_epoch_start_block(1) + subtensor.tempo(1) + 1
+    assert subtensor.wait_for_block(block) and subtensor.block >= block
     judge, good, lazy = subtensor.neurons(1)
     assert (good.incentive, lazy.incentive, judge.dividends) == (1, 0, 1)

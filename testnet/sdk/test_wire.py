@@ -1,6 +1,7 @@
 """What nobody should send to the endpoint: it answers with clear errors, and goes on."""
 
 import json
+from contextlib import ExitStack
 
 import bittensor as bt
 import pytest
@@ -14,7 +15,7 @@ ALICE, BOB = (Keypair.create_from_uri(name) for name in ("//Alice", "//Bob//new"
 @pytest.fixture
 def ask(localnet):
     """Sends a request, and returns the result or the error."""
-    with connect(localnet.url) as socket:
+    with connect(localnet.url, max_size=None) as socket:
         def ask(method, *params):
             socket.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}))
             answer = json.loads(socket.recv())
@@ -52,6 +53,7 @@ def test_broken_messages_are_refused(ask, localnet):
     for message, code in [("{", -32700), ("[" * 100_000, -32700), ("[]", -32600), ("7", -32600), ('{"id": 1}', -32601)]:
         ask.socket.send(message)
         assert json.loads(ask.socket.recv())["error"]["code"] == code, message[:20]
+    assert "at most 16384 values" in str(ask("system_name", *[{"": 0}] * 50_000))
     with pytest.raises(ConnectionClosedError):
         ask.socket.send("x" * (2 << 20))
         ask.socket.recv()
@@ -62,8 +64,47 @@ def test_broken_messages_are_refused(ask, localnet):
 def test_a_batch_has_one_limit_for_all_its_answers(ask):
     one = {"jsonrpc": "2.0", "id": 1, "method": "state_getMetadata", "params": []}
     ask.socket.send(json.dumps([one] * 1000))
-    assert "too long" in str(json.loads(ask.socket.recv()))
+    answers = json.loads(ask.socket.recv())
+    assert len(answers) == 1000 and "result" in answers[0] and "too long" in answers[-1]["error"]["message"]
     assert ask("chain_getBlockHash", 0).startswith("0x")
+
+
+def test_unread_answers_have_one_limit_for_all_clients(ask, localnet):
+    batch = json.dumps([{"jsonrpc": "2.0", "id": 1, "method": "state_getMetadata"}] * 1000)
+    with ExitStack() as clients:
+        for _ in range(9):
+            socket = clients.enter_context(connect(localnet.url, max_size=None, close_timeout=0))
+            socket.send(batch)
+            # The answer is complete when its first frame arrives.
+            socket.frames = socket.recv_streaming()
+            next(socket.frames)
+        assert ask("system_name") == "taonet"
+        assert "unread answers" in "".join(socket.frames)[-300:]
+
+
+def test_watched_keys_have_one_limit_for_a_connection(ask):
+    assert "at most 1024 keys" in str(ask("state_subscribeStorage", ["0x" + "00" * 1000]))
+    assert ask("state_subscribeStorage", ["0x00"] * 1024) == "1"
+    assert len(json.loads(ask.socket.recv())["params"]["result"]["changes"]) == 1024
+    assert "at most 1024 keys" in str(ask("state_subscribeStorage", ["0x00"]))
+
+
+def test_silent_clients_keep_nobody_out(localnet):
+    with ExitStack() as clients:
+        for _ in range(520):
+            socket = clients.enter_context(connect(localnet.url, ping_interval=None))
+        socket.send('{"jsonrpc": "2.0", "id": 1, "method": "system_name"}')
+        assert json.loads(socket.recv())["result"] == "taonet"
+
+
+def test_a_client_learns_that_its_extrinsic_left_the_mempool(ask, localnet):
+    substrate = bt.Subtensor(localnet.url).substrate
+    call, signer = substrate.compose_call("System", "remark", {"remark": "0x00"}), Keypair.create_from_uri("//Eve")
+    first, second = (substrate.create_signed_extrinsic(call, signer, nonce=5, tip=tip) for tip in (0, 10**6))
+    assert ask("author_submitAndWatchExtrinsic", first.data.to_hex()) == "1"
+    substrate.submit_extrinsic(second)
+    localnet.taonet("dev mine 1")
+    assert json.loads(ask.socket.recv())["params"]["result"] == "dropped"
 
 
 def test_an_extrinsic_counts_once(ask, localnet):
@@ -72,9 +113,9 @@ def test_an_extrinsic_counts_once(ask, localnet):
     call = subtensor.substrate.compose_call("Balances", "transfer_keep_alive", value)
     extrinsic = subtensor.substrate.create_signed_extrinsic(call, ALICE).data.to_hex()
     hashes = {ask("author_submitExtrinsic", extrinsic) for _ in range(3)}
-    subtensor.wait_for_block()
+    localnet.taonet("dev mine 1")
     hashes.add(ask("author_submitExtrinsic", extrinsic))
-    subtensor.wait_for_block()
+    localnet.taonet("dev mine 1")
     assert len(hashes) == 1 and subtensor.get_balance(BOB.ss58_address).tao == 1
 
 

@@ -30,4 +30,4 @@ for block in client.blocks():
     miners = [neuron for neuron in client.subnets.metagraph(netuid).neurons if neuron.axon]
     weights = {neuron.uid: score(neuron, block.number, points) for neuron in miners}
     if any(weights.values()):
-        client.execute(bt.SetWeights(netuid=netuid, weights=weights), wallet).raise_for_failure()
+        print(client.execute(bt.SetWeights(netuid=netuid, weights=weights), wallet), flush=True)
