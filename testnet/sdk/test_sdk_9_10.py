@@ -183,3 +183,9 @@ def test_a_subnet_of_unchanged_programs_earns(start):
     assert subtensor.wait_for_block(block) and subtensor.block >= block
     judge, good, lazy = subtensor.neurons(1)
     assert (good.incentive, lazy.incentive, judge.dividends) == (1, 0, 1)
+
+
+def test_up_says_what_to_do_without_internet(start):
+    fail = "import bittensor.utils.networking as net; raise net.ExternalIPNotFound"
+    with pytest.raises(AssertionError, match="to run without internet, add the file"):
+        start("--nodes", "1", "--run", f"m1=python -c '{fail}'")

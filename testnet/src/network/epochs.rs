@@ -184,7 +184,11 @@ pub async fn until_one_ends(record: &Record) -> NetworkError {
 fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> NetworkError {
     let remedy =
         neuron.program.as_ref().map(|program| format!("correct the program, and run it again: {program}"));
-    NetworkError { remedy, ..NetworkError::new(&neuron.name, check, &neuron.log) }
+    let error = NetworkError { remedy, ..NetworkError::new(&neuron.name, check, &neuron.log) };
+    match super::sdk::remedy(&error.log_tail.join("\n")) {
+        Some(remedy) => error.with_remedy(remedy),
+        None => error,
+    }
 }
 
 /// Whether a miner has offline times, in which it may not publish its address.

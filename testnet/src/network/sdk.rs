@@ -148,6 +148,14 @@ pub(super) fn write_wallet(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> 
     Ok(())
 }
 
+/// What to do if the log of a program shows that the SDK failed to reach the internet.
+pub(super) fn remedy(log: &str) -> Option<&'static str> {
+    ["checkip.amazonaws.com", "ExternalIPNotFound"].iter().any(|words| log.contains(words)).then_some(
+        "the SDK asks the internet for the address of this computer; to run without internet, add the file \
+         offline/sitecustomize.py of docs/book/bring-your-subnet.md",
+    )
+}
+
 /// The hotkey in a wallet.
 pub(super) const HOTKEY_FILE: &str = "hotkeys/default";
 
