@@ -10,11 +10,13 @@
 //! 1. Both are state machines without clock, keys and network: they get a view of the chain as plain numbers and return
 //!    actions. A simulation and real processes execute the same actions.
 //! 2. A neuron is identified by its UID *and* the block of its registration. A new owner of a UID inherits nothing.
-//! 3. What differs from subnet to subnet is the [`task`]; [`tour`] is a built-in one. What differs from neuron to
-//!    neuron is its [`policy`].
+//! 3. What differs from subnet to subnet is the [`task`]; [`beliefs`] and [`tour`] are built in, and the [`registry`]
+//!    finds them by name. What differs from neuron to neuron is its [`policy`].
 
+pub mod beliefs;
 pub mod miner;
 pub mod policy;
+pub mod registry;
 pub mod task;
 pub mod tour;
 pub mod validator;

@@ -10,10 +10,13 @@
 //! | | `cabal:a,b` | asks nobody; gives all weight to its members |
 //! | | `self` | asks nobody; gives all weight to itself |
 //! | | `withhold:50` | gives half of its weight to the subnet's owner, whose incentive is withheld |
+//! | | `pays:8` | asks every eighth round as a paying customer |
 //! | miner | `two-opt` | answers with this method of its task |
 //! | | `drift:100=sweep` | changes to another method at a block; may be repeated |
 //! | | `slow:900` | takes 900 milliseconds per answer, which may be too late |
 //! | | `skips:4` | does not answer every fourth question |
+//! | | `price:0.002` | sells an answer for this much TAO instead of 0.001 |
+//! | | `customers:sweep` | answers paying customers with another method than validators |
 //! | trader | `whale:2000@100..200` | buys alpha for 2,000 TAO at block 100 and sells it at block 200 |
 //! | all | `offline:100..200` | does nothing from block 100 to block 199; always, if only `offline` is written |
 //!
@@ -59,6 +62,8 @@ pub struct Policy<K = Hotkey> {
     pub late: u64,
     /// The percentage of its weight that it gives to the subnet's owner.
     pub withheld: u8,
+    /// It asks as a paying customer in every round whose number is a multiple of this; 0 means never.
+    pub pays: u64,
     /// When it does nothing.
     pub offline: Option<Blocks>,
 }
@@ -82,7 +87,7 @@ pub enum Report<K = Hotkey> {
 
 impl<K> Default for Policy<K> {
     fn default() -> Policy<K> {
-        Policy { report: Report::Honest, lazy: 0, late: 0, withheld: 0, offline: None }
+        Policy { report: Report::Honest, lazy: 0, late: 0, withheld: 0, pays: 0, offline: None }
     }
 }
 
@@ -100,6 +105,11 @@ impl<K> Policy<K> {
     /// Whether the validator asks miners.
     pub fn asks(&self) -> bool {
         matches!(self.report, Report::Honest | Report::LastRound)
+    }
+
+    /// Whether it asks as a paying customer in this round. Rounds are counted from 1.
+    pub fn pays_in(&self, round: u64) -> bool {
+        self.pays > 0 && round.is_multiple_of(self.pays)
     }
 
     /// Whether it needs the weights of other validators.
@@ -123,8 +133,8 @@ impl<K> Policy<K> {
             }
             Report::Itself => Report::Itself,
         };
-        let Policy { lazy, late, withheld, offline, .. } = self;
-        Ok(Policy { report, lazy, late, withheld, offline })
+        let Policy { lazy, late, withheld, pays, offline, .. } = self;
+        Ok(Policy { report, lazy, late, withheld, pays, offline })
     }
 }
 
@@ -147,6 +157,10 @@ pub struct MinerPolicy {
     pub slow_ms: u64,
     /// It does not answer every question whose number is a multiple of this; 0 means that it answers all.
     pub skips: u64,
+    /// The price of an answer, if it is not the default one.
+    pub price: Option<Tao>,
+    /// Its method for paying customers, if it differs from the method for validators.
+    pub customers: Option<String>,
     /// When it does nothing.
     pub offline: Option<Blocks>,
 }
@@ -163,9 +177,15 @@ impl MinerPolicy {
         later.map_or(&self.method, |phase| &phase.method)
     }
 
+    /// The method for a paying customer at this height.
+    pub fn customers_at(&self, height: u64) -> &str {
+        self.customers.as_deref().unwrap_or_else(|| self.method_at(height))
+    }
+
     /// All its methods.
     pub fn methods(&self) -> impl Iterator<Item = &str> {
-        [self.method.as_str()].into_iter().chain(self.drift.iter().map(|phase| phase.method.as_str()))
+        let later = self.drift.iter().map(|phase| &phase.method);
+        [&self.method].into_iter().chain(later).chain(&self.customers).map(String::as_str)
     }
 
     /// Whether it answers a question within a timeout. Questions are counted from 1.
@@ -306,12 +326,13 @@ impl FromStr for Policy<String> {
 
     fn from_str(text: &str) -> Result<Policy<String>, PolicyError> {
         const KNOWN: &str = "honest, noisy, copier, cabal:NAME,NAME, self, lazy:TEMPOS, late:EPOCHS, \
-            withhold:PERCENT, offline:FROM..UNTIL";
+            withhold:PERCENT, pays:ROUNDS, offline:FROM..UNTIL";
         let (mut policy, mut report) = (Policy::default(), None);
         for part in parts(text) {
             match part.name {
                 "lazy" => part.set(&mut policy.lazy, part.number(), "lazy:3")?,
                 "late" => part.set(&mut policy.late, part.number(), "late:1")?,
+                "pays" => part.set(&mut policy.pays, part.number(), "pays:8")?,
                 "withhold" => {
                     let percent = part.number().filter(|percent| *percent <= 100);
                     part.set(&mut policy.withheld, percent, "withhold:50")?;
@@ -346,7 +367,12 @@ impl fmt::Display for Policy<String> {
                 f.write_str(name)?;
             }
         }
-        let numbers = [("lazy", self.lazy), ("late", self.late), ("withhold", self.withheld.into())];
+        let numbers = [
+            ("lazy", self.lazy),
+            ("late", self.late),
+            ("withhold", self.withheld.into()),
+            ("pays", self.pays),
+        ];
         write_parts(f, &numbers, &self.offline)
     }
 }
@@ -355,7 +381,8 @@ impl FromStr for MinerPolicy {
     type Err = PolicyError;
 
     fn from_str(text: &str) -> Result<MinerPolicy, PolicyError> {
-        const KNOWN: &str = "the name of a method, drift:BLOCK=METHOD, slow:MS, skips:N, offline:FROM..UNTIL";
+        const KNOWN: &str = "the name of a method, drift:BLOCK=METHOD, slow:MS, skips:N, price:TAO, \
+            customers:METHOD, offline:FROM..UNTIL";
         let mut policy = MinerPolicy::default();
         for part in parts(text) {
             match part.name {
@@ -368,6 +395,14 @@ impl FromStr for MinerPolicy {
                 "slow" => part.set(&mut policy.slow_ms, part.number(), "slow:900")?,
                 "skips" => part.set(&mut policy.skips, part.number(), "skips:4")?,
                 "offline" => part.set_offline(&mut policy.offline)?,
+                "price" => {
+                    let price = part.number().filter(|price: &Tao| !price.is_zero());
+                    part.set(&mut policy.price, price.map(Some), "price:0.002")?;
+                }
+                "customers" => {
+                    let method = part.value.filter(|method| is_method(method)).map(str::to_owned);
+                    part.set(&mut policy.customers, method.map(Some), "customers:sweep")?;
+                }
                 "honest" if part.value.is_none() => {}
                 method if part.value.is_none() && is_method(method) => {
                     part.set(&mut policy.method, Some(method.to_owned()), method)?;
@@ -401,6 +436,8 @@ impl fmt::Display for MinerPolicy {
         for Phase { from, method } in &self.drift {
             write!(f, "+drift:{from}={method}")?;
         }
+        self.price.iter().try_for_each(|price| write!(f, "+price:{price}"))?;
+        self.customers.iter().try_for_each(|method| write!(f, "+customers:{method}"))?;
         write_parts(f, &[("slow", self.slow_ms), ("skips", self.skips)], &self.offline)
     }
 }

@@ -130,6 +130,34 @@ pub trait Task {
 pub trait Miner<T: Task> {
     /// The miner's answer to `challenge`.
     fn forward(&mut self, challenge: &T::Challenge) -> T::Answer;
+
+    /// What the miner buys from other miners before it answers `challenge`.
+    fn orders(&self, _challenge: &T::Challenge) -> Vec<Order> {
+        Vec::new()
+    }
+
+    /// The answer of a miner that buys. `bought` has the JSON answer to each order, or `None` if no miner sold one.
+    fn forward_with(&mut self, challenge: &T::Challenge, _bought: &[Option<String>]) -> T::Answer {
+        self.forward(challenge)
+    }
+}
+
+/// A challenge for the best miners of a subnet, whose answers a customer pays for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Order {
+    /// The name of the subnet.
+    pub subnet: String,
+    /// The [`Task::NAME`].
+    pub task: &'static str,
+    /// The challenge as JSON.
+    pub challenge: String,
+}
+
+impl Order {
+    /// An order for a subnet that works on the task `T`.
+    pub fn new<T: Task>(subnet: &str, challenge: &T::Challenge) -> Order {
+        Order { subnet: subnet.to_owned(), task: T::NAME, challenge: T::write_challenge(challenge) }
+    }
 }
 
 /// Creates challenges and scores answers.
@@ -141,4 +169,22 @@ pub trait Validator<T: Task> {
     /// Scores the answers of a round: one verdict per answer, in the same order. `None` stands for a miner that sent no
     /// valid answer in time. An answer without a verdict counts as missing.
     fn score(&mut self, challenge: &T::Challenge, answers: &[Option<T::Answer>]) -> Vec<Verdict>;
+}
+
+/// A small random number generator that exists in many languages, so that challenges can be reproduced anywhere.
+pub(super) struct SplitMix64(pub(super) u64);
+
+impl SplitMix64 {
+    /// A number from 0 to `end` - 1.
+    pub(super) fn below(&mut self, end: usize) -> usize {
+        (self.next() % end.max(1) as u64) as usize
+    }
+
+    pub(super) fn next(&mut self) -> u64 {
+        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
+        let mut mixed = self.0;
+        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
+        mixed ^ (mixed >> 31)
+    }
 }

@@ -1,4 +1,4 @@
-//! The built-in task: a short round trip through all points.
+//! The task `tour`: a short round trip through all points.
 //!
 //! Rules:
 //! 1. A challenge has [`POINTS`] points with integer coordinates from 0 to 65,535, derived from a seed
@@ -31,7 +31,7 @@ pub use methods::Method;
 
 use serde_json::json;
 
-use super::task::{Malformed, Miner, Score, Task, Validator, Verdict};
+use super::task::{Malformed, Miner, Score, SplitMix64, Task, Validator, Verdict};
 
 /// The number of points of a validator's challenge. With 60 points one round shows clearly which method is better, and
 /// the best method answers within a few milliseconds.
@@ -150,19 +150,6 @@ impl Challenge {
             }
         }
         None
-    }
-}
-
-/// A small random number generator that exists in many languages, so that challenges can be reproduced anywhere.
-struct SplitMix64(u64);
-
-impl SplitMix64 {
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        mixed ^ (mixed >> 31)
     }
 }
 

@@ -240,7 +240,7 @@ where
         for (neuron, verdict) in miners.iter().zip(verdicts) {
             // If the UID has a new owner since the round began, the answer does not count.
             if self.view.registered_at(neuron.uid) == Some(neuron.registered_at) {
-                self.standings.record(neuron.uid, neuron.registered_at, verdict);
+                self.standings.record(neuron.uid, neuron.registered_at, verdict, self.policy.pays_in(number));
                 self.unreported = true;
             }
         }

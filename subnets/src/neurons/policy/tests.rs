@@ -71,7 +71,7 @@ fn weights(policy: &Policy) -> Vec<(Uid, u16)> {
     let mut standings = Standings::default();
     for (uid, scores) in [(2, [0, 200]), (3, [600, 0])] {
         for score in scores {
-            standings.record(uid, 0, Verdict::new(Score(score), ""));
+            standings.record(uid, 0, Verdict::new(Score(score), ""), false);
         }
     }
     policy.weights(&view, &standings)

@@ -17,6 +17,9 @@ const MEMORY: u64 = 8;
 ///
 /// Its score is the mean of the first [`MEMORY`] rounds. After that, each new score moves the average by one
 /// [`MEMORY`]th of the difference, so that an improvement counts within a few rounds and one missed round costs little.
+///
+/// Rounds in which the validator asks as a paying customer also have an average of their own, which limits the score.
+/// So a miner that gives customers worse answers loses more than these few rounds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Standing {
     /// The block in which the miner registered.
@@ -29,24 +32,42 @@ pub struct Standing {
     pub last: Verdict,
     /// The average, with 16 fraction bits, so that rounding down never stops it.
     average: u64,
+    paid_rounds: u64,
+    paid_average: u64,
 }
 
 impl Standing {
     fn new(registered_at: u64) -> Standing {
-        Standing { registered_at, rounds: 0, answered: 0, last: Verdict::missing(), average: 0 }
+        Standing {
+            registered_at,
+            rounds: 0,
+            answered: 0,
+            last: Verdict::missing(),
+            average: 0,
+            paid_rounds: 0,
+            paid_average: 0,
+        }
     }
 
     /// The average score.
     pub fn score(&self) -> Score {
-        Score(u16::try_from(self.average >> 16).unwrap_or(u16::MAX))
+        // Few paid rounds can be bad luck, so the limit has a margin that shrinks with their number.
+        let margin = self.average.checked_div(2 * self.paid_rounds.min(MEMORY)).unwrap_or(self.average);
+        Score(u16::try_from(self.average.min(self.paid_average + margin) >> 16).unwrap_or(u16::MAX))
     }
 
-    fn record(&mut self, verdict: Verdict) {
+    fn record(&mut self, verdict: Verdict, is_paid: bool) {
         let new = u64::from(verdict.score.0) << 16;
-        self.rounds += 1;
+        let add = |rounds: &mut u64, average: &mut u64| {
+            *rounds += 1;
+            let weight = MEMORY.min(*rounds);
+            *average = (*average * (weight - 1) + new) / weight;
+        };
+        add(&mut self.rounds, &mut self.average);
+        if is_paid {
+            add(&mut self.paid_rounds, &mut self.paid_average);
+        }
         self.answered += u64::from(verdict.score > Score::ZERO);
-        let weight = self.rounds.min(MEMORY);
-        self.average = (self.average * (weight - 1) + new) / weight;
         self.last = verdict;
     }
 }
@@ -77,8 +98,14 @@ impl Standings {
     }
 
     /// Adds the verdict of one round.
-    pub(in crate::neurons) fn record(&mut self, uid: Uid, registered_at: u64, verdict: Verdict) {
-        self.0.entry(uid).or_insert_with(|| Standing::new(registered_at)).record(verdict);
+    pub(in crate::neurons) fn record(
+        &mut self,
+        uid: Uid,
+        registered_at: u64,
+        verdict: Verdict,
+        is_paid: bool,
+    ) {
+        self.0.entry(uid).or_insert_with(|| Standing::new(registered_at)).record(verdict, is_paid);
     }
 }
 
@@ -155,7 +182,7 @@ mod tests {
     fn after(scores: &[u16]) -> u16 {
         let mut standing = Standing::new(0);
         for &score in scores {
-            standing.record(Verdict::new(Score(score), ""));
+            standing.record(Verdict::new(Score(score), ""), false);
         }
         standing.score().0
     }

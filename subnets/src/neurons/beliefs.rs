@@ -1,0 +1,270 @@
+//! The task of the subnets that learn from data: a miner answers each question with shares of belief.
+//!
+//! ```text
+//! ▶ [{"input":"off with her ___","options":["head","life","very"]}, ...]
+//! ◀ [{"head":97,"life":3}, ...]
+//! ```
+//!
+//! Rules:
+//! 1. The loss of a belief is its squared error (the Brier score): 0 if it is sure and right, 1 if it is empty, 2 if it
+//!    is sure and wrong. The expected loss is lowest for a miner that reports what it believes.
+//! 2. The *baseline* is the simplest method of a subnet. A miner scores by how much less it loses than the baseline
+//!    on the same questions. Other miners do not affect its score. The baseline scores 0, and so does a miner that
+//!    loses as much as silence would.
+//! 3. That difference is divided by twice the baseline's mean loss on the whole test set. A miner that knows everything
+//!    scores 0.5 on average, which leaves room for rounds in which the baseline does badly.
+//!
+//! [`subnets`] has the built-in subnets with their data, and `methods.rs` has their miners.
+
+mod methods;
+pub mod subnets;
+#[cfg(test)]
+mod tests;
+
+pub use methods::words;
+
+use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Number, json};
+
+use super::task::{Malformed, Miner, Score, SplitMix64, Task, Validator, Verdict};
+
+/// The sum of the shares of a belief.
+pub const WHOLE: u64 = 65_535;
+
+/// The most questions of a challenge. Five such rounds tell 96 % right answers from 98 %.
+pub const MAX_QUESTIONS: usize = 64;
+
+/// The most guesses that a belief keeps, so that a full answer fits into one HTTP body.
+const MAX_GUESSES: usize = 16;
+
+/// What [`Belief::product`] adds to every share, so that one expert cannot rule a guess out.
+const SMOOTHING: u64 = 64;
+
+/// The mark of a missing word.
+pub const GAP: &str = "___";
+
+/// One question.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Question {
+    /// A text, or one hex digit for each measurement.
+    pub input: String,
+    /// The possible answers; empty if any text is possible.
+    #[serde(default)]
+    pub options: Vec<String>,
+}
+
+impl Question {
+    /// The question for one of `count` subnets, if the input has a part for each of them, separated by spaces.
+    pub fn part(&self, index: usize, count: usize) -> Question {
+        let input = self.input.splitn(count, ' ').nth(index).unwrap_or_default().to_owned();
+        Question { input, options: self.options.clone() }
+    }
+}
+
+/// Guesses with shares that sum to [`WHOLE`]. A belief without guesses means "no answer".
+///
+/// In JSON it is an object of numbers that are not negative. Only their proportions count.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "BTreeMap<String, Number>")]
+pub struct Belief(BTreeMap<String, u64>);
+
+impl Belief {
+    /// Shares in proportion to the weights. The weights of equal guesses are added.
+    pub fn new<'g>(weights: impl IntoIterator<Item = (&'g str, u64)>) -> Belief {
+        let mut sums = BTreeMap::<&str, u128>::new();
+        for (guess, weight) in weights.into_iter().filter(|(_, weight)| *weight > 0) {
+            *sums.entry(guess).or_default() += u128::from(weight);
+        }
+        Belief::normalized(sums.into_iter().collect())
+    }
+
+    fn normalized(mut weights: Vec<(&str, u128)>) -> Belief {
+        weights.sort_by_key(|(_, weight)| Reverse(*weight));
+        weights.truncate(MAX_GUESSES);
+        let mut total: u128 = weights.iter().map(|(_, weight)| weight).sum();
+        let (mut shares, mut left) = (BTreeMap::new(), WHOLE);
+        // The largest weight comes last, and gets what rounding has left.
+        for (guess, weight) in weights.into_iter().rev() {
+            let share = (weight * u128::from(left) / total) as u64;
+            (total, left) = (total - weight, left - share);
+            if share > 0 {
+                shares.insert(guess.to_owned(), share);
+            }
+        }
+        Belief(shares)
+    }
+
+    /// The belief that is sure of one guess.
+    pub fn sure(guess: &str) -> Belief {
+        Belief::new([(guess, 1)])
+    }
+
+    /// The guesses with their shares, in alphabetical order.
+    pub fn shares(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.0.iter().map(|(guess, share)| (guess.as_str(), *share))
+    }
+
+    /// The share of a guess, from 0 to [`WHOLE`].
+    pub fn share(&self, guess: &str) -> u64 {
+        self.0.get(guess).copied().unwrap_or_default()
+    }
+
+    /// The guess with the largest share.
+    pub fn best(&self) -> Option<&str> {
+        self.shares().max_by_key(|(_, share)| *share).map(|(guess, _)| guess)
+    }
+
+    /// The squared error, from 0 to twice [`WHOLE`].
+    pub fn loss(&self, truth: &str) -> u64 {
+        let wrong = self.shares().filter(|(guess, _)| *guess != truth).map(|(_, share)| share.pow(2));
+        (wrong.sum::<u64>() + (WHOLE - self.share(truth)).pow(2)) / WHOLE
+    }
+
+    /// The weighted mean, for experts that saw the same input.
+    pub fn mean<'b>(beliefs: impl IntoIterator<Item = (&'b Belief, u32)>) -> Belief {
+        Belief::new(beliefs.into_iter().flat_map(|(belief, weight)| {
+            belief.shares().map(move |(guess, share)| (guess, share * u64::from(weight)))
+        }))
+    }
+
+    /// The product of the shares, for experts that saw different inputs, such as a picture and a sound of one digit.
+    pub fn product(&self, other: &Belief) -> Belief {
+        let guesses = self.0.keys().chain(other.0.keys().filter(|guess| !self.0.contains_key(*guess)));
+        let weight = |guess: &str| (self.share(guess) + SMOOTHING) * (other.share(guess) + SMOOTHING);
+        Belief::new(guesses.map(|guess| (guess.as_str(), weight(guess))))
+    }
+}
+
+impl TryFrom<BTreeMap<String, Number>> for Belief {
+    type Error = Malformed;
+
+    fn try_from(numbers: BTreeMap<String, Number>) -> Result<Belief, Malformed> {
+        let weights: Option<Vec<_>> =
+            numbers.iter().map(|(guess, number)| Some((guess.as_str(), billionths(number)?))).collect();
+        weights.map(Belief::new).ok_or(Malformed("shares from 0 to 10^10"))
+    }
+}
+
+/// A JSON number such as `97`, `0.97` or `1e-7` in billionths, rounded down; `None` if it is negative or too large.
+fn billionths(number: &Number) -> Option<u64> {
+    let text = number.to_string();
+    let (mantissa, exponent) = text.split_once('e').unwrap_or((&text, "0"));
+    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let digits: u64 = [whole, fraction].concat().parse().ok()?;
+    let exponent = exponent.parse::<i32>().ok()? + 9 - fraction.len() as i32;
+    let power = 10_u64.checked_pow(exponent.unsigned_abs());
+    if exponent < 0 { Some(power.map_or(0, |power| digits / power)) } else { digits.checked_mul(power?) }
+}
+
+/// This task. An answer has one belief for each question; missing ones count as empty.
+#[derive(Clone, Copy, Debug)]
+pub struct Beliefs;
+
+impl Task for Beliefs {
+    type Challenge = Vec<Question>;
+    type Answer = Vec<Belief>;
+    const NAME: &'static str = "beliefs";
+
+    fn write_challenge(questions: &Vec<Question>) -> String {
+        json!(questions).to_string()
+    }
+
+    fn read_challenge(json: &str) -> Result<Vec<Question>, Malformed> {
+        let questions = serde_json::from_str(json).ok().filter(|all: &Vec<_>| all.len() <= MAX_QUESTIONS);
+        questions.ok_or(Malformed(r#"a JSON array of at most 64 questions {"input":"...","options":[...]}"#))
+    }
+
+    fn write_answer(beliefs: &Vec<Belief>) -> String {
+        json!(beliefs).to_string()
+    }
+
+    fn read_answer(json: &str) -> Result<Vec<Belief>, Malformed> {
+        let beliefs = serde_json::from_str(json).ok().filter(|all: &Vec<_>| all.len() <= MAX_QUESTIONS);
+        beliefs.ok_or(Malformed(r#"a JSON array of at most 64 beliefs such as {"head":97,"life":3}"#))
+    }
+}
+
+/// A miner that answers each question by itself. Copies share what it has learned.
+#[derive(Clone)]
+struct Model(Arc<dyn Fn(&Question) -> Belief + Send + Sync>);
+
+impl Model {
+    fn new(answer: impl Fn(&Question) -> Belief + Send + Sync + 'static) -> Model {
+        Model(Arc::new(answer))
+    }
+
+    fn answer(&self, question: &Question) -> Belief {
+        self.0(question)
+    }
+}
+
+impl Miner<Beliefs> for Model {
+    fn forward(&mut self, questions: &Vec<Question>) -> Vec<Belief> {
+        questions.iter().map(|question| self.answer(question)).collect()
+    }
+}
+
+/// A question with its right answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(missing_docs)]
+pub struct Example {
+    pub question: Question,
+    pub truth: String,
+}
+
+/// The honest validator of this task.
+#[derive(Clone)]
+struct Judge {
+    /// Each example with the loss of the baseline; never empty.
+    test_set: Arc<[(Example, u64)]>,
+    /// The baseline's mean loss on the test set; at least 1.
+    mean_loss: u64,
+    /// The positions of the open round's questions in the test set.
+    asked: Vec<usize>,
+}
+
+impl Judge {
+    fn new(test_set: Vec<Example>, baseline: &Model, questions: usize) -> Result<Judge, Malformed> {
+        let with_loss = |example: Example| {
+            let loss = baseline.answer(&example.question).loss(&example.truth);
+            (example, loss)
+        };
+        let test_set: Arc<[_]> = test_set.into_iter().map(with_loss).collect();
+        let total: u64 = test_set.iter().map(|(_, loss)| loss).sum();
+        let mean_loss = total.checked_div(test_set.len() as u64).ok_or(Malformed("at least one question"))?;
+        Ok(Judge { test_set, mean_loss: mean_loss.max(1), asked: vec![0; questions] })
+    }
+
+    fn verdict(&self, beliefs: &[Belief]) -> Verdict {
+        let (mut loss, mut baseline, mut right) = (0, 0, 0);
+        for (index, at) in self.asked.iter().enumerate() {
+            let (Example { truth, .. }, baseline_loss) = &self.test_set[*at];
+            let belief = beliefs.get(index);
+            loss += belief.map_or(WHOLE, |belief| belief.loss(truth));
+            right += usize::from(belief.and_then(Belief::best) == Some(truth));
+            baseline += baseline_loss;
+        }
+        let count = self.asked.len() as u64;
+        let score = baseline.min(count * WHOLE).saturating_sub(loss) * WHOLE / (2 * count * self.mean_loss);
+        let mean = |sum: u64| format!("{}.{:03}", sum / count / WHOLE, sum / count % WHOLE * 1_000 / WHOLE);
+        let why = format!("{right} of {count} right, loss {}, baseline {}", mean(loss), mean(baseline));
+        Verdict::new(Score(u16::try_from(score).unwrap_or(u16::MAX)), why)
+    }
+}
+
+impl Validator<Beliefs> for Judge {
+    fn forward(&mut self, seed: u64) -> Vec<Question> {
+        let mut numbers = SplitMix64(seed);
+        self.asked.fill_with(|| numbers.below(self.test_set.len()));
+        self.asked.iter().map(|at| self.test_set[*at].0.question.clone()).collect()
+    }
+
+    fn score(&mut self, _: &Vec<Question>, answers: &[Option<Vec<Belief>>]) -> Vec<Verdict> {
+        answers
+            .iter()
+            .map(|one| one.as_ref().map_or_else(Verdict::missing, |all| self.verdict(all)))
+            .collect()
+    }
+}

@@ -1,0 +1,235 @@
+//! The registry of tasks, for the simulator and for real processes: judges and methods by name.
+//!
+//! Rules:
+//! 1. A [`TaskRegistry`] belongs to one [`Task`]. It has a judge, which every validator copies, and methods by name,
+//!    which every miner that uses them copies. A copy keeps its own state between questions.
+//! 2. Challenges and answers travel as the JSON that real processes exchange, so that a test covers their encoding. An
+//!    answer that cannot be read counts as missing.
+//! 3. Everything can be copied, because a checkpoint includes the participants. Random choices need a seed of the
+//!    author.
+//! 4. The name of a subnet chooses its built-in task ([`AnyTask::of_subnet`]).
+
+use std::{collections::BTreeMap, marker::PhantomData};
+
+use super::beliefs::subnets::{BuiltIn, custom};
+use super::task::{Malformed, Miner, Order, Task, Validator, Verdict};
+use super::tour::{Judge, Method, Tour};
+
+/// Any task, in the form in which challenges and answers travel.
+#[derive(Clone, Copy, Debug)]
+pub struct Json;
+
+impl Task for Json {
+    type Challenge = String;
+    type Answer = String;
+    const NAME: &'static str = "json";
+
+    fn write_challenge(challenge: &String) -> String {
+        challenge.clone()
+    }
+
+    fn read_challenge(json: &str) -> Result<String, Malformed> {
+        Ok(json.to_owned())
+    }
+
+    fn write_answer(answer: &String) -> String {
+        answer.clone()
+    }
+
+    fn read_answer(json: &str) -> Result<String, Malformed> {
+        Ok(json.to_owned())
+    }
+}
+
+/// A judge of any task.
+pub trait AnyJudge: Validator<Json> + Send {
+    /// A copy with the same state.
+    fn copy(&self) -> Box<dyn AnyJudge>;
+}
+
+/// A miner of any task.
+pub trait AnyMiner: Send {
+    /// [`Miner::orders`] for a challenge in JSON.
+    fn orders(&self, challenge: &str) -> Result<Vec<Order>, Malformed>;
+    /// [`Miner::forward_with`] for a challenge in JSON.
+    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, Malformed>;
+    /// A copy with the same state.
+    fn copy(&self) -> Box<dyn AnyMiner>;
+}
+
+/// A judge or a miner of the task `T`, which reads and writes the JSON of that task.
+struct Typed<T, W>(W, PhantomData<fn() -> T>);
+
+impl<T: Task, V: Validator<T>> Validator<Json> for Typed<T, V> {
+    fn forward(&mut self, seed: u64) -> String {
+        T::write_challenge(&self.0.forward(seed))
+    }
+
+    fn score(&mut self, challenge: &String, answers: &[Option<String>]) -> Vec<Verdict> {
+        // A task can read what it has written.
+        let Ok(challenge) = T::read_challenge(challenge) else { return Vec::new() };
+        let read = |answer: &Option<String>| match answer.as_deref().map(T::read_answer).transpose() {
+            Ok(answer) => (answer, None),
+            Err(error) => (None, Some(error)),
+        };
+        let (answers, errors): (Vec<_>, Vec<_>) = answers.iter().map(read).unzip();
+        let explained = |(verdict, error): (Verdict, Option<Malformed>)| match error {
+            Some(error) => Verdict::new(verdict.score, format!("invalid answer: {error}")),
+            None => verdict,
+        };
+        self.0.score(&challenge, &answers).into_iter().zip(errors).map(explained).collect()
+    }
+}
+
+impl<T: Task + 'static, V: Validator<T> + Clone + Send + 'static> AnyJudge for Typed<T, V> {
+    fn copy(&self) -> Box<dyn AnyJudge> {
+        Box::new(Typed::<T, V>(self.0.clone(), PhantomData))
+    }
+}
+
+impl<T: Task + 'static, M: Miner<T> + Clone + Send + 'static> AnyMiner for Typed<T, M> {
+    fn orders(&self, challenge: &str) -> Result<Vec<Order>, Malformed> {
+        Ok(self.0.orders(&T::read_challenge(challenge)?))
+    }
+
+    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, Malformed> {
+        Ok(T::write_answer(&self.0.forward_with(&T::read_challenge(challenge)?, bought)))
+    }
+
+    fn copy(&self) -> Box<dyn AnyMiner> {
+        Box::new(Typed::<T, M>(self.0.clone(), PhantomData))
+    }
+}
+
+impl Validator<Json> for Box<dyn AnyJudge> {
+    fn forward(&mut self, seed: u64) -> String {
+        (**self).forward(seed)
+    }
+
+    fn score(&mut self, challenge: &String, answers: &[Option<String>]) -> Vec<Verdict> {
+        (**self).score(challenge, answers)
+    }
+}
+
+impl Clone for Box<dyn AnyJudge> {
+    fn clone(&self) -> Self {
+        (**self).copy()
+    }
+}
+
+impl Clone for Box<dyn AnyMiner> {
+    fn clone(&self) -> Self {
+        (**self).copy()
+    }
+}
+
+/// The judge of a task, and the methods by which miners work on it.
+///
+/// ```
+/// use taonet_subnets::neurons::registry::TaskRegistry;
+/// use taonet_subnets::neurons::tour::{Judge, Method, Tour};
+///
+/// let tour = TaskRegistry::<Tour>::new(Judge).method("quick", Method::Greedy).method("good", Method::OrOpt);
+/// ```
+pub struct TaskRegistry<T>(AnyTask, PhantomData<fn() -> T>);
+
+/// A [`TaskRegistry`] of any task.
+#[derive(Clone)]
+pub struct AnyTask {
+    name: &'static str,
+    judge: Box<dyn AnyJudge>,
+    judges: BTreeMap<String, Box<dyn AnyJudge>>,
+    methods: BTreeMap<String, Box<dyn AnyMiner>>,
+    default_method: String,
+}
+
+impl<T: Task + 'static> TaskRegistry<T> {
+    /// A task with this judge.
+    pub fn new<V: Validator<T> + Clone + Send + 'static>(judge: V) -> TaskRegistry<T> {
+        let judge = Box::new(Typed::<T, V>(judge, PhantomData));
+        let (judges, methods) = (BTreeMap::new(), BTreeMap::new());
+        TaskRegistry(
+            AnyTask { name: T::NAME, judge, judges, methods, default_method: String::new() },
+            PhantomData,
+        )
+    }
+
+    /// Adds a method for miners. The first one is the default.
+    pub fn method<M: Miner<T> + Clone + Send + 'static>(mut self, name: &str, miner: M) -> TaskRegistry<T> {
+        if self.0.methods.is_empty() {
+            name.clone_into(&mut self.0.default_method);
+        }
+        self.0.methods.insert(name.to_owned(), Box::new(Typed::<T, M>(miner, PhantomData)));
+        self
+    }
+
+    /// Gives the validator with this name its own judge.
+    pub fn judge_of<V: Validator<T> + Clone + Send + 'static>(
+        mut self,
+        name: &str,
+        judge: V,
+    ) -> TaskRegistry<T> {
+        self.0.judges.insert(name.to_owned(), Box::new(Typed::<T, V>(judge, PhantomData)));
+        self
+    }
+}
+
+impl<T> From<TaskRegistry<T>> for AnyTask {
+    fn from(registry: TaskRegistry<T>) -> AnyTask {
+        registry.0
+    }
+}
+
+impl AnyTask {
+    /// The task of the subnet with this name: a [`BuiltIn`] one, or else `tour`. `questions` replaces the test set of a
+    /// built-in subnet, and makes any other subnet ask for [beliefs](super::beliefs) about these questions.
+    ///
+    /// # Errors
+    /// The questions are invalid.
+    pub fn of_subnet(name: &str, questions: Option<&str>) -> Result<AnyTask, Malformed> {
+        match BuiltIn::named(name) {
+            Some(subnet) => subnet.task(questions),
+            None => questions.map_or_else(|| Ok(AnyTask::tour()), custom),
+        }
+    }
+
+    /// The default method and all methods of the subnet with this name. Unlike [`AnyTask::of_subnet`], this trains no
+    /// model.
+    pub fn methods_of(name: &str) -> (&'static str, Vec<&'static str>) {
+        match BuiltIn::named(name) {
+            Some(subnet) => (subnet.methods[2], subnet.methods.into()),
+            None => (Method::TwoOpt.name(), Method::ALL.map(Method::name).into()),
+        }
+    }
+
+    /// The task `tour`, with its judge and its five methods.
+    pub fn tour() -> AnyTask {
+        let tour = TaskRegistry::<Tour>::new(Judge).method(Method::TwoOpt.name(), Method::TwoOpt);
+        Method::ALL.into_iter().fold(tour, |tour, method| tour.method(method.name(), method)).into()
+    }
+
+    /// The judge for a validator.
+    pub fn judge(&self, validator: &str) -> Box<dyn AnyJudge> {
+        self.judges.get(validator).unwrap_or(&self.judge).clone()
+    }
+
+    /// A miner that works by a method; an empty name stands for the default one.
+    pub fn miner(&self, method: &str) -> Option<Box<dyn AnyMiner>> {
+        self.methods.get(if method.is_empty() { self.default_method() } else { method }).cloned()
+    }
+
+    /// The [`Task::NAME`].
+    pub fn name(&self) -> &'static str {
+        self.name
+    }
+
+    /// The names of the methods, in alphabetical order.
+    pub fn methods(&self) -> impl Iterator<Item = &str> {
+        self.methods.keys().map(String::as_str)
+    }
+
+    /// The method of a miner that names none.
+    pub fn default_method(&self) -> &str {
+        &self.default_method
+    }
+}
