@@ -1,6 +1,6 @@
 # taonet: the two main commands.
 #
-#   make up     install what is missing, build, and start a network with a subnet, miners and validators
+#   make up     install what is missing, build, and start a network with subnets, miners and validators
 #   make test   the whole test suite, from a fresh clone
 #
 # make test-sdk runs miners, validators and tools that use the official SDK; it needs Python and the internet.
@@ -62,7 +62,7 @@ FLOOD ?= 100000
 
 load: build
 	@set -e; export TAONET_HOME=$(LOAD_HOME); taonet=$(TARGET)/release/taonet; \
-	$$taonet up -d >/dev/null; trap '$$taonet down >/dev/null' EXIT; \
+	$$taonet up -d --subnets tour >/dev/null; trap '$$taonet down >/dev/null' EXIT; \
 	$$taonet load $(ARGS); $$taonet load --flood $(FLOOD)
 
 # Runs the fuzz tests with new seeds, from SEED on, and TIMES times as many cases as `make test`.

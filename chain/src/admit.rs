@@ -26,7 +26,7 @@ use crate::{
     error::{CallError, Code, errors},
     event::Event,
     ledger::{
-        accounts, authorities, blocks, issuance, locks,
+        accounts, authorities, blocks, locks,
         params::{self, Limits, Settings},
         pools::{self, Position},
         stakes, subnets, swaps,
@@ -282,13 +282,13 @@ pub(crate) fn pay(
     let balance = accounts::balance(state, &body.signer);
     let error = InvalidTransaction::CannotPayFee { needed, balance };
     if accounts::withdraw(state, &body.signer, needed).is_ok() {
-        give(state, author(block), needed);
+        accounts::pay_fee(state, block.author, needed);
         return Ok((needed, None));
     }
     let due = alpha_due(state, block.number, body, needed.saturating_sub(body.tip));
     let (position, alpha) = due.ok_or(error)?;
     accounts::withdraw(state, &body.signer, body.tip).map_err(|_| error)?;
-    give(state, author(block), body.tip);
+    accounts::pay_fee(state, block.author, body.tip);
     let tao = pools::sell_stake_for(state, block, position, alpha, author(block)).map_err(|_| error)?;
     let Position { coldkey: who, netuid, .. } = position;
     let paid = tao.saturating_add(body.tip);
@@ -306,13 +306,6 @@ pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries
 
 fn author(block: &BlockContext) -> AccountId {
     block.author.unwrap_or(accounts::BURN_ACCOUNT)
-}
-
-/// Gives a fee to the author. A fee too small to open the author's account is destroyed.
-fn give(state: &mut Overlay<'_>, author: AccountId, fee: Tao) {
-    if accounts::deposit(state, &author, fee).is_err() {
-        issuance::destroy(state, fee);
-    }
 }
 
 /// The stake that pays a fee of `needed`, and the alpha that is sold for it; `None` if no stake can pay.

@@ -9,7 +9,7 @@
 
 use crate::{
     authority::{Authority, ConsensusMode},
-    crypto::{AccountId, Hash},
+    crypto::{AccountId, Hash, Signature},
     params::{ParamId, ROOT},
 };
 use borsh::{BorshDeserialize, BorshSerialize, de::EnumExt};
@@ -263,6 +263,15 @@ calls! {
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
         costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 }, Free;
 
+    // Payment channels; this network's own.
+
+    /// Collects what a payer owes the signer, a miner's hotkey, and buys alpha with it up to a limit price. The fee is
+    /// taken from the collected amount.
+    130 collect_payment CollectPayment { payer: AccountId, netuid: u16, voucher: Box<Voucher>, limit: u64 }
+        costs COLLECT_COST, Free;
+    /// Starts the notice period of the signer's channel to a miner; after that period, returns the channel's TAO.
+    131 close_channel CloseChannel { payee: AccountId, netuid: u16 } costs 300;
+
     // Authorities; this network's own.
 
     /// Makes a hotkey a candidate in the elections of authorities; signed by it or its coldkey. Its node must run
@@ -288,6 +297,9 @@ calls! {
     /// Sets the owner of a subnet or of root.
     154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, Development;
 }
+
+/// The cost of collecting a payment: a signature check and a trade.
+pub(crate) const COLLECT_COST: u64 = 500;
 
 /// The additional cost of a change of root stake, which moves a watermark on every subnet.
 const fn on_root(netuid: u16) -> u64 {
@@ -400,6 +412,19 @@ pub struct Reveal {
     pub values: Vec<u16>,
     pub salt: Vec<u16>,
     pub version_key: u64,
+}
+
+/// A payer's signed promise to pay a miner from their [channel](crate::ledger::channels).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+pub struct Voucher {
+    /// The branch of the network. Miners and customers check it; the ledger does not know its branch.
+    pub branch: u32,
+    /// The price of this question and of all earlier ones.
+    pub total: Tao,
+    /// The hash of the request that it pays for.
+    pub question: Hash,
+    /// Covers the genesis hash, the channel, and the fields above.
+    pub signature: Signature,
 }
 
 /// The address of an axon.

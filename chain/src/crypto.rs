@@ -54,6 +54,14 @@ impl Domain {
     pub const MESSAGE: Domain = Domain(b"taonet.message..................");
     /// The key of bytes that are sealed to a beacon round.
     pub const SEAL: Domain = Domain(b"taonet.seal.....................");
+    /// A payment channel; its hash is its account.
+    pub const CHANNEL: Domain = Domain(b"taonet.channel..................");
+    /// The total that a payer owes a miner.
+    pub const VOUCHER: Domain = Domain(b"taonet.voucher..................");
+    /// A request that a customer pays for.
+    pub const QUESTION: Domain = Domain(b"taonet.question.................");
+    /// A miner's reply to such a request.
+    pub const ANSWER: Domain = Domain(b"taonet.answer...................");
     /// Seeds that built-in roles and the beacon derive from public data.
     pub const SEED: Domain = Domain(b"taonet.seed.....................");
 }
@@ -124,6 +132,19 @@ pub struct Signature(pub [u8; 64]);
 impl fmt::Debug for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}..", hex::encode(&self.0[..4]))
+    }
+}
+
+impl Serialize for Signature {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&hex::encode(self.0))
+    }
+}
+
+impl<'de> Deserialize<'de> for Signature {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Signature, D::Error> {
+        let bytes = hex::FromHex::from_hex(<String as Deserialize>::deserialize(deserializer)?);
+        bytes.map(Signature).map_err(|_| de::Error::custom("invalid signature: write 128 hex digits"))
     }
 }
 

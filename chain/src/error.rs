@@ -434,6 +434,16 @@ call_errors! {
         "Start one with `taonet up`, or make the call as the account that it is about.";
     921 SupplyExhausted LimitExceeded "Less TAO than that is left to be minted."
         "Ask for less: there are never more than 21,000,000 TAO.";
+
+    // Payment channels; this network's own.
+    930 NothingToCollect InsufficientBalance "The channel owes or holds no more than the fee of collecting."
+        "Collect a voucher with a higher total; `taonet channel show` shows what was collected.";
+    931 InvalidVoucher NotAuthorized "The payer did not sign this voucher for this channel."
+        "Collect it unchanged, with the hotkey and on the subnet for which it was signed.";
+    932 ChannelEmpty NotFound "The channel holds no TAO."
+        "Check the payer, the miner's hotkey and the subnet with `taonet channel show`.";
+    933 NoticePeriodNotOver TooEarly "The miner still has time to collect from this channel."
+        "Close it again from the block that `taonet channel show` names.";
 }
 
 impl CallError {

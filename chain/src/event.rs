@@ -200,6 +200,14 @@ pub enum Event {
     /// A hotkey published a commitment.
     Commitment { netuid: u16, who: AccountId } = 128,
 
+    /// A miner collected `amount` from a payment channel. What the fee left of it bought `alpha`.
+    PaymentCollected { netuid: u16, payer: AccountId, payee: AccountId, amount: Tao, fee: Tao, alpha: Alpha } =
+        135,
+    /// The notice period of a payment channel began. The payer can withdraw from block `closes_at` on.
+    ChannelClosing { netuid: u16, payer: AccountId, payee: AccountId, closes_at: u64 } = 136,
+    /// The payer withdrew the rest of a payment channel.
+    ChannelClosed { netuid: u16, payer: AccountId, payee: AccountId, refund: Tao } = 137,
+
     /// A hotkey became a candidate for authority, with this stake on root.
     CandidateJoined { hotkey: AccountId, stake: Tao } = 140,
     /// A hotkey is no longer a candidate.

@@ -8,6 +8,8 @@
 //! 3. Where the subnet uses commit-reveal, weights are sealed to the height of the epoch that should open them. If the
 //!    tempo changes in between, they are opened earlier or later, but never before that height.
 
+pub mod payments;
+
 use crate::{
     beacon::seal,
     call::{AxonInfo, Call},
@@ -21,7 +23,10 @@ use crate::{
     query,
     state::StateRead,
 };
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::{
+    cmp::Reverse,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+};
 use taonet_subnets::{
     neurons::{Caller, MinerView, Neuron as NeuronView, PublishedWeights, Uid, ValidatorView},
     yuma::submission::WeightsPayload,
@@ -36,6 +41,8 @@ pub struct Subnet {
     pub tempo: u64,
     /// The height of the next epoch; the largest number if none is due.
     pub next_epoch: u64,
+    /// RAO per whole alpha.
+    pub alpha_price: u64,
     /// The hotkey of the owner.
     pub owner: Option<AccountId>,
     /// By ascending UID.
@@ -43,7 +50,7 @@ pub struct Subnet {
 }
 
 /// A neuron as a role sees it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Neuron {
     /// Its number.
     pub uid: Uid,
@@ -55,6 +62,8 @@ pub struct Neuron {
     pub registered_at: u64,
     /// The last block in which it set weights or registered; 0 for never.
     pub last_update: u64,
+    /// Its share of the miners' pay in the last epoch, in 65,535ths.
+    pub incentive: u16,
     /// The address of its axon.
     pub axon: Option<SocketAddr>,
 }
@@ -83,12 +92,14 @@ impl Subnet {
             permit: vectors.permits.get(at(uid)).copied().unwrap_or_default(),
             registered_at: neuron.registered_at,
             last_update: vectors.last_update.get(at(uid)).copied().unwrap_or_default(),
+            incentive: vectors.incentive.get(at(uid)).copied().unwrap_or_default(),
             axon: neurons::axon(state, netuid, &neuron.hotkey).and_then(|axon| address(&axon.info)),
         });
         Some(Subnet {
             height,
             tempo: clock.tempo.into(),
             next_epoch: clock.next_block.unwrap_or(u64::MAX),
+            alpha_price: query::Price::from(subnets::state_of(state, netuid)?.pool.price()).rao,
             owner: fixed.owner_hotkey,
             neurons: all.collect(),
         })
@@ -97,6 +108,16 @@ impl Subnet {
     /// The neuron with this hotkey.
     pub fn neuron(&self, hotkey: &AccountId) -> Option<&Neuron> {
         self.neurons.iter().find(|neuron| neuron.hotkey == *hotkey)
+    }
+
+    /// The miners that a customer asks, by descending incentive. A `buyer` that is a miner itself asks only others, and
+    /// only those that earn.
+    pub fn sellers(&self, buyer: Option<AccountId>) -> Vec<&Neuron> {
+        let suits = |miner: &&Neuron| buyer.is_none_or(|buyer| miner.hotkey != buyer && miner.incentive > 0);
+        let mut miners: Vec<&Neuron> =
+            self.neurons.iter().filter(|one| one.axon.is_some()).filter(suits).collect();
+        miners.sort_by_key(|miner| Reverse(miner.incentive));
+        miners
     }
 
     /// The view of the validator with this hotkey. `block` is the hash of the block; `others` are the weights of other

@@ -27,7 +27,9 @@ use crate::{
 };
 use access::Connection;
 use std::fmt;
-use taonet_chain::{AccountId, Code, CommittedBlock, Event, Hash, Keypair, Receipt, Transaction};
+use taonet_chain::{
+    AccountId, Code, CommittedBlock, Event, Hash, Keypair, Receipt, Transaction, ledger::channels::Channel,
+};
 use taonet_p2p::NodeFaults;
 use tonic::Streaming;
 
@@ -125,6 +127,13 @@ requests! {
         });
     /// The locks of a subnet, and the conviction that they give.
     locks(netuid: u16) -> proto::Locks = chain.get_locks(proto::GetLocksRequest { netuid: netuid.into() });
+    /// A payment channel.
+    channel(channel: &Channel) -> proto::Channel
+        = chain.get_channel(proto::GetChannelRequest {
+            payer: channel.payer.to_string(),
+            payee: channel.payee.to_string(),
+            netuid: channel.netuid.into(),
+        });
     /// The parameters of a subnet, or of the whole network.
     parameters(netuid: Option<u16>) -> proto::Parameters
         = chain.list_parameters(proto::ListParametersRequest { netuid: netuid.map(u32::from) });

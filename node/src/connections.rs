@@ -10,17 +10,24 @@
 //! 5. The bytes of an answer count until the last of them has been sent.
 
 use axum::body::Bytes;
+use hyper::Uri;
 use std::{
     collections::{BTreeMap, BTreeSet},
+    io,
     net::{IpAddr, Ipv6Addr},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 use tokio::{
+    io::{AsyncRead, AsyncWrite},
     net::{TcpListener, TcpStream},
     sync::{Notify, watch},
     task::JoinSet,
     time::{Instant, sleep, sleep_until, timeout},
+};
+use tokio_rustls::{
+    TlsConnector,
+    rustls::{ClientConfig, RootCertStore, pki_types::ServerName},
 };
 
 /// The pause after the system refused a connection, for example because too many files are open.
@@ -59,6 +66,24 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send + 'static>(
             }
         }
     }
+}
+
+/// A plain or an encrypted connection to a server.
+pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
+
+/// Connects to the server of a URL. With TLS, the server needs a certificate of a public authority.
+pub(crate) async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Stream>> {
+    let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
+    let plain = TcpStream::connect((host, url.port_u16().unwrap_or(if with_tls { 443 } else { 80 }))).await?;
+    if !with_tls {
+        return Ok(Box::new(plain));
+    }
+    let roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
+    let config = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+    let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
+    Ok(Box::new(TlsConnector::from(Arc::new(config)).connect(name, plain).await?))
 }
 
 /// The limits of a server. Loopback addresses are exempt from those per address.

@@ -158,7 +158,10 @@ fn start_networks(count: usize) -> Outcome<(Live, Starts)> {
 impl Live {
     fn up() -> Outcome<(Live, f64)> {
         let home = TempDir::new()?;
-        let output = taonet(&home).args(["up", "-d", "--json"]).stderr(Stdio::inherit()).output()?;
+        let output = taonet(&home)
+            .args(["up", "-d", "--json", "--subnets", "tour"])
+            .stderr(Stdio::inherit())
+            .output()?;
         if !output.status.success() {
             return Err("taonet up failed".into());
         }

@@ -1,7 +1,7 @@
 //! The table of contents of the chain: the function of each call.
 
 use super::{
-    count_entries, create, dissolve, governance, keys, locking, owner,
+    channels, count_entries, create, dissolve, governance, keys, locking, owner,
     prelude::*,
     register, serve,
     stake::{self, Limit},
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     call::{BatchMode, Inner},
-    ledger::{epochs::Mechanism, neurons::Certificate},
+    ledger::{channels::Channel, epochs::Mechanism, neurons::Certificate},
 };
 use taonet_subnets::fixed::I96F32;
 
@@ -266,6 +266,14 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         Call::SetRejectLockedAlpha { enabled } => locking::set_reject_locked_alpha(state, origin, *enabled),
         Call::ClaimRoot { subnets } => locking::claim_root(state, origin, subnets),
         Call::SetRootClaimType { claim_type } => locking::set_root_claim_type(state, origin, claim_type),
+
+        Call::CollectPayment { payer, netuid, voucher, limit } => {
+            let channel = Channel { payer: *payer, payee: *origin, netuid: *netuid };
+            channels::collect(state, block, channel, voucher, *limit)
+        }
+        Call::CloseChannel { payee, netuid } => {
+            channels::close(state, now, Channel { payer: *origin, payee: *payee, netuid: *netuid })
+        }
 
         Call::SetParam { netuid, param, value } => governance::set_param(
             state,

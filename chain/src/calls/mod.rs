@@ -5,6 +5,7 @@
 //! 2. Every call first checks, then applies. Checks are in the order of the public network, so that the first error
 //!    is the same.
 
+mod channels;
 mod create;
 mod dispatch;
 mod dissolve;
@@ -21,6 +22,7 @@ mod swap_coldkey;
 mod swap_hotkey;
 mod weights;
 
+pub(crate) use channels::collection_fee;
 pub(crate) use create::{check_price_signed, create_subnet, free_symbol, lock_cost};
 pub use dispatch::dispatch;
 pub(crate) use dispatch::{check_development, try_call};

@@ -2,6 +2,7 @@
 //!
 //! The rows of a table build on each other: each one passes the checks of the rows before it.
 
+mod channels;
 mod development;
 mod dissolve;
 mod draw;

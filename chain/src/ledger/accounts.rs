@@ -115,6 +115,13 @@ pub(crate) fn deposit(state: &mut Overlay<'_>, to: &AccountId, amount: Tao) -> R
     Ok(())
 }
 
+/// Gives a fee to the author of a block. A fee too small to open the author's account is destroyed.
+pub(crate) fn pay_fee(state: &mut Overlay<'_>, author: Option<AccountId>, fee: Tao) {
+    if deposit(state, &author.unwrap_or(BURN_ACCOUNT), fee).is_err() {
+        issuance::destroy(state, fee);
+    }
+}
+
 /// Takes `amount` from an account; the caller places or destroys it. Fails with `InsufficientBalance`.
 pub(crate) fn withdraw(state: &mut Overlay<'_>, from: &AccountId, amount: Tao) -> Result<(), CallError> {
     let left = balance(state, from).checked_sub(amount).ok_or(CallError::InsufficientBalance)?;

@@ -257,7 +257,8 @@ fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
 
 /// Whether entries of a dissolved subnet can stay: what the next subnet inherits, and the shares of empty pools.
 fn outlives(state: &dyn StateRead, prefix: u8, netuid: u16) -> bool {
-    let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix()];
+    let inherited =
+        [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), super::channels::CHANNELS.prefix()];
     let shares = [STAKE_POOLS.prefix(), STAKE_SHARES.prefix(), SHARE_ORDER.prefix()];
     let is_empty = || stakes::share_pools(state, netuid).iter().all(|(_, pool)| pool.value.is_zero());
     inherited.contains(&prefix) || shares.contains(&prefix) && is_empty()

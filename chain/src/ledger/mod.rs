@@ -10,6 +10,7 @@
 pub mod accounts;
 pub mod authorities;
 pub mod blocks;
+pub mod channels;
 pub mod children;
 pub mod claims;
 pub mod commits;
@@ -46,7 +47,7 @@ macro_rules! modules_with_tables {
 
 modules_with_tables! {
     params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
-    claims, locks, children, authorities
+    claims, locks, children, channels, authorities
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use taonet_chain::{
     call::{Field, Identity, SubnetIdentity},
     dispatch,
     genesis::{GenesisNeuron, GenesisStake, GenesisSubnet, ParamText},
+    ledger::channels::Channel,
     ledger::{
         children::{MAX_PARENTS, MAX_PENDING},
         stakes::MAX_HOTKEYS,
@@ -17,6 +18,7 @@ use taonet_chain::{
     },
     memory::MemoryChain,
     params::Param,
+    roles::payments::ChannelView,
     state::{MemoryState, Overlay, StateRead},
     step,
 };
@@ -189,10 +191,23 @@ impl Row {
 
 /// A row for each call.
 pub(crate) fn rows() -> Vec<Row> {
-    [money(), moves(), keys(), networks(), neurons(), weights(), governance(), swaps()]
+    [money(), moves(), keys(), networks(), neurons(), weights(), governance(), swaps(), channels()]
         .into_iter()
         .flatten()
         .collect()
+}
+
+fn channels() -> Vec<Row> {
+    let (payer, payee, netuid, amount) = (account("//Eve"), account("//m1"), 1, Tao::whole(1));
+    let channel = Channel { payer, payee, netuid };
+    let view = ChannelView::read(&MemoryChain::new(&genesis()).expect("it builds").state, 0, 0, channel);
+    let voucher = Box::new(view.pay(&Keypair::from_uri("//Eve").expect("a URI"), None, amount, b""));
+    let fill = Call::Transfer { to: channel.account(), amount };
+    vec![
+        row("//m1", Call::CollectPayment { payer, netuid, voucher, limit: u64::MAX })
+            .after("//Eve", fill.clone()),
+        row("//Eve", Call::CloseChannel { payee, netuid }).after("//Eve", fill),
+    ]
 }
 
 fn money() -> Vec<Row> {

@@ -6,8 +6,12 @@ use crate::{ApiError, Client, Signer, proto};
 use futures::{FutureExt, Stream, StreamExt, stream};
 use std::{cell::Cell, future::Future, net::IpAddr, net::SocketAddr, pin::Pin, time::Duration};
 pub(crate) use taonet_chain::roles::{Neuron, Rules, Subnet};
-use taonet_chain::{Call, Hash, Keypair, beacon};
-use taonet_subnets::neurons::PublishedWeights;
+use taonet_chain::{
+    Call, Hash, Keypair, beacon,
+    ledger::channels::Channel,
+    roles::payments::{ChannelView, customer_key},
+};
+use taonet_subnets::{amount::Tao, neurons::PublishedWeights};
 use tokio::time::Instant;
 
 /// The first pause after the node was lost. It doubles up to [`LONGEST_PAUSE`] until the node is back.
@@ -46,6 +50,15 @@ pub(crate) trait Chain {
 
     /// The public key of a round of the network's beacon.
     fn round_key(&self, round: u64) -> impl Future<Output = Result<[u8; 32], ApiError>>;
+
+    /// The netuids and names of all subnets except root.
+    fn names(&self) -> impl Future<Output = Result<Vec<(u16, String)>, ApiError>>;
+
+    /// The current state of a payment channel.
+    fn channel(&self, channel: Channel) -> impl Future<Output = Result<ChannelView, ApiError>>;
+
+    /// Transfers TAO of the payer into a channel, and returns the block of the transfer.
+    fn deposit(&self, channel: Channel, amount: Tao) -> impl Future<Output = Result<u64, ApiError>>;
 
     /// Signs a call and waits until it is executed. A call that fails is an error.
     fn execute(&self, call: Call) -> impl Future<Output = Result<(), ApiError>>;
@@ -100,23 +113,30 @@ impl<'c, C: Chain> HeadFollower<'c, C> {
 /// The chain of real nodes. One node is in use at a time. Each new stream uses the first node that answers, so a role
 /// continues as long as one node can be reached.
 pub(super) struct GrpcChain {
-    nodes: Vec<(Client, Signer)>,
+    /// Each node with the signer of calls and the signer of deposits.
+    nodes: Vec<(Client, Signer, Signer)>,
     in_use: Cell<usize>,
 }
 
 impl GrpcChain {
     /// The first of `clients` is preferred.
     pub(super) fn new(clients: Vec<Client>, key: &Keypair) -> GrpcChain {
-        let nodes = clients.into_iter().map(|client| (client.clone(), client.signer(key.clone()))).collect();
+        GrpcChain::with_payer(clients, key, &customer_key(key))
+    }
+
+    pub(super) fn with_payer(clients: Vec<Client>, key: &Keypair, payer: &Keypair) -> GrpcChain {
+        let node =
+            |client: Client| (client.clone(), client.signer(key.clone()), client.signer(payer.clone()));
+        let nodes = clients.into_iter().map(node).collect();
         GrpcChain { nodes, in_use: Cell::new(0) }
     }
 
-    fn node(&self) -> Result<&(Client, Signer), ApiError> {
+    fn node(&self) -> Result<&(Client, Signer, Signer), ApiError> {
         self.nodes.get(self.in_use.get()).ok_or_else(no_node)
     }
 
     fn client(&self) -> Result<&Client, ApiError> {
-        self.node().map(|(client, _)| client)
+        self.node().map(|(client, ..)| client)
     }
 }
 
@@ -125,7 +145,7 @@ impl Chain for GrpcChain {
 
     async fn watch(&self) -> Result<Self::Blocks, ApiError> {
         let mut last_error = no_node();
-        for (index, (client, _)) in self.nodes.iter().enumerate() {
+        for (index, (client, ..)) in self.nodes.iter().enumerate() {
             match in_time(client.heads(None)).await {
                 Ok(heads) => {
                     self.in_use.set(index);
@@ -165,6 +185,25 @@ impl Chain for GrpcChain {
     async fn round_key(&self, round: u64) -> Result<[u8; 32], ApiError> {
         let status = in_time(self.client()?.status()).await?;
         Ok(beacon::round_key(&hash(&status.genesis)?, round))
+    }
+
+    async fn names(&self) -> Result<Vec<(u16, String)>, ApiError> {
+        let subnets =
+            in_time(self.client()?.subnets()).await?.subnets.into_iter().filter(|one| one.netuid != 0);
+        subnets.map(|one| Ok((one.netuid.try_into().map_err(|_| invalid("a netuid"))?, one.name))).collect()
+    }
+
+    async fn channel(&self, channel: Channel) -> Result<ChannelView, ApiError> {
+        let answer = in_time(self.client()?.channel(&channel)).await?;
+        let proto::Channel { branch, height, closes_at, .. } = answer;
+        let [balance, collected, fee] = [answer.balance, answer.collected, answer.fee].map(Tao::new);
+        let genesis = hash(&answer.genesis)?;
+        Ok(ChannelView { channel, genesis, branch, height, balance, collected, closes_at, fee })
+    }
+
+    async fn deposit(&self, channel: Channel, amount: Tao) -> Result<u64, ApiError> {
+        let transfer = Call::Transfer { to: channel.account(), amount };
+        Ok(self.node()?.2.execute(transfer).await?.into_result()?.height)
     }
 
     async fn execute(&self, call: Call) -> Result<(), ApiError> {
@@ -221,6 +260,7 @@ fn subnet(metagraph: proto::Metagraph) -> Result<Subnet, ApiError> {
         height: subnet.height,
         tempo: subnet.tempo.into(),
         next_epoch: subnet.next_epoch_block.unwrap_or(u64::MAX),
+        alpha_price: subnet.pool.map_or(0, |pool| pool.price),
         owner: subnet.owner_hotkey.parse().ok(),
         neurons,
     })
@@ -233,6 +273,7 @@ fn neuron(neuron: &proto::Neuron) -> Result<Neuron, ApiError> {
         permit: neuron.validator_permit,
         registered_at: neuron.registered_at,
         last_update: neuron.last_update,
+        incentive: u16::try_from(neuron.incentive).map_err(|_| invalid("an incentive"))?,
         axon: neuron.axon.as_ref().and_then(address),
     })
 }

@@ -1,26 +1,29 @@
-//! `taonet miner`: publishes its address on chain and answers validators.
+//! `taonet miner`: publishes its address on chain, answers validators, and sells answers to customers.
 //!
-//! Two tasks run on one thread: the [`server`] answers, and [`follow`] tells it each new state of the subnet and
-//! publishes the address when the state machine asks for it.
+//! Two tasks run on one thread: the [`server`] answers, and [`follow`] tells it each new state of the subnet,
+//! publishes the address, and collects payments.
 //!
 //! A miner whose policy is offline publishes nothing, and immediately answers that it is busy. For validators that is
 //! like a closed port, but faster.
 
+mod endpoint;
 mod server;
 
-pub(super) use server::Server;
+pub(super) use endpoint::Endpoint;
+pub(super) use server::{Server, Source};
 
 use super::{
     RoleArgs,
-    chain::{Chain, HeadFollower},
-    open, protocol,
+    chain::{Chain, HeadFollower, Subnet},
+    customer::Customer,
+    invalid, open, protocol, subnet_name,
 };
-use crate::{client::Access, error::Error, node::listen};
+use crate::{ApiError, client::Access, connections::locked, error::Error, node::listen};
+use axum::{http::Uri, response::IntoResponse};
 use futures::{StreamExt, stream::FuturesUnordered};
-use std::{net::SocketAddr, sync::Arc};
-use taonet_chain::{Call, roles::axon_info};
-use taonet_subnets::neurons::tour::Method;
-use taonet_subnets::neurons::{MinerPolicy, PolicyError};
+use std::{collections::VecDeque, env, net::SocketAddr};
+use taonet_chain::{AccountId, Call, roles::axon_info};
+use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
 use tokio::net::TcpListener;
 
 /// The arguments of a miner.
@@ -29,12 +32,19 @@ pub struct MinerArgs {
     /// The arguments of every role.
     #[command(flatten)]
     pub role: RoleArgs,
-    /// How to find tours: sweep, nearest, greedy, two-opt or or-opt, the simplest first.
-    #[arg(long, env = "TAONET_METHOD", value_name = "METHOD", default_value_t = Method::TwoOpt)]
-    pub method: Method,
-    /// Behavior policy, such as slow:900, skips:4, offline:100..200 or drift:100=sweep, joined with +. A method in the
-    /// policy overrides --method.
-    #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", value_parser = policy, default_value = "honest")]
+    /// A method of the subnet's task, such as sides for text, nearest for see, or two-opt for tour.
+    #[arg(long, env = "TAONET_METHOD", value_name = "METHOD")]
+    pub method: Option<String>,
+    /// Answer with your own model instead: a server with the chat-completions interface, such as
+    /// http://127.0.0.1:11434/v1. It gets OPENAI_API_KEY if that is set.
+    #[arg(long, value_name = "URL", value_parser = base_url)]
+    pub endpoint: Option<String>,
+    /// The name of the model on that server. Without --endpoint, the server is OPENAI_BASE_URL.
+    #[arg(long, value_name = "NAME")]
+    pub model: Option<String>,
+    /// Behavior policy, such as price:0.002, slow:900, skips:4, offline:100..200 or drift:100=sweep, joined with +. A
+    /// method in the policy overrides --method.
+    #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", default_value = "honest")]
     pub policy: MinerPolicy,
     /// The address to listen on; port 0 takes a free port.
     #[arg(long, env = "TAONET_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0")]
@@ -44,55 +54,101 @@ pub struct MinerArgs {
     pub external: Option<SocketAddr>,
 }
 
-/// Parses a policy, and checks that the task has its methods.
-fn policy(text: &str) -> Result<MinerPolicy, String> {
-    let policy: MinerPolicy = text.parse().map_err(|error: PolicyError| error.to_string())?;
-    let unknown = policy.methods().find(|name| !name.is_empty() && name.parse::<Method>().is_err());
-    let unknown = unknown.map(str::to_owned);
-    let known = Method::ALL.map(Method::name).join(", ");
-    unknown.map_or(Ok(policy), |name| Err(format!("there is no method `{name}`; use {known}")))
+/// Checks the URL of a model server. A URL without a path gets the usual `/v1`.
+fn base_url(text: &str) -> Result<String, &'static str> {
+    let base = text.trim_end_matches('/').trim_end_matches("/chat/completions");
+    let url = base.parse().ok().filter(|url: &Uri| matches!(url.scheme_str(), Some("http" | "https")));
+    let url = url.ok_or("use a URL such as http://127.0.0.1:11434/v1")?;
+    Ok(if url.path() == "/" { format!("{base}/v1") } else { base.to_owned() })
+}
+
+impl MinerArgs {
+    /// The policy with its method, and the source of the answers on the subnet with this name.
+    fn source(self, subnet: &str, task: Option<AnyTask>) -> Result<(MinerPolicy, Source), Error> {
+        let MinerArgs { mut policy, method, endpoint, model, .. } = self;
+        if endpoint.is_some() || model.is_some() {
+            if subnet == "tour" {
+                return Err(invalid(
+                    "a model cannot answer on the subnet `tour`",
+                    "Choose a subnet such as `text`.",
+                ));
+            }
+            let base = endpoint.or_else(|| base_url(&env::var("OPENAI_BASE_URL").ok()?).ok());
+            let base = base.ok_or_else(|| invalid("the model has no server", "Name one with --endpoint."))?;
+            policy.method = model.unwrap_or_else(|| "default".to_owned());
+            let (model, api_key) = (policy.method.clone(), env::var("OPENAI_API_KEY").ok());
+            return Ok((
+                policy,
+                Source::Endpoint(Endpoint { base, model, api_key, subnet: BuiltIn::named(subnet) }),
+            ));
+        }
+        let task = task.or_else(|| AnyTask::of_subnet(subnet, None).ok()).unwrap_or_else(AnyTask::tour);
+        if policy.method.is_empty() {
+            policy.method = method.unwrap_or_else(|| task.default_method().to_owned());
+        }
+        let source = Source::methods(&task, &policy).map_err(|method| {
+            let known: Vec<&str> = task.methods().collect();
+            invalid(format!("unknown method `{method}`"), &format!("Use one of: {}.", known.join(", ")))
+        })?;
+        Ok((policy, source))
+    }
 }
 
 /// Runs until an error that cannot be repaired.
-pub(super) async fn run(args: MinerArgs, access: &Access) -> Result<(), Error> {
+pub(super) async fn run(args: MinerArgs, access: &Access, task: Option<AnyTask>) -> Result<(), Error> {
     let (key, chain) = open(&args.role, access)?;
     let (listener, address) = listen(args.listen).await?;
-    let published = args.external.unwrap_or(address);
-    let netuid = args.role.netuid;
-    let mut policy = args.policy;
-    if policy.method.is_empty() {
-        args.method.name().clone_into(&mut policy.method);
-    }
+    let (published, netuid) = (args.external.unwrap_or(address), args.role.netuid);
+    let (policy, source) = args.source(&subnet_name(&chain, netuid).await, task)?;
     tracing::info!("miner {} on subnet {netuid}: {policy} at {address}", key.account());
-    let server = Server::new(key.account(), netuid, published, policy);
-    serve(&chain, listener, &Arc::new(server)).await;
+    serve(&chain, listener, &Server::new(key, netuid, published, policy, source)).await;
     Ok(())
 }
 
 /// Answers questions and follows the chain forever.
-pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &Arc<Server>) {
-    tokio::select! {
-        () = protocol::serve(listener, server::router(Arc::clone(server))) => (),
-        () = follow(chain, server) => (),
-    }
+pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &Server) {
+    let buyer = Customer::of_neuron(chain, &server.key);
+    let handle = async |request| server.handle(&buyer, request).await.into_response();
+    tokio::join!(protocol::serve(&listener, protocol::CONNECTION_TIME, handle), follow(chain, server));
 }
 
-/// Tells the server each new state of the subnet, and publishes its address when necessary.
+/// Tells the server each new state of the subnet, publishes its address, and collects its payments.
 async fn follow<C: Chain>(chain: &C, server: &Server) {
-    let mut follower = HeadFollower::new(chain);
-    let mut publishing = FuturesUnordered::new();
+    /// Collections in progress: half of the transactions that one account can have in the mempool.
+    const MAX_COLLECTIONS: usize = 32;
+    let (mut follower, mut subnet, mut due) = (HeadFollower::new(chain), Subnet::default(), VecDeque::new());
+    let (mut publishing, mut collecting) = (FuturesUnordered::new(), FuturesUnordered::new());
     loop {
         tokio::select! {
-            _ = follower.next() => match chain.subnet(server.netuid).await {
-                Ok(subnet) => {
+            head = follower.next() => match chain.subnet(server.netuid).await {
+                Ok(new) => {
+                    subnet = new;
                     let address = server.update(&subnet).filter(|_| publishing.is_empty());
                     publishing.extend(address.map(|address| publish(chain, server.netuid, address)));
                 }
-                Err(error) => tracing::warn!("cannot read subnet {}: {error}", server.netuid),
+                Err(error) => {
+                    tracing::warn!("cannot read subnet {}: {error}", server.netuid);
+                    // Payments can be collected even after the subnet is dissolved.
+                    subnet.height = head.height;
+                }
             },
             Some(()) = publishing.next() => (),
+            Some(result) = collecting.next() => if let Err(error) = result {
+                tracing::warn!("cannot collect a payment: {error}");
+            },
         }
+        if due.is_empty() {
+            due.extend(locked(&server.seller).due(&subnet));
+        }
+        let next = due.drain(..due.len().min(MAX_COLLECTIONS - collecting.len()));
+        collecting.extend(next.map(|payer| collect(chain, server, payer, subnet.alpha_price)));
     }
+}
+
+async fn collect<C: Chain>(chain: &C, server: &Server, payer: AccountId, price: u64) -> Result<(), ApiError> {
+    let view = chain.channel(server.channel(payer)).await?;
+    let Some(call) = locked(&server.seller).collect(&view, price) else { return Ok(()) };
+    chain.execute(call).await.inspect(|()| tracing::info!("collected the payments of {payer}"))
 }
 
 async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {

@@ -1,4 +1,4 @@
-//! The two roles in a subnet as processes: `taonet miner` and `taonet validator`.
+//! The roles in a subnet as processes: `taonet miner`, `taonet validator`, and the customers of miners.
 //!
 //! ```text
 //!             gRPC: blocks, metagraph, calls                    gRPC
@@ -18,6 +18,8 @@
 //!    remedy and an exit code: 1 failed, 75 port in use, 78 wrong settings.
 
 pub(crate) mod chain;
+mod customer;
+mod gateway;
 mod miner;
 mod protocol;
 mod validator;
@@ -25,18 +27,22 @@ mod validator;
 #[cfg(test)]
 mod tests;
 
+pub use customer::{BuyerArgs, Market, Purchase};
+pub use gateway::Gateway;
 pub use miner::MinerArgs;
 pub use validator::ValidatorArgs;
 
 use crate::{
+    ApiError,
     client::Access,
     config::load_key,
     error::{Error, report},
     telemetry::{DEFAULT_LOG, init_logging},
 };
-use chain::GrpcChain;
+use chain::{Chain, GrpcChain, HeadFollower};
 use std::{future::Future, path::PathBuf, process::ExitCode, time::SystemTime};
 use taonet_chain::Keypair;
+use taonet_subnets::neurons::registry::AnyTask;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// The arguments of every role.
@@ -54,14 +60,16 @@ pub struct RoleArgs {
     pub netuid: u16,
 }
 
-/// Runs a miner until it is stopped. `access` has the credentials for all its nodes.
-pub fn run_miner(args: MinerArgs, access: &Access) -> ExitCode {
-    run(miner::run(args, access))
+/// Runs a miner until it is stopped. `access` has the credentials for all its nodes. Without a `task`, it works on
+/// the built-in task of its subnet.
+pub fn run_miner(args: MinerArgs, access: &Access, task: Option<AnyTask>) -> ExitCode {
+    run(miner::run(args, access, task))
 }
 
-/// Runs a validator until it is stopped. `access` has the credentials for all its nodes.
-pub fn run_validator(args: ValidatorArgs, access: &Access) -> ExitCode {
-    run(validator::run(args, access))
+/// Runs a validator until it is stopped. `access` has the credentials for all its nodes. Without a `task`, it works on
+/// the built-in task of its subnet.
+pub fn run_validator(args: ValidatorArgs, access: &Access, task: Option<AnyTask>) -> ExitCode {
+    run(validator::run(args, access, task))
 }
 
 /// Runs a role on a runtime with one thread until it fails or a stop signal arrives.
@@ -102,6 +110,24 @@ fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Error>
     let clients: Result<_, _> = args.rpc.iter().map(|address| access.lazy(address)).collect();
     let chain = GrpcChain::new(clients.map_err(Error::Access)?, &key);
     Ok((key, chain))
+}
+
+/// The name of a subnet, which chooses its built-in task. Waits for the node and for the subnet.
+async fn subnet_name(chain: &GrpcChain, netuid: u16) -> String {
+    let mut follower = HeadFollower::new(chain);
+    loop {
+        follower.next().await;
+        match chain.names().await.map(|all| all.into_iter().find(|subnet| subnet.0 == netuid)) {
+            Ok(Some((_, name))) => return name,
+            Ok(None) => tracing::warn!("subnet {netuid} does not exist yet"),
+            Err(error) => tracing::warn!("cannot read subnet {netuid}: {error}"),
+        }
+    }
+}
+
+/// The error of an argument that is invalid.
+fn invalid(sentence: impl std::fmt::Display, remedy: &str) -> Error {
+    Error::Access(ApiError::invalid(sentence, remedy))
 }
 
 /// The time in nanoseconds since the Unix epoch: the nonce of signed requests.

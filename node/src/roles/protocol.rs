@@ -1,38 +1,43 @@
-//! The HTTP protocol between validators and miners: `POST /forward` with one JSON object each way.
+//! The HTTP protocol of miners: `POST /forward` with one JSON object each way.
 //!
 //! ```text
-//! ▶ {"task":"tour","netuid":1,"round":12,"challenge":[[3,7],[40,2],...]}
+//! ▶ {"task":"tour","netuid":1,"round":12,"timeout_ms":750,"challenge":[[3,7],[40,2],...]}
 //! ◀ {"method":"two-opt","answer":[3,0,2,...]}
 //! ◀ 4xx/5xx {"error":"no_permit","message":"..."}
 //! ```
 //!
 //! The task defines the JSON of the challenge and of the answer. The method is only a label for people; scores do not
 //! depend on it.
+//!
+//! A validator signs its request ([`crate::btauth`]). A customer pays instead: it gets an [`Offer`] with status 402,
+//! and asks again with a [`Payment`]. The headers and the offer have the names of x402.
 
-use crate::connections::{ConnectionLimiter, Limits, accept};
+use super::chain::Neuron;
+use crate::connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect};
 use axum::{
-    Extension, Json, Router,
-    body::Body,
-    http::{Request, StatusCode},
+    Json,
+    body::{Body, Bytes, to_bytes},
+    http::{HeaderMap, Request, StatusCode, request},
     response::{IntoResponse, Response},
 };
+use base64::{Engine, prelude::BASE64_STANDARD};
 use futures::StreamExt;
-use hyper::client::conn::http1;
-use hyper_util::{
-    rt::{TokioExecutor, TokioIo, TokioTimer},
-    server::conn::auto::Builder,
-    service::TowerToHyperService,
-};
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
-use std::{error::Error, net::SocketAddr, time::Duration};
+use hyper::{body::Incoming, client, server, service::service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+use std::{error::Error, sync::Arc, time::Duration};
+use taonet_chain::{AccountId, Domain, Keypair, Signature, call::Voucher, roles::payments::ChannelView};
+use taonet_subnets::amount::Tao;
 use tokio::{
-    net::{TcpListener, TcpStream},
+    net::TcpListener,
+    sync::{mpsc, oneshot},
     task::JoinSet,
     time::timeout,
 };
+use tokio_stream::wrappers::ReceiverStream;
 
-/// The most bytes of a request or an answer: eight times the largest challenge of the built-in task.
+/// The most bytes of a request or an answer: twice the largest challenge of the built-in tasks.
 pub(super) const MAX_BODY_BYTES: usize = 32 * 1024;
 /// The most characters of a method's name.
 const MAX_LABEL: usize = 24;
@@ -48,20 +53,48 @@ const MAX_HEADER_BYTES: usize = 16 * 1024;
 /// How long headers may take. Validators send them immediately.
 const HEADER_TIME: Duration = Duration::from_secs(2);
 /// How long a connection may stay open, even if it is in use. Validators open a new one for every round.
-const CONNECTION_TIME: Duration = Duration::from_secs(15);
+pub(super) const CONNECTION_TIME: Duration = Duration::from_secs(15);
+/// How long a miner works on one answer.
+pub(super) const MAX_WORK_TIME: Duration = Duration::from_secs(10);
 
 /// The path for questions.
 pub(super) const FORWARD: &str = "/forward";
+/// The header with a [`Payment`].
+pub(super) const PAYMENT: &str = "payment-signature";
+/// The header with a [`Receipt`].
+pub(super) const RECEIPT: &str = "payment-response";
 
-/// A validator's question.
+/// A request with its whole body.
+pub(super) type HttpRequest = Request<Bytes>;
+
+/// The body of a request.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Question {
     /// The name of the task, so that a miner of another task notices.
     pub(super) task: String,
     pub(super) netuid: u16,
-    /// The validator's round.
+    /// The validator's round; 0 for a customer.
+    #[serde(default)]
     pub(super) round: u64,
+    /// How long the sender waits, so that a slow miner can send a partial answer in time.
+    pub(super) timeout_ms: Option<u64>,
+    /// The account of a customer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) payer: Option<AccountId>,
+    #[serde(default)]
     pub(super) challenge: Value,
+}
+
+impl Question {
+    pub(super) fn new(task: &str, netuid: u16, challenge: &str, time: Duration) -> Question {
+        let (challenge, timeout_ms) =
+            (challenge.parse().unwrap_or_default(), time.as_millis().try_into().ok());
+        Question { task: task.to_owned(), netuid, round: 0, timeout_ms, payer: None, challenge }
+    }
+
+    pub(super) fn timeout(&self) -> Duration {
+        self.timeout_ms.map_or(MAX_WORK_TIME, Duration::from_millis).min(MAX_WORK_TIME)
+    }
 }
 
 /// A miner's answer.
@@ -74,11 +107,87 @@ pub(super) struct Reply {
 }
 
 impl Reply {
+    /// The answer in a response, or the reason why there is none.
+    pub(super) fn read(response: &Response<Bytes>) -> Result<Reply, String> {
+        if !response.status().is_success() {
+            return Err(refusal(response));
+        }
+        serde_json::from_slice(response.body()).map_err(|error| format!("invalid answer: {error}"))
+    }
+
     /// The method, shortened and without characters that a terminal could interpret.
     pub(super) fn label(&self) -> String {
         let harmless = |c: &char| c.is_ascii_alphanumeric() || "-_. ".contains(*c);
         self.method.chars().filter(harmless).take(MAX_LABEL).collect()
     }
+}
+
+fn refusal(response: &Response<Bytes>) -> String {
+    let message = serde_json::from_slice(response.body()).map(|error: ErrorReply| error.message);
+    let message = message.unwrap_or_else(|_| "no reason given".into());
+    format!("refused with status {}: {message}", response.status().as_u16())
+}
+
+/// The price of an answer, and the last voucher that the miner has from this payer.
+pub(super) struct Offer {
+    pub(super) price: Tao,
+    pub(super) last: Option<Voucher>,
+}
+
+impl Offer {
+    pub(super) fn response(view: &ChannelView, (price, last): (Tao, Option<Voucher>), why: &str) -> Response {
+        let terms = json!({
+            "scheme": "batch-settlement",
+            "network": format!("taonet:{}", view.genesis.short()),
+            "asset": "RAO",
+            "amount": price.units().to_string(),
+            "payTo": view.channel.payee,
+            "extra": { "voucher": last },
+        });
+        let body = json!({ "error": "payment_required", "message": why, "accepts": [terms] });
+        (StatusCode::PAYMENT_REQUIRED, Json(body)).into_response()
+    }
+
+    pub(super) fn read(response: &Response<Bytes>) -> Result<Offer, String> {
+        let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+        let terms = &body["accepts"][0];
+        let price =
+            terms["amount"].as_str().and_then(|rao| rao.parse().ok()).ok_or_else(|| refusal(response))?;
+        Ok(Offer { price: Tao::new(price), last: Voucher::deserialize(&terms["extra"]["voucher"]).ok() })
+    }
+}
+
+/// The payment for one request.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Payment {
+    pub(super) voucher: Voucher,
+    /// A block after which the channel covers the voucher.
+    pub(super) height: u64,
+}
+
+/// The proof that a miner gave this reply for this voucher.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Receipt {
+    pub(super) signature: Signature,
+}
+
+impl Receipt {
+    pub(super) fn sign(miner: &Keypair, voucher: &Voucher, body: &[u8]) -> Receipt {
+        Receipt { signature: miner.sign(Domain::ANSWER, &[&voucher.signature.0, body].concat()) }
+    }
+
+    pub(super) fn verifies(&self, miner: &AccountId, voucher: &Voucher, body: &[u8]) -> bool {
+        miner.verify(Domain::ANSWER, &[&voucher.signature.0, body].concat(), &self.signature)
+    }
+}
+
+/// The value of a payment header: JSON in base64.
+pub(super) fn encode_header(value: &impl Serialize) -> String {
+    BASE64_STANDARD.encode(json!(value).to_string())
+}
+
+pub(super) fn read_header<T: DeserializeOwned>(headers: &HeaderMap, name: &str) -> Option<T> {
+    serde_json::from_slice(&BASE64_STANDARD.decode(headers.get(name)?).ok()?).ok()
 }
 
 /// Why a miner does not answer.
@@ -106,12 +215,34 @@ impl IntoResponse for ErrorReply {
     }
 }
 
-/// Serves `router` on `listener` forever. Every request has its [`Connection`](crate::connections::Connection) as an
-/// extension.
-///
-/// A miner's address is public. So only a question that is being answered protects a connection from being replaced
-/// by a new one.
-pub(super) async fn serve(listener: TcpListener, router: Router) {
+/// A request, and where its response goes.
+type Job = (HttpRequest, oneshot::Sender<Response>);
+
+/// Serves HTTP forever: one request for each connection, within `time`. `handle` runs in the task of the caller, and is
+/// cancelled when the client leaves.
+pub(super) async fn serve(
+    listener: &TcpListener,
+    time: Duration,
+    handle: impl AsyncFn(HttpRequest) -> Response,
+) {
+    let (jobs, received) = mpsc::channel::<Job>(MAX_CONNECTIONS);
+    let handling =
+        ReceiverStream::new(received).for_each_concurrent(MAX_CONNECTIONS, async |(request, mut reply)| {
+            tokio::select! {
+                response = handle(request) => drop(reply.send(response)),
+                () = reply.closed() => (),
+            }
+        });
+    tokio::join!(handling, receive(listener, time, jobs));
+}
+
+/// While the permit exists, no new connection replaces the connection of this request. The addresses of miners are
+/// public, so only requests that are authenticated or paid get one.
+pub(super) fn protect(request: &HttpRequest) -> Option<RequestPermit> {
+    request.extensions().get::<Arc<Connection>>().and_then(Connection::begin_request)
+}
+
+async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>) {
     let limiter = ConnectionLimiter::new(Limits {
         connections: MAX_CONNECTIONS,
         connections_per_address: MAX_CONNECTIONS_PER_ADDRESS,
@@ -120,16 +251,15 @@ pub(super) async fn serve(listener: TcpListener, router: Router) {
         unread_bytes: usize::MAX,
         unread_bytes_per_address: usize::MAX,
     });
-    accept(&listener, &limiter, &mut JoinSet::new(), |stream, connection| {
-        let service = TowerToHyperService::new(router.clone().layer(Extension(connection)));
+    accept(listener, &limiter, &mut JoinSet::new(), |stream, connection| {
+        let jobs = jobs.clone();
+        let service = service_fn(move |request| submit(request, Arc::clone(&connection), jobs.clone()));
         async move {
-            let mut http = Builder::new(TokioExecutor::new()).http1_only();
-            http.http1()
-                .timer(TokioTimer::new())
-                .header_read_timeout(HEADER_TIME)
-                .max_buf_size(MAX_HEADER_BYTES);
-            let served = timeout(CONNECTION_TIME, http.serve_connection(TokioIo::new(stream), service));
-            if let Ok(Err(error)) = served.await {
+            let mut http = server::conn::http1::Builder::new();
+            http.timer(TokioTimer::new()).header_read_timeout(HEADER_TIME);
+            http.max_buf_size(MAX_HEADER_BYTES).keep_alive(false);
+            if let Ok(Err(error)) = timeout(time, http.serve_connection(TokioIo::new(stream), service)).await
+            {
                 tracing::debug!("a connection failed: {error}");
             }
         }
@@ -137,34 +267,56 @@ pub(super) async fn serve(listener: TcpListener, router: Router) {
     .await;
 }
 
-/// Sends `request` to `address` and returns the status and at most `longest` bytes of the body, or the reason why there
-/// is no answer. Each request has its own connection, because miners close idle ones.
+async fn submit(
+    request: Request<Incoming>,
+    connection: Arc<Connection>,
+    jobs: mpsc::Sender<Job>,
+) -> Result<Response, oneshot::error::RecvError> {
+    let (mut head, body) = request.into_parts();
+    head.extensions.insert(connection);
+    let Ok(body) = to_bytes(Body::new(body), MAX_BODY_BYTES).await else {
+        let message = format!("send at most {MAX_BODY_BYTES} bytes");
+        return Ok(ErrorReply::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", message).into_response());
+    };
+    let (reply, response) = oneshot::channel();
+    // If the server has stopped, this drops `reply`, which ends the connection.
+    let _ = jobs.send((Request::from_parts(head, body), reply)).await;
+    response.await
+}
+
+/// Sends a question to a miner.
+pub(super) async fn post(
+    miner: &Neuron,
+    headers: Vec<(&'static str, String)>,
+    body: &str,
+    time: Duration,
+) -> Result<Response<Bytes>, String> {
+    let request = Request::post(format!("http://{}{FORWARD}", miner.axon.ok_or("it has no address")?));
+    let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+    exchange(request, Body::from(body.to_owned()), time, MAX_BODY_BYTES).await
+}
+
+/// Sends JSON to the URL of `request` on a new connection. Returns the response with at most `longest` bytes, or the
+/// reason why there is none.
 pub(super) async fn exchange(
-    address: SocketAddr,
-    mut request: Request<Body>,
+    request: request::Builder,
+    body: Body,
     time: Duration,
     longest: usize,
-) -> Result<(u16, Vec<u8>), String> {
-    if let Ok(host) = address.to_string().parse() {
-        request.headers_mut().insert("host", host);
-    }
+) -> Result<Response<Bytes>, String> {
     let exchange = async {
-        let stream = TcpStream::connect(address).await?;
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+        let url = request.uri_ref().ok_or("invalid URL or header")?.clone();
+        let request = request.uri(url.path()).header("host", url.authority().ok_or("invalid URL")?.as_str());
+        let stream = connect(&url, url.scheme_str() == Some("https")).await?;
+        let (mut sender, connection) = client::conn::http1::handshake(TokioIo::new(stream)).await?;
         // Dropping the set closes the connection.
         let mut driver = JoinSet::new();
         driver.spawn(connection);
-        let answer = sender.send_request(request).await?;
-        let status = answer.status().as_u16();
-        let (mut chunks, mut body) = (Body::new(answer.into_body()).into_data_stream(), Vec::new());
-        while let Some(chunk) = chunks.next().await {
-            let chunk = chunk?;
-            if body.len() + chunk.len() > longest {
-                return Err(format!("answered with more than {longest} bytes").into());
-            }
-            body.extend_from_slice(&chunk);
-        }
-        Ok((status, body))
+        let request = request.header("content-type", "application/json").body(body)?;
+        let (head, body) = sender.send_request(request).await?.into_parts();
+        let body = to_bytes(Body::new(body), longest).await;
+        let body = body.map_err(|_| format!("the answer is cut off, or longer than {longest} bytes"))?;
+        Ok(Response::from_parts(head, body))
     };
     let result = timeout(time, exchange).await.map_err(|_| "no answer in time")?;
     result.map_err(|error: Box<dyn Error + Send + Sync>| root_cause(&*error))
@@ -191,10 +343,11 @@ mod tests {
     #[test]
     fn fuzzed_questions_and_answers_are_read_or_refused() {
         use crate::fuzzing::{damaged_text, fuzz};
-        use taonet_subnets::neurons::{task::Task, tour::Tour};
+        use taonet_subnets::neurons::{beliefs::Beliefs, task::Task, tour::Tour};
         let good = [
             r#"{"task":"tour","netuid":1,"round":12,"challenge":[[3,7],[40,2],[9,9]]}"#.to_owned(),
             r#"{"method":"two-opt","answer":[3,0,2,1]}"#.to_owned(),
+            r#"{"method":"sides","answer":[{"head":0.97,"life":3e-2}]}"#.to_owned(),
             r#"{"error":"no_permit","message":"ask another"}"#.to_owned(),
         ];
         let words = ["[", "[[[[[[[[", "]", "{", "1e400", "-0", "null", "\\ud800", "\"", "[1,2]"];
@@ -208,6 +361,9 @@ mod tests {
             }
             if let Ok(reply) = serde_json::from_str::<Reply>(&text) {
                 assert!(reply.label().len() <= MAX_LABEL && reply.label().is_ascii(), "{text}");
+                if let Ok(beliefs) = Beliefs::read_answer(&reply.answer.to_string()) {
+                    assert_eq!(Beliefs::read_answer(&Beliefs::write_answer(&beliefs)), Ok(beliefs), "{text}");
+                }
                 if let Ok(answer) = Tour::read_answer(&reply.answer.to_string()) {
                     assert_eq!(Tour::read_answer(&Tour::write_answer(&answer)).ok(), Some(answer), "{text}");
                 }

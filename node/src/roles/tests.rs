@@ -1,5 +1,6 @@
 //! The roles against a simulated chain with real HTTP on loopback, and their start and failover with real nodes.
 
+mod market;
 mod questions;
 
 use super::{
@@ -23,8 +24,14 @@ use std::{
     pin::Pin,
     sync::{Arc, Mutex},
 };
-use taonet_chain::{AccountId, Call, DevOptions, Genesis, Hash, Keypair, beacon};
-use taonet_subnets::neurons::{MinerPolicy, Policy, PublishedWeights, tour::Method};
+use taonet_chain::{
+    AccountId, Call, DevOptions, Genesis, Hash, Keypair, beacon, ledger::channels::Channel,
+    roles::payments::ChannelView,
+};
+use taonet_subnets::{
+    amount::Tao,
+    neurons::{MinerPolicy, Policy, PublishedWeights},
+};
 use tokio::{
     net::TcpListener,
     sync::{mpsc, watch},
@@ -131,6 +138,18 @@ impl Chain for View {
         Ok(beacon::round_key(&GENESIS, round))
     }
 
+    async fn names(&self) -> Result<Vec<(u16, String)>, ApiError> {
+        Err(ApiError::stopping())
+    }
+
+    async fn channel(&self, _: Channel) -> Result<ChannelView, ApiError> {
+        Err(ApiError::stopping())
+    }
+
+    async fn deposit(&self, _: Channel, _: Tao) -> Result<u64, ApiError> {
+        Err(ApiError::stopping())
+    }
+
     async fn execute(&self, call: Call) -> Result<(), ApiError> {
         if let Call::ServeAxon { axon, .. } = &call {
             let address = SocketAddr::from((std::net::Ipv4Addr::from_bits(axon.ip as u32), axon.port));
@@ -147,7 +166,7 @@ fn key(seed: u8) -> Keypair {
 }
 
 fn neuron(uid: u16, key: &Keypair, permit: bool) -> Neuron {
-    Neuron { uid, hotkey: key.account(), permit, registered_at: 0, last_update: 0, axon: None }
+    Neuron { uid, hotkey: key.account(), permit, ..Neuron::default() }
 }
 
 /// A node that is unreachable at first, and later ends its streams after each block.
@@ -186,6 +205,18 @@ impl Chain for Flaky {
     }
 
     async fn round_key(&self, _: u64) -> Result<[u8; 32], ApiError> {
+        Err(ApiError::stopping())
+    }
+
+    async fn names(&self) -> Result<Vec<(u16, String)>, ApiError> {
+        Err(ApiError::stopping())
+    }
+
+    async fn channel(&self, _: Channel) -> Result<ChannelView, ApiError> {
+        Err(ApiError::stopping())
+    }
+
+    async fn deposit(&self, _: Channel, _: Tao) -> Result<u64, ApiError> {
         Err(ApiError::stopping())
     }
 
@@ -334,14 +365,14 @@ fn the_flags_do_not_conflict_with_the_global_ones() {
     let Ok(Role::Miner(miner)) = parse("miner", &["--method", "or-opt"]) else { panic!("a miner") };
     assert_eq!(
         (miner.method, miner.role.netuid, miner.role.rpc),
-        (Method::OrOpt, 1, vec![NODE[1].to_owned()])
+        (Some("or-opt".into()), 1, vec![NODE[1].to_owned()])
     );
     let Ok(Role::Validator(validator)) = parse("validator", &["--scores", "127.0.0.1:0"]) else {
         panic!("a validator")
     };
     assert_eq!(validator.scores, Some(SocketAddr::from(([127, 0, 0, 1], 0))));
-    let refused = parse("miner", &["--method", "luck"]).err().expect("no such method").to_string();
-    assert!(refused.contains("sweep, nearest, greedy, two-opt, or-opt"), "{refused}");
+    let refused = parse("miner", &["--endpoint", "localhost:11434"]).err().expect("no scheme").to_string();
+    assert!(refused.contains("use a URL such as http://"), "{refused}");
 }
 
 fn role(key_file: &Path) -> RoleArgs {
@@ -355,28 +386,37 @@ async fn a_taken_port_and_a_missing_key_have_their_exit_codes() {
     let taken = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let listen = taken.local_addr().expect("an address");
     let policy = MinerPolicy::default();
-    let args = MinerArgs { role: role(&key_file), method: Method::Sweep, policy, listen, external: None };
+    let args = MinerArgs {
+        role: role(&key_file),
+        method: None,
+        endpoint: None,
+        model: None,
+        policy,
+        listen,
+        external: None,
+    };
 
     let access = Access::default();
-    let missing: Error = miner::run(args.clone(), &access).await.expect_err("there is no key");
+    let missing: Error = miner::run(args.clone(), &access, None).await.expect_err("there is no key");
     assert_eq!(missing.exit_code(), EXIT_CONFIG, "{missing}");
     save_key(&key_file, &key(1)).expect("a key");
-    let taken: Error = miner::run(args, &access).await.expect_err("the port is taken");
+    let taken: Error = miner::run(args, &access, None).await.expect_err("the port is taken");
     assert_eq!(taken.exit_code(), EXIT_IN_USE, "{taken}");
 
     let args = ValidatorArgs {
         role: role(&key_file),
         timeout_ms: 1,
         policy: Policy::honest(),
+        questions: None,
         scores: Some(listen),
     };
-    let taken = validator::run(args.clone(), &access).await.expect_err("the port is taken");
+    let taken = validator::run(args.clone(), &access, None).await.expect_err("the port is taken");
     assert_eq!(taken.exit_code(), EXIT_IN_USE, "{taken}");
     let nonsense = RoleArgs { rpc: vec!["::".into()], ..args.role.clone() };
-    let nonsense = validator::run(ValidatorArgs { role: nonsense, ..args.clone() }, &access).await;
+    let nonsense = validator::run(ValidatorArgs { role: nonsense, ..args.clone() }, &access, None).await;
     let nonsense = nonsense.expect_err("no address");
     assert_eq!(nonsense.exit_code(), EXIT_CONFIG, "{nonsense}");
     let unheard = Access { token: Some("two\nlines".into()), ..access };
-    let unheard = validator::run(args, &unheard).await.expect_err("no such header");
+    let unheard = validator::run(args, &unheard, None).await.expect_err("no such header");
     assert_eq!(unheard.exit_code(), EXIT_CONFIG, "{unheard}");
 }

@@ -7,21 +7,27 @@
 mod ask;
 mod scores;
 
-pub(super) use ask::Query;
+pub(super) use ask::{Query, may_connect};
 
 use super::{
     RoleArgs,
     chain::{Chain, Head, HeadFollower, Rules, Subnet},
-    open,
+    customer::Customer,
+    invalid, open,
+    protocol::Question,
+    subnet_name,
 };
 use crate::{api_error::ApiError, client::Access, error::Error, node::listen};
-use ask::{Response, Target, is_global};
-use futures::{FutureExt, StreamExt, future::LocalBoxFuture, stream::FuturesUnordered};
+use ask::Response;
+use futures::{
+    FutureExt, StreamExt,
+    future::{LocalBoxFuture, OptionFuture},
+    stream::FuturesUnordered,
+};
 use scores::{Notes, page};
-use std::{net::SocketAddr, time::Duration};
+use std::{fs, net::SocketAddr, path::PathBuf, time::Duration};
 use taonet_chain::{AccountId, Call, Code, roles::Ballot};
-use taonet_subnets::neurons::task::Task;
-use taonet_subnets::neurons::tour::{Answer, Challenge, Judge, Tour};
+use taonet_subnets::neurons::registry::{AnyJudge, AnyTask, Json};
 use taonet_subnets::neurons::{
     Policy, PolicyError, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
 };
@@ -36,10 +42,14 @@ pub struct ValidatorArgs {
     /// How long miners may take to answer, in milliseconds; well below a tempo.
     #[arg(long, env = "TAONET_TIMEOUT_MS", value_name = "MS", default_value_t = 750)]
     pub timeout_ms: u64,
-    /// Behavior policy, such as noisy, lazy:3, late:1+offline:100..200, copier, self, withhold:50 or
+    /// Behavior policy, such as pays:8, noisy, lazy:3, late:1+offline:100..200, copier, self, withhold:50 or
     /// cabal:ADDRESS,ADDRESS.
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", value_parser = policy, default_value = "honest")]
     pub policy: Policy<String>,
+    /// A file with your own questions. Each line is the right answer, a space and the input; for the subnet text, a
+    /// sentence.
+    #[arg(long, env = "TAONET_QUESTIONS", value_name = "FILE")]
+    pub questions: Option<PathBuf>,
     /// The address of the page /scores, which has the score of each miner as JSON; port 0 takes a free port. None by
     /// default.
     #[arg(long, env = "TAONET_SCORES", value_name = "ADDRESS")]
@@ -57,7 +67,7 @@ fn hotkeys(policy: Policy<String>) -> Result<Policy, String> {
 }
 
 /// Runs until an error that cannot be repaired.
-pub(super) async fn run(args: ValidatorArgs, access: &Access) -> Result<(), Error> {
+pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTask>) -> Result<(), Error> {
     let (key, chain) = open(&args.role, access)?;
     let netuid = args.role.netuid;
     tracing::info!("validator {} on subnet {netuid}", key.account());
@@ -65,11 +75,17 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access) -> Result<(), Erro
     let (page, shown) = watch::channel(String::from("{}"));
     // The command line has checked the addresses.
     let policy = hotkeys(args.policy).unwrap_or_default();
-    let validator = ValidatorLoop::new(&chain, query, policy, page);
-    match args.scores {
+    let scores = OptionFuture::from(args.scores.map(listen)).await.transpose()?;
+    let unusable =
+        |error: String| invalid(format!("invalid questions: {error}"), "Correct --questions; see --help.");
+    let read = |file| fs::read_to_string(file).map_err(|error| unusable(error.to_string()));
+    let (questions, name) = (args.questions.map(read).transpose()?, subnet_name(&chain, netuid).await);
+    let task = task.map_or_else(|| AnyTask::of_subnet(&name, questions.as_deref()), Ok);
+    let task = task.map_err(|error| unusable(error.to_string()))?;
+    let validator = ValidatorLoop::new(&chain, task, query, policy, page);
+    match scores {
         None => validator.run().await,
-        Some(address) => {
-            let (listener, address) = listen(address).await?;
+        Some((listener, address)) => {
             tracing::info!("scores at http://{address}/scores");
             tokio::select! {
                 () = validator.run() => (),
@@ -90,12 +106,11 @@ enum Done {
 pub(crate) struct ValidatorLoop<'c, C: Chain> {
     chain: &'c C,
     query: Query,
-    role: ValidatorRole<Tour, Judge>,
+    task: &'static str,
+    role: ValidatorRole<Json, Box<dyn AnyJudge>>,
     subnet: Subnet,
     /// Read once per epoch, and again when weights were refused, because they rarely change.
     rules: Option<Rules>,
-    /// On development networks miners may have any address, on others only global ones.
-    is_dev: bool,
     notes: Notes,
     page: watch::Sender<String>,
     /// At most one round of questions and one set of weights are in progress. The state machine ensures it.
@@ -104,14 +119,20 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
 
 impl<'c, C: Chain> ValidatorLoop<'c, C> {
     /// A validator that publishes its scores in `page`.
-    pub(crate) fn new(chain: &'c C, query: Query, policy: Policy, page: watch::Sender<String>) -> Self {
+    pub(crate) fn new(
+        chain: &'c C,
+        task: AnyTask,
+        query: Query,
+        policy: Policy,
+        page: watch::Sender<String>,
+    ) -> Self {
         ValidatorLoop {
             chain,
             query,
-            role: ValidatorRole::new(Judge, policy),
+            task: task.name(),
+            role: ValidatorRole::new(task.judge(""), policy),
             subnet: Subnet::default(),
             rules: None,
-            is_dev: false,
             notes: Notes::default(),
             page,
             jobs: FuturesUnordered::new(),
@@ -140,7 +161,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         let rules = match known {
             Some(rules) => rules,
             None => {
-                self.is_dev = self.chain.is_dev().await?;
+                self.query.is_dev = self.chain.is_dev().await?;
                 self.chain.rules(netuid).await?
             }
         };
@@ -158,7 +179,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             Done::Asked { round, responses } => {
                 let answers = responses.into_iter().map(|response| self.note(response)).collect();
                 self.step(ValidatorEvent::Answered { round, answers });
-                let page = page(&self.role, &self.subnet, &self.query.key.account(), &self.notes);
+                let page = page(self.task, &self.role, &self.subnet, &self.query.key.account(), &self.notes);
                 self.page.send_replace(page);
             }
             Done::WeightsSet { accepted } => {
@@ -173,11 +194,11 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     }
 
     /// Keeps the method of a miner, or its error, for the page and the log.
-    fn note(&mut self, response: Response) -> Option<Answer> {
+    fn note(&mut self, response: Response) -> Option<String> {
         match response.result {
-            Ok((answer, method)) => {
-                self.notes.answered(response.uid, method);
-                Some(answer)
+            Ok(reply) => {
+                self.notes.answered(response.uid, reply.label());
+                Some(reply.answer.to_string())
             }
             Err(error) => {
                 self.notes.failed(response.uid, &error);
@@ -186,7 +207,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         }
     }
 
-    fn step(&mut self, event: ValidatorEvent<Tour>) {
+    fn step(&mut self, event: ValidatorEvent<Json>) {
         let mut actions = Vec::new();
         self.role.step(event, &mut actions);
         for action in actions {
@@ -198,17 +219,14 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         }
     }
 
-    fn ask(&self, round: u64, challenge: &Challenge, miners: &[Uid]) -> LocalBoxFuture<'c, Done> {
-        let targets = miners.iter().filter_map(|uid| self.target(*uid)).collect();
-        let (query, challenge) = (self.query.clone(), Tour::write_challenge(challenge));
-        async move { Done::Asked { round, responses: query.send_all(round, challenge, targets).await } }
-            .boxed_local()
-    }
-
-    fn target(&self, uid: Uid) -> Option<Target> {
-        let neuron = self.subnet.neurons.iter().find(|neuron| neuron.uid == uid)?;
-        let axon = neuron.axon.filter(|axon| self.is_dev || is_global(axon.ip()))?;
-        Some(Target { uid, hotkey: neuron.hotkey, axon })
+    fn ask(&self, round: u64, challenge: &str, uids: &[Uid]) -> LocalBoxFuture<'c, Done> {
+        let miners = self.subnet.neurons.iter().filter(|neuron| uids.binary_search(&neuron.uid).is_ok());
+        let question =
+            Question { round, ..Question::new(self.task, self.query.netuid, challenge, self.query.timeout) };
+        let customer =
+            self.role.policy().pays_in(round).then(|| Customer::of_neuron(self.chain, &self.query.key));
+        let responses = self.query.clone().send_all(question, miners.cloned().collect(), customer);
+        responses.map(move |responses| Done::Asked { round, responses }).boxed_local()
     }
 
     fn set_weights(&self, weights: Vec<(Uid, u16)>) -> LocalBoxFuture<'c, Done> {

@@ -56,6 +56,11 @@ grpc_service! {
         service.reader.read(move |view| status(view, &context)).await
     }
 
+    async fn get_channel(service, request: GetChannelRequest) -> proto::Channel {
+        let branch = service.context.network.branch;
+        service.reader.read(move |view| state::channel(view, branch, &request)).await
+    }
+
     async fn get_genesis(service, _: GetGenesisRequest) -> proto::Genesis {
         let Context { genesis, network, .. } = &*service.context;
         Ok(proto::Genesis { hash: network.genesis.to_string(), toml: genesis.to_toml() })

@@ -230,6 +230,8 @@ arguments! {
     LeaveAuthorities { hotkey };
     UnjailAuthority { authority };
     SetConsensusMode { mode };
+    CollectPayment { payer, netuid, voucher, limit };
+    CloseChannel { payee, netuid };
     DevFund { account, amount.units };
     DevSetParam { netuid, param, value } = parameter(*netuid, *param, *value);
     DevImpersonate { account, call }

@@ -8,12 +8,14 @@ use taonet_chain::{
     admit::{self, admit},
     dispatch,
     ledger::{
-        accounts, authorities::JailTerm, children, epochs::Mechanism, params, subnets, swaps::Announcement,
+        accounts, authorities::JailTerm, channels::Channel, children, epochs::Mechanism, params, subnets,
+        swaps::Announcement,
     },
     query::{
         self, CommitInfo, EmissionInfo, HotkeySubnetInfo, LockInfo, NeuronInfo, ParamInfo, PoolInfo,
         StakeInfo, StandingInfo, SubnetInfo, TimelockedInfo,
     },
+    roles::payments::ChannelView,
     state::Overlay,
 };
 
@@ -244,4 +246,17 @@ pub(super) fn locks(view: &View<'_>, request: &proto::GetLocksRequest) -> Answer
     let info = query::subnet_locks(view, convert::netuid(request.netuid)?, height);
     let info = info.ok_or(CallError::SubnetNotExists)?;
     Ok(message!(Locks from info: convictions, locks; height = height, netuid = request.netuid))
+}
+
+pub(super) fn channel(
+    view: &View<'_>,
+    branch: u32,
+    request: &proto::GetChannelRequest,
+) -> Answer<proto::Channel> {
+    let (payer, payee) = (convert::account(&request.payer)?, convert::account(&request.payee)?);
+    let channel = Channel { payer, payee, netuid: convert::netuid(request.netuid)? };
+    let (info, account) = (ChannelView::read(view, view.head()?.height, branch, channel), channel.account());
+    Ok(message!(
+        Channel from info: height, genesis, branch, balance, collected, closes_at, fee; account = account.to_string()
+    ))
 }

@@ -284,7 +284,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "4ef3d198ea60278e 4e67d3c8ef60d6e1", "{help}");
+        assert_eq!(hash.join(" "), "814ab0ad677dea7f c577a191f0ea31e1", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -20,7 +20,7 @@ use taonet_chain::{AccountId, Call};
 use taonet_node::{ApiError, Client};
 
 /// The groups of commands with their help texts. Aliases follow after `|`.
-const GROUPS: [(&str, &str); 14] = [
+const GROUPS: [(&str, &str); 15] = [
     ("wallet|w", "Keys, balances and transfers"),
     ("wallet swap-coldkey", "Replace the signer by another coldkey after a delay"),
     ("stake|st", "Stake TAO to hotkeys, unstake it, show stakes"),
@@ -32,6 +32,7 @@ const GROUPS: [(&str, &str); 14] = [
     ("subnets mechanisms|mech", "Several incentive mechanisms in one subnet"),
     ("weights", "Set, commit and show the weights of validators"),
     ("axon", "Publish a miner's address and commitments"),
+    ("channel", "Payment channels from customers to miners: show, collect, close"),
     ("hparams|hp|sudo", "Show and set the parameters of a subnet or of the network"),
     ("query|q", "Query a node"),
     ("tx", "Sign and send any transaction"),

@@ -18,7 +18,7 @@ use taonet_node::{
 use taonet_simulator::{
     explain,
     explain::{
-        BlockTrace, ExplainError, Names, Record,
+        BlockTrace, ExplainError, Record,
         epoch::{Epoch, epoch},
         price::Order,
         screen,
@@ -160,7 +160,7 @@ impl OneEpoch {
             return Err(CliError::new(message, "Wait for it: taonet query block HEIGHT --wait"));
         };
         let (before, trace) = execute(&client, block)?;
-        let explained = epoch(&trace, &before, self.netuid, self.mechanism, &Names::dev());
+        let explained = epoch(&trace, &before, self.netuid, self.mechanism, &super::networks::names(global));
         let explained = explained.map_err(|error| self.no_epoch(error, &before, last))?;
         before.finish()?;
         self.print(&explained, global.into())

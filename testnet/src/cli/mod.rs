@@ -5,6 +5,7 @@
 //!
 //! Exit codes: 0 done; 1 failed; 2 wrong usage; 130 ended by Ctrl-C. `taonet node` has its own: see its help.
 
+mod ask;
 mod commands;
 mod dev;
 mod exit_code;
@@ -48,8 +49,12 @@ struct Taonet {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Start a network: nodes, a subnet, validators and miners
+    /// Start a network: nodes, subnets, validators and miners
     Up(up::Up),
+    /// Buy an answer from the miners of a subnet
+    Ask(ask::Ask),
+    /// Serve the chat-completions interface, and buy its answers from subnets
+    Gateway(ask::Gateway),
     /// Read a subnet of another network, and print a genesis that continues it
     Fork(fork::Fork),
     /// Stop a network that runs in the background
@@ -82,9 +87,9 @@ enum Command {
     Scenario(scenario::Scenario),
     /// Run a directory of golden vectors
     Conformance(offline::Conformance),
-    /// Run a miner of the built-in task against a node
+    /// Run a miner with a built-in method or with your own model
     Miner(MinerArgs),
-    /// Run a validator of the built-in task against a node
+    /// Run a validator with built-in questions or with your own
     Validator(ValidatorArgs),
     /// Run a program that ends with its network
     #[command(hide = true)]
@@ -116,6 +121,8 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
     let output = Output::from(global);
     match command {
         Command::Up(up) => up.run(output),
+        Command::Ask(ask) => ask.run(global),
+        Command::Gateway(gateway) => gateway.run(global),
         Command::Fork(fork) => fork.run(output),
         Command::Down(down) => down.run(global),
         Command::Ls => networks::list(output),
@@ -131,8 +138,8 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Load(load) => load.run(global),
         Command::Scenario(scenario) => scenario.run(output),
         Command::Conformance(conformance) => conformance.run(output),
-        Command::Miner(miner) => Ok(run_miner(miner, &global.access)),
-        Command::Validator(validator) => Ok(run_validator(validator, &global.access)),
+        Command::Miner(miner) => Ok(run_miner(miner, &global.access, None)),
+        Command::Validator(validator) => Ok(run_validator(validator, &global.access, None)),
         Command::Keep { command } => Ok(keep(&command)),
         Command::Node(node) => Ok(node.run()),
     }

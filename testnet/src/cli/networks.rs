@@ -21,6 +21,7 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global, proto, telemetry::last_lines};
+use taonet_simulator::explain::Names;
 use tokio::{
     signal::ctrl_c,
     time::{sleep, timeout},
@@ -105,6 +106,15 @@ pub(super) fn address(global: &Global) -> Result<String, ApiError> {
         Some(address) if address.contains(':') => Ok(address.clone()),
         name => address_in(&find(name.as_deref())?),
     }
+}
+
+/// The names of the neurons, if the network runs on this computer.
+pub(super) fn names(global: &Global) -> Names {
+    let mut names = Names::dev();
+    for neuron in find(global.network.as_deref()).iter().flat_map(|record| &record.neurons) {
+        names.add(neuron.hotkey.parse().ok(), &neuron.name);
+    }
+    names
 }
 
 fn address_in(record: &Record) -> Result<String, ApiError> {

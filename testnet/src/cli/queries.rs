@@ -10,7 +10,7 @@ use super::{
 use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
-use taonet_chain::{AccountId, Hash};
+use taonet_chain::{AccountId, Hash, ledger::channels::Channel};
 use taonet_node::{ApiError, Client, proto};
 
 /// All of them.
@@ -61,6 +61,11 @@ fn about_accounts() -> Vec<ChainCommand> {
         )
         .about("The stakes of an account")
         .also("stake list"),
+        query("channel", screens::channel, async |client, ChannelOf { payer, hotkey, netuid }| {
+            client.channel(&Channel { payer: payer.account()?, payee: keys::account(&hotkey)?, netuid }).await
+        })
+        .about("The payment channel from an account to a miner")
+        .also("channel show"),
         query("coldkey", screens::coldkey, async |client, of: Account| client.coldkey(&of.account()?).await)
             .about("Settings of a coldkey: claim type, automatic stake, locks, pending swap, identity")
             .also("wallet show|get-identity|swap-check, stake auto, lock show"),
@@ -225,6 +230,18 @@ struct Account {
     /// The same as an option
     #[arg(long, short, alias = "ss58-address", value_name = "KEY", conflicts_with = "account", hide = true)]
     key: Option<String>,
+}
+
+#[derive(Args)]
+struct ChannelOf {
+    #[command(flatten)]
+    payer: Account,
+    /// The miner
+    #[arg(long, short = 'H', value_name = "ACCOUNT")]
+    hotkey: String,
+    /// The subnet
+    #[arg(long, short = 'u', value_name = "N")]
+    netuid: u16,
 }
 
 impl Account {

@@ -126,6 +126,40 @@ pub(super) fn run(
     })
 }
 
+/// The key that the user named, or else the default one.
+pub(super) fn signing_key(
+    named: Option<String>,
+    status: &Status,
+    output: Output,
+) -> Result<Keypair, ApiError> {
+    match named.or_else(keys::of_neuron) {
+        Some(text) => keys::key(&text),
+        None if status.dev => {
+            output.note(format!("signing with the development key {DEFAULT_KEY} (change it with --key)"));
+            keys::key(DEFAULT_KEY)
+        }
+        None => Err(ApiError::invalid("no key to sign with", "Pass one with --key or in TAONET_KEY.")),
+    }
+}
+
+/// Asks before signing, except on development networks.
+pub(super) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiError> {
+    if yes || status.dev {
+        return Ok(());
+    }
+    let not_confirmed = |sentence| {
+        let hint = "Use --yes to sign without confirmation.";
+        ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, hint)
+    };
+    if !io::stdin().is_terminal() {
+        return Err(not_confirmed("not a development network, and no terminal to ask for confirmation"));
+    }
+    let _ = write!(io::stderr(), "{what}\nSign this on the network {}? [y/N] ", status.network);
+    let mut answer = String::new();
+    let _ = io::stdin().read_line(&mut answer);
+    if matches!(answer.trim(), "y" | "Y" | "yes") { Ok(()) } else { Err(not_confirmed("not signed")) }
+}
+
 impl Session {
     /// The call of a command for a signer.
     pub(super) async fn plan(
@@ -147,14 +181,14 @@ impl Session {
     async fn sign(&self, command: &ChainCommand, matches: &ArgMatches) -> Result<(), ApiError> {
         let signing: Signing = super::commands::read(matches)?;
         let status = self.client.status().await?;
-        let key = self.key(&signing, &status)?;
+        let key = signing_key(signing.key.clone(), &status, self.output)?;
         let Plan { call, secret, revealed } = self.plan(command, matches, key.account()).await?;
         self.warn_of_lost_dividends(&key.account(), &call).await?;
         let signer = self.client.signer(key);
         if signing.dry_run {
             return self.dry_run(&signer, call).await;
         }
-        self.confirm(&format!("{} by {}", call.name(), signer.account()), &status)?;
+        confirm(self.yes, &format!("{} by {}", call.name(), signer.account()), &status)?;
         let stored = secret.as_ref().map(Secret::store).transpose()?.flatten();
         // A leftover file does no harm, because no commit has its name.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
@@ -205,36 +239,6 @@ impl Session {
             self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
         }
         self.client.wait_for_transaction(&submitted.id, submitted.valid_until).await
-    }
-
-    fn key(&self, signing: &Signing, status: &Status) -> Result<Keypair, ApiError> {
-        match signing.key.clone().or_else(keys::of_neuron) {
-            Some(text) => keys::key(&text),
-            None if status.dev => {
-                self.output
-                    .note(format!("signing with the development key {DEFAULT_KEY} (change it with --key)"));
-                keys::key(DEFAULT_KEY)
-            }
-            None => Err(ApiError::invalid("no key to sign with", "Pass one with --key or in TAONET_KEY.")),
-        }
-    }
-
-    /// Asks before signing, except on development networks.
-    fn confirm(&self, what: &str, status: &Status) -> Result<(), ApiError> {
-        if self.yes || status.dev {
-            return Ok(());
-        }
-        let not_confirmed = |sentence| {
-            let hint = "Use --yes to sign without confirmation.";
-            ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, hint)
-        };
-        if !io::stdin().is_terminal() {
-            return Err(not_confirmed("not a development network, and no terminal to ask for confirmation"));
-        }
-        let _ = write!(io::stderr(), "{what}\nSign this on the network {}? [y/N] ", status.network);
-        let mut answer = String::new();
-        let _ = io::stdin().read_line(&mut answer);
-        if matches!(answer.trim(), "y" | "Y" | "yes") { Ok(()) } else { Err(not_confirmed("not signed")) }
     }
 
     /// Warns a signer who takes stake out of root before claiming its dividends.

@@ -12,15 +12,18 @@ use super::{
 };
 use crate::{
     network::{
-        Fork, Running, epochs, plan,
+        Fork, Running,
+        development::TOUR,
+        epochs, plan,
         record::{Home, Record},
         time::TimeControl,
     },
     screen::{Screen, program},
 };
-use clap::Args;
+use clap::{Args, builder::PossibleValuesParser};
 use serde_json::json;
 use std::{
+    collections::BTreeSet,
     fs,
     io::{self, Write},
     path::{Path, PathBuf},
@@ -35,6 +38,7 @@ use taonet_simulator::{
     },
     scenario::read_setup,
 };
+use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// The hint for an error in a description.
@@ -45,13 +49,17 @@ pub(super) struct Up {
     /// The genesis to start from
     #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
     preset: plan::Preset,
+    /// The built-in subnets to start [default: text,hear,see; tour with --bare, or if --run names only its neurons]
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
+    #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
+    subnets: Vec<String>,
     /// The number of nodes; each is an authority and a process [default: 4, or 2 with --preset localnet]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=32))]
     nodes: Option<u16>,
     /// Keep the network running in the background (stop it with: taonet down)
     #[arg(long, short)]
     detach: bool,
-    /// Run until all nodes have finalized this epoch of the subnet, check the economy, print a report, and stop
+    /// Run until all nodes have finalized this epoch of the subnets, check the economy, print a report, and stop
     #[arg(long, value_name = "N", conflicts_with_all = ["detach", "preset"])]
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     until_epoch: Option<u64>,
@@ -78,7 +86,7 @@ pub(super) struct Up {
     /// The subnet to fork [default: that of the file]
     #[arg(long, short = 'u', value_name = "N", requires = "fork")]
     netuid: Option<u16>,
-    /// Run your own program as a neuron (val-a … m5), in any language; it gets TAONET_RPC, TAONET_KEY_FILE and
+    /// Run your own program as a neuron (text-1, m1), in any language; it gets TAONET_RPC, TAONET_KEY_FILE and
     /// TAONET_NETUID in its environment, and `taonet` signs as that neuron there. A Python file that imports bittensor
     /// runs without flags: it gets the SDK's variables (BT_…) and a wallet with the neuron's keys, which are sr25519
     #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
@@ -176,6 +184,7 @@ impl Up {
         };
         let netuid = fork.as_ref().map_or(DEV_NETUID, |fork| fork.netuid);
         let options = self.options(fork)?;
+        let names = options.subnet_names();
         let mut network = Running::start_nodes(&Home::find(), &options, screen).await?;
         let ready_s = screen.seconds();
         if self.preset == plan::Preset::Localnet && !output.json {
@@ -185,8 +194,14 @@ impl Up {
         network.start_neurons()?;
         if !network.record.neurons.is_empty() {
             network.serving().await?;
-            let neurons = network.record.neurons.len();
-            screen.done(&format!("subnet {netuid}"), format!("{neurons} neurons serving, emission on"));
+            for netuid in network.record.netuids() {
+                let neurons = network.record.neurons.iter().filter(|neuron| neuron.netuid == netuid).count();
+                let question = names.get(usize::from(netuid) - 1).and_then(|name| BuiltIn::named(name));
+                let text = question.map_or(format!("{neurons} neurons serving, emission on"), |subnet| {
+                    format!("{}, {neurons} neurons: {}", subnet.name, subnet.question)
+                });
+                screen.done(&format!("subnet {netuid}"), text);
+            }
         }
         if let Some(Pace::OnRequest(production)) = self.blocks {
             let conductor = TimeControl::of(&network.record).await?;
@@ -203,7 +218,7 @@ impl Up {
             screen.end_status();
             return Ok(print_report(&report, output));
         }
-        self.introduce(&network.record, netuid, screen);
+        self.introduce(&network.record, netuid, &names, screen);
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
         let value = json!({ "ready_s": ready_s, "height": height, "hash": hash, "network": network.record });
         if output.json || self.detach {
@@ -238,6 +253,7 @@ impl Up {
         };
         let mut options = plan::Options {
             preset: self.preset,
+            subnets: self.subnets(),
             nodes: setup.as_ref().map_or(nodes, |setup| setup.authorities),
             setup,
             fork,
@@ -264,8 +280,21 @@ impl Up {
         Ok(options)
     }
 
+    fn subnets(&self) -> Vec<String> {
+        let mut seen = BTreeSet::new();
+        if !self.subnets.is_empty() {
+            return self.subnets.iter().filter(|name| seen.insert(*name)).cloned().collect();
+        }
+        let of_tour = plan::Options::default().neuron_names();
+        let runs_on_tour = !self.run.is_empty() && self.run.iter().all(|(name, _)| of_tour.contains(name));
+        match self.bare || runs_on_tour || self.fork.is_some() || self.preset != plan::Preset::Dev {
+            true => vec![TOUR.to_owned()],
+            false => ["text", "hear", "see"].map(str::to_owned).into(),
+        }
+    }
+
     /// Shows what to do with the new network.
-    fn introduce(&self, record: &Record, netuid: u16, screen: &mut Screen) {
+    fn introduce(&self, record: &Record, netuid: u16, subnets: &[String], screen: &mut Screen) {
         let Some(first) = record.nodes.first() else { return };
         let program = program();
         let blocks = match self.blocks {
@@ -285,7 +314,13 @@ impl Up {
             true => "subnets list".to_owned(),
             false => format!("subnets show {netuid}"),
         };
-        screen.line(format!("\n Try:  {program} {subnet}"));
+        let sells = |name: &&String| BuiltIn::named(name).is_some() && !self.bare;
+        let ask = subnets
+            .iter()
+            .filter(sells)
+            .max_by_key(|name| *name == "see")
+            .map(|name| format!("ask {name}\n       {program} "));
+        screen.line(format!("\n Try:  {program} {}{subnet}", ask.unwrap_or_default()));
         // On a localnet, //Alice means another account here than in the SDK.
         let alice = record.accounts.first().map_or("", |alice| match self.preset {
             plan::Preset::Localnet => alice.address.as_str(),

@@ -1,15 +1,23 @@
 //! The screen of a running network: a line for each epoch and for each process that ends or returns, and a status line.
 
-use super::{networks::statuses, ui::CliError};
+use super::{
+    ask::{collections, harmless},
+    networks::statuses,
+    ui::{CliError, exact},
+};
 use crate::{
     network::{Running, epochs, links::Quorum, node::NodeState, record::Record},
     screen::{Screen, program},
 };
-use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 use taonet_chain::genesis::DEV_NETUID;
 use taonet_node::{
     client::Client,
-    proto::{Metagraph, Neuron, Subnet},
+    proto::{Block, Metagraph, Neuron, Subnet},
 };
 use tokio::time::{sleep, timeout};
 
@@ -24,7 +32,8 @@ pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
         screen,
         ended: BTreeSet::new(),
         ended_neurons: BTreeSet::new(),
-        epochs: 0,
+        epochs: BTreeMap::new(),
+        revenue: BTreeMap::new(),
         height: 0,
     };
     loop {
@@ -48,7 +57,10 @@ struct Watch<'a> {
     ended: BTreeSet<usize>,
     /// The neurons that do not run, by name.
     ended_neurons: BTreeSet<String>,
-    epochs: u64,
+    /// The last epoch that was shown, by subnet.
+    epochs: BTreeMap<u16, u64>,
+    /// What the miners of each subnet have collected since that epoch, in RAO by hotkey.
+    revenue: BTreeMap<u16, BTreeMap<String, u64>>,
     /// The height of the last block.
     height: u64,
 }
@@ -97,7 +109,7 @@ impl Watch<'_> {
         };
         loop {
             match timeout(patience, blocks.message()).await {
-                Ok(Ok(Some(block))) => self.block(client, block.height).await,
+                Ok(Ok(Some(block))) => self.block(client, &block).await,
                 Ok(_) => return,
                 Err(_) => {
                     self.no_block().await;
@@ -110,14 +122,25 @@ impl Watch<'_> {
         }
     }
 
-    async fn block(&mut self, client: &Client, height: u64) {
-        // A network without the subnet shows its blocks too.
-        let metagraph = client.metagraph(DEV_NETUID).await.unwrap_or_default();
-        let subnet = metagraph.subnet.clone().unwrap_or_default();
-        if subnet.epochs > self.epochs {
-            self.epochs = subnet.epochs;
-            self.screen.line(epoch_line(&metagraph, &subnet, self.record));
+    async fn block(&mut self, client: &Client, block: &Block) {
+        let mut netuids = self.record.netuids();
+        netuids.extend(netuids.is_empty().then_some(DEV_NETUID));
+        for paid in collections(block).filter(|paid| netuids.contains(&paid.netuid)) {
+            *self.revenue.entry(paid.netuid).or_default().entry(paid.payee.to_string()).or_default() +=
+                paid.amount;
         }
+        let mut subnets = Vec::new();
+        for netuid in netuids {
+            // A network without the subnet shows its blocks too.
+            let metagraph = client.metagraph(netuid).await.unwrap_or_default();
+            let subnet = metagraph.subnet.clone().unwrap_or_default();
+            if subnet.epochs > self.epochs.insert(netuid, subnet.epochs).unwrap_or_default() {
+                let revenue = self.revenue.remove(&netuid).unwrap_or_default();
+                self.screen.line(epoch_line(&metagraph, &subnet, self.record, &revenue));
+            }
+            subnets.push(subnet);
+        }
+        let (height, subnet) = (block.height, subnets.swap_remove(0));
         self.height = height;
         let line = status_line(height, &subnet, self.running().count(), self.record);
         self.screen.status(&line);
@@ -130,8 +153,14 @@ impl Watch<'_> {
     }
 }
 
-/// ` epoch 3   α 1.2511 τ  m5 or-opt .45  m4 two-opt .30 …`: the miners with their methods, best paid first.
-fn epoch_line(metagraph: &Metagraph, subnet: &Subnet, record: &Record) -> String {
+/// ` epoch 3   see   α 1.2511 τ  see-3 nearest .58  …`: the miners with their methods, best paid first. A second line
+/// shows what they collected from customers.
+fn epoch_line(
+    metagraph: &Metagraph,
+    subnet: &Subnet,
+    record: &Record,
+    revenue: &BTreeMap<String, u64>,
+) -> String {
     let miner = |neuron: &Neuron| {
         let known = record.neurons.iter().find(|known| known.hotkey == neuron.hotkey)?;
         let is_own = known.program.is_some() && known.role == "miner";
@@ -145,7 +174,12 @@ fn epoch_line(metagraph: &Metagraph, subnet: &Subnet, record: &Record) -> String
         format!("{name} {method} {}", share.trim_start_matches('0'))
     });
     let shown: Vec<String> = shown.collect();
-    format!(" epoch {:<3} α {:.4} τ  {}", subnet.epochs, price(subnet), shown.join("  "))
+    let name =
+        if record.netuids().len() > 1 { format!("{:<5} ", harmless(&subnet.name)) } else { String::new() };
+    let line = format!(" epoch {:<3} {name}α {:.4} τ  {}", subnet.epochs, price(subnet), shown.join("  "));
+    let paid = record.neurons.iter().rev().filter_map(|one| Some((&one.name, revenue.get(&one.hotkey)?)));
+    let paid: String = paid.map(|(miner, rao)| format!("  {miner} {} τ", exact(*rao))).collect();
+    if paid.is_empty() { line } else { format!("{line}\n{:1$}sold for{paid}", "", 13 + name.len()) }
 }
 
 fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) -> String {

@@ -1,10 +1,10 @@
 //! Checks the economy of a network after some epochs, and whether its neurons work.
 //!
 //! Rules of [`until`]:
-//! 1. It waits until the requested epoch of the subnet has run, and all nodes have the block of this epoch.
+//! 1. It waits until the requested epoch of every subnet has run, and all nodes have the block of this epoch.
 //! 2. In a working economy, TAO went into the pool or bought alpha, at least two miners earn different amounts, and the
-//!    price has changed. Custom programs have earned something. Each condition that does not hold is a complaint in the
-//!    [`Report`].
+//!    chain's buys have changed the price. Custom programs have earned something. Each condition that does not hold is
+//!    a complaint in the [`Report`].
 
 use super::{
     neurons::VALIDATOR,
@@ -18,7 +18,6 @@ use std::{
     fmt,
     time::Duration,
 };
-use taonet_chain::genesis::DEV_NETUID;
 use taonet_node::{
     ApiError,
     proto::{Metagraph, Neuron, Subnet, WatchEventsRequest},
@@ -52,8 +51,10 @@ pub struct Report {
     pub nodes: Vec<NodeReport>,
     /// The funded accounts.
     pub accounts: Vec<AccountRecord>,
-    /// The subnet.
+    /// The first subnet.
     pub subnet: SubnetReport,
+    /// The others.
+    pub more_subnets: Vec<SubnetReport>,
     /// The problems; empty if the economy works.
     pub complaints: Vec<String>,
 }
@@ -120,7 +121,7 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), NetworkError> {
     let mut blocks = node.client.blocks(None).await.map_err(fault)?;
     loop {
         let mut metagraphs = BTreeMap::new();
-        for netuid in record.neurons.iter().map(|neuron| neuron.netuid).collect::<BTreeSet<_>>() {
+        for netuid in record.netuids() {
             metagraphs.insert(netuid, node.client.metagraph(netuid).await.map_err(fault)?);
         }
         if let Some(neuron) = ended(record).next() {
@@ -210,22 +211,30 @@ pub async fn until(
 ) -> Result<Report, NetworkError> {
     let first = &nodes[0];
     let fault = |fault: ApiError| NetworkError::of(&first.record, format!("request for the subnet: {fault}"));
-    let before = first.client.subnet(DEV_NETUID).await.map_err(fault)?;
-    let patience = EPOCH_TIMEOUT + Duration::from_millis(u64::from(before.tempo) * record.slot_ms);
-    let height = follow(first, epoch, patience, screen).await?;
+    let (mut before, mut height) = (Vec::new(), 0);
+    for netuid in record.netuids() {
+        before.push((netuid, first.client.subnet(netuid).await.map_err(fault)?));
+    }
+    for (_, subnet) in &before {
+        let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
+        height = height.max(follow(first, subnet, epoch, limit, screen).await?);
+    }
     let agreement = node::agree(nodes, height, EPOCH_TIMEOUT).await?;
     screen.done("finality", format!("epoch {epoch} is final on {0}/{0} nodes, block {height}", nodes.len()));
-    let metagraph = first.client.metagraph(DEV_NETUID).await.map_err(fault)?;
-    let after = metagraph.subnet.clone().unwrap_or_default();
-    let subnet = SubnetReport {
-        netuid: DEV_NETUID.into(),
-        epochs: after.epochs,
-        pool_before: Pool::from(&before),
-        pool_after: Pool::from(&after),
-        tao_injected: after.tao_injected,
-        tao_bought: after.tao_bought,
-        metagraph: metagraph.neurons,
-    };
+    let mut subnets = Vec::new();
+    for (netuid, before) in before {
+        let metagraph = first.client.metagraph(netuid).await.map_err(fault)?;
+        let after = metagraph.subnet.clone().unwrap_or_default();
+        subnets.push(SubnetReport {
+            netuid: netuid.into(),
+            epochs: after.epochs,
+            pool_before: Pool::from(&before),
+            pool_after: Pool::from(&after),
+            tao_injected: after.tao_injected,
+            tao_bought: after.tao_bought,
+            metagraph: metagraph.neurons,
+        });
+    }
     let mut reports = Vec::new();
     for node in nodes {
         let status = node.client.status().await.map_err(fault)?;
@@ -238,28 +247,43 @@ pub async fn until(
             rss_bytes: status.rss_bytes,
         });
     }
-    let complaints = complaints(&subnet, record);
+    let complaints = subnets.iter().flat_map(|subnet| complaints(subnet, record)).collect();
+    let mut subnets = subnets.into_iter();
+    let subnet =
+        subnets.next().ok_or_else(|| NetworkError::of(&first.record, "the network has no neurons"))?;
     let accounts = record.accounts.clone();
-    Ok(Report { id: record.id.clone(), ready_s, nodes: reports, accounts, subnet, complaints })
+    Ok(Report {
+        id: record.id.clone(),
+        ready_s,
+        nodes: reports,
+        accounts,
+        subnet,
+        more_subnets: subnets.collect(),
+        complaints,
+    })
 }
 
 /// Follows the epochs of the subnet on one node until `epoch` has run, and returns the height of its block.
 async fn follow(
     node: &Node,
+    subnet: &Subnet,
     epoch: u64,
     patience: Duration,
     screen: &mut Screen,
 ) -> Result<u64, NetworkError> {
     let fault = |fault: ApiError| NetworkError::of(&node.record, format!("request for epochs: {fault}"));
     let names = vec!["EpochRan".to_owned()];
-    let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(DEV_NETUID.into()) };
+    let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
     let mut stream = node.client.events(request).await.map_err(fault)?;
     let mut seen = 0;
     while seen < epoch {
         match timeout(patience, stream.message()).await {
             Ok(Ok(Some(block))) if !block.events.is_empty() => {
                 seen += block.events.len() as u64;
-                screen.done(&format!("epoch {seen}"), format!("ran in block {}", block.height));
+                screen.done(
+                    &format!("epoch {seen}"),
+                    format!("of {} ran in block {}", subnet.name, block.height),
+                );
                 if seen >= epoch {
                     return Ok(block.height);
                 }
@@ -296,10 +320,11 @@ fn complaints(subnet: &SubnetReport, record: &Record) -> Vec<String> {
         let own = miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some());
         complaints.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
     }
-    if subnet.pool_before.price == subnet.pool_after.price {
+    // An injection alone keeps the price.
+    if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
         complaints.push(format!("the price has not moved: {} rao per alpha", subnet.pool_after.price));
     }
-    complaints
+    complaints.iter().map(|complaint| format!("subnet {}: {complaint}", subnet.netuid)).collect()
 }
 
 /// One line for each node and each neuron.
@@ -316,12 +341,14 @@ impl fmt::Display for Report {
                 node.name, node.height, node.peers
             )?;
         }
-        let (before, after) = (&self.subnet.pool_before, &self.subnet.pool_after);
-        writeln!(f, "subnet {}: price {} → {} rao per alpha", self.subnet.netuid, before.price, after.price)?;
-        for neuron in &self.subnet.metagraph {
-            let (incentive, dividends) =
-                (f64::from(neuron.incentive) / 65_535.0, f64::from(neuron.dividends) / 65_535.0);
-            writeln!(f, "  uid {}  incentive {incentive:.4}  dividends {dividends:.4}", neuron.uid)?;
+        for subnet in [&self.subnet].into_iter().chain(&self.more_subnets) {
+            let (before, after) = (&subnet.pool_before, &subnet.pool_after);
+            writeln!(f, "subnet {}: price {} → {} rao per alpha", subnet.netuid, before.price, after.price)?;
+            for neuron in &subnet.metagraph {
+                let (incentive, dividends) =
+                    (f64::from(neuron.incentive) / 65_535.0, f64::from(neuron.dividends) / 65_535.0);
+                writeln!(f, "  uid {}  incentive {incentive:.4}  dividends {dividends:.4}", neuron.uid)?;
+            }
         }
         Ok(())
     }

@@ -8,6 +8,7 @@
 //! blocks of a development network.
 
 pub mod backend;
+pub mod development;
 pub mod epochs;
 mod fork;
 pub mod links;

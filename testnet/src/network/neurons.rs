@@ -1,4 +1,4 @@
-//! The miners and validators of a network: planned from the development preset or from a description, and started.
+//! The miners and validators of a network: planned from a description, and started.
 //!
 //! Rules:
 //! 1. A description ([`Setup`]) gives each neuron its name, keys, subnet and policy, as on all backends.
@@ -27,16 +27,13 @@ use std::{
     process::{ExitCode, ExitStatus, Stdio},
     time::Duration,
 };
-use taonet_chain::{
-    Keypair,
-    genesis::{DEV_MINERS, DEV_NETUID, DEV_VALIDATORS},
-};
+use taonet_chain::Keypair;
 use taonet_node::{client::Access, config::save_key, telemetry};
 use taonet_simulator::harness::{
     MinerSetup, Setup,
     keys::{self, KeyName},
 };
-use taonet_subnets::neurons::{MinerPolicy, tour::Method};
+use taonet_subnets::neurons::{MinerPolicy, registry::AnyTask};
 use tokio::{
     process::Command,
     signal::unix::{SignalKind, signal},
@@ -70,6 +67,7 @@ pub(super) fn neuron(
         coldkey_uri,
         sdk: None,
         axon_port: None,
+        questions: None,
         method,
         policy,
         timeout_ms,
@@ -78,19 +76,6 @@ pub(super) fn neuron(
         process,
         log,
     })
-}
-
-/// The neurons of the development preset: three validators, and one miner for each method.
-pub(super) fn of_dev() -> Result<Vec<NeuronRecord>, String> {
-    let named = |uri: &str, coldkey: &str, role| {
-        neuron(uri.trim_start_matches('/'), (uri.to_owned(), coldkey.to_owned()), DEV_NETUID, role)
-    };
-    let validators = DEV_VALIDATORS.iter().map(|(uri, coldkey, ..)| named(uri, coldkey, VALIDATOR));
-    let miners = DEV_MINERS.iter().zip(Method::ALL);
-    let miners = miners.map(|((uri, coldkey), method)| {
-        Ok(NeuronRecord { method: Some(method.to_string()), ..named(uri, coldkey, MINER)? })
-    });
-    validators.chain(miners).collect()
 }
 
 /// The neurons of a description; `in_scenario` as in rule 2.
@@ -119,12 +104,13 @@ pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRec
                 policy: Some(validator.policy.clone().try_map(address)?.to_string()),
                 timeout_ms: Some(subnet.patience_ms),
                 program: validator.command.clone(),
+                questions: subnet.questions.clone(),
                 sdk: validator.sdk,
                 ..neuron(&validator.name, uris(&validator.name, &validator.coldkey)?, netuid, VALIDATOR)?
             });
         }
         for miner in &subnet.miners {
-            let (method, policy) = work_of(miner)?;
+            let (method, policy) = work_of(miner, &subnet.name)?;
             let (method, program) = (Some(method), miner.command.clone());
             let plain = neuron(&miner.name, uris(&miner.name, &miner.coldkey)?, netuid, MINER)?;
             all.push(NeuronRecord { method, policy, program, sdk: miner.sdk, ..plain });
@@ -139,12 +125,12 @@ pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRec
 }
 
 /// The method of a miner, and its policy unless that is the method alone.
-fn work_of(miner: &MinerSetup) -> Result<(String, Option<String>), String> {
-    let mut policy = miner.policy.clone();
+fn work_of(miner: &MinerSetup, subnet: &str) -> Result<(String, Option<String>), String> {
+    let (mut policy, (default, methods)) = (miner.policy.clone(), AnyTask::methods_of(subnet));
     if policy.method.is_empty() {
-        policy.method = Method::TwoOpt.to_string();
+        default.clone_into(&mut policy.method);
     }
-    let unknown = policy.methods().find(|method| method.parse::<Method>().is_err());
+    let unknown = policy.methods().find(|method| !methods.contains(method));
     if let Some(method) = unknown.filter(|_| miner.command.is_none()) {
         let name = &miner.name;
         return Err(format!("the built-in miner has no method {method}; give {name} a program of its own"));
@@ -163,6 +149,7 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
         let key = key.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
         save_key(&dir.join("key"), &key)?;
     }
+    neuron.questions.iter().try_for_each(|questions| fs::write(dir.join("questions"), questions))?;
     let neuron = NeuronRecord { log: dir.join("log"), ..neuron };
     if neuron.program.is_some() {
         sdk::write_wallet(&dir, &neuron)?;
@@ -197,7 +184,7 @@ pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
     // `taonet` cannot sign with the key of a wallet, and says so. Without a key it would sign as somebody else.
     let key = if neuron.sdk == Some(true) { sdk::HOTKEY_FILE } else { "key" };
-    let settings: [(&str, Option<OsString>); 10] = [
+    let settings: [(&str, Option<OsString>); 11] = [
         ("TAONET_RPC", Some(rpc.join(",").into())),
         ("TAONET_KEY_FILE", Some(dir.join(key).into())),
         ("TAONET_NETUID", Some(neuron.netuid.to_string().into())),
@@ -207,6 +194,7 @@ pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
         ("TAONET_METHOD", neuron.method.as_ref().map(Into::into)),
         ("TAONET_POLICY", neuron.policy.as_ref().map(Into::into)),
         ("TAONET_TIMEOUT_MS", neuron.timeout_ms.map(|timeout_ms| timeout_ms.to_string().into())),
+        ("TAONET_QUESTIONS", Some(dir.join("questions")).filter(|file| file.exists()).map(Into::into)),
         ("TAONET_SCORES", scores.map(Into::into)),
     ];
     command.envs(settings.into_iter().filter_map(|(name, value)| Some((name, value?))));

@@ -4,6 +4,7 @@
 //! its folder alone at any time.
 
 use super::{
+    development,
     fork::Fork,
     neurons,
     record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record, SCHEMA},
@@ -29,7 +30,7 @@ use taonet_simulator::harness::Setup;
 /// The defaults of a new network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Preset {
-    /// Blocks every 250 ms, an active subnet, weights and parameters set at any time
+    /// Blocks every 250 ms, active subnets, weights and parameters set at any time
     Dev,
     /// What the tests of the official SDK and of btcli expect: two nodes, their accounts, no neurons
     Localnet,
@@ -56,6 +57,8 @@ pub(super) const FORK: &str = "fork";
 pub struct Options {
     /// Its defaults.
     pub preset: Preset,
+    /// The built-in subnets of the development preset, by name.
+    pub subnets: Vec<String>,
     /// A description that replaces the preset.
     pub setup: Option<Setup>,
     /// A genesis that continues a subnet of another network, instead of the preset.
@@ -87,6 +90,7 @@ impl Default for Options {
     fn default() -> Options {
         Options {
             preset: Preset::Dev,
+            subnets: vec![development::TOUR.to_owned()],
             setup: None,
             fork: None,
             nodes: 4,
@@ -109,6 +113,13 @@ impl Options {
         Options { nodes: setup.authorities, setup: Some(setup), ..Options::default() }
     }
 
+    /// The names of the subnets of a description or of the development preset, by netuid from 1.
+    pub fn subnet_names(&self) -> Vec<String> {
+        let described =
+            self.setup.as_ref().map(|setup| setup.subnets.iter().map(|one| one.name.clone()).collect());
+        described.unwrap_or_else(|| self.subnets.clone())
+    }
+
     /// The names of the neurons, which programs can replace.
     pub fn neuron_names(&self) -> Vec<String> {
         self.neurons().unwrap_or_default().into_iter().map(|neuron| neuron.name).collect()
@@ -120,7 +131,7 @@ impl Options {
             _ if self.bare => Vec::new(),
             (Some(fork), _) => fork.neurons(&self.programs)?,
             (_, Some(setup)) => neurons::of_setup(setup, self.held)?,
-            _ if self.preset == Preset::Dev => neurons::of_dev()?,
+            _ if self.preset == Preset::Dev => development::neurons(&self.subnets)?,
             _ => Vec::new(),
         };
         for neuron in &mut all {
@@ -253,7 +264,10 @@ fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> io::Result<
         (Some(fork), ..) => fork.genesis(authorities, neurons).map_err(invalid)?,
         (_, Some(setup), _) => setup.genesis().map_err(|error| invalid(error.to_string()))?,
         (.., Preset::Localnet) => Genesis::localnet(String::new(), authorities),
-        _ => Genesis::dev(DevOptions { authorities, consensus, ..Default::default() }),
+        _ => {
+            let genesis = Genesis::dev(DevOptions { authorities, consensus, ..Default::default() });
+            development::with_subnets(genesis, &options.subnets).map_err(invalid)?
+        }
     };
     // Two networks of one description must not connect to each other.
     id.clone_into(&mut genesis.id);

@@ -137,6 +137,9 @@ pub struct NeuronRecord {
     /// How long a built-in validator waits for an answer, in milliseconds.
     #[serde(default)]
     pub timeout_ms: Option<u64>,
+    /// The own questions of a validator, until they are written into its folder.
+    #[serde(skip)]
+    pub questions: Option<String>,
     /// The shell command of the custom program that replaces it.
     #[serde(default)]
     pub program: Option<String>,
@@ -164,6 +167,13 @@ pub struct AccountRecord {
 }
 
 impl Record {
+    /// The subnets on which its neurons work, ascending.
+    pub fn netuids(&self) -> Vec<u16> {
+        let mut netuids: Vec<u16> = self.neurons.iter().map(|neuron| neuron.netuid).collect();
+        netuids.dedup();
+        netuids
+    }
+
     /// Reads the record of the network in `dir`. [`Record::find_processes`] finds its processes.
     ///
     /// # Errors

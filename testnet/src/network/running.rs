@@ -154,7 +154,7 @@ impl Running {
             let _ = fs::remove_dir_all(&record.dir);
             NetworkError::of_system("the network's folder cannot be written", &error)
         })?;
-        announce(&record, screen);
+        announce(&record, options.subnet_names().len(), screen);
         let (nodes, agreement) = (Vec::new(), Agreement::default());
         Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false })
     }
@@ -224,7 +224,7 @@ pub(super) fn planning_error(home: &Home, error: &io::Error) -> NetworkError {
     NetworkError::of_system(&what, error).with_remedy(remedy)
 }
 
-fn announce(record: &Record, screen: &mut Screen) {
+fn announce(record: &Record, subnets: usize, screen: &mut Screen) {
     let version = env!("CARGO_PKG_VERSION");
     let name = record.id.rsplit_once('-').map_or("", |(name, _)| name);
     let title =
@@ -234,7 +234,8 @@ fn announce(record: &Record, screen: &mut Screen) {
     let subnet = match record.preset.as_str() {
         plan::FORK => "a forked subnet",
         preset if preset == Preset::Mainnet.name() => "no subnet",
-        _ => "1 subnet",
+        _ if subnets == 1 => "1 subnet",
+        _ => &format!("{subnets} subnets"),
     };
     screen.done("genesis", format!("{accounts} accounts, {subnet}, {neurons} neurons"));
 }

@@ -1,8 +1,9 @@
 //! Records, processes, plans, links and time, without a running network.
 
 use super::{
+    development,
     links::{Change, Faults, Quorum},
-    neurons::{of_dev, of_setup},
+    neurons::of_setup,
     node::{NodeState, connect, restart},
     plan::{Options, Preset, make},
     process::{Process, Writers, stop_all},
@@ -323,7 +324,7 @@ fn descriptions_that_need_a_scenario_are_refused() {
 
 #[test]
 fn the_development_network_has_three_validators_and_a_miner_for_each_method() {
-    let all = of_dev().expect("valid keys");
+    let all = development::neurons(&Options::default().subnets).expect("valid keys");
     let miners = all.iter().filter(|one| one.role == "miner").count();
     assert_eq!((all.len() - miners, miners), (3, Method::ALL.len()));
 }

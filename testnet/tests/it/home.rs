@@ -41,9 +41,12 @@ impl Home {
             .unwrap_or_else(|error| panic!("taonet {words:?}: {error}\n{talk}"))
     }
 
-    /// Starts a network in the background and returns its record.
+    /// Starts a network in the background and returns its record. Its subnet is `tour`, unless the words choose others.
     pub(crate) fn up(&self, words: &[&str]) -> Value {
-        let all = [&["up", "--detach", "--json"], words].concat();
+        let chooses = words.iter().any(|word| ["--subnets", "--preset", "--setup", "--fork"].contains(word));
+        let all =
+            [&["up", "--detach", "--json"][..], words, if chooses { &[] } else { &["--subnets", "tour"] }]
+                .concat();
         self.json(&all)["network"].clone()
     }
 }

@@ -21,7 +21,7 @@ const OTHERS: [&str; 15] = [
     "ROUNDS_BEHIND",
     "ROUNDS_AHEAD",
     "PROPOSALS_PER_ROUND",
-    "WORK_TIME",
+    "CATCH_UP_TIME",
     "CONNECTION_TIME",
     "HEADER_TIME",
     "UNREAD_TIME",

@@ -8,6 +8,7 @@ mod home;
 mod init;
 mod limits;
 mod load;
+mod market;
 mod net;
 mod printed;
 mod scenarios;

@@ -77,7 +77,7 @@ fn is_endless(line: &str) -> bool {
     let has = |option: &str| line.split(' ').any(|word| word == option);
     let up = line.starts_with("taonet up") && !has("-d") && !has("--until-epoch") && !has("--help");
     let events = line.starts_with("taonet query events") && !has("--to") && !has("|");
-    up || events || line.starts_with("taonet logs") && has("-f")
+    up || events || line == "taonet gateway" || line.starts_with("taonet logs") && has("-f")
 }
 
 /// A line without what differs from run to run.
@@ -256,6 +256,14 @@ fn the_commands_of_the_readme_work() {
 #[test]
 fn the_commands_of_the_network_tutorial_work() {
     Reader::new().reads("docs/book/tutorial-run-a-network.md");
+}
+
+#[test]
+fn the_commands_of_the_market_tutorial_work() {
+    let page = fs::read_to_string(root().join("docs/book/market.md")).expect("a page");
+    let (built_in, _) = page.split_once("## Your own subnet").expect("a last section, which needs Python");
+    let reader = Reader::new();
+    steps(if has_python() { &page } else { built_in }).iter().for_each(|step| reader.takes(step));
 }
 
 #[test]

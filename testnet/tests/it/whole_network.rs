@@ -65,7 +65,7 @@ pub(crate) fn agree(home: &Home, nodes: &[Value], height: u64) {
 #[test]
 fn up_until_epoch_two_reports_a_working_economy() {
     let home = Home::new();
-    let report = home.json(&["up", "--until-epoch", "2", "--json"]);
+    let report = home.json(&["up", "--subnets", "tour", "--until-epoch", "2", "--json"]);
     assert!(report["ready_s"].as_f64().expect("a number") > 0.0);
     let nodes = nodes(&report);
     assert_eq!(nodes.len(), 4);
@@ -177,7 +177,10 @@ fn a_node_that_cannot_start_says_why_and_with_which_exit_code() {
 fn ctrl_c_stops_everything_and_leaves_nothing_behind() {
     let home = Home::new();
     let mut command = Command::new(TAONET);
-    command.args(["up", "--json"]).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
+    command
+        .args(["up", "--subnets", "tour", "--json"])
+        .env("TAONET_HOME", home.0.path())
+        .stdin(Stdio::null());
     let mut up = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().expect("taonet runs");
     let mut first = String::new();
     BufReader::new(up.stdout.take().expect("piped")).read_line(&mut first).expect("one line when it is up");

@@ -2,8 +2,10 @@
 
 use super::*;
 use crate::{
-    Authority, AxonInfo, BatchMode, ConsensusMode, Inner, PrometheusInfo, call::Field,
-    calls::COMMIT_REVEAL_VERSION, ledger::swaps::coldkey_hash,
+    Authority, AxonInfo, BatchMode, ConsensusMode, Inner, PrometheusInfo, Signature,
+    call::{Field, Voucher},
+    calls::COMMIT_REVEAL_VERSION,
+    ledger::swaps::coldkey_hash,
 };
 
 /// The signers: governance, authorities, coldkeys with stake, hotkeys, and an empty account.
@@ -214,6 +216,17 @@ impl Draw for Hash {
     }
 }
 
+impl Draw for Voucher {
+    fn draw(rng: &mut Rng, field: &str) -> Voucher {
+        Voucher {
+            branch: 0,
+            total: Tao::draw(rng, field),
+            question: Hash::ZERO,
+            signature: Signature([0; 64]),
+        }
+    }
+}
+
 impl Draw for String {
     fn draw(rng: &mut Rng, _: &str) -> String {
         rng.pick(&["", "one", "β", "ω", "φ"]).to_owned()
@@ -376,6 +389,8 @@ calls! {
     ResetColdkeySwap { coldkey }
     SwapColdkey { old_coldkey, new_coldkey }
     SetCommitment { netuid, fields }
+    CollectPayment { payer, netuid, voucher, limit }
+    CloseChannel { payee, netuid }
     DevFund { account, amount }
     DevSetParam { netuid, param, value }
     DevImpersonate { account, call }

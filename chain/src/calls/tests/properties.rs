@@ -202,12 +202,14 @@ proptest! {
 }
 
 /// Random arguments do not reach these, or only after evidence. Separate tests cover them.
-const RARE: [&str; 6] = [
+const RARE: [&str; 8] = [
     "Register",
     "RevealWeights",
     "BatchRevealWeights",
     "SetAlphaValues",
     "SetMechanismWeights",
+    "CollectPayment",
+    "CloseChannel",
     "UnjailAuthority",
 ];
 

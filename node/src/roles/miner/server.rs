@@ -1,163 +1,290 @@
-//! The HTTP server of a miner: `POST /forward` for validators, `GET /health` for monitors.
+//! The HTTP server of a miner: `POST /forward` for validators and customers, `GET /health` for monitors.
 //!
-//! The checks of a question, in this order: its size (413), whether the miner's policy is offline (503), its signature
-//! (401, [`crate::btauth`]), the sender's validator permit (403) and rate limit (429), whether the policy skips it
-//! (503), the task (400), and a free worker (503).
-//! Every error is a JSON [`ErrorReply`].
+//! Rules:
+//! 1. A request with the headers of [`crate::btauth`] comes from a validator. The checks, in this order: the signature
+//!    (401), the permit (403), the rate limit (429), whether the policy skips it (503), the task (400), a free worker
+//!    (503).
+//! 2. Every other request comes from a customer, and needs a payment (402). The miner accepts the payment last, so a
+//!    request that it refuses costs nothing.
+//! 3. Customers have their own workers, and a copy of the method answers them. So they cannot delay validators, and
+//!    cannot change what the miner has learned.
 
 use super::super::{
-    chain::{Neuron, Subnet},
+    chain::{Chain, Neuron, Subnet},
+    customer::Customer,
     now_ns,
-    protocol::{ErrorReply, FORWARD, MAX_BODY_BYTES, Question, Reply},
+    protocol::{
+        ErrorReply, FORWARD, HttpRequest, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question, RECEIPT, Receipt,
+        Reply, encode_header, protect, read_header,
+    },
 };
+use super::endpoint::Endpoint;
 use crate::{
-    btauth::{AuthError, Request, Verifier},
-    connections::{Connection, locked},
+    btauth::{AuthError, Request, Verifier, header},
+    connections::locked,
 };
 use axum::{
-    Json, Router,
-    body::to_bytes,
-    extract,
-    http::{StatusCode, request::Parts},
-    routing::{get, post},
+    Json,
+    http::{StatusCode, header::CONTENT_TYPE},
+    response::{IntoResponse, Response},
 };
+use futures::future::join_all;
+use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
     net::SocketAddr,
     sync::{Arc, Mutex, MutexGuard},
     time::Duration,
 };
-use taonet_chain::AccountId;
-use taonet_subnets::neurons::task::Task;
-use taonet_subnets::neurons::tour::{Method, Tour};
-use taonet_subnets::neurons::{Caller, MinerPolicy, MinerRole, RequestError};
-use tokio::sync::Semaphore;
+use taonet_chain::{
+    AccountId, Keypair,
+    ledger::channels::Channel,
+    roles::payments::{ChannelView, Seller},
+};
+use taonet_subnets::neurons::{
+    Caller, MinerPolicy, MinerRole, RequestError,
+    beliefs::Beliefs,
+    registry::{AnyMiner, AnyTask},
+    task::Task,
+};
+use tokio::{
+    sync::{OwnedSemaphorePermit, Semaphore, watch},
+    time::timeout,
+};
 
-/// Questions that are being answered or wait for the worker, which answers them one by one. Further answers would be
-/// too late.
-const MAX_AT_WORK: usize = 16;
+/// Questions of validators that are being answered or wait for their turn. Further answers would be too late.
+const MAX_VALIDATORS: usize = 16;
+/// Questions of customers that are answered at the same time, each on its own thread.
+const MAX_CUSTOMERS: usize = 8;
+/// Channels that are being read from the node. Strangers cause these reads without paying.
+const MAX_READS: usize = 16;
+/// How long a miner waits for a block with a deposit that the customer's node has already.
+const CATCH_UP_TIME: Duration = Duration::from_secs(2);
 
-/// How long an answer may take, waiting included. Validators wait for a shorter time.
-const WORK_TIME: Duration = Duration::from_secs(5);
-
-/// The server of a miner.
-pub(crate) struct Server {
-    hotkey: AccountId,
-    pub(super) netuid: u16,
-    state: Mutex<State>,
-    permits: Arc<Semaphore>,
-    /// Locked while an answer is being computed.
-    worker: Arc<Mutex<()>>,
+/// Where the answers of a miner come from.
+pub(crate) enum Source {
+    /// The methods of the task with this name.
+    Methods(&'static str, Mutex<BTreeMap<String, Box<dyn AnyMiner>>>),
+    Endpoint(Endpoint),
 }
 
-/// The server's data about the subnet and its senders.
-struct State {
-    verifier: Verifier,
-    role: MinerRole,
-    responder: Responder,
-    neurons: BTreeMap<AccountId, Caller>,
-    height: u64,
-}
+impl Source {
+    /// The methods of a task that a policy uses.
+    pub(crate) fn methods(task: &AnyTask, policy: &MinerPolicy) -> Result<Source, String> {
+        let method = |name: &str| task.miner(name).map(|one| (name.to_owned(), one)).ok_or(name.to_owned());
+        Ok(Source::Methods(task.name(), Mutex::new(policy.methods().map(method).collect::<Result<_, _>>()?)))
+    }
 
-/// Decides by the policy how a question is answered.
-struct Responder {
-    policy: MinerPolicy,
-    /// Questions by sender, so that one sender does not change which questions of others are skipped. Only neurons are
-    /// counted.
-    questions: BTreeMap<AccountId, u64>,
-}
-
-impl Responder {
-    /// The method for a question at a height, and the least time that the answer takes; `None` to skip the question.
-    fn respond(&mut self, height: u64, sender: AccountId) -> Option<(Method, Duration)> {
-        let count = self.questions.entry(sender).or_default();
-        *count = count.saturating_add(1);
-        if !self.policy.answers(*count, u64::MAX) {
-            return None;
+    fn task(&self) -> &'static str {
+        match self {
+            Source::Methods(task, _) => task,
+            Source::Endpoint(_) => Beliefs::NAME,
         }
-        let method = self.policy.method_at(height).parse().ok()?;
-        Some((method, Duration::from_millis(self.policy.slow_ms)))
     }
 }
 
-pub(super) fn router(server: Arc<Server>) -> Router {
-    Router::new()
-        .route(FORWARD, post(forward))
-        .route("/health", get(health))
-        .fallback(async || ErrorReply::new(StatusCode::NOT_FOUND, "not_found", "ask with POST /forward"))
-        .with_state(server)
+/// The server of a miner.
+pub(crate) struct Server {
+    pub(super) key: Keypair,
+    pub(super) netuid: u16,
+    pub(super) seller: Mutex<Seller>,
+    source: Source,
+    policy: MinerPolicy,
+    height: watch::Sender<u64>,
+    state: Mutex<State>,
+    validators: Arc<Semaphore>,
+    customers: Arc<Semaphore>,
+    reads: Semaphore,
+    /// Locked while a method answers a validator, because each answer may change its state.
+    learning: tokio::sync::Mutex<()>,
+}
+
+/// The server's data about validators.
+struct State {
+    verifier: Verifier,
+    role: MinerRole,
+    neurons: BTreeMap<AccountId, Caller>,
+    /// Questions by neuron, so that one sender does not change which questions of others the policy skips.
+    questions: BTreeMap<AccountId, u64>,
 }
 
 impl Server {
-    /// The server of a miner that validators reach at `published`.
-    pub(crate) fn new(hotkey: AccountId, netuid: u16, published: SocketAddr, policy: MinerPolicy) -> Self {
+    /// The server of a miner that others reach at `published`.
+    pub(crate) fn new(
+        key: Keypair,
+        netuid: u16,
+        published: SocketAddr,
+        policy: MinerPolicy,
+        source: Source,
+    ) -> Self {
         let state = State {
-            verifier: Verifier::new(hotkey).starting_at(now_ns()),
+            verifier: Verifier::new(key.account()).starting_at(now_ns()),
             role: MinerRole::new(published),
-            responder: Responder { policy, questions: BTreeMap::new() },
             neurons: BTreeMap::new(),
-            height: 0,
+            questions: BTreeMap::new(),
         };
-        let permits = Arc::new(Semaphore::new(MAX_AT_WORK));
-        Server { hotkey, netuid, state: Mutex::new(state), permits, worker: Arc::default() }
+        Server {
+            key,
+            netuid,
+            seller: Mutex::new(Seller::new(policy.price)),
+            source,
+            policy,
+            height: watch::Sender::new(0),
+            state: Mutex::new(state),
+            validators: Arc::new(Semaphore::new(MAX_VALIDATORS)),
+            customers: Arc::new(Semaphore::new(MAX_CUSTOMERS)),
+            reads: Semaphore::new(MAX_READS),
+            learning: tokio::sync::Mutex::default(),
+        }
     }
 
     /// Sets the state of the subnet after a block. Returns the address to publish, if necessary.
     pub(crate) fn update(&self, subnet: &Subnet) -> Option<SocketAddr> {
-        let mut state = self.lock();
-        let State { neurons, responder, height, role, .. } = &mut *state;
-        let asker = |neuron: &Neuron| Caller { uid: neuron.uid, permit: neuron.permit };
-        *neurons = subnet.neurons.iter().map(|neuron| (neuron.hotkey, asker(neuron))).collect();
-        responder.questions.retain(|sender, _| neurons.contains_key(sender));
-        *height = subnet.height;
-        if responder.policy.is_offline(subnet.height) {
+        let State { neurons, questions, role, .. } = &mut *self.lock();
+        let caller = |neuron: &Neuron| Caller { uid: neuron.uid, permit: neuron.permit };
+        *neurons = subnet.neurons.iter().map(|neuron| (neuron.hotkey, caller(neuron))).collect();
+        questions.retain(|sender, _| neurons.contains_key(sender));
+        self.height.send_replace(subnet.height);
+        if self.policy.is_offline(subnet.height) {
             return None;
         }
-        role.committed(&subnet.miner_view(&self.hotkey))
+        role.committed(&subnet.miner_view(&self.key.account()))
     }
 
-    /// Authenticates a request and decides how it is answered.
-    fn admit(&self, head: &Parts, body: &[u8]) -> Result<(Method, Duration), ErrorReply> {
-        let target = head.uri.path_and_query().map_or("/", |target| target.as_str());
-        let request = Request { method: head.method.as_str(), target, body };
-        let header = |name: &'static str| head.headers.get(name).and_then(|value| value.to_str().ok());
-        let mut state = self.lock();
-        let State { verifier, neurons, responder, role, height } = &mut *state;
-        if responder.policy.is_offline(*height) {
-            return Err(busy("this miner is offline"));
+    /// The channel from a payer to this miner.
+    pub(super) fn channel(&self, payer: AccountId) -> Channel {
+        Channel { payer, payee: self.key.account(), netuid: self.netuid }
+    }
+
+    /// Answers a request. `buyer` buys what the miner's method orders from others.
+    pub(super) async fn handle<C: Chain>(
+        &self,
+        buyer: &Customer<'_, C>,
+        request: HttpRequest,
+    ) -> Result<Response, ErrorReply> {
+        let height = *self.height.borrow();
+        match (request.method().as_str(), request.uri().path()) {
+            ("POST", FORWARD) if self.policy.is_offline(height) => Err(busy("this miner is offline")),
+            ("POST", FORWARD) if request.headers().contains_key(header::HOTKEY) => {
+                self.admit(&request)?;
+                let _protected = protect(&request);
+                let question = self.read(&request)?;
+                let (method, permit) = (self.policy.method_at(height), acquire(&self.validators)?);
+                Ok(Json(self.answer(buyer, method, question, permit, true).await?).into_response())
+            }
+            ("POST", FORWARD) => self.sell(buyer, self.policy.customers_at(height), &request).await,
+            (_, FORWARD) => Err(ErrorReply::new(StatusCode::METHOD_NOT_ALLOWED, "not_post", "use POST")),
+            (_, "/health") => Ok(Json(json!({
+                "task": self.source.task(),
+                "method": self.policy.method_at(height),
+                "policy": self.policy.to_string(),
+                "netuid": self.netuid,
+                "hotkey": self.key.account(),
+                "height": height,
+            }))
+            .into_response()),
+            _ => Err(ErrorReply::new(StatusCode::NOT_FOUND, "not_found", "ask with POST /forward")),
         }
-        let sender = verifier.verify_of(&request, header, now_ns(), |sender| neurons.contains_key(sender))?;
+    }
+
+    /// Authenticates the request of a validator, and counts it.
+    fn admit(&self, request: &HttpRequest) -> Result<(), ErrorReply> {
+        let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
+        let signed = Request { method: request.method().as_str(), target, body: request.body() };
+        let header = |name: &'static str| request.headers().get(name).and_then(|value| value.to_str().ok());
+        let State { verifier, neurons, questions, role } = &mut *self.lock();
+        let sender = verifier.verify_of(&signed, header, now_ns(), |sender| neurons.contains_key(sender))?;
         role.admit(neurons.get(&sender).copied())?;
-        responder.respond(*height, sender).ok_or_else(|| busy("this miner skips this question"))
+        let count = questions.entry(sender).or_default();
+        *count = count.saturating_add(1);
+        self.policy
+            .answers(*count, u64::MAX)
+            .then_some(())
+            .ok_or_else(|| busy("this miner skips this question"))
     }
 
-    /// Returns the challenge of a question as JSON.
-    fn read(&self, body: &[u8]) -> Result<String, ErrorReply> {
-        let question: Question = serde_json::from_slice(body).map_err(|error| bad_question(&error))?;
-        if question.task != Tour::NAME || question.netuid != self.netuid {
-            let mine = format!("this miner answers the task `{}` of subnet {}", Tour::NAME, self.netuid);
-            return Err(bad_question(&mine));
+    fn read(&self, request: &HttpRequest) -> Result<Question, ErrorReply> {
+        let question: Question = serde_json::from_slice(request.body()).map_err(bad_question)?;
+        let (task, netuid) = (self.source.task(), self.netuid);
+        if question.task != task || question.netuid != netuid {
+            return Err(bad_question(format!("this miner answers the task `{task}` of subnet {netuid}")));
         }
-        Ok(question.challenge.to_string())
+        Ok(question)
     }
 
-    /// Answers a challenge on another thread, so that the server can accept other questions meanwhile.
-    async fn answer(&self, method: Method, pause: Duration, challenge: String) -> Result<Reply, ErrorReply> {
-        let permit = Arc::clone(&self.permits).try_acquire_owned();
-        let permit = permit.map_err(|_| busy("too many questions at once"))?;
-        let worker = Arc::clone(&self.worker);
-        tokio::time::sleep(pause).await;
-        let work = tokio::task::spawn_blocking(move || {
-            let challenge = Tour::read_challenge(&challenge).map_err(|error| bad_question(&error))?;
-            let _one_by_one = locked(&worker);
-            let answer = method.tour(&challenge);
-            drop(permit);
-            serde_json::from_str(&Tour::write_answer(&answer)).map_err(|error| broken(&error))
-        });
-        let done =
-            tokio::time::timeout(WORK_TIME, work).await.map_err(|_| busy("the answer took too long"))?;
-        let answer = done.unwrap_or_else(|panic| Err(broken(&panic)))?;
-        Ok(Reply { method: method.name().to_owned(), answer })
+    /// Answers a customer with an offer, or takes its payment and answers its question.
+    async fn sell<C: Chain>(
+        &self,
+        buyer: &Customer<'_, C>,
+        method: &str,
+        request: &HttpRequest,
+    ) -> Result<Response, ErrorReply> {
+        let question = self.read(request)?;
+        let payer = question.payer.unwrap_or_default();
+        let mut view = self.read_channel(buyer.chain, payer).await?;
+        let offer = |view: &ChannelView, why| Offer::response(view, locked(&self.seller).offer(view), why);
+        let Some(Payment { voucher, height }) = read_header(request.headers(), PAYMENT) else {
+            return Ok(offer(&view, "pay with a voucher in PAYMENT-SIGNATURE, or sign as a validator"));
+        };
+        if view.height < height && view.deposit_for(voucher.total).is_some() {
+            let _ = timeout(CATCH_UP_TIME, self.height.subscribe().wait_for(|own| *own >= height)).await;
+            view = self.read_channel(buyer.chain, payer).await?;
+        }
+        let challenge = question.challenge.to_string();
+        let checked = match &self.source {
+            Source::Methods(_, methods) => locked(methods)[method].orders(&challenge).map(drop),
+            Source::Endpoint(_) => Beliefs::read_challenge(&challenge).map(drop),
+        };
+        checked.map_err(bad_question)?;
+        let permit = acquire(&self.customers)?;
+        let accepted = locked(&self.seller).accept(&view, voucher, request.body());
+        if let Err(why) = accepted {
+            return Ok(offer(&view, why));
+        }
+        let _protected = protect(request);
+        let body = json!(self.answer(buyer, method, question, permit, false).await?).to_string();
+        let receipt = encode_header(&Receipt::sign(&self.key, &voucher, body.as_bytes()));
+        Ok(([(CONTENT_TYPE.as_str(), "application/json"), (RECEIPT, &receipt)], body).into_response())
+    }
+
+    async fn read_channel<C: Chain>(&self, chain: &C, payer: AccountId) -> Result<ChannelView, ErrorReply> {
+        let _permit = self.reads.try_acquire().map_err(|_| busy("too many questions at once"))?;
+        chain.channel(self.channel(payer)).await.map_err(|_| busy("this miner cannot reach its node"))
+    }
+
+    /// Computes an answer. With `learns`, the method keeps its new state.
+    async fn answer<C: Chain>(
+        &self,
+        buyer: &Customer<'_, C>,
+        method: &str,
+        question: Question,
+        permit: OwnedSemaphorePermit,
+        learns: bool,
+    ) -> Result<Reply, ErrorReply> {
+        // The rest of the sender's time is for the way back.
+        let time = question.timeout() * 4 / 5;
+        let challenge = question.challenge.to_string();
+        let work = async {
+            tokio::time::sleep(Duration::from_millis(self.policy.slow_ms)).await;
+            let methods = match &self.source {
+                Source::Endpoint(model) => return model.answer(&challenge, time).await.map_err(bad_question),
+                Source::Methods(_, methods) => methods,
+            };
+            let _one_by_one = if learns { Some(self.learning.lock().await) } else { None };
+            let mut miner = locked(methods)[method].clone();
+            let orders = miner.orders(&challenge).map_err(bad_question)?;
+            let bought =
+                join_all(orders.iter().map(|order| buyer.supply(self.key.account(), order, time))).await;
+            // The thread keeps the permit even if the sender leaves.
+            let work = move || (miner.answer(&challenge, &bought), miner, permit);
+            let (answer, miner, _) = tokio::task::spawn_blocking(work).await.map_err(broken)?;
+            if learns {
+                locked(methods).insert(method.to_owned(), miner);
+            }
+            answer.map_err(bad_question)
+        };
+        let answer = timeout(MAX_WORK_TIME, work).await.map_err(|_| busy("the answer took too long"))??;
+        Ok(Reply { method: method.to_owned(), answer: answer.parse::<Value>().map_err(broken)? })
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -165,46 +292,19 @@ impl Server {
     }
 }
 
-async fn forward(
-    extract::State(server): extract::State<Arc<Server>>,
-    request: extract::Request,
-) -> Result<Json<Reply>, ErrorReply> {
-    let (head, body) = request.into_parts();
-    let body = to_bytes(body, MAX_BODY_BYTES).await.map_err(|_| {
-        let message = format!("at most {MAX_BODY_BYTES} bytes");
-        ErrorReply::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", message)
-    })?;
-    let (method, pause) = server.admit(&head, &body)?;
-    // While this permit exists, no other connection replaces this one.
-    let _permit = head.extensions.get::<Arc<Connection>>().and_then(Connection::begin_request);
-    let challenge = server.read(&body)?;
-    server.answer(method, pause, challenge).await.map(Json)
+fn acquire(workers: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, ErrorReply> {
+    Arc::clone(workers).try_acquire_owned().map_err(|_| busy("too many questions at once"))
 }
 
-/// The status of the miner.
-async fn health(extract::State(server): extract::State<Arc<Server>>) -> Json<serde_json::Value> {
-    let state = server.lock();
-    let policy = &state.responder.policy;
-    Json(serde_json::json!({
-        "task": Tour::NAME,
-        "method": policy.method_at(state.height),
-        "policy": policy.to_string(),
-        "netuid": server.netuid,
-        "hotkey": server.hotkey,
-        "height": state.height,
-    }))
-}
-
-fn bad_question(what: &impl ToString) -> ErrorReply {
-    ErrorReply::new(StatusCode::BAD_REQUEST, "bad_question", what.to_string())
+fn bad_question(what: impl ToString) -> ErrorReply {
+    ErrorReply::new(StatusCode::BAD_REQUEST, "bad_question", what)
 }
 
 fn busy(what: &str) -> ErrorReply {
-    let message = format!("{what}; try again in the next round");
-    ErrorReply::new(StatusCode::SERVICE_UNAVAILABLE, "busy", message)
+    ErrorReply::new(StatusCode::SERVICE_UNAVAILABLE, "busy", format!("{what}; try again later"))
 }
 
-fn broken(what: &impl ToString) -> ErrorReply {
+fn broken(what: impl ToString) -> ErrorReply {
     tracing::error!("the miner cannot answer: {}", what.to_string());
     ErrorReply::new(StatusCode::INTERNAL_SERVER_ERROR, "broken", "this miner has a bug; its log says more")
 }
@@ -227,49 +327,5 @@ impl From<RequestError> for ErrorReply {
             RequestError::TooMany => (StatusCode::TOO_MANY_REQUESTS, "too_many_requests"),
         };
         ErrorReply::new(status, name, refusal)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn responder(policy: &str) -> Responder {
-        Responder { policy: policy.parse().expect("a policy"), questions: BTreeMap::new() }
-    }
-
-    #[test]
-    fn the_height_decides_the_method() {
-        let mut responder = responder("sweep+drift:10=greedy+slow:40");
-        for (height, method) in
-            [(0, Method::Sweep), (9, Method::Sweep), (10, Method::Greedy), (99, Method::Greedy)]
-        {
-            let response = responder.respond(height, AccountId([1; 32]));
-            assert_eq!(response, Some((method, Duration::from_millis(40))), "{height}");
-        }
-    }
-
-    #[test]
-    fn skipped_questions_are_counted_by_sender() {
-        let mut responder = responder("sweep+skips:2");
-        let mut ask = |sender| responder.respond(1, AccountId([sender; 32])).is_some();
-        assert_eq!([ask(1), ask(2), ask(1), ask(2), ask(1)], [true, true, false, false, true]);
-    }
-
-    #[test]
-    fn only_neurons_are_counted() {
-        let miner = Server::new(AccountId([9; 32]), 1, ([127, 0, 0, 1], 1).into(), MinerPolicy::by("sweep"));
-        for sender in [1, 2] {
-            miner.lock().responder.respond(1, AccountId([sender; 32]));
-        }
-        let hotkey = AccountId([2; 32]);
-        let neuron = Neuron { uid: 0, hotkey, permit: true, registered_at: 0, last_update: 0, axon: None };
-        miner.update(&Subnet { neurons: vec![neuron], ..Subnet::default() });
-        assert_eq!(miner.lock().responder.questions.len(), 1);
-    }
-
-    #[test]
-    fn an_unknown_method_answers_nothing() {
-        assert!(responder("unknown").respond(1, AccountId([1; 32])).is_none());
     }
 }

@@ -1,26 +1,32 @@
 //! Questions of validators to miners: from challenges to weights, and every error.
 
 use super::super::{
-    miner::{self, Server},
+    miner::{self, Server, Source},
     now_ns,
     protocol::{FORWARD, exchange},
     validator::{Query, ValidatorLoop},
 };
 use super::*;
-use crate::btauth::{MAX_AGE_NS, Request};
+use crate::btauth::{MAX_AGE_NS, Request, header};
 use axum::{body::Body, http};
 use futures::future::join_all;
 use serde_json::{Value, json};
 use std::{io::ErrorKind, time::Duration};
 use taonet_chain::beacon::{LocalBeacon, Opened};
 use taonet_subnets::neurons::task::Task;
-use taonet_subnets::neurons::tour::{Challenge, Tour};
-use taonet_subnets::neurons::{MAX_REQUESTS_PER_BLOCK, Report};
+use taonet_subnets::neurons::tour::{Challenge, Method, Tour};
+use taonet_subnets::neurons::{MAX_REQUESTS_PER_BLOCK, Report, registry::AnyTask};
 use taonet_subnets::yuma::submission::WeightsPayload;
 use tokio::net::TcpStream;
 
 /// Much longer than any answer takes.
 const TIMEOUT: Duration = Duration::from_secs(20);
+
+fn server(key: &Keypair, address: SocketAddr, policy: &str) -> Server {
+    let policy = policy.parse().expect("a policy");
+    let source = Source::methods(&AnyTask::tour(), &policy).expect("its methods");
+    Server::new(key.clone(), NETUID, address, policy, source)
+}
 
 /// Starts a miner of each method on a world with one validator (uid 0) and runs `scenario` beside them. One more
 /// neuron, uid 6, claims an address at which nobody answers.
@@ -40,8 +46,8 @@ async fn with_miners(
     let miners = Method::ALL.into_iter().zip(1u8..).map(async |(method, uid)| {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let address = listener.local_addr().expect("an address");
-        let server = Server::new(key(uid).account(), NETUID, address, MinerPolicy::by(method.name()));
-        miner::serve(&world.seen_by(&key(uid)), listener, &Arc::new(server)).await;
+        let server = server(&key(uid), address, method.name());
+        miner::serve(&world.seen_by(&key(uid)), listener, &server).await;
     });
     tokio::select! {
         _ = join_all(miners) => panic!("miners serve forever"),
@@ -70,7 +76,7 @@ async fn better_methods_get_higher_weights() {
         let view = world.seen_by(key);
         let (page, mut shown) = watch::channel(String::new());
         let query = Query::new(key.clone(), NETUID, TIMEOUT);
-        let validator = ValidatorLoop::new(&view, query, Policy::honest(), page);
+        let validator = ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::honest(), page);
         let drive = async {
             let (_, first) = called.recv().await.expect("the first weights come at once");
             assert_eq!(weights(first).len(), 6);
@@ -107,7 +113,7 @@ async fn weights_are_encrypted_where_the_subnet_uses_commit_reveal() {
         let view = world.seen_by(key);
         let (page, _shown) = watch::channel(String::new());
         let query = Query::new(key.clone(), NETUID, TIMEOUT);
-        let validator = ValidatorLoop::new(&view, query, Policy::honest(), page);
+        let validator = ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::honest(), page);
         let (_, call) = tokio::select! {
             () = validator.run() => panic!("a validator works forever"),
             call = called.recv() => call.expect("the first weights come at once"),
@@ -134,7 +140,8 @@ async fn a_copier_sets_the_weights_of_others() {
         let view = world.seen_by(key);
         let (page, _shown) = watch::channel(String::new());
         let query = Query::new(key.clone(), NETUID, TIMEOUT);
-        let validator = ValidatorLoop::new(&view, query, Policy::reporting(Report::Copied), page);
+        let validator =
+            ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::reporting(Report::Copied), page);
         *world.rows.lock().expect("held for one line") =
             vec![PublishedWeights { uid: 6, stake: 9, weights: vec![(1, 5), (2, 10)] }];
         let (_, call) = tokio::select! {
@@ -153,7 +160,7 @@ async fn on_a_public_network_only_global_addresses_are_asked() {
         let view = world.seen_by(key);
         let (page, mut shown) = watch::channel(String::new());
         let query = Query::new(key.clone(), NETUID, TIMEOUT);
-        let validator = ValidatorLoop::new(&view, query, Policy::honest(), page);
+        let validator = ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::honest(), page);
         tokio::select! {
             () = validator.run() => panic!("a validator works forever"),
             changed = shown.changed() => changed.expect("a page"),
@@ -161,6 +168,8 @@ async fn on_a_public_network_only_global_addresses_are_asked() {
         let page: serde_json::Value = serde_json::from_str(&shown.borrow()).expect("JSON");
         let miners = page["miners"].as_array().expect("rows");
         assert!(!miners.is_empty() && miners.iter().all(|miner| miner["earned"] == 0), "{page}");
+        // Each miner has its own response, so that none gets the score of the next.
+        assert!(miners.iter().all(|miner| miner["why"] == "its address is not public"), "{page}");
     })
     .await;
 }
@@ -204,8 +213,7 @@ impl Bench {
         let (world, mut called) = World::new(neurons);
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let address = listener.local_addr().expect("an address");
-        let server =
-            Arc::new(Server::new(miner.account(), NETUID, address, policy.parse().expect("a policy")));
+        let server = Arc::new(server(&miner, address, policy));
         let view = world.seen_by(&miner);
         world.block();
         let serving = miner::serve(&view, listener, &server);
@@ -231,17 +239,17 @@ impl Bench {
     }
 
     async fn post(&self, headers: &[(&'static str, String)], body: Vec<u8>) -> (u16, Value) {
-        let mut request = http::Request::post(FORWARD);
+        let mut request = http::Request::post(format!("http://{}{FORWARD}", self.address));
         for (name, value) in headers {
             request = request.header(*name, value);
         }
-        self.answer(request.body(Body::from(body)).expect("a request")).await
+        self.answer(request, body).await
     }
 
-    async fn answer(&self, request: http::Request<Body>) -> (u16, Value) {
-        let answer = exchange(self.address, request, Duration::from_secs(10), 1 << 20).await;
-        let (status, text) = answer.expect("the miner answers");
-        (status, serde_json::from_slice(&text).unwrap_or(Value::Null))
+    async fn answer(&self, request: http::request::Builder, body: Vec<u8>) -> (u16, Value) {
+        let response =
+            exchange(request, Body::from(body), TIMEOUT, 1 << 20).await.expect("the miner answers");
+        (response.status().as_u16(), serde_json::from_slice(response.body()).unwrap_or_default())
     }
 
     async fn ask(&self, sender: &Keypair, body: Vec<u8>) -> (u16, Value) {
@@ -300,7 +308,7 @@ async fn unauthenticated_questions_are_refused_with_401() {
         };
         let me = Some(bench.miner.account());
         let table = [
-            (vec![], "missing_header"),
+            (vec![(header::HOTKEY, bench.validator.account().to_string())], "missing_header"),
             (sign(None, now_ns()), "unbound_request"),
             (sign(Some(bench.ordinary.account()), now_ns()), "other_receiver"),
             (sign(me, now_ns() - 2 * MAX_AGE_NS), "stale_nonce"),
@@ -361,7 +369,7 @@ async fn invalid_questions_are_refused_with_400_or_413() {
 async fn health_is_public_and_other_paths_do_not_exist() {
     Bench::run(async |bench| {
         let get = async |path: &str| {
-            bench.answer(http::Request::get(path).body(Body::empty()).expect("a request")).await
+            bench.answer(http::Request::get(format!("http://{}{path}", bench.address)), Vec::new()).await
         };
         let (status, health) = get("/health").await;
         assert_eq!((status, &health["task"], &health["method"]), (200, &json!("tour"), &json!("two-opt")));
@@ -388,6 +396,19 @@ async fn the_policy_decides_how_questions_are_answered() {
         let subnet = bench.world.subnet().clone();
         bench.server.update(&subnet);
         assert_eq!(refusal(ask().await), (503, "busy".into()), "offline from block 3 on");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn skipped_questions_are_counted_by_sender() {
+    Bench::with("sweep+skips:2", async |bench| {
+        bench.world.subnet().neurons[2].permit = true;
+        bench.server.update(&bench.world.subnet().clone());
+        let (first, second) = (&bench.validator, &bench.ordinary);
+        for (sender, status) in [(first, 200), (second, 200), (first, 503), (second, 503), (first, 200)] {
+            assert_eq!(bench.ask(sender, bench.question()).await.0, status);
+        }
     })
     .await;
 }

@@ -1,35 +1,29 @@
 //! Sends questions to miners over HTTP, to all of them at once.
+//!
+//! In a paid round the validator asks as a customer. It asks a miner that does not sell to it as in any other round.
 
 use super::super::{
+    chain::{Chain, Neuron},
+    customer::Customer,
     now_ns,
-    protocol::{ErrorReply, FORWARD, MAX_BODY_BYTES, Question, Reply, exchange},
+    protocol::{FORWARD, Question, Reply, post},
 };
 use crate::btauth::Request;
-use axum::{body::Body, http};
 use futures::{StreamExt, stream};
+use serde_json::json;
 use std::{
-    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr, Ipv6Addr},
     time::Duration,
 };
-use taonet_chain::{AccountId, Keypair};
-use taonet_subnets::neurons::task::Task;
-use taonet_subnets::neurons::tour::{Answer, Tour};
+use taonet_chain::Keypair;
 
 /// Questions in progress: one for each neuron of a subnet of the default size.
 const MAX_IN_PROGRESS: usize = 256;
 
-/// A miner that is asked.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Target {
-    pub(super) uid: u16,
-    pub(super) hotkey: AccountId,
-    pub(super) axon: SocketAddr,
-}
-
-/// The response of one miner: its answer and the label of its method, or the reason why there is no answer.
+/// The reply of one miner, or the reason why there is none.
 pub(super) struct Response {
     pub(super) uid: u16,
-    pub(super) result: Result<(Answer, String), String>,
+    pub(super) result: Result<Reply, String>,
 }
 
 /// Sends questions, signed with the key of a validator.
@@ -38,53 +32,51 @@ pub(crate) struct Query {
     pub(super) key: Keypair,
     pub(super) netuid: u16,
     pub(super) timeout: Duration,
+    pub(super) is_dev: bool,
 }
 
 impl Query {
     pub(crate) fn new(key: Keypair, netuid: u16, timeout: Duration) -> Query {
-        Query { key, netuid, timeout }
+        Query { key, netuid, timeout, is_dev: false }
     }
 
-    /// Sends one challenge, given as JSON, to all targets, and returns their responses in the same order.
-    pub(super) async fn send_all(self, round: u64, challenge: String, targets: Vec<Target>) -> Vec<Response> {
-        let body = self.question(round, &challenge);
-        stream::iter(targets)
-            .map(async |target| Response { uid: target.uid, result: self.send(target, &body).await })
-            .buffered(MAX_IN_PROGRESS)
-            .collect()
-            .await
+    /// Sends one question to all miners, and returns one response for each of them, in the same order.
+    pub(super) async fn send_all<C: Chain>(
+        self,
+        question: Question,
+        miners: Vec<Neuron>,
+        customer: Option<Customer<'_, C>>,
+    ) -> Vec<Response> {
+        let body = json!(question).to_string();
+        let ask = async |miner: &Neuron| {
+            if !may_connect(miner, self.is_dev) {
+                return Err("its address is not public".to_owned());
+            }
+            if let Some(customer) = &customer {
+                let purchase = customer.buy_from(miner, &question).await;
+                let error = purchase.error.unwrap_or_default();
+                if purchase.voucher.is_some() {
+                    return Ok(Reply { method: purchase.method, answer: purchase.answer.ok_or(error)? });
+                }
+                tracing::info!("cannot buy from UID {}: {error}", miner.uid);
+            }
+            let request = Request { method: "POST", target: FORWARD, body: body.as_bytes() };
+            let headers = request.sign(&self.key, Some(miner.hotkey), now_ns());
+            Reply::read(&post(miner, headers, &body, self.timeout).await?)
+        };
+        let respond = async |miner: Neuron| Response { uid: miner.uid, result: ask(&miner).await };
+        stream::iter(miners).map(respond).buffered(MAX_IN_PROGRESS).collect().await
     }
+}
 
-    fn question(&self, round: u64, challenge: &str) -> Vec<u8> {
-        let challenge = serde_json::from_str(challenge).unwrap_or_default();
-        let question = Question { task: Tour::NAME.into(), netuid: self.netuid, round, challenge };
-        // Plain JSON values can always be written.
-        serde_json::to_vec(&question).unwrap_or_default()
-    }
-
-    async fn send(&self, target: Target, body: &[u8]) -> Result<(Answer, String), String> {
-        let signed = Request { method: "POST", target: FORWARD, body };
-        let mut request = http::Request::post(FORWARD).header("content-type", "application/json");
-        for (name, value) in signed.sign(&self.key, Some(target.hotkey), now_ns()) {
-            request = request.header(name, value);
-        }
-        let request = request.body(Body::from(body.to_vec())).map_err(|error| error.to_string())?;
-        let (status, text) = exchange(target.axon, request, self.timeout, MAX_BODY_BYTES).await?;
-        if !(200..300).contains(&status) {
-            let message = serde_json::from_slice(&text).map(|error: ErrorReply| error.message);
-            let message = message.unwrap_or_else(|_| "no reason given".into());
-            return Err(format!("refused with status {status}: {message}"));
-        }
-        let reply: Reply =
-            serde_json::from_slice(&text).map_err(|error| format!("invalid answer: {error}"))?;
-        let answer = Tour::read_answer(&reply.answer.to_string());
-        Ok((answer.map_err(|error| format!("invalid answer: {error}"))?, reply.label()))
-    }
+/// On development networks miners may have any address, on others only a global one.
+pub(crate) fn may_connect(miner: &Neuron, is_dev: bool) -> bool {
+    miner.axon.is_some_and(|axon| is_dev || is_global(axon.ip()))
 }
 
 /// Whether an address is globally reachable, by the IANA registries of special addresses. Any neuron can publish any
 /// address, also one that only the validator can reach: in its own network, or of the metadata service of its cloud.
-pub(super) fn is_global(address: IpAddr) -> bool {
+fn is_global(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(address) => is_global_v4(address),
         IpAddr::V6(address) => is_global_v6(address),

@@ -2,12 +2,12 @@
 
 use super::super::{chain::Subnet, protocol};
 use crate::api_error::escaped;
-use axum::{Router, http::header::CONTENT_TYPE, routing::get};
+use axum::{http::header::CONTENT_TYPE, response::IntoResponse};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::AccountId;
-use taonet_subnets::neurons::task::{Score, Task};
-use taonet_subnets::neurons::tour::{Judge, Tour};
+use taonet_subnets::neurons::registry::{AnyJudge, Json};
+use taonet_subnets::neurons::task::Score;
 use taonet_subnets::neurons::{Standing, Uid, ValidatorRole};
 use tokio::{net::TcpListener, sync::watch};
 
@@ -76,7 +76,8 @@ struct Row {
 
 /// The page as JSON.
 pub(super) fn page(
-    role: &ValidatorRole<Tour, Judge>,
+    task: &'static str,
+    role: &ValidatorRole<Json, Box<dyn AnyJudge>>,
     subnet: &Subnet,
     hotkey: &AccountId,
     notes: &Notes,
@@ -92,7 +93,7 @@ pub(super) fn page(
         earned: standing.answered,
     };
     let page = Page {
-        task: Tour::NAME,
+        task,
         uid: subnet.neuron(hotkey).map(|me| me.uid),
         hotkey: *hotkey,
         height: subnet.height,
@@ -110,8 +111,8 @@ fn fraction(score: Score) -> f64 {
 
 /// Serves the newest page forever.
 pub(super) async fn serve(listener: TcpListener, shown: watch::Receiver<String>) {
-    let scores = async move || ([(CONTENT_TYPE, "application/json")], shown.borrow().clone());
-    protocol::serve(listener, Router::new().route("/scores", get(scores))).await;
+    let scores = async |_| ([(CONTENT_TYPE, "application/json")], shown.borrow().clone()).into_response();
+    protocol::serve(&listener, protocol::CONNECTION_TIME, scores).await;
 }
 
 #[cfg(test)]

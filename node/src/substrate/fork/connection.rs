@@ -4,21 +4,14 @@
 
 use crate::{
     api_error::{ApiError, escaped},
+    connections::{Stream, connect},
     substrate::blocks::hex_text,
 };
 use futures::{SinkExt, StreamExt};
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, fmt::Display, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, fmt::Display, time::Duration};
 use taonet_chain::Code;
-use tokio::{
-    io::{AsyncRead, AsyncWrite},
-    net::TcpStream,
-    time::timeout,
-};
-use tokio_rustls::{
-    TlsConnector,
-    rustls::{ClientConfig, RootCertStore, pki_types::ServerName},
-};
+use tokio::time::timeout;
 use tokio_tungstenite::{
     WebSocketStream, client_async_with_config,
     tungstenite::{Message, http::Uri, protocol::WebSocketConfig},
@@ -32,11 +25,6 @@ const ANSWER_TIME: Duration = Duration::from_secs(60);
 const MAX_ANSWER_BYTES: usize = 32 << 20;
 /// Characters of a server's message that an error repeats.
 const MAX_QUOTED: usize = 200;
-
-/// A plain or an encrypted connection.
-trait Stream: AsyncRead + AsyncWrite + Unpin {}
-
-impl<S: AsyncRead + AsyncWrite + Unpin> Stream for S {}
 
 /// A connection to a node.
 pub(super) struct Connection {
@@ -115,23 +103,12 @@ impl Connection {
 
 async fn open(url: &str) -> Result<WebSocketStream<Box<dyn Stream>>, String> {
     let address: Uri = url.parse().map_err(|error| format!("the address is invalid: {error}"))?;
-    let host = address.host().unwrap_or_default().trim_matches(['[', ']']);
-    let (is_encrypted, default_port) = match address.scheme_str() {
-        Some("wss") => (true, 443),
-        Some("ws") => (false, 80),
+    let is_encrypted = match address.scheme_str() {
+        Some("wss") => true,
+        Some("ws") => false,
         _ => return Err("the address must begin with ws:// or wss://".to_owned()),
     };
-    let port = address.port_u16().unwrap_or(default_port);
-    let plain = TcpStream::connect((host, port)).await.map_err(|error| error.to_string())?;
-    let stream: Box<dyn Stream> = if is_encrypted {
-        let roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
-        let config = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
-        let name = ServerName::try_from(host.to_owned()).map_err(|error| error.to_string())?;
-        let encrypted = TlsConnector::from(Arc::new(config)).connect(name, plain).await;
-        Box::new(encrypted.map_err(|error| error.to_string())?)
-    } else {
-        Box::new(plain)
-    };
+    let stream = connect(&address, is_encrypted).await.map_err(|error| error.to_string())?;
     let config = WebSocketConfig::default()
         .max_message_size(Some(MAX_ANSWER_BYTES))
         .max_frame_size(Some(MAX_ANSWER_BYTES));

@@ -1,11 +1,10 @@
 //! Builders: [`Builder`] makes a description step by step, and [`ClusterBuilder`] adds what only a cluster has.
 
 use super::{
-    Cluster, HarnessError, Sim,
+    AnyTask, Cluster, HarnessError, Sim,
     cluster::node_index,
     keys::Directory,
     setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, ValidatorSetup},
-    tasks::AnyTask,
 };
 use crate::sim::{Link, Options, World};
 use std::{collections::BTreeMap, fmt, str::FromStr};

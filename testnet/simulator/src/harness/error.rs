@@ -21,6 +21,9 @@ pub enum HarnessError {
     /// A text is not a policy.
     #[error(transparent)]
     Policy(#[from] PolicyError),
+    /// The questions of a subnet cannot be read.
+    #[error("invalid questions: {0}")]
+    Questions(#[from] taonet_subnets::neurons::task::Malformed),
     /// A neuron runs a program, and the network runs in one process.
     #[error("{0} runs a command, which needs a network of processes; give it a policy instead")]
     Program(String),

@@ -5,10 +5,11 @@
 //!    root, are staked by their coldkeys.
 //! 2. Every participant has some TAO. A participant that is also listed as an account has the balance given there.
 //! 3. The seed is part of the network's name, and block 0 has a fixed time.
+//! 4. If a subnet asks for beliefs or a validator pays, every neuron has a customer account with TAO for answers.
 
 use super::{
     HarnessError,
-    keys::{cold, hot},
+    keys::{KeyName, cold, hot, key},
     setup::{Preset, SDK_SLOT_MS, SDK_TEMPO, Setup, SubnetSetup, default_balance},
 };
 use crate::sim::world::EPOCH_MS;
@@ -17,7 +18,9 @@ use taonet_chain::{
     AccountId, DevOptions, Genesis, MainnetOptions, Timing,
     genesis::{GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet},
     keys::DEV_ACCOUNTS,
+    roles::payments::customer_key,
 };
+use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
 
 impl Setup {
     /// The genesis of this network.
@@ -88,6 +91,12 @@ impl Setup {
         let mut balances = BTreeMap::new();
         for name in self.participants() {
             balances.insert(cold(name)?, default_balance());
+        }
+        let pays = |subnet: &SubnetSetup| subnet.validators.iter().any(|one| one.policy.pays > 0);
+        if self.subnets.iter().any(|subnet| BuiltIn::named(&subnet.name).is_some() || pays(subnet)) {
+            for name in self.subnets.iter().flat_map(SubnetSetup::neurons) {
+                balances.insert(customer_key(&key(name, KeyName::Hot)?).account(), default_balance());
+            }
         }
         balances.extend(genesis.accounts.iter().map(|one| (one.account, one.balance)));
         for account in &self.accounts {

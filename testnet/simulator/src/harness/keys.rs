@@ -94,6 +94,7 @@ fn signs(call: &Call) -> KeyName {
         | Call::BatchRevealWeights { .. }
         | Call::CommitTimelockedWeights { .. }
         | Call::Register { .. }
+        | Call::CollectPayment { .. }
         | Call::SetCommitment { .. } => KeyName::Hot,
         _ => KeyName::Cold,
     }

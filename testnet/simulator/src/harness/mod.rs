@@ -9,7 +9,7 @@
 //! How to use it:
 //! 1. Describe a network, step by step with [`Sim::builder`], or as plain data with [`Setup`], which can be read and
 //!    written as TOML. Participants have names, and the keys follow from the names ([`keys`]).
-//! 2. Miners and validators work on the built-in task or on a task of yours: a [`TaskRegistry`] has its judge and its
+//! 2. Miners and validators work on a built-in task or on a task of yours: a [`TaskRegistry`] has its judge and its
 //!    methods. A policy such as `late:1` or `two-opt+offline:100..200` changes the behavior of a participant;
 //!    [`taonet_subnets::neurons::policy`] lists all policies.
 //! 3. Make blocks and look at the result: [`Sim::run_epochs`], [`Sim::metagraph`], [`Sim::explain_epoch`]. Act with
@@ -61,5 +61,6 @@ pub use history::Done;
 pub use participants::RemoteChain;
 pub use setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, TradeSetup, ValidatorSetup};
 pub use sim::{Checkpoint, Sim};
-pub use tasks::{AnyTask, Quality, TaskRegistry, quality};
+pub use taonet_subnets::neurons::registry::{AnyTask, TaskRegistry};
+pub use tasks::{Quality, quality};
 pub use view::{Metagraph, NeuronView, Pool, View};

@@ -7,30 +7,37 @@
 //!    longer than validators wait. Miners check who asks, as real ones do.
 //! 3. Nothing depends on the order in which participants see a block: a miner counts the questions of each validator
 //!    separately, and answers them as of the block that the validator has seen. So nodes that get blocks at different
-//!    times lead to the same answers.
+//!    times lead to the same answers. Only what a miner learns from its purchases depends on that order.
 //! 4. Randomness is a hash of the participant, the network and the height.
+
+mod questions;
 
 use super::{
     HarnessError,
     keys::{Directory, KeyName, VALIDITY_BLOCKS, hot, key},
     setup::{MinerSetup, Setup, SubnetSetup},
-    tasks::{AnyJudge, AnyMiner, AnyTask, Text},
 };
+use questions::{Market, Round};
 use std::{
     collections::BTreeMap,
     net::{Ipv4Addr, SocketAddr},
 };
 use taonet_chain::{
     AccountId, Call, Domain, Hash, Keypair, Receipt, beacon,
-    ledger::stakes,
-    roles::{Ballot, Rules, Subnet, axon_info, rows},
+    ledger::{channels::Channel, stakes},
+    roles::{
+        Ballot, Rules, Subnet, axon_info,
+        payments::{ChannelView, Seller, customer_key},
+        rows,
+    },
     state::StateRead,
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::{
-        Caller, MinerPolicy, MinerRole, TraderAction, TraderPolicy, TraderView, Uid, ValidatorAction,
-        ValidatorEvent, ValidatorRole,
+        MinerPolicy, MinerRole, TraderAction, TraderPolicy, TraderView, ValidatorAction, ValidatorEvent,
+        ValidatorRole,
+        registry::{AnyJudge, AnyMiner, AnyTask, Json},
     },
 };
 
@@ -43,6 +50,8 @@ pub(super) enum Actor {
     Validator(u16, usize),
     Miner(u16, usize),
     Trader(usize),
+    /// Any neuron that fills a payment channel.
+    Customer,
 }
 
 impl Setup {
@@ -89,6 +98,7 @@ pub(super) struct Participants {
 /// The neurons of one subnet.
 #[derive(Clone)]
 struct Neurons {
+    name: String,
     netuid: u16,
     timeout_ms: u64,
     validators: Vec<Validator>,
@@ -100,7 +110,7 @@ struct Neurons {
 #[derive(Clone)]
 struct Validator {
     key: Keypair,
-    role: ValidatorRole<Text, Box<dyn AnyJudge>>,
+    role: ValidatorRole<Json, Box<dyn AnyJudge>>,
 }
 
 #[derive(Clone)]
@@ -109,6 +119,7 @@ struct Miner {
     /// The key that pays for its registration, and the block after which it registers.
     joins: Option<(Keypair, u64)>,
     role: MinerRole,
+    seller: Seller,
     policy: MinerPolicy,
     methods: BTreeMap<String, Box<dyn AnyMiner>>,
     /// The number of questions from each validator.
@@ -124,13 +135,12 @@ struct Trader {
 }
 
 impl Participants {
-    /// The participants of a description. Subnets that are not in `tasks` work on the built-in task.
+    /// The participants of a description. Subnets that are not in `tasks` work on their built-in task.
     pub(super) fn new(
         directory: &Directory,
         tasks: &BTreeMap<String, AnyTask>,
     ) -> Result<Participants, HarnessError> {
         tasks.keys().try_for_each(|subnet| directory.netuid(subnet).map(drop))?;
-        let tour = AnyTask::tour();
         let Setup { subnets, accounts, .. } = &directory.setup;
         let mut traders = Vec::new();
         for (account, trade) in
@@ -143,7 +153,7 @@ impl Participants {
             traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
         }
         let neurons = |(netuid, subnet): (u16, &SubnetSetup)| {
-            Neurons::new(netuid, subnet, tasks.get(&subnet.name).unwrap_or(&tour))
+            Neurons::new(netuid, subnet, &tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?)
         };
         let subnets = (1..).zip(subnets).map(neurons).collect::<Result<_, _>>()?;
         Ok(Participants { subnets, traders, awaited: BTreeMap::new() })
@@ -153,8 +163,10 @@ impl Participants {
     /// description.
     pub(super) fn on_block(&mut self, view: BlockView<'_>, acts: impl Fn(Actor) -> bool) -> Vec<Request> {
         let mut requests = Vec::new();
-        for neurons in &mut self.subnets {
-            neurons.on_block(view, &acts, &mut requests);
+        let mut market =
+            Market { subnets: &mut self.subnets, view, requests: &mut requests, buying: Vec::new() };
+        for index in 0..market.subnets.len() {
+            market.on_block(index, &acts);
         }
         let traders = self.traders.iter().enumerate().map(|(at, trader)| (Actor::Trader(at), trader));
         requests.extend(traders.filter(|(actor, _)| acts(*actor)).filter_map(|(actor, trader)| {
@@ -167,6 +179,7 @@ impl Participants {
     /// Records the transaction of a request that was submitted after a height; `None` if it was refused.
     pub(super) fn submitted(&mut self, actor: Actor, transaction: Option<Hash>, height: u64) {
         match transaction {
+            _ if actor == Actor::Customer => {}
             Some(id) => drop(self.awaited.insert(id, (actor, height.saturating_add(VALIDITY_BLOCKS)))),
             None => self.settled(actor, false),
         }
@@ -207,13 +220,24 @@ impl Neurons {
             let role = ValidatorRole::new(task.judge(&one.name), policy);
             validators.push(Validator { key: key(&one.name, KeyName::Hot)?, role });
         }
-        Ok(Neurons { netuid, timeout_ms: setup.patience_ms, validators, miners, positions })
+        Ok(Neurons {
+            name: setup.name.clone(),
+            netuid,
+            timeout_ms: setup.patience_ms,
+            validators,
+            miners,
+            positions,
+        })
     }
+}
 
-    fn on_block(&mut self, view: BlockView<'_>, acts: &impl Fn(Actor) -> bool, requests: &mut Vec<Request>) {
-        let netuid = self.netuid;
-        let validators = (0..self.validators.len()).map(|at| Actor::Validator(netuid, at));
-        let all = validators.chain((0..self.miners.len()).map(|at| Actor::Miner(netuid, at)));
+impl Market<'_> {
+    /// Shows the block to the neurons of one subnet.
+    fn on_block(&mut self, index: usize, acts: &impl Fn(Actor) -> bool) {
+        let (view, neurons) = (self.view, &self.subnets[index]);
+        let netuid = neurons.netuid;
+        let validators = (0..neurons.validators.len()).map(|at| Actor::Validator(netuid, at));
+        let all = validators.chain((0..neurons.miners.len()).map(|at| Actor::Miner(netuid, at)));
         let actors: Vec<Actor> = all.filter(|actor| acts(*actor)).collect();
         if actors.is_empty() {
             return;
@@ -221,44 +245,43 @@ impl Neurons {
         let Some(subnet) = Subnet::read(view.state, view.height, netuid) else { return };
         let rules = Rules::read(view.state, netuid);
         for actor in actors {
-            let calls = match actor {
-                Actor::Validator(_, at) => [self.validate(at, view, &subnet, &rules), None],
+            let calls: Vec<_> = match actor {
+                Actor::Validator(_, at) => self.validate((index, at), &subnet, &rules).into_iter().collect(),
                 Actor::Miner(_, at) => {
-                    let miner = &mut self.miners[at];
-                    [miner.registration(netuid, view.height), miner.serve(netuid, &subnet)]
+                    let miner = &mut self.subnets[index].miners[at];
+                    let calls = [miner.registration(netuid, view.height), miner.serve(netuid, &subnet)];
+                    calls.into_iter().flatten().chain(miner.collect(netuid, view, &subnet)).collect()
                 }
-                Actor::Trader(_) => [None, None],
+                Actor::Trader(_) | Actor::Customer => Vec::new(),
             };
-            requests.extend(calls.into_iter().flatten().map(|(key, call)| Request { actor, key, call }));
+            self.requests.extend(calls.into_iter().map(|(key, call)| Request { actor, key, call }));
         }
     }
 
-    /// Shows a block to a validator, which may ask miners, and may have weights to set.
+    /// Shows the block to a validator, which may ask miners, and may have weights to set.
     fn validate(
         &mut self,
-        at: usize,
-        view: BlockView<'_>,
+        (index, at): (usize, usize),
         subnet: &Subnet,
         rules: &Rules,
     ) -> Option<(Keypair, Call)> {
-        let Neurons { netuid, timeout_ms, validators, miners, positions } = self;
-        let (netuid, Validator { key, role }) = (*netuid, &mut validators[at]);
+        let (view, netuid) = (self.view, self.subnets[index].netuid);
+        let Validator { key, role } = &mut self.subnets[index].validators[at];
         let hotkey = key.account();
         let others = if role.policy().reads_others() { rows(view.state, netuid) } else { Vec::new() };
         let seen = subnet.validator_view(rules, &hotkey, view.block, others);
-        let asker = (hotkey, subnet.asker(&hotkey));
         let mut actions = Vec::new();
         role.step(ValidatorEvent::Committed(seen), &mut actions);
         let mut weights = None;
         while let Some(action) = actions.pop() {
             match action {
                 ValidatorAction::Ask { round, challenge, miners: uids } => {
-                    let answer = |uid: &Uid| {
-                        let neuron = subnet.neurons.get(usize::from(*uid))?;
-                        let miner = &mut miners[*positions.get(&neuron.hotkey)?];
-                        miner.answer(subnet.height, asker, *timeout_ms, &challenge)
-                    };
-                    let answers = uids.iter().map(answer).collect();
+                    let Validator { key, role } = &self.subnets[index].validators[at];
+                    let payer = (role.policy().pays > 0).then(|| customer_key(key));
+                    let (is_paid, challenge) = (role.policy().pays_in(round), &challenge);
+                    let asked = Round { netuid, subnet, validator: hotkey, payer, is_paid, challenge };
+                    let answers = uids.iter().map(|uid| self.ask(&asked, *uid)).collect();
+                    let role = &mut self.subnets[index].validators[at].role;
                     role.step(ValidatorEvent::Answered { round, answers }, &mut actions);
                 }
                 ValidatorAction::SetWeights(new) => weights = Some(new),
@@ -273,14 +296,16 @@ impl Neurons {
                 ballot.sealed(round, &beacon::round_key(&view.genesis, round), &entropy.0)
             }
         };
-        Some((key.clone(), call))
+        Some((self.subnets[index].validators[at].key.clone(), call))
     }
 }
 
 impl Miner {
     fn new(port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, HarnessError> {
         let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
-        let method = |name: &str| Ok((name.to_owned(), task.miner(name)?));
+        let unknown = |name: &str| HarnessError::unknown(name, "the methods", task.methods());
+        let method = |name: &str| Ok((name.to_owned(), task.miner(name).ok_or_else(|| unknown(name))?));
+        let methods = setup.policy.methods().filter(|_| setup.command.is_none());
         Ok(Miner {
             key: key(&setup.name, KeyName::Hot)?,
             joins: setup
@@ -288,30 +313,22 @@ impl Miner {
                 .map(|block| key(owner, KeyName::Cold).map(|payer| (payer, block)))
                 .transpose()?,
             role: MinerRole::new(SocketAddr::from((Ipv4Addr::LOCALHOST, port))),
+            seller: Seller::new(setup.policy.price),
             policy: setup.policy.clone(),
-            methods: setup.policy.methods().map(method).collect::<Result<_, HarnessError>>()?,
+            methods: methods.map(method).collect::<Result<_, HarnessError>>()?,
             questions: BTreeMap::new(),
         })
     }
 
-    /// Its answer as of a height, if it gives one in time.
-    fn answer(
-        &mut self,
-        height: u64,
-        (hotkey, neuron): (AccountId, Option<Caller>),
-        timeout_ms: u64,
-        challenge: &str,
-    ) -> Option<String> {
-        if self.policy.is_offline(height) {
-            return None;
-        }
-        self.role.admit(neuron).ok()?;
-        let questions = self.questions.entry(hotkey).or_default();
-        *questions += 1;
-        if !self.policy.answers(*questions, timeout_ms) {
-            return None;
-        }
-        self.methods.get_mut(self.policy.method_at(height))?.answer(challenge)
+    /// The calls that collect its payments, if they are due.
+    fn collect(&mut self, netuid: u16, view: BlockView<'_>, subnet: &Subnet) -> Vec<(Keypair, Call)> {
+        let payers = self.seller.due(subnet).into_iter();
+        let collect = |payer| {
+            let channel = Channel { payer, payee: self.key.account(), netuid };
+            let channel = ChannelView::read(view.state, view.height, 0, channel);
+            Some((self.key.clone(), self.seller.collect(&channel, subnet.alpha_price)?))
+        };
+        payers.filter_map(collect).collect()
     }
 
     /// Its registration, if it is due after this height.

@@ -12,7 +12,7 @@ use std::{fmt, str::FromStr};
 use taonet_chain::genesis::{ParamText, ParamTexts};
 use taonet_subnets::{
     amount::{Alpha, Tao},
-    neurons::{MinerPolicy, Policy, PolicyError, TraderPolicy},
+    neurons::{MinerPolicy, Policy, PolicyError, TraderPolicy, registry::AnyTask},
 };
 
 /// The parameters and the timing that a network starts from.
@@ -89,8 +89,10 @@ pub struct TradeSetup {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SubnetSetup {
-    /// Its name.
+    /// Its name, which chooses its built-in task: `text`, `hear`, `see`, `health`, `see-hear`, or else `tour`.
     pub name: String,
+    /// The questions of its validators, one in each line, instead of the built-in test set.
+    pub questions: Option<String>,
     /// The number of blocks between two epochs.
     pub tempo: Option<u16>,
     /// Its owner. If this is one of its neurons, the hotkey of that neuron is the owner's hotkey.
@@ -216,6 +218,7 @@ impl SubnetSetup {
     pub fn named(name: impl Into<String>) -> SubnetSetup {
         SubnetSetup {
             name: name.into(),
+            questions: None,
             tempo: None,
             owner: default_owner(),
             tao: default_tao(),
@@ -266,6 +269,11 @@ impl SubnetSetup {
             ..MinerSetup::new(format!("{name}-{number}"), "")
         }));
         self
+    }
+
+    /// Its built-in task.
+    pub(crate) fn task(&self) -> Result<AnyTask, super::HarnessError> {
+        Ok(AnyTask::of_subnet(&self.name, self.questions.as_deref())?)
     }
 
     /// Its validators, then its miners.

@@ -490,3 +490,37 @@ fn an_epoch_is_explained_at_any_node_as_on_one_chain() {
         assert_eq!(net.explain_epoch(node, "tour").expect("an epoch has run"), told, "{node}");
     }
 }
+
+#[test]
+fn incentive_follows_skill_on_every_built_in_subnet() {
+    // The methods by ascending skill. On `health`, the two better ones are too close to rank in every run.
+    let classifiers = ["centroid", "perceptron", "nearest"];
+    let table = [
+        ("text", ["frequency", "left", "sides"]),
+        ("hear", classifiers),
+        ("see", classifiers),
+        ("health", classifiers),
+    ];
+    for (seed, (subnet, methods)) in (0..4).flat_map(|seed| table.map(|row| (seed, row))) {
+        let net = Sim::builder().seed(seed).subnet(SubnetSetup::named(subnet).tempo(20));
+        let net = net.validator("val-a", 6_000, "pays:8").validator("val-b", 5_000, "pays:8");
+        let mut net =
+            methods.iter().fold(net, |net, method| net.miner(method, method)).build().expect("a network");
+        net.run_epochs(4).expect("epochs");
+        let neurons = net.metagraph(subnet).expect("a subnet");
+        let [baseline, good, best] = methods.map(|method| neurons[method].incentive);
+        assert!(baseline == 0.0 && good.min(best) > 0.15 && (best > good || subnet == "health"), "{neurons}");
+        net.check_invariants().expect("payments conserve TAO");
+    }
+}
+
+#[test]
+fn relays_that_buy_from_each_other_come_to_an_end() {
+    let net = Sim::builder().subnet(SubnetSetup::named("health").tempo(10)).validator("val", 6_000, "honest");
+    let mut net =
+        net.miner("source", "nearest+offline:50..").sybils("relay", 3, "relay").build().expect("a network");
+    net.run_blocks(50);
+    assert!(net.metagraph("health").expect("a subnet")["relay-3"].incentive > 0.1);
+    net.run_blocks(50);
+    net.check_invariants().expect("payments conserve TAO");
+}

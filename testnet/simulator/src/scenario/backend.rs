@@ -136,25 +136,29 @@ pub struct SimBackend {
 }
 
 impl SimBackend {
-    /// The network of a scenario, with the built-in task.
+    /// The network of a scenario, with the built-in tasks.
     ///
     /// # Errors
     /// If the scenario needs a network of nodes, or describes an invalid one.
     pub fn new(scenario: &Scenario) -> Result<SimBackend, BackendError> {
-        SimBackend::with_task(scenario, AnyTask::tour())
+        SimBackend::start(scenario, None)
     }
 
     /// The network of a scenario, with another task on all its subnets.
     ///
     /// # Errors
     /// As [`SimBackend::new`].
-    pub fn with_task(scenario: &Scenario, tools: impl Into<AnyTask>) -> Result<SimBackend, BackendError> {
+    pub fn with_task(scenario: &Scenario, task: impl Into<AnyTask>) -> Result<SimBackend, BackendError> {
+        SimBackend::start(scenario, Some(task.into()))
+    }
+
+    fn start(scenario: &Scenario, task: Option<AnyTask>) -> Result<SimBackend, BackendError> {
         if scenario.needs_network() {
             return Err(BackendError(NO_NETWORK.to_owned()));
         }
-        let tools = tools.into();
-        let tools = scenario.subnets.iter().map(|subnet| (subnet.name.clone(), tools.clone())).collect();
-        let sim = Sim::new(scenario.setup(), &tools).map_err(BackendError::of)?;
+        let tasks =
+            scenario.subnets.iter().filter_map(|one| Some((one.name.clone(), task.clone()?))).collect();
+        let sim = Sim::new(scenario.setup(), &tasks).map_err(BackendError::of)?;
         Ok(SimBackend { started: sim.time(), sim })
     }
 }

@@ -15,7 +15,7 @@ use crate::harness::View;
 use std::fmt;
 use taonet_chain::{
     AccountId, DevOptions, Keypair,
-    ledger::{accounts, authorities, issuance, neurons, stakes, subnets},
+    ledger::{accounts, authorities, channels, issuance, neurons, stakes, subnets},
     query::{self, NeuronInfo, SubnetInfo},
     state::StateRead,
     violations,
@@ -49,6 +49,7 @@ enum Read {
     /// Of a neuron, with all neurons of its subnet.
     Neuron(fn(&NeuronInfo, &[NeuronInfo]) -> f64),
     NeuronIs(fn(&NeuronInfo) -> bool),
+    Revenue,
 }
 
 const FACTS: &[Fact] = &[
@@ -60,6 +61,8 @@ const FACTS: &[Fact] = &[
     Fact("emission", Read::Neuron(|neuron, _| neuron.emission.units() as f64 / RAO)),
     Fact("stake", Read::Neuron(|neuron, _| neuron.alpha_stake.units() as f64 / RAO)),
     Fact("stake_share", Read::Neuron(stake_share)),
+    // The TAO that a miner has collected from customers.
+    Fact("revenue", Read::Revenue),
     Fact("registered", Read::NeuronIs(|_| true)),
     Fact("permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
     // The free TAO of a coldkey, and the same with its stake at the current prices.
@@ -121,7 +124,7 @@ impl Fact {
             Read::Node(_) => &[Kind::Node],
             Read::Subnet(_) | Read::SubnetExists => &[Kind::Subnet],
             Read::Account(_) => &[Kind::Participant],
-            Read::Neuron(_) | Read::NeuronIs(_) => &[Kind::Subnet, Kind::Participant],
+            Read::Neuron(_) | Read::NeuronIs(_) | Read::Revenue => &[Kind::Subnet, Kind::Participant],
         }
     }
 
@@ -202,6 +205,9 @@ impl Now<'_> {
         let neuron = neurons::uid(state, netuid, &hotkey).and_then(|uid| all.get(usize::from(uid)));
         match read {
             Read::Neuron(read) => Some(Value::Number(neuron.map_or(0.0, |neuron| read(neuron, &all)))),
+            Read::Revenue => {
+                Some(Value::Number(channels::revenue(state, &hotkey, netuid).units() as f64 / RAO))
+            }
             Read::NeuronIs(is) => Some(Value::Truth(neuron.is_some_and(is))),
             _ => None,
         }

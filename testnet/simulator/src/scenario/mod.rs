@@ -22,7 +22,7 @@ pub use read::{Checked, ScenarioError, broken, read, read_setup};
 pub use run::{Report, run};
 
 /// The bundled scenarios, in reading order. Each names a change that must make it fail; the tests run it both ways.
-pub const LIBRARY: [(&str, &str); 16] = [
+pub const LIBRARY: [(&str, &str); 22] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
     ("late-mover", include_str!("../../../scenarios/late-mover.toml")),
@@ -39,6 +39,12 @@ pub const LIBRARY: [(&str, &str); 16] = [
     ("subnet-deregistration", include_str!("../../../scenarios/subnet-deregistration.toml")),
     ("last-buyer", include_str!("../../../scenarios/last-buyer.toml")),
     ("stake-before-the-epoch", include_str!("../../../scenarios/stake-before-the-epoch.toml")),
+    ("leaked-answers", include_str!("../../../scenarios/leaked-answers.toml")),
+    ("copied-answers", include_str!("../../../scenarios/copied-answers.toml")),
+    ("two-faces", include_str!("../../../scenarios/two-faces.toml")),
+    ("bulk-answers", include_str!("../../../scenarios/bulk-answers.toml")),
+    ("student", include_str!("../../../scenarios/student.toml")),
+    ("mixture-of-experts", include_str!("../../../scenarios/mixture-of-experts.toml")),
 ];
 
 /// The file of a bundled scenario.

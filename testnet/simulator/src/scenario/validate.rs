@@ -29,7 +29,7 @@ use taonet_chain::{
     genesis::{ParamText, ParamTexts},
     params::{Param, Scope, Who},
 };
-use taonet_subnets::neurons::{Report, tour::Method};
+use taonet_subnets::neurons::{Report, registry::AnyTask};
 
 /// The largest number of nodes as processes, also for `taonet up`.
 const MAX_PROCESSES: u16 = 32;
@@ -306,10 +306,14 @@ fn references(setup: &Setup) -> Valid {
 /// Whether the built-in task has the methods of all miners that are not programs; `hint` follows the error.
 fn methods(setup: &Setup, hint: &str) -> Valid {
     for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
+        if subnet.questions.is_some() {
+            let path = format!("subnets.{subnet_index}.questions");
+            subnet.task().map(drop).or_else(|error| invalid(path, error.to_string()))?;
+        }
         for (index, miner) in subnet.miners.iter().enumerate().filter(|(_, miner)| miner.command.is_none()) {
             let mut methods = miner.policy.methods().filter(|method| !method.is_empty());
             methods
-                .try_for_each(|method| known("method", method, Method::ALL.iter().map(|one| one.name())))
+                .try_for_each(|method| known("method", method, AnyTask::methods_of(&subnet.name).1))
                 .or_else(|error| {
                     invalid(format!("subnets.{subnet_index}.miners.{index}.policy"), error + hint)
                 })?;

@@ -136,6 +136,16 @@ pub(super) fn economy(economy: &proto::Economy) -> String {
         .0
 }
 
+pub(super) fn channel(channel: &proto::Channel) -> String {
+    let (account, balance, collected) = (&channel.account, exact(channel.balance), exact(channel.collected));
+    let closing =
+        channel.closes_at.map(|block| format!("\nclosing    the payer can withdraw from block {block} on"));
+    format!(
+        "account    {account}\nbalance    {balance} τ\ncollected  {collected} τ{}",
+        closing.unwrap_or_default()
+    )
+}
+
 pub(super) fn authorities(answer: &proto::Authorities) -> String {
     let mode = match answer.mode == answer.next_mode {
         true => answer.mode.clone(),

@@ -1,4 +1,4 @@
-//! What accounts publish about themselves, and the replacement of keys (peripherals.md).
+//! What accounts publish about themselves, the replacement of keys (peripherals.md), and payment channels.
 
 use super::Subnet;
 use crate::cli::{
@@ -9,9 +9,10 @@ use clap::Args;
 use std::net::IpAddr;
 use taonet_chain::{
     AxonInfo, Call, Hash, PrometheusInfo,
-    call::{Field, Identity},
+    call::{Field, Identity, Voucher},
     ledger::swaps::coldkey_hash,
 };
+use taonet_subnets::amount::Tao;
 
 /// Axons, commitments, identities and the ownership of hotkeys.
 pub(super) fn commands() -> Vec<ChainCommand> {
@@ -244,4 +245,45 @@ struct SwapColdkey {
     /// The new coldkey
     #[arg(long, value_name = "ACCOUNT")]
     new_coldkey: String,
+}
+
+/// Payment channels.
+pub(super) fn channels() -> Vec<ChainCommand> {
+    vec![
+        tx("collect-payment", |Collect { netuid, payer, voucher, limit_price }, _| {
+            let (payer, limit) = (account(&payer)?, limit_price.units());
+            Ok(Call::CollectPayment { payer, netuid, voucher: voucher.into(), limit })
+        })
+        .about("Collect a customer's voucher and buy alpha with it; the miner's hotkey signs")
+        .also("channel collect"),
+        tx("close-channel", |Close { subnet, hotkey }, _| {
+            Ok(Call::CloseChannel { payee: account(&hotkey)?, netuid: subnet.netuid() })
+        })
+        .about("Start to close a channel; repeat it after two tempos to get the rest back")
+        .also("channel close"),
+    ]
+}
+
+#[derive(Args)]
+struct Collect {
+    /// The subnet
+    #[arg(long, short = 'u', value_name = "N")]
+    netuid: u16,
+    /// The customer
+    payer: String,
+    /// The customer's last voucher, as JSON
+    #[arg(value_parser = |text: &str| serde_json::from_str::<Voucher>(text))]
+    voucher: Voucher,
+    /// The highest price of alpha
+    #[arg(long, value_name = "TAO")]
+    limit_price: Tao,
+}
+
+#[derive(Args)]
+struct Close {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The miner
+    #[arg(long, short = 'H', value_name = "ACCOUNT")]
+    hotkey: String,
 }

@@ -32,6 +32,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         delegation::commands(),
         accounts::commands(),
         accounts::swaps(),
+        accounts::channels(),
         subnets::commands(),
         subnets::administration(),
         weights::commands(),

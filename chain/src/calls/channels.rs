@@ -1,0 +1,87 @@
+//! Collecting payments and closing payment channels.
+//!
+//! Rules:
+//! 1. The payee collects the part of a voucher's total that it has not collected yet, as far as the channel has TAO.
+//! 2. A hotkey has no TAO for fees, so the fee of collecting is taken from the collected amount.
+//! 3. The rest buys alpha of the subnet, which is staked with the payee for its owner. The owner gets TAO instead if
+//!    the payee is no longer a neuron of the subnet, or if the pool cannot trade.
+//! 4. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
+//!    still collect. The second returns the rest.
+
+use super::{prelude::*, stake::market};
+use crate::{
+    call::{COLLECT_COST, Voucher},
+    ledger::channels::Channel,
+};
+
+/// The shortest notice period, in blocks, for subnets with a very short tempo.
+const MIN_NOTICE: u64 = 20;
+
+/// The fee of collecting a payment.
+pub(crate) fn collection_fee(state: &dyn StateRead) -> Tao {
+    params::settings(state).limits.fee_per_cost.saturating_mul(COLLECT_COST)
+}
+
+/// Collects a voucher. Fails if alpha costs more than `limit`, in RAO per whole alpha.
+pub(super) fn collect(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    channel: Channel,
+    voucher: &Voucher,
+    limit: u64,
+) -> CallResult {
+    let Channel { payer, payee, netuid } = channel;
+    let ((collected, closes_at), fee) = (channel.read(state), collection_fee(state));
+    let amount = voucher.total.saturating_sub(collected).min(accounts::balance(state, &channel.account()));
+    let proceeds = amount.saturating_sub(fee);
+    ensure(proceeds >= accounts::EXISTENTIAL_DEPOSIT, CallError::NothingToCollect)?;
+    ensure(channel.verifies(params::settings(state).genesis, voucher), CallError::InvalidVoucher)?;
+
+    let coldkey = stakes::owner(state, &payee).unwrap_or(payee);
+    channel.write(state, collected.saturating_add(amount), closes_at);
+    accounts::withdraw(state, &channel.account(), amount)?;
+    accounts::pay_fee(state, block.author, fee);
+    accounts::deposit(state, &coldkey, proceeds)?;
+    let bought = buy_alpha(state, block, Position { coldkey, hotkey: payee, netuid }, proceeds, limit)?;
+    let (alpha, staked) = bought.unzip();
+    let event =
+        Event::PaymentCollected { netuid, payer, payee, amount, fee, alpha: alpha.unwrap_or_default() };
+    Ok([event].into_iter().chain(staked).collect())
+}
+
+fn buy_alpha(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    position: Position,
+    amount: Tao,
+    limit: u64,
+) -> Result<Option<(Alpha, Event)>, CallError> {
+    let Position { hotkey, netuid, .. } = position;
+    let is_neuron = netuid != ROOT && neurons::uid(state, netuid, &hotkey).is_some();
+    if !is_neuron || !params::subnet(state, netuid).subtoken_enabled {
+        return Ok(None);
+    }
+    let terms = Terms::up_to(DEFAULT_BUY_LIMIT);
+    let bought = state.attempt(|state| pools::stake_into_subnet(state, block, position, amount, terms)).ok();
+    let price = market(state, netuid).0.price().mul(U64F64::from_int(Tao::whole(1).units())).to_u64();
+    ensure(bought.is_none() || price <= limit, CallError::SlippageTooHigh)?;
+    Ok(bought)
+}
+
+/// Starts the notice period of a channel, or returns its TAO after that period.
+pub(super) fn close(state: &mut Overlay<'_>, now: u64, channel: Channel) -> CallResult {
+    let Channel { payer, payee, netuid } = channel;
+    let ((collected, closes_at), refund) =
+        (channel.read(state), accounts::balance(state, &channel.account()));
+    let Some(closes_at) = closes_at else {
+        ensure(!refund.is_zero(), CallError::ChannelEmpty)?;
+        let notice = MIN_NOTICE.max(2 * u64::from(params::subnet(state, netuid).tempo));
+        let closes_at = now.saturating_add(notice);
+        channel.write(state, collected, Some(closes_at));
+        return Ok(vec![Event::ChannelClosing { netuid, payer, payee, closes_at }]);
+    };
+    ensure(now >= closes_at, CallError::NoticePeriodNotOver)?;
+    channel.write(state, collected, None);
+    accounts::transfer(state, &channel.account(), &payer, refund)?;
+    Ok(vec![Event::ChannelClosed { netuid, payer, payee, refund }])
+}

@@ -1,0 +1,62 @@
+//! Payment channels: TAO that a customer has put aside for one miner on one subnet. The public network has none.
+//!
+//! Rules:
+//! 1. The TAO is in an account without a key. The payer fills it with an ordinary transfer.
+//! 2. A [`Voucher`] states the total that the payer owes since the first use of the channel.
+//! 3. The collected total never decreases, not even when the channel is closed or its subnet is dissolved. So a voucher
+//!    pays only once.
+
+use crate::{
+    call::Voucher,
+    crypto::{AccountId, Domain, Hash},
+    state::{Overlay, StateRead, table::tables},
+};
+use borsh::BorshSerialize;
+use taonet_subnets::amount::Tao;
+
+tables! {
+    CHANNELS: Table<(AccountId, u16, AccountId), (Tao, Option<u64>)> = 120,
+        "By payee, subnet and payer: the collected total of a payment channel, and the end of its notice period.";
+}
+
+/// The two parties and the subnet of a channel. The payee is the hotkey of a miner.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize)]
+#[allow(missing_docs)]
+pub struct Channel {
+    pub payer: AccountId,
+    pub payee: AccountId,
+    pub netuid: u16,
+}
+
+impl Channel {
+    /// The account that holds its TAO.
+    pub fn account(&self) -> AccountId {
+        AccountId(Hash::of_value(Domain::CHANNEL, self).0)
+    }
+
+    /// The total that the payee has collected, and the first block in which the payer can withdraw the rest.
+    pub fn read(&self, state: &dyn StateRead) -> (Tao, Option<u64>) {
+        CHANNELS.read(state, &(self.payee, self.netuid, self.payer))
+    }
+
+    pub(crate) fn write(&self, state: &mut Overlay<'_>, collected: Tao, closes_at: Option<u64>) {
+        CHANNELS.put_or_remove(state, &(self.payee, self.netuid, self.payer), &(collected, closes_at));
+    }
+
+    /// The bytes that the payer signs for a voucher.
+    pub(crate) fn signed_bytes(&self, genesis: Hash, branch: u32, total: Tao, question: Hash) -> Vec<u8> {
+        // Writing into a vector cannot fail.
+        borsh::to_vec(&(genesis, branch, self, total, question)).unwrap_or_default()
+    }
+
+    /// Whether the payer signed a voucher for this channel on this network.
+    pub fn verifies(&self, genesis: Hash, voucher: &Voucher) -> bool {
+        let bytes = self.signed_bytes(genesis, voucher.branch, voucher.total, voucher.question);
+        self.payer.verify(Domain::VOUCHER, &bytes, &voucher.signature)
+    }
+}
+
+/// Everything that a miner has collected on a subnet.
+pub fn revenue(state: &dyn StateRead, payee: &AccountId, netuid: u16) -> Tao {
+    CHANNELS.iter_from(state, &(*payee, netuid)).fold(Tao::ZERO, |sum, (_, (tao, _))| sum.saturating_add(tao))
+}

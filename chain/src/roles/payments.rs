@@ -1,0 +1,177 @@
+//! How customers pay for answers and how miners accept payments, for the simulator and for real processes.
+//!
+//! Rules:
+//! 1. A customer signs a voucher whose total is the last total plus the price. It keeps no records: the miner shows the
+//!    last voucher, and the customer checks its own signature on it. So a miner can take at most the price of one
+//!    question without answering.
+//! 2. A miner accepts a voucher only if the channel covers it and is not closing. So it can collect each one.
+//! 3. A miner collects shortly before each epoch, and at the latest one tempo after a sale.
+//! 4. Both ignore vouchers of another branch, which were signed before a development network was reverted.
+
+use super::Subnet;
+use crate::{
+    call::{Call, Voucher},
+    calls::collection_fee,
+    crypto::{AccountId, Domain, Hash, Keypair},
+    ledger::{accounts, channels::Channel, params},
+    state::StateRead,
+};
+use std::collections::BTreeMap;
+use taonet_subnets::amount::Tao;
+
+/// The price of an answer, unless the miner's policy has another: 0.001 TAO.
+pub const DEFAULT_PRICE: Tao = Tao::new(1_000_000);
+
+/// The most that a customer pays for an answer, unless it sets another limit: 0.01 TAO.
+pub const DEFAULT_MAX_PRICE: Tao = Tao::new(10_000_000);
+
+/// What a customer puts into a channel at once: 0.1 TAO.
+const DEPOSIT: Tao = Tao::new(100_000_000);
+
+/// How many more miners a customer tries when the best ones do not answer.
+pub const SPARE_MINERS: usize = 2;
+
+/// The most payers whose last voucher a miner keeps, which takes about a megabyte. Each of them has paid.
+const MAX_PAYERS: usize = 4_096;
+
+/// A miner collects this many blocks before an epoch.
+const LEAD: u64 = 3;
+
+/// The key with which a neuron pays for answers. Others cannot derive its account from the hotkey's.
+pub fn customer_key(hotkey: &Keypair) -> Keypair {
+    Keypair::from_seed(Hash::of_value(Domain::SEED, &("customer", hotkey.seed())).0)
+}
+
+/// A channel after some block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[allow(missing_docs)]
+pub struct ChannelView {
+    pub channel: Channel,
+    pub genesis: Hash,
+    pub branch: u32,
+    pub height: u64,
+    pub balance: Tao,
+    pub collected: Tao,
+    /// The first block in which the payer can withdraw the balance, if the channel is closing.
+    pub closes_at: Option<u64>,
+    /// The fee of collecting.
+    pub fee: Tao,
+}
+
+impl ChannelView {
+    /// Reads a channel from the state after `height`.
+    pub fn read(state: &dyn StateRead, height: u64, branch: u32, channel: Channel) -> ChannelView {
+        let (collected, closes_at) = channel.read(state);
+        let (genesis, fee) = (params::settings(state).genesis, collection_fee(state));
+        let balance = accounts::balance(state, &channel.account());
+        ChannelView { channel, genesis, branch, height, balance, collected, closes_at, fee }
+    }
+
+    /// Signs the voucher that pays `price` for the request `question`. `last` is the voucher that the miner showed.
+    pub fn pay(&self, payer: &Keypair, last: Option<&Voucher>, price: Tao, question: &[u8]) -> Voucher {
+        let total = self.total(last.filter(|last| self.is_valid(last))).saturating_add(price);
+        let (branch, question) = (self.branch, Hash::of(Domain::QUESTION, question));
+        let bytes = self.channel.signed_bytes(self.genesis, branch, total, question);
+        Voucher { branch, total, question, signature: payer.sign(Domain::VOUCHER, &bytes) }
+    }
+
+    /// What the payer should put into the channel before it owes `total`; `None` if the channel has enough.
+    pub fn deposit_for(&self, total: Tao) -> Option<Tao> {
+        let missing = total.saturating_sub(self.collected).saturating_sub(self.balance);
+        (!missing.is_zero()).then_some(missing.max(DEPOSIT))
+    }
+
+    fn total(&self, last: Option<&Voucher>) -> Tao {
+        last.map_or(self.collected, |last| last.total.max(self.collected))
+    }
+
+    fn is_valid(&self, voucher: &Voucher) -> bool {
+        voucher.branch == self.branch && self.channel.verifies(self.genesis, voucher)
+    }
+
+    /// The smallest amount that can be collected.
+    fn minimum(&self) -> Tao {
+        self.fee.saturating_add(accounts::EXISTENTIAL_DEPOSIT)
+    }
+}
+
+/// The payments of one miner.
+#[derive(Clone, Debug)]
+pub struct Seller {
+    price: Tao,
+    /// The last voucher of each payer, and the height of the first sale or of the last attempt to collect.
+    vouchers: BTreeMap<AccountId, (Voucher, u64)>,
+}
+
+impl Seller {
+    /// A miner with this price, or with the default one.
+    pub fn new(price: Option<Tao>) -> Seller {
+        Seller { price: price.unwrap_or(DEFAULT_PRICE), vouchers: BTreeMap::new() }
+    }
+
+    /// The price of an answer, which covers at least the fee of collecting it, and the payer's last voucher.
+    pub fn offer(&self, view: &ChannelView) -> (Tao, Option<Voucher>) {
+        let last = self.vouchers.get(&view.channel.payer).map(|(voucher, _)| *voucher);
+        (self.price.max(view.minimum()), last.filter(|last| last.branch == view.branch))
+    }
+
+    /// Accepts a voucher for the request `question`.
+    ///
+    /// # Errors
+    /// What is wrong with the payment, and what the payer should do.
+    pub fn accept(
+        &mut self,
+        view: &ChannelView,
+        voucher: Voucher,
+        question: &[u8],
+    ) -> Result<(), &'static str> {
+        let (price, last) = self.offer(view);
+        if view.closes_at.is_some() {
+            return Err("the channel is closing; finish closing it, then fill it again");
+        }
+        if voucher.total < view.total(last.as_ref()).saturating_add(price) {
+            return Err("the total is too low; sign the last total plus the price");
+        }
+        if view.deposit_for(voucher.total).is_some() {
+            return Err("the channel has too little TAO; transfer more to its account");
+        }
+        if voucher.question != Hash::of(Domain::QUESTION, question) || !view.is_valid(&voucher) {
+            return Err("invalid voucher; sign it for this request, channel, network and branch");
+        }
+        if last.is_none() && self.vouchers.len() >= MAX_PAYERS {
+            return Err("this miner has too many customers; ask another one");
+        }
+        self.vouchers.entry(view.channel.payer).or_insert((voucher, view.height)).0 = voucher;
+        Ok(())
+    }
+
+    /// The payers for which the miner should call [`Seller::collect`] after this block.
+    pub fn due(&mut self, subnet: &Subnet) -> Vec<AccountId> {
+        let (now, before_epoch) = (subnet.height, subnet.next_epoch.saturating_sub(LEAD));
+        let mut payers = Vec::new();
+        for (payer, (_, since)) in &mut self.vouchers {
+            // After a revert, `since` can be in the future.
+            if now.abs_diff(*since) >= subnet.tempo.max(LEAD) || *since < before_epoch && now >= before_epoch
+            {
+                *since = now;
+                payers.push(*payer);
+            }
+        }
+        payers
+    }
+
+    /// The call that collects what a payer owes, if alpha costs at most 5 % more than `alpha_price`. If nothing can be
+    /// collected, the miner forgets the payer.
+    pub fn collect(&mut self, view: &ChannelView, alpha_price: u64) -> Option<Call> {
+        let Channel { payer, netuid, .. } = view.channel;
+        let can_pay =
+            |last: &Voucher| last.total.saturating_sub(view.collected).min(view.balance) >= view.minimum();
+        let Some(voucher) = self.offer(view).1.filter(can_pay) else {
+            self.vouchers.remove(&payer);
+            return None;
+        };
+        // A closing channel leaves no time to wait for a better price.
+        let limit = view.closes_at.map_or(alpha_price.saturating_add(alpha_price / 20), |_| u64::MAX);
+        Some(Call::CollectPayment { payer, netuid, voucher: Box::new(voucher), limit })
+    }
+}

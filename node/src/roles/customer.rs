@@ -1,0 +1,276 @@
+//! A customer buys answers from miners. `taonet ask`, the gateway, paying validators and buying miners all use it.
+//!
+//! Rules:
+//! 1. It asks the miners with the highest incentive. If one does not answer, it asks the next, up to [`SPARE_MINERS`]
+//!    more.
+//! 2. It fills a payment channel when the channel has too little TAO, and waits for the block with that transfer.
+//! 3. It signs one voucher for each miner and question, and never a second one after a refusal. So it pays at most the
+//!    price of one question for an answer that does not come.
+//! 4. It accepts an answer only with the miner's signature.
+
+use super::{
+    chain::{Chain, GrpcChain, Neuron},
+    protocol::{
+        Offer, PAYMENT, Payment, Question, RECEIPT, Receipt, Reply, encode_header, post, read_header,
+    },
+    validator::may_connect,
+};
+use crate::{
+    ApiError, Client,
+    api_error::{escaped, quoted},
+};
+use futures::future::{join_all, try_join_all};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::time::Duration;
+use taonet_chain::{
+    AccountId, Code, Keypair, Signature,
+    call::Voucher,
+    ledger::channels::Channel,
+    roles::payments::{DEFAULT_MAX_PRICE, SPARE_MINERS, customer_key},
+};
+use taonet_subnets::{
+    amount::Tao,
+    neurons::{
+        Uid,
+        beliefs::{self, Belief, Beliefs, subnets::BuiltIn},
+        task::{Order, Task},
+    },
+};
+use tokio::{sync::Mutex, time::timeout};
+
+/// One attempt to buy an answer from one miner.
+#[derive(Clone, Debug, Default, Serialize)]
+#[allow(missing_docs)]
+pub struct Purchase {
+    pub netuid: u16,
+    pub uid: Uid,
+    pub hotkey: AccountId,
+    /// The miner's incentive, in 65,535ths.
+    pub incentive: u16,
+    /// What the customer put into the channel first.
+    pub deposit: Tao,
+    /// What the customer paid; zero if it sent no voucher.
+    pub price: Tao,
+    pub voucher: Option<Voucher>,
+    /// The label of the miner's method.
+    pub method: String,
+    /// The answer, or else the reason why there is none.
+    pub answer: Option<Value>,
+    pub error: Option<String>,
+    /// The miner's signature of the voucher and its reply.
+    pub signature: Option<Signature>,
+}
+
+impl Purchase {
+    /// The beliefs in the answer; none if it is missing or invalid.
+    pub fn beliefs(&self) -> Vec<Belief> {
+        self.answer.as_ref().and_then(|json| Beliefs::read_answer(&json.to_string()).ok()).unwrap_or_default()
+    }
+}
+
+/// An account that pays for answers.
+pub(super) struct Customer<'c, C> {
+    pub(super) chain: &'c C,
+    key: Keypair,
+    max_price: Tao,
+    /// Locked during a purchase of a miner, because each voucher builds on the one before.
+    buying: Mutex<()>,
+}
+
+impl<'c, C: Chain> Customer<'c, C> {
+    /// The customer of the neuron with this hotkey.
+    pub(super) fn of_neuron(chain: &'c C, hotkey: &Keypair) -> Self {
+        Customer { chain, key: customer_key(hotkey), max_price: DEFAULT_MAX_PRICE, buying: Mutex::default() }
+    }
+
+    /// Buys one answer that the miner `buyer` needs within `time`.
+    pub(super) async fn supply(&self, buyer: AccountId, order: &Order, time: Duration) -> Option<String> {
+        let buying = async {
+            let _one_by_one = self.buying.lock().await;
+            self.buy(order, 1, Some(buyer), time).await
+        };
+        let purchases = timeout(time, buying).await.ok()?;
+        let purchases = purchases.inspect_err(|error| tracing::warn!("cannot buy: {error}")).ok()?;
+        purchases.into_iter().find_map(|purchase| Some(purchase.answer?.to_string()))
+    }
+
+    /// Buys up to `count` answers. Fails if it gets none.
+    async fn buy(
+        &self,
+        order: &Order,
+        count: usize,
+        buyer: Option<AccountId>,
+        time: Duration,
+    ) -> Result<Vec<Purchase>, ApiError> {
+        let (netuid, name) = find(&self.chain.names().await?, &order.subnet)?;
+        let (subnet, is_dev) = (self.chain.subnet(netuid).await?, self.chain.is_dev().await?);
+        let question = Question::new(order.task, netuid, &order.challenge, time);
+        let miners = subnet.sellers(buyer).into_iter().filter(|miner| may_connect(miner, is_dev));
+        let (mut miners, mut purchases, mut answers) = (miners.take(count + SPARE_MINERS), Vec::new(), 0);
+        loop {
+            let next = miners.by_ref().take(count - answers);
+            let more = join_all(next.map(|miner| self.buy_from(miner, &question))).await;
+            if more.is_empty() {
+                break;
+            }
+            answers += more.iter().filter(|purchase| purchase.answer.is_some()).count();
+            purchases.extend(more);
+        }
+        if answers > 0 {
+            return Ok(purchases);
+        }
+        let reason =
+            purchases.first().and_then(|best| Some(format!("UID {}: {}", best.uid, best.error.as_ref()?)));
+        let paid = purchases.iter().fold(Tao::ZERO, |sum, purchase| sum.saturating_add(purchase.price));
+        let reason = reason.unwrap_or_else(|| "none serves yet".to_owned());
+        let sentence = format!("no miner of `{}` sold an answer ({paid} TAO paid); {reason}", quoted(&name));
+        let remedy = format!("Check the payer's balance, --max-price, and `taonet subnets show {netuid}`.");
+        Err(ApiError::new(Code::NotFound, "NoAnswer", sentence, &remedy))
+    }
+
+    /// Buys the answer of one miner.
+    pub(super) async fn buy_from(&self, miner: &Neuron, question: &Question) -> Purchase {
+        let Neuron { uid, hotkey, incentive, .. } = *miner;
+        let mut purchase =
+            Purchase { netuid: question.netuid, uid, hotkey, incentive, ..Purchase::default() };
+        let question = Question { round: 0, payer: Some(self.key.account()), ..question.clone() };
+        purchase.error =
+            self.trade(miner, &question, &mut purchase).await.err().map(|why| escaped(&why, 200));
+        purchase
+    }
+
+    async fn trade(
+        &self,
+        miner: &Neuron,
+        question: &Question,
+        purchase: &mut Purchase,
+    ) -> Result<(), String> {
+        // The miner sees the challenge only with the payment.
+        let blank = json!(Question { challenge: Value::Null, ..question.clone() }).to_string();
+        let offer = Offer::read(&post(miner, Vec::new(), &blank, question.timeout()).await?)?;
+        if offer.price > self.max_price {
+            return Err(format!(
+                "its price of {} TAO is above the limit of {} TAO",
+                offer.price, self.max_price
+            ));
+        }
+        let channel = Channel { payer: self.key.account(), payee: miner.hotkey, netuid: question.netuid };
+        let view = self.chain.channel(channel).await.map_err(|error| error.to_string())?;
+        if let Some(block) = view.closes_at {
+            return Err(format!(
+                "the channel is closing; run `taonet channel close` again from block {block} on"
+            ));
+        }
+        let body = json!(question).to_string();
+        let voucher = view.pay(&self.key, offer.last.as_ref(), offer.price, body.as_bytes());
+        let mut height = view.height;
+        if let Some(amount) = view.deposit_for(voucher.total) {
+            let deposited = self.chain.deposit(channel, amount).await;
+            height =
+                deposited.map_err(|error| format!("{} cannot fill the channel: {error}", channel.payer))?;
+            purchase.deposit = amount;
+        }
+        (purchase.price, purchase.voucher) = (offer.price, Some(voucher));
+        let payment = vec![(PAYMENT, encode_header(&Payment { voucher, height }))];
+        let response = post(miner, payment, &body, question.timeout()).await?;
+        let reply = Reply::read(&response)?;
+        let receipt = read_header::<Receipt>(response.headers(), RECEIPT);
+        let receipt = receipt.filter(|receipt| receipt.verifies(&miner.hotkey, &voucher, response.body()));
+        purchase.signature = Some(receipt.ok_or("the miner did not sign its answer")?.signature);
+        (purchase.method, purchase.answer) = (reply.label(), Some(reply.answer));
+        Ok(())
+    }
+}
+
+/// The subnet with this netuid, or else the first one with this name.
+fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiError> {
+    let fits = |(netuid, name): &&(u16, String)| wanted.parse().map_or(name == wanted, |n: u16| n == *netuid);
+    subnets.iter().find(fits).cloned().ok_or_else(|| {
+        let names: Vec<String> = subnets.iter().take(16).map(|(_, name)| quoted(name)).collect();
+        let remedy =
+            format!("Name one of: {}. `taonet up --subnets` starts other built-in ones.", names.join(", "));
+        ApiError::not_found(format!("the network has no subnet `{}`", quoted(wanted)), &remedy)
+    })
+}
+
+/// How much a user buys, and for how much.
+#[derive(Clone, Copy, Debug, clap::Args)]
+pub struct BuyerArgs {
+    /// Buy the answers of this many miners of each subnet, the best first
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=16))]
+    pub miners: u8,
+    /// Skip miners that want more TAO for an answer
+    #[arg(long, value_name = "TAO", default_value_t = DEFAULT_MAX_PRICE)]
+    pub max_price: Tao,
+}
+
+/// The subnets of a network as a user buys from them.
+pub struct Market {
+    pub(super) chain: GrpcChain,
+    key: Keypair,
+    args: BuyerArgs,
+}
+
+impl Market {
+    /// The market of a node's network, in which `key` pays.
+    pub fn new(client: Client, key: Keypair, args: BuyerArgs) -> Market {
+        Market { chain: GrpcChain::with_payer(vec![client], &key, &key), key, args }
+    }
+
+    /// The netuids and names of the subnets in a list such as `see+hear` or `3+2`.
+    pub async fn subnets(&self, list: &str) -> Result<Vec<(u16, String)>, ApiError> {
+        let (all, mut found) = (self.chain.names().await?, Vec::new());
+        for wanted in list.split('+') {
+            let subnet = find(&all, wanted)?;
+            if found.contains(&subnet) {
+                return Err(ApiError::invalid(
+                    format!("`{}` is named twice", quoted(wanted)),
+                    "Name it once.",
+                ));
+            }
+            found.push(subnet);
+        }
+        Ok(found)
+    }
+
+    /// Buys answers from the best miners of a subnet. Fails if none answers.
+    pub async fn buy(&self, order: &Order) -> Result<Vec<Purchase>, ApiError> {
+        let (key, max_price) = (self.key.clone(), self.args.max_price);
+        let customer = Customer { chain: &self.chain, key, max_price, buying: Mutex::default() };
+        customer.buy(order, self.args.miners.into(), None, super::protocol::MAX_WORK_TIME).await
+    }
+
+    /// Buys beliefs from subnets, and combines them: the mean by incentive within a subnet, and the product across
+    /// subnets. With several subnets, an input has one part for each of them, with spaces between the parts.
+    pub async fn beliefs(
+        &self,
+        subnets: &[(u16, String)],
+        questions: &[beliefs::Question],
+    ) -> Result<(Vec<Belief>, Vec<Purchase>), ApiError> {
+        let mut orders = Vec::new();
+        for (index, (netuid, name)) in subnets.iter().enumerate() {
+            let parts: Vec<_> = questions.iter().map(|one| one.part(index, subnets.len())).collect();
+            let check =
+                |part: &beliefs::Question| BuiltIn::named(name).map_or(Ok(()), |one| one.check(&part.input));
+            parts.iter().try_for_each(check).map_err(|error| {
+                let remedy = format!("`taonet ask {name} --json` shows a valid input.");
+                ApiError::invalid(format!("invalid input for `{name}`: {error}"), &remedy)
+            })?;
+            orders.push(Order::new::<Beliefs>(&netuid.to_string(), &parts));
+        }
+        let purchases = try_join_all(orders.iter().map(|order| self.buy(order))).await?;
+        let mut combined = vec![Belief::default(); questions.len()];
+        for (index, purchases) in purchases.iter().enumerate() {
+            // Before the first epoch all miners count the same.
+            let answers: Vec<_> =
+                purchases.iter().map(|one| (one.beliefs(), u32::from(one.incentive) + 1)).collect();
+            for (at, belief) in combined.iter_mut().enumerate() {
+                let mean =
+                    Belief::mean(answers.iter().filter_map(|(all, weight)| Some((all.get(at)?, *weight))));
+                *belief = if index == 0 { mean } else { belief.product(&mean) };
+            }
+        }
+        Ok((combined, purchases.concat()))
+    }
+}

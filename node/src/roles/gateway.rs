@@ -1,0 +1,135 @@
+//! `taonet gateway`: the chat-completions interface in front of a [`Market`], so that any client of it can buy answers.
+//!
+//! Rules:
+//! 1. The `model` is a subnet, or several joined with `+`. The last message of the user is the input.
+//! 2. The reply is the best guess. The extra field `taonet` has the whole belief and the purchases.
+//! 3. Every request spends TAO. So the gateway refuses web pages of other sites, and needs an API key to listen beyond
+//!    loopback.
+
+use super::{
+    chain::Chain,
+    customer::Market,
+    now_ns,
+    protocol::{self, HttpRequest, protect},
+};
+use crate::{ApiError, rpc::Guard};
+use axum::{
+    Json,
+    http::{StatusCode, header::CONTENT_TYPE},
+    response::{IntoResponse, Response},
+};
+use serde_json::{Value, json};
+use std::{net::SocketAddr, time::Duration};
+use taonet_chain::Code;
+use taonet_subnets::neurons::beliefs::Question;
+use tokio::{net::TcpListener, sync::Mutex};
+
+/// How long a request may take: its wait for earlier ones, a block for a deposit, and several miners that time out.
+const REQUEST_TIME: Duration = Duration::from_secs(120);
+
+/// A gateway that listens.
+pub struct Gateway {
+    /// Locked during a purchase, because each voucher builds on the one before.
+    market: Mutex<Market>,
+    guard: Guard,
+    listener: TcpListener,
+    /// The address that it listens on.
+    pub address: SocketAddr,
+}
+
+impl Gateway {
+    /// Starts to listen.
+    pub async fn bind(
+        market: Market,
+        address: SocketAddr,
+        api_key: Option<&str>,
+    ) -> Result<Gateway, ApiError> {
+        if api_key.is_none() && !address.ip().is_loopback() {
+            let sentence = format!("everybody who reaches {address} could spend your TAO");
+            return Err(ApiError::invalid(sentence, "Set --api-key, or listen on 127.0.0.1."));
+        }
+        let listening = crate::node::listen(address).await;
+        let (listener, address) =
+            listening.map_err(|error| ApiError::invalid(error, "Choose another --listen."))?;
+        Ok(Gateway {
+            market: Mutex::new(market),
+            guard: Guard::new(api_key, api_key.is_none()),
+            listener,
+            address,
+        })
+    }
+
+    /// Serves forever.
+    pub async fn serve(self) {
+        let handle =
+            async |request| self.handle(request).await.unwrap_or_else(|error| error_response(&error));
+        protocol::serve(&self.listener, REQUEST_TIME, handle).await;
+    }
+
+    async fn handle(&self, request: HttpRequest) -> Result<Response, ApiError> {
+        self.guard.check_upgrade(&request).map_err(|error| {
+            let remedy = "Send the gateway's API key from a program, to an IP address or to localhost.";
+            ApiError::new(error.code, &error.name, "wrong API key, or a request of a web page", remedy)
+        })?;
+        let _protected = protect(&request);
+        let market = self.market.lock().await;
+        match (request.method().as_str(), request.uri().path()) {
+            ("POST", "/v1/chat/completions") => complete(&market, request.body()).await,
+            ("GET", "/v1/models") => {
+                let model =
+                    |(_, id)| json!({ "id": id, "object": "model", "created": 0, "owned_by": "taonet" });
+                let models: Vec<Value> = market.chain.names().await?.into_iter().map(model).collect();
+                Ok(Json(json!({ "object": "list", "data": models })).into_response())
+            }
+            _ => Err(ApiError::not_found("unknown path", "Use POST /v1/chat/completions or GET /v1/models.")),
+        }
+    }
+}
+
+async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
+    let request: Value = serde_json::from_slice(body).unwrap_or_default();
+    let (model, input) = request["model"].as_str().zip(last_message(&request)).ok_or_else(|| {
+        let remedy = r#"Send {"model":"text","messages":[{"role":"user","content":"off with her ___"}]}."#;
+        ApiError::invalid("the request needs a model and a message of the user", remedy)
+    })?;
+    let question = Question { input, options: Vec::new() };
+    let (beliefs, purchases) = market.beliefs(&market.subnets(model).await?, &[question]).await?;
+    let is_stream = request["stream"] == true;
+    let (object, field) =
+        if is_stream { ("chat.completion.chunk", "delta") } else { ("chat.completion", "message") };
+    let message = json!({ "role": "assistant", "content": beliefs[0].best().unwrap_or_default() });
+    let completion = json!({
+        "id": format!("chatcmpl-{}", now_ns()),
+        "object": object,
+        "created": now_ns() / 1_000_000_000,
+        "model": model,
+        "choices": [{ "index": 0, field: message, "finish_reason": "stop" }],
+        "taonet": { "belief": beliefs[0], "purchases": purchases },
+    });
+    Ok(match is_stream {
+        true => ([(CONTENT_TYPE, "text/event-stream")], format!("data: {completion}\n\ndata: [DONE]\n\n"))
+            .into_response(),
+        false => Json(completion).into_response(),
+    })
+}
+
+/// The text of the user's last message, which is a string or a list of parts.
+fn last_message(request: &Value) -> Option<String> {
+    let message = request["messages"].as_array()?.iter().rfind(|message| message["role"] == "user")?;
+    match &message["content"] {
+        Value::Array(parts) => Some(parts.iter().filter_map(|part| part["text"].as_str()).collect()),
+        content => content.as_str().map(str::to_owned),
+    }
+}
+
+fn error_response(error: &ApiError) -> Response {
+    let status = match error.code {
+        Code::InvalidArgument => StatusCode::BAD_REQUEST,
+        Code::NotAuthorized => StatusCode::UNAUTHORIZED,
+        Code::NotFound => StatusCode::NOT_FOUND,
+        _ => StatusCode::BAD_GATEWAY,
+    };
+    let message = format!("{error}. {}", error.remedy);
+    let body = json!({ "error": { "message": message, "type": error.code.text(), "code": error.name } });
+    (status, Json(body)).into_response()
+}

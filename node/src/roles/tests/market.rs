@@ -1,0 +1,127 @@
+//! Customers, models and tasks of authors, against a real node and servers that cheat or fail.
+
+use super::super::{
+    BuyerArgs, Market,
+    miner::{Endpoint, Server, Source},
+    protocol::{self, CONNECTION_TIME, HttpRequest, PAYMENT},
+};
+use super::*;
+use axum::{Json, http::StatusCode, response::IntoResponse};
+use serde_json::{Value, json};
+use std::{future::pending, time::Duration};
+use taonet_chain::roles::{
+    axon_info,
+    payments::{DEFAULT_MAX_PRICE, DEFAULT_PRICE},
+};
+use taonet_subnets::neurons::{
+    registry::{Json as AnyJson, TaskRegistry},
+    task::{Miner, Order, Validator, Verdict},
+};
+
+async fn listener() -> (TcpListener, SocketAddr) {
+    crate::node::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
+}
+
+/// The task of an author, in which the answer repeats the challenge.
+#[derive(Clone)]
+struct Echo;
+
+impl Miner<AnyJson> for Echo {
+    fn forward(&mut self, challenge: &String) -> String {
+        challenge.clone()
+    }
+}
+
+impl Validator<AnyJson> for Echo {
+    fn forward(&mut self, seed: u64) -> String {
+        seed.to_string()
+    }
+
+    fn score(&mut self, _: &String, _: &[Option<String>]) -> Vec<Verdict> {
+        Vec::new()
+    }
+}
+
+/// A miner that invents an earlier voucher, and does not sign its answer.
+async fn cheat(listener: TcpListener, price: Tao) {
+    let forged =
+        json!({ "branch": 0, "total": 90_000_000, "question": Hash::ZERO, "signature": "11".repeat(64) });
+    let offer =
+        json!({ "accepts": [{ "amount": price.units().to_string(), "extra": { "voucher": forged } }] });
+    let handle = async |request: HttpRequest| match request.headers().contains_key(PAYMENT) {
+        true => Json(json!({ "answer": 0 })).into_response(),
+        false => (StatusCode::PAYMENT_REQUIRED, Json(offer.clone())).into_response(),
+    };
+    protocol::serve(&listener, CONNECTION_TIME, handle).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cheating_miner_gets_at_most_one_price_and_the_next_miner_answers() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let node = node(folder.path(), "market", false).await;
+    let (client, key) = (node.client().expect("a client"), |uri| Keypair::from_uri(uri).expect("a URI"));
+    let published = async |uri| {
+        let (listener, address) = listener().await;
+        let call = Call::ServeAxon { netuid: NETUID, axon: axon_info(address) };
+        client.signer(key(uri)).execute(call).await.expect("published");
+        (listener, address)
+    };
+    let (dear, forger, honest) = tokio::join!(published("//m1"), published("//m2"), published("//m3"));
+    let (task, policy) = (TaskRegistry::<AnyJson>::new(Echo).method("echo", Echo), MinerPolicy::by("echo"));
+    let source = Source::methods(&task.into(), &policy).expect("a method");
+    let server = Server::new(key("//m3"), NETUID, honest.1, policy, source);
+    let chain = GrpcChain::new(vec![client.clone()], &key("//m3"));
+
+    let buying = async {
+        let market =
+            Market::new(client.clone(), key("//Eve"), BuyerArgs { miners: 1, max_price: DEFAULT_MAX_PRICE });
+        for count in 1..=2 {
+            let purchases = market.buy(&Order::new::<AnyJson>("1", &"42".into())).await.expect("an answer");
+            let seen: Vec<_> =
+                purchases.into_iter().map(|one| (one.voucher.map(|v| v.total), one.answer)).collect();
+            let total = DEFAULT_PRICE.saturating_mul(count);
+            assert_eq!(seen, [(None, None), (Some(DEFAULT_PRICE), None), (Some(total), Some(json!(42)))]);
+        }
+        let channel = Channel { payer: key("//Eve").account(), payee: key("//m3").account(), netuid: NETUID };
+        let mut blocks = HeadFollower::new(&chain);
+        while chain.channel(channel).await.expect("a channel").collected != DEFAULT_PRICE.saturating_mul(2) {
+            assert!(blocks.next().await.height < 400, "the miner does not collect");
+        }
+    };
+    tokio::select! {
+        () = cheat(dear.0, Tao::whole(1)) => panic!("it serves forever"),
+        () = cheat(forger.0, DEFAULT_PRICE) => panic!("it serves forever"),
+        () = miner::serve(&chain, honest.0, &server) => panic!("it serves forever"),
+        () = buying => (),
+    }
+    node.stop().await.expect("stopped");
+}
+
+#[tokio::test]
+async fn a_slow_failing_or_babbling_model_loses_only_those_questions() {
+    let (listener, address) = listener().await;
+    let model = async |request: HttpRequest| {
+        assert_eq!(request.uri(), "/v1/chat/completions");
+        assert_eq!(request.headers()["authorization"], "Bearer secret");
+        let body: Value = serde_json::from_slice(request.body()).expect("JSON");
+        let say =
+            |text: &str| Json(json!({ "choices": [{ "message": { "content": text } }] })).into_response();
+        match body["messages"][0]["content"].as_str().and_then(|prompt| prompt.lines().nth(1)) {
+            Some("late") => pending().await,
+            Some("long") => say(&"yes ".repeat(100_000)),
+            Some("fail") => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+            Some("babble") => say("perhaps \u{1b}[2J"),
+            _ => say("I say yes."),
+        }
+    };
+    let (base, api_key) = (format!("http://{address}/v1"), Some("secret".to_owned()));
+    let endpoint = Endpoint { base, model: "any".to_owned(), api_key, subnet: None };
+    let question = |input| json!({ "input": input, "options": ["no", "yes"] });
+    let challenge = json!(["late", "long", "fail", "babble", "good"].map(question)).to_string();
+    tokio::select! {
+        () = protocol::serve(&listener, CONNECTION_TIME, model) => panic!("it serves forever"),
+        answer = endpoint.answer(&challenge, Duration::from_secs(3)) => {
+            assert_eq!(answer.as_deref(), Ok(r#"[{},{},{},{},{"yes":65535}]"#));
+        }
+    }
+}
