@@ -32,9 +32,9 @@ no round skipping (L55)%$rules%(self.upon_higher_round(out)  *// L55%(false
 f + 1 becomes anyone (L55)%$rules%self.authorities.is_blocking(power)%self.authorities.is_blocking(power) || power > 0
 valid not updated in precommit (L42)%$rules%self.valid = Some(ValidValue { round: self.round, value, polka: votes });%if self.valid.is_none() { self.valid = Some(ValidValue { round: self.round, value, polka: votes }); }
 synced blocks are not verified%consensus/src/replica/sync.rs%if !fits || certificate.verify(.*).is_err() {%if !fits {
-stamps of the future are prevoted%consensus/src/timing.rs%timestamp <= now.saturating_add(timing.max_drift_ms)%timestamp / 2 <= now.saturating_add(timing.max_drift_ms)
+future timestamps are prevoted%consensus/src/timing.rs%timestamp <= now.saturating_add(timing.max_drift_ms)%timestamp / 2 <= now.saturating_add(timing.max_drift_ms)
 double votes go unnoticed%consensus/src/replica/agreement.rs%if !is_known \&\& self.evidence.len() < MAX_AUTHORITIES%if !is_known \&\& self.evidence.len() > MAX_AUTHORITIES
-certificates bear no witness%consensus/src/replica/sync.rs%evidence.into_iter().for_each(.*);%drop(evidence);
+certificates give no evidence%consensus/src/replica/sync.rs%evidence.into_iter().for_each(.*);%drop(evidence);
 new nodes watch like wiped ones%$replica%if self.config.trust_empty \&\& %if false \&\& self.config.trust_empty \&\& %
 early proposals are held against peers%consensus/src/replica/messages.rs%Err(Misbehavior::Proposal) if is_consistent(.proposed) => {}%
 LIST

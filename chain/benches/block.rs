@@ -29,9 +29,9 @@ fn transfers(chain: &MemoryChain, count: u64) -> Vec<Transaction> {
 }
 
 fn empty_blocks(criterion: &mut Criterion) {
-    // Two cases: blocks between epochs, and blocks of which one in twenty runs an epoch.
+    // The average includes epochs: one block in twenty runs one.
     let mut chain = dev();
-    criterion.bench_function("an empty dev block, built and taken in", |bencher| {
+    criterion.bench_function("an empty dev block, built and committed", |bencher| {
         bencher.iter(|| black_box(chain.produce(Vec::new())));
     });
 }

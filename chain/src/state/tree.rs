@@ -98,7 +98,7 @@ impl Tree {
         delta
     }
 
-    /// The nodes above changed nodes of one level; ascending, as those are.
+    /// The parents of the changed nodes of one level. Both lists ascend.
     fn level_above(&self, changed: &[(usize, Hash)]) -> Vec<(usize, Hash)> {
         let siblings = changed.chunk_by(|a, b| a.0 / 2 == b.0 / 2);
         let above = siblings.filter_map(|pair| {
@@ -147,7 +147,7 @@ impl Tree {
         self.nodes.get(place(index)).copied().unwrap_or_default()
     }
 
-    /// The entries of a bucket after `updates`, which ascend as entries do.
+    /// The entries of a bucket after `updates`, which must ascend by key hash.
     fn updated(&self, bucket: usize, updates: &[(Hash, Option<Hash>)]) -> Bucket {
         let mut present =
             self.buckets.get(bucket).map(|entries| entries.iter()).unwrap_or_default().peekable();
@@ -234,7 +234,7 @@ type Chunk<T> = Arc<[T]>;
 type Group<T> = Arc<[Chunk<T>]>;
 
 /// A vector whose copies share what they have in common: chunks of 32 elements, in groups of 64. A copy costs one
-/// pointer per 2,048 elements. A change copies the chunk and the group around it, if a living copy shares them.
+/// pointer per 2,048 elements. A change copies the chunk and the group around it, if another copy shares them.
 #[derive(Clone, Debug)]
 struct CowVec<T> {
     groups: Vec<Group<T>>,

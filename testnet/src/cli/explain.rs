@@ -52,7 +52,7 @@ struct OneEpoch {
     /// The subnet
     #[arg(long, short = 'u', default_value_t = 1)]
     netuid: u16,
-    /// Only this neuron, with the numbers behind each of its numbers
+    /// Only this neuron, with the details of each result
     #[arg(long)]
     uid: Option<u16>,
     /// The mechanism of the subnet

@@ -183,7 +183,7 @@ async fn tell(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), Network
 /// The authorities that the best-connected node reaches, including itself: if they are not a quorum, no node has one.
 ///
 /// Nodes report their connections. The known state of processes and links overrides them: a paused node seems connected
-/// until its peers have missed a ping, and a link that was just cut until its ends have closed it.
+/// until its peers have missed a ping. A cut link seems open until its ends have closed it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Quorum {
     /// The reached authorities.

@@ -183,7 +183,7 @@ fn swapped_dividends_become_root_stake() {
     let (after, root) =
         (subnets::state_of(&state, 1).expect("it exists"), subnets::state_of(&state, ROOT).expect("root"));
     let tao = before.pool.tao.saturating_sub(after.pool.tao);
-    // Ten alpha less the dust of the rate, at a price of 1.25 that hardly falls.
+    // Ten alpha minus the rounding of the rate, at a price of 1.25 that hardly falls.
     assert!((12_400_000_000..12_500_000_000).contains(&tao.units()), "{tao}");
     assert_eq!(after.alpha_out.units(), before.alpha_out.units() - owed);
     assert_eq!((after.last.root_sold, after.protocol_flow), (tao, -(tao.units() as i64)));

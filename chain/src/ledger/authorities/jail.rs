@@ -35,7 +35,7 @@ use taonet_subnets::amount::{Alpha, Tao};
 
 pub use crate::event::JailCause;
 
-/// The jail term of a jailed account.
+/// Why an account is jailed, and until when.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct JailTerm {
     /// The offense.

@@ -211,7 +211,8 @@ pub(super) struct Register {
 }
 
 impl Register {
-    /// The call at a price. Others can raise the price a hundredfold in the same block, so it is the limit.
+    /// The call at a price. Others can raise the price a hundredfold in the same block, so the current price is also
+    /// the limit.
     pub(super) fn at(&self, signer: AccountId, price: Tao) -> Result<Call, ApiError> {
         let (netuid, hotkey) = (self.on.subnet.netuid(), self.on.hotkey.or(signer)?);
         Ok(match self.limit {
