@@ -237,4 +237,248 @@ pub fn blake2_256(bytes: &[u8]) -> Hash {
 }
 
 #[cfg(test)]
-mod tests;
+mod tests {
+    use super::{
+        Era, Extrinsic, ExtrinsicError, SPEC_VERSION, TRANSACTION_VERSION, era,
+        types::{MultiAddress, MultiSignature},
+    };
+    use crate::{
+        AccountId, BatchMode, Call, Hash, InvalidTransaction, Keypair, Receipt, Sr25519Keypair, Transaction,
+        admit::admit,
+        ledger::{accounts, blocks, subnets},
+        memory::MemoryChain,
+        testing::{account, chain, key},
+    };
+    use blake2::{Blake2b, Digest, digest::consts::U32};
+    use parity_scale_codec::{Compact, Encode};
+    use taonet_subnets::amount::Tao;
+
+    /// Made by SDK 10.5 with the sr25519 key //Alice, or with her hotkey, for a network with another metadata: the
+    /// extrinsic, the genesis hash, and the hash of the block of birth.
+    const SIGNED_BY_SDK: &str = include_str!("extrinsic/signed-by-sdk.txt");
+
+    #[test]
+    fn signatures_of_the_sdk_are_valid_for_exactly_what_was_signed() {
+        let mut count = 0;
+        for line in SIGNED_BY_SDK.lines() {
+            let [bytes, genesis, birth] = line.split(' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
+            let bytes = hex::decode(bytes).expect("hex");
+            let hash = |text| Hash::from_hex(text).expect("a hash");
+            let good = Extrinsic {
+                genesis: hash(genesis),
+                spec_version: 1,
+                birth: 0,
+                birth_hash: hash(birth),
+                bytes,
+            };
+            assert!(good.verify(), "{line}");
+            let changes: [fn(&mut Extrinsic); 5] = [
+                |other| other.genesis.0[0] ^= 1,
+                |other| other.birth_hash.0[0] ^= 1,
+                |other| other.spec_version += 1,
+                |other| *other.bytes.last_mut().expect("not empty") ^= 1,
+                |other| other.bytes[40] ^= 1,
+            ];
+            for change in changes {
+                let mut forged = good.clone();
+                change(&mut forged);
+                assert!(!forged.verify(), "{line}");
+            }
+            count += 1;
+        }
+        assert!(count >= 6, "{count}");
+    }
+
+    /// An extrinsic as a tool makes it, signed with ed25519 at `birth`, for the era with this period; 0 for none.
+    fn extrinsic(chain: &MemoryChain, signer: &str, call: &[u8], birth: u64, period: u64) -> Extrinsic {
+        let key = key(signer);
+        let nonce = accounts::nonce(&chain.state, &key.account()) as u32;
+        let bits = period.trailing_zeros().saturating_sub(1) as u16 | ((birth % period.max(1)) << 4) as u16;
+        let era = if period == 0 { vec![0] } else { bits.encode() };
+        let extensions = [era, Compact(nonce).encode(), Compact(0u64).encode()].concat();
+        let genesis = chain.network.genesis;
+        let next = chain.head.height + 1;
+        let known =
+            if birth + 1 == next { Some(chain.head.id) } else { blocks::recent(&chain.state, birth, next) };
+        let birth_hash = known.expect("a recent block");
+        let mut signed = [call.to_vec(), extensions.clone()].concat();
+        (SPEC_VERSION, TRANSACTION_VERSION, genesis, birth_hash).encode_to(&mut signed);
+        if signed.len() > 256 {
+            signed = Blake2b::<U32>::digest(&signed).to_vec();
+        }
+        let signature = MultiSignature::Ed25519(key.sign_raw(&signed).0);
+        let head = (0x84u8, MultiAddress::Id(key.account()), signature).encode();
+        let body = [head, extensions, call.to_vec()].concat();
+        let bytes = [Compact(body.len() as u32).encode(), body].concat();
+        Extrinsic { genesis, spec_version: SPEC_VERSION, birth, birth_hash, bytes }
+    }
+
+    /// An encoded call, by the numbers that its pallet and it have on the public network.
+    fn call(numbers: [u8; 2], arguments: impl Encode) -> Vec<u8> {
+        (numbers, arguments).encode()
+    }
+
+    fn transfer(to: &str, value: u64) -> Vec<u8> {
+        call([5, 3], (MultiAddress::Id(account(to)), Compact(value)))
+    }
+
+    fn sudo(inner: Vec<u8>) -> Vec<u8> {
+        [call([12, 0], ()), inner].concat()
+    }
+
+    fn batch_all(calls: &[Vec<u8>]) -> Vec<u8> {
+        [call([11, 2], Compact(calls.len() as u32)), calls.concat()].concat()
+    }
+
+    fn execute(chain: &mut MemoryChain, extrinsic: Extrinsic) -> Result<Receipt, InvalidTransaction> {
+        let transaction = Transaction::from_extrinsic(extrinsic).expect("a call of this network");
+        admit(&chain.state, chain.head.height + 1, &transaction)?;
+        let (_, outcome) = chain.produce(vec![transaction]);
+        Ok(*outcome.receipts.first().expect("it is in the block"))
+    }
+
+    #[test]
+    fn an_extrinsic_is_a_transaction_like_any_other() {
+        let mut chain = chain();
+        let before = accounts::balance(&chain.state, &account("//Bob"));
+        let signed = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000_000), 0, 64);
+        let transaction = Transaction::from_extrinsic(signed.clone()).expect("a transfer");
+        let bytes = borsh::to_vec(&transaction).expect("memory does not fail");
+        assert_eq!(borsh::from_slice::<Transaction>(&bytes).expect("just written"), transaction);
+        assert_eq!(execute(&mut chain, signed.clone()).expect("valid").result, Ok(()));
+        assert_eq!(
+            accounts::balance(&chain.state, &account("//Bob")),
+            before.saturating_add(Tao::new(1_000_000))
+        );
+        assert_eq!(execute(&mut chain, signed), Err(InvalidTransaction::NonceUsed(1)), "it is executed once");
+    }
+
+    #[test]
+    fn an_expired_extrinsic_cannot_be_dated_again() {
+        let mut chain = chain();
+        for _ in 0..3 {
+            chain.produce(Vec::new());
+        }
+        let signed = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 3, 4);
+        for _ in 0..4 {
+            chain.produce(Vec::new());
+        }
+        assert_eq!(execute(&mut chain, signed.clone()), Err(InvalidTransaction::Expired(6)));
+        let moved = Extrinsic { birth: 7, ..signed.clone() };
+        let moved = Transaction::from_extrinsic(moved).expect("its era fits");
+        // The state does not have the hash of block 7 yet, but no block takes the transaction.
+        let (block, _) = chain.build(chain.draft(vec![moved.clone()]));
+        assert!(block.transactions.is_empty());
+        chain.produce(Vec::new());
+        assert_eq!(admit(&chain.state, 9, &moved), Err(InvalidTransaction::UnknownBlock));
+        assert_eq!(Extrinsic { birth: 8, ..signed }.decode(), Err(ExtrinsicError::Era));
+    }
+
+    #[test]
+    fn nobody_signs_for_accounts_without_a_key() {
+        let chain = chain();
+        for keyless in [accounts::BURN_ACCOUNT, accounts::subnet_account(1)] {
+            let mut forged = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 0);
+            // The account begins after the length (two bytes), the version and the form of the address.
+            forged.bytes[4..36].copy_from_slice(&keyless.0);
+            assert_eq!(forged.decode(), Err(ExtrinsicError::Signer));
+            assert!(!forged.verify());
+            let bytes = borsh::to_vec(&(accounts::BURN_ACCOUNT, forged)).expect("memory does not fail");
+            assert!(borsh::from_slice::<Transaction>(&bytes).is_err());
+        }
+    }
+
+    #[test]
+    fn invalid_extrinsics_are_rejected() {
+        let chain = chain();
+        let good = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 64);
+        let of = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 64).decode().map(|body| body.call);
+        let cut = Extrinsic { bytes: good.bytes[..80].to_vec(), ..good.clone() };
+        assert_eq!(cut.decode(), Err(ExtrinsicError::Format));
+        let long = Extrinsic { bytes: [&good.bytes[..], &[0]].concat(), ..good.clone() };
+        assert_eq!(long.decode(), Err(ExtrinsicError::Format));
+        assert_eq!(of(call([2, 0], Compact(1u64))), Err(ExtrinsicError::Unavailable("Timestamp.set")));
+        let deep = (0..200).fold(transfer("//Bob", 1), |call, _| sudo(call));
+        assert_eq!(of(deep), Err(ExtrinsicError::Call));
+        assert_eq!(of(batch_all(&[batch_all(&[])])), Err(ExtrinsicError::Nested));
+        let timelocked_weights = call([7, 113], (1u16, vec![1u8], 1u64, 4u16));
+        assert_eq!(of(timelocked_weights), Err(ExtrinsicError::Beacon));
+    }
+
+    #[test]
+    fn calls_mean_the_same_here() {
+        let chain = chain();
+        let of = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 0).decode().expect("a call").call;
+        let expected = Call::SetParam { netuid: Some(1), param: crate::params::ParamId::tempo, value: 33 };
+        assert_eq!(of(sudo(call([19, 30], (1u16, 33u16)))), expected);
+        let pay = transfer("//Bob", 7);
+        let batch = batch_all(&[pay.clone(), pay]);
+        assert!(matches!(of(batch), Call::Batch { calls, mode: BatchMode::All } if calls.len() == 2));
+    }
+
+    #[test]
+    fn the_call_around_an_encrypted_extrinsic_does_nothing() {
+        let mut chain = chain();
+        let signed = extrinsic(&chain, "//Alice", &call([30, 1], vec![7u8; 300]), 0, 8);
+        assert_eq!(signed.encrypted(), Some(vec![7; 300]));
+        let receipt = execute(&mut chain, signed).expect("valid");
+        assert_eq!((receipt.result, receipt.fee.is_zero()), (Ok(()), false));
+        assert_eq!(extrinsic(&chain, "//Alice", &transfer("//Bob", 1), 0, 8).encrypted(), None);
+    }
+
+    #[test]
+    fn every_byte_of_a_call_is_paid_for() {
+        let chain = chain();
+        let cost = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 0).decode().map(|body| body.cost());
+        let encrypted = |bytes| call([30, 1], vec![7u8; bytes]);
+        assert!(cost(encrypted(30_000)).expect("a call") >= 7_500);
+        assert_eq!(cost(encrypted(40_000)), Err(ExtrinsicError::TooLong));
+        let keep_subnets = |times| call([7, 122], (2u8, vec![1u16; times]));
+        assert!(cost(keep_subnets(2)).is_ok());
+        assert_eq!(cost(keep_subnets(15_000)), Err(ExtrinsicError::Padded));
+    }
+
+    /// The key and the value that the SDK's own tests write.
+    #[test]
+    fn the_moving_price_can_be_written_as_the_tests_of_the_sdk_do() {
+        let mut chain = chain();
+        let key =
+            hex::decode("658faa385070e074c85bf6b568cf05551abf1b0f4fd14f7b72ee50f9d91d59150100").expect("hex");
+        let items = vec![(key, b"003665c4ffc99a3b0000000000000000".to_vec())];
+        let call = sudo(call([0, 4], items));
+        let signed = extrinsic(&chain, "//Alice", &call, 0, 64);
+        assert_eq!(execute(&mut chain, signed).expect("valid").result, Ok(()));
+        let price = subnets::state_of(&chain.state, 1).expect("it exists").moving_price;
+        assert_eq!(price.to_bits().to_le_bytes(), *b"003665c4ffc99a3b");
+    }
+
+    #[test]
+    fn an_era_begins_at_the_last_height_with_its_phase() {
+        let table = [(64, 42, 42, 42), (64, 42, 50, 42), (64, 42, 105, 42), (64, 42, 106, 106), (4, 3, 1, 3)];
+        for (period, phase, now, birth) in table {
+            assert_eq!(Era { period, phase }.birth(now), birth, "{period} {phase} {now}");
+        }
+        let chain = chain();
+        let of = |period| era(&extrinsic(&chain, "//Alice", &transfer("//Bob", 1), 0, period).bytes);
+        assert_eq!(of(0), Ok(None));
+        assert_eq!(of(256), Ok(Some(Era { period: 256, phase: 0 })));
+        assert_eq!(of(512), Err(ExtrinsicError::Era));
+    }
+
+    #[test]
+    fn development_keys_are_those_of_substrate() {
+        let table = [
+            ("//Alice", "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY"),
+            ("//Bob", "5FHneW46xGXgs5mUiveU4sbTyGBzmstUspZC92UhjJM694ty"),
+        ];
+        for (uri, address) in table {
+            let key = Sr25519Keypair::from_uri(uri).expect("a URI");
+            assert_eq!(key.account().to_string(), address);
+            assert_eq!(key.account(), Sr25519Keypair::from_seed(key.seed()).account());
+        }
+        // As the wallet of the SDK stores it.
+        let secret = Sr25519Keypair::from_uri("//Alice").expect("a URI").secret();
+        assert_eq!(hex::encode(&secret[..16]), "33a6f3093f158a7109f679410bef1a0c");
+        assert_ne!(Keypair::from_uri("//Alice").expect("a URI").account(), AccountId::default());
+    }
+}

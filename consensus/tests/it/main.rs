@@ -2,10 +2,9 @@
 
 mod authorities;
 mod byzantine;
-mod crashes;
+mod faults;
 mod network;
 mod oracle;
-mod storms;
 mod sync;
 
 /// The in-memory network; the crate `taonet-simulator` compiles the same files.

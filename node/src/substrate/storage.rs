@@ -13,9 +13,6 @@ mod items;
 mod read;
 mod types;
 
-#[cfg(test)]
-mod tests;
-
 use super::BlockState;
 use blake2::{Blake2b, Digest, digest::consts::U16};
 use frame_metadata::v15::{StorageEntryMetadata, StorageEntryModifier, StorageEntryType, StorageHasher};
@@ -212,5 +209,225 @@ impl Page<'_> {
         for (hashed, one) in all {
             self.add(item, &[raw, &hashed].concat(), &[plain, &one].concat(), parts);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ITEMS, keys, value};
+    use crate::substrate::{
+        BlockState,
+        events::{Signed, records},
+        methods::changes,
+    };
+    use parity_scale_codec::{Decode, Encode};
+    use taonet_chain::{
+        AccountId, AxonInfo, Body, Call, DevOptions, Genesis, Hash, Keypair, Outcome, Transaction,
+        call::{Field, Identity, SubnetIdentity},
+        calls::COMMIT_REVEAL_VERSION,
+        ledger::accounts,
+        memory::MemoryChain,
+        params::ParamId,
+    };
+    use taonet_subnets::amount::{Alpha, Tao};
+
+    /// Some calls that fill maps, each with its signer.
+    fn calls() -> Vec<(&'static str, Call)> {
+        let (netuid, validator) = (1, account("//val-a"));
+        let axon = AxonInfo { version: 1, ip: 0x0102_0304, port: 8_091, ip_type: 4, protocol: 4 };
+        let identity = Identity { name: "one".to_owned(), ..Identity::default() };
+        let hash = Hash([7; 32]);
+        vec![
+            ("//m1", Call::ServeAxonTls { netuid, axon, certificate: b"\x01key".to_vec() }),
+            (
+                "//m1",
+                Call::SetCommitment {
+                    netuid,
+                    fields: vec![Field::Raw(b"hello".to_vec()), Field::ResetBonds],
+                },
+            ),
+            ("//val-a", Call::SetWeights { netuid, uids: vec![3, 4], values: vec![1, 2], version_key: 0 }),
+            (
+                "//Alice",
+                Call::SetParam { netuid: Some(netuid), param: ParamId::commit_reveal_enabled, value: 1 },
+            ),
+            ("//val-b", Call::CommitWeights { netuid, mechanism: 0, hash }),
+            (
+                "//val-a",
+                Call::CommitTimelockedWeights {
+                    netuid,
+                    mechanism: 0,
+                    commit: vec![7; 80],
+                    round: 1_000,
+                    version: COMMIT_REVEAL_VERSION,
+                },
+            ),
+            ("//Alice", Call::SetSubnetIdentity { netuid, identity: Box::new(SubnetIdentity::default()) }),
+            ("//Two", Call::SetIdentity { identity: Box::new(identity) }),
+            ("//Two", Call::SetColdkeyAutoStakeHotkey { netuid, hotkey: account("//val-b") }),
+            (
+                "//Alice",
+                Call::SetChildren { hotkey: validator, netuid, children: vec![(1 << 62, account("//m1"))] },
+            ),
+            ("//Alice", Call::LockStake { hotkey: validator, netuid, amount: Alpha::whole(5) }),
+            ("//Alice", Call::SetPerpetualLock { netuid, enabled: true }),
+            ("//Alice", Call::SetRejectLockedAlpha { enabled: false }),
+            ("//Eve", Call::AnnounceColdkeySwap { new_coldkey_hash: hash }),
+            ("//Eve", Call::DisputeColdkeySwap),
+        ]
+    }
+
+    /// Makes a call in a block of its own.
+    fn make(chain: &mut MemoryChain, signer: &str, call: Call) -> Outcome {
+        let key = Keypair::from_uri(signer).expect("a URI");
+        let body = Body {
+            signer: key.account(),
+            nonce: accounts::nonce(&chain.state, &key.account()),
+            genesis: chain.genesis(),
+            valid_from: 0,
+            valid_until: u64::MAX,
+            tip: Tao::ZERO,
+            call,
+        };
+        chain.produce(vec![Transaction::sign(&key, body)]).1
+    }
+
+    /// Calls `test` with the state of a development network after some blocks. The call in the last block fails.
+    fn with_state(test: impl Fn(&BlockState<'_>)) {
+        let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a genesis");
+        for _ in 0..45 {
+            chain.produce(Vec::new());
+        }
+        for (signer, call) in calls() {
+            let name = call.name();
+            let outcome = make(&mut chain, signer, call);
+            assert_eq!(outcome.receipts.first().map(|receipt| receipt.result), Some(Ok(())), "{name}");
+        }
+        let too_much =
+            Call::LockStake { hotkey: account("//val-a"), netuid: 1, amount: Alpha::whole(1_000_000) };
+        let last = make(&mut chain, "//Alice", too_much);
+        let signed = [Signed { who: account("//Alice"), tip: 0, is_sudo: false, encrypted: None }];
+        test(&BlockState {
+            state: &chain.state,
+            height: chain.head.height,
+            hash: chain.head.id,
+            timestamp_ms: 1_000,
+            slot_ms: 250,
+            events: &|| records(&last.events, &last.receipts, &signed),
+        });
+    }
+
+    fn account(uri: &str) -> AccountId {
+        Keypair::from_uri(uri).expect("a URI").account()
+    }
+
+    /// The raw key of an item with the given parts.
+    fn raw_key(pallet: &str, name: &str, parts: &[Vec<u8>]) -> Vec<u8> {
+        let (prefix, item) = ITEMS
+            .iter()
+            .find(|(_, item)| (item.pallet, item.entry.name) == (pallet, name))
+            .unwrap_or_else(|| panic!("{pallet}.{name} is not declared"));
+        let parts = item.parts.iter().zip(parts).map(|(part, plain)| part.hashed(plain));
+        [prefix.clone(), parts.collect::<Vec<_>>().concat()].concat()
+    }
+
+    fn read<T: Decode>(at: &BlockState<'_>, name: &str, parts: &[Vec<u8>]) -> Option<T> {
+        let bytes = value(at, &raw_key("SubtensorModule", name, parts))?;
+        Some(T::decode(&mut &*bytes).unwrap_or_else(|error| panic!("{name}: {error}")))
+    }
+
+    #[test]
+    fn raw_keys_are_those_of_the_public_network() {
+        let moving_price = raw_key("SubtensorModule", "SubnetMovingPrice", &[2u16.encode()]);
+        let known = "658faa385070e074c85bf6b568cf05551abf1b0f4fd14f7b72ee50f9d91d59150200";
+        assert_eq!(hex::encode(moving_price), known);
+        let alice = "d43593c715fdd31c61141abd04a99fd6822c8558854ccde39a5684e7a56da27d";
+        let account = raw_key("System", "Account", &[hex::decode(alice).expect("hex")]);
+        let known = "26aa394eea5630e07c48ae0c9558cef7b99d880ec681799c0cf30e8886371da9de1e86a9a8c739864cf3cc5ec2bea59f";
+        assert_eq!(hex::encode(account), format!("{known}{alice}"));
+    }
+
+    #[test]
+    fn every_listed_key_has_a_value_and_is_found_by_its_parts() {
+        with_state(|at| {
+            let all = keys(at, &[], None, usize::MAX);
+            assert!(all.is_sorted() && all.len() > 300, "{} keys", all.len());
+            let mut paged: Vec<Vec<u8>> = Vec::new();
+            while paged.len() < all.len() {
+                let page = keys(at, &[], paged.last().map(Vec::as_slice), 97);
+                assert!((1..=97).contains(&page.len()));
+                paged.extend(page);
+            }
+            assert_eq!(paged, all);
+            for key in &all {
+                assert!(value(at, key).is_some());
+                assert_eq!(keys(at, key, None, 2), std::slice::from_ref(key));
+                assert_eq!(value(at, &key[..key.len() - 1]), None);
+            }
+        });
+    }
+
+    #[test]
+    fn every_item_answers_for_a_key_without_a_value() {
+        with_state(|at| {
+            for (prefix, item) in ITEMS.iter() {
+                let parts = item.parts.iter().flat_map(|part| part.hashed(&vec![0xFF; part.bytes]));
+                let key: Vec<u8> = prefix.iter().copied().chain(parts).collect();
+                let is_listed = keys(at, &key, None, 1) == [key.clone()];
+                assert!(
+                    item.parts.is_empty() || !is_listed,
+                    "{} lists a key that nobody has",
+                    item.entry.name
+                );
+                value(at, &key);
+            }
+            let account = raw_key("System", "Account", &[account("//Alice").encode()]);
+            assert!(value(at, &account).is_some());
+            let wrong_hash: Vec<u8> =
+                (0..).zip(&account).map(|(place, byte)| byte ^ u8::from(place == 40)).collect();
+            assert_eq!(value(at, &wrong_hash), None);
+        });
+    }
+
+    #[test]
+    fn items_show_the_real_state() {
+        with_state(|at| {
+            let (netuid, uid, validator) = (1u16.encode(), 3u16.encode(), account("//val-a"));
+            let (hotkey, coldkey) = (account("//m1"), account("//Two"));
+            assert_eq!(read(at, "Uids", &[netuid.clone(), hotkey.encode()]), Some(3u16));
+            assert_eq!(read(at, "Keys", &[netuid.clone(), uid]), Some(hotkey));
+            assert_eq!(read(at, "Owner", &[hotkey.encode()]), Some(coldkey));
+            assert_eq!(read(at, "Tempo", std::slice::from_ref(&netuid)), Some(20u16));
+            assert_eq!(read(at, "Tempo", &[9u16.encode()]), None::<u16>);
+            assert_eq!(read(at, "SubnetworkN", std::slice::from_ref(&netuid)), Some(8u16));
+            assert_eq!(read(at, "TotalNetworks", &[]), Some(2u16));
+            let own: Vec<AccountId> = read(at, "OwnedHotkeys", &[coldkey.encode()]).expect("a hotkey");
+            assert!(own.contains(&hotkey));
+            let alpha: u64 =
+                read(at, "TotalHotkeyAlpha", &[validator.encode(), netuid.clone()]).expect("stake");
+            assert!(alpha >= 6_000_000_000_000);
+            let shares: u128 =
+                read(at, "TotalHotkeyShares", &[validator.encode(), netuid.clone()]).expect("shares");
+            assert_eq!(shares, u128::from(alpha) << 64);
+            let number = value(at, &raw_key("System", "Number", &[]));
+            assert_eq!(number, Some((at.height as u32).encode()));
+            let pending: (Vec<(u64, AccountId)>, u64) =
+                read(at, "PendingChildKeys", &[netuid.clone(), validator.encode()]).expect("a request");
+            assert_eq!(pending.0, [(1 << 62, hotkey)]);
+            let events = value(at, &raw_key("System", "Events", &[])).expect("the last block has events");
+            assert!(events.len() > 50);
+            // The first parts of a key select the keys of one subnet.
+            let of_subnet = keys(at, &raw_key("SubtensorModule", "Uids", &[netuid]), None, 100);
+            assert_eq!(of_subnet.len(), 8);
+        });
+    }
+
+    #[test]
+    fn reading_ends_when_the_values_are_too_long_for_an_answer() {
+        let chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
+        let (state, hash) = (&chain.state, chain.head.id);
+        let at = BlockState { state, height: 0, hash, timestamp_ms: 0, slot_ms: 250, events: &Vec::new };
+        let keys = vec![super::raw_key("MevShield", "NextKey", &[]); 15_000];
+        assert!(changes(&at, &keys[..100]).is_ok() && changes(&at, &keys).is_err());
     }
 }

@@ -17,7 +17,6 @@ mod net;
 mod networks;
 mod offline;
 mod pow;
-mod proof;
 mod queries;
 mod scenario;
 mod screens;

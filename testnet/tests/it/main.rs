@@ -3,7 +3,6 @@
 mod commands;
 mod dependencies;
 mod faults;
-mod fork;
 mod home;
 mod init;
 mod limits;
