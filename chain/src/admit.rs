@@ -1,44 +1,23 @@
-//! Admission: the checks and the fee of a transaction, for the mempool and for blocks (peripherals.md section 5).
+//! Admission: the checks of a transaction, for the mempool and for blocks (peripherals.md section 5).
 //!
-//! Rules for admission:
+//! Rules:
 //! 1. Size, network, window, nonce, signature and fee are checked here and nowhere else.
 //! 2. The mempool can hold transactions whose nonce is up to [`MAX_NONCE_AHEAD`] ahead; a block executes only the
 //!    next one.
 //! 3. A call without a fee must pass its own checks as well, so that failing calls cannot fill blocks. So must every
 //!    call of a coldkey whose swap is announced, so that fees of failing calls cannot empty it.
-//!
-//! Rules for fees:
-//! 4. A fee is paid in TAO to the author of the block, and stays paid when the call fails.
-//! 5. If the signer has too little TAO, and its call takes alpha out of exactly one stake, that stake pays: alpha
-//!    worth the fee is sold without the pool's fee, and the author gets the TAO. Locked or slashable stake cannot
-//!    pay. A tip is always paid in TAO.
-//! 6. A fee worth less than one unit of alpha takes the whole stake. A stake worth less than the fee cannot pay.
-//! 7. The cost of entries that a call moves is added to the fee, also if a stake pays. Other calls fail if the signer
-//!    has too little TAO for it. But an announced coldkey swap costs at most the signer's balance: the announcement had
-//!    a price, and the mempool must know without counting that the swap will succeed.
-//! 8. A transaction that would not even fit into an empty block is rejected, because nobody would ever pay for it.
+//! 4. A transaction that would not even fit into an empty block is rejected, because nobody would ever pay for it.
 
 use crate::{
     block::BlockContext,
-    call::Call,
     calls,
-    crypto::AccountId,
     error::{CallError, Code, errors},
-    event::Event,
-    ledger::{
-        accounts, authorities, blocks, locks,
-        params::{self, Limits, Settings},
-        pools::{self, Position},
-        stakes, subnets, swaps,
-    },
-    state::{Overlay, StateRead},
+    fees::{alpha_due, cost_of_entries, fee, fee_in_tao, with_entries},
+    ledger::{accounts, blocks, params, swaps},
+    state::StateRead,
     transaction::{Body, MAX_TRANSACTION_BYTES, Transaction},
 };
-use taonet_subnets::{
-    amount::{Alpha, Tao},
-    fixed::U64F64,
-    pool::DEFAULT_SELL_LIMIT,
-};
+use taonet_subnets::amount::Tao;
 
 /// How far ahead of its signer's next nonce a transaction can wait.
 pub const MAX_NONCE_AHEAD: u64 = 64;
@@ -101,44 +80,6 @@ impl InvalidTransaction {
     /// What to do about it.
     pub const fn remedy(&self) -> &'static str {
         self.details().2
-    }
-}
-
-/// The fee of a transaction, tip included.
-pub fn fee(settings: &Settings, body: &Body) -> Tao {
-    let price = if body.call.is_free() { Tao::ZERO } else { settings.limits.fee_per_cost };
-    price.saturating_mul(body.cost()).saturating_add(body.tip)
-}
-
-/// The part of [`fee`] that must be paid in TAO: all of it, unless the call takes alpha out of a stake that can pay.
-pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {
-    if body.call.stake_taken().is_some() { body.tip } else { fee(settings, body) }
-}
-
-/// The additional cost of the entries that a call moves or reads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct EntryCost {
-    /// In units of work.
-    pub units: u64,
-    /// Why the call is not executed; then the units are the price of counting.
-    pub error: Option<CallError>,
-}
-
-/// The cost of the entries of a call ([`calls`]), if the signer also pays the fee.
-pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
-    let settings = params::settings(state);
-    let Limits { block_cost, fee_per_cost, .. } = settings.limits;
-    let room = block_cost.saturating_sub(body.cost());
-    let left = accounts::balance(state, &body.signer).saturating_sub(fee(&settings, body));
-    let is_swap = matches!(body.call, Call::SwapColdkeyAnnounced { .. });
-    let payable = match left.units().checked_div(fee_per_cost.units()) {
-        Some(units) if body.call.stake_taken().is_none() && !is_swap => units,
-        _ => u64::MAX,
-    };
-    match calls::count_entries(state, block, &body.signer, &body.call, room.min(payable)) {
-        Ok(units) => EntryCost { units, error: None },
-        Err(units) if payable < room => EntryCost { units, error: Some(CallError::InsufficientBalance) },
-        Err(units) => EntryCost { units, error: Some(CallError::TooMuchForABlock) },
     }
 }
 
@@ -270,65 +211,3 @@ pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Resul
 pub(crate) fn must_succeed(state: &dyn StateRead, body: &Body) -> bool {
     body.call.is_free() || swaps::announcement(state, &body.signer).is_some()
 }
-
-/// Takes a fee of `needed`; returns what the author got, and the event of a fee paid in alpha. Fails with
-/// `CannotPayFee`; then the caller must revert the state.
-pub(crate) fn pay(
-    state: &mut Overlay<'_>,
-    block: &BlockContext,
-    body: &Body,
-    needed: Tao,
-) -> Result<(Tao, Option<Event>), InvalidTransaction> {
-    let balance = accounts::balance(state, &body.signer);
-    let error = InvalidTransaction::CannotPayFee { needed, balance };
-    if accounts::withdraw(state, &body.signer, needed).is_ok() {
-        accounts::pay_fee(state, block.author, needed);
-        return Ok((needed, None));
-    }
-    let due = alpha_due(state, block.number, body, needed.saturating_sub(body.tip));
-    let (position, alpha) = due.ok_or(error)?;
-    accounts::withdraw(state, &body.signer, body.tip).map_err(|_| error)?;
-    accounts::pay_fee(state, block.author, body.tip);
-    let tao = pools::sell_stake_for(state, block, position, alpha, author(block)).map_err(|_| error)?;
-    let Position { coldkey: who, netuid, .. } = position;
-    let paid = tao.saturating_add(body.tip);
-    Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
-}
-
-/// Adds the cost of the entries of a call to its fee (rule 7).
-pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries: EntryCost) -> Tao {
-    if entries.units == 0 {
-        return fee;
-    }
-    let all = params::settings(state).limits.fee_per_cost.saturating_mul(entries.units).saturating_add(fee);
-    if body.call.stake_taken().is_some() { all } else { all.min(accounts::balance(state, &body.signer)) }
-}
-
-fn author(block: &BlockContext) -> AccountId {
-    block.author.unwrap_or(accounts::BURN_ACCOUNT)
-}
-
-/// The stake that pays a fee of `needed`, and the alpha that is sold for it; `None` if no stake can pay.
-fn alpha_due(state: &dyn StateRead, now: u64, body: &Body, needed: Tao) -> Option<(Position, Alpha)> {
-    let (coldkey, (hotkey, subnets)) = (body.signer, body.call.stake_taken()?);
-    let has_stake = |netuid: &u16| !stakes::stake(state, *netuid, hotkey, &coldkey).is_zero();
-    let mut staked = stakes::netuids_of_stake(state, hotkey, &coldkey)
-        .filter(|netuid| subnets.contains(netuid) && has_stake(netuid));
-    let netuid = staked.next().filter(|_| staked.next().is_none())?;
-    let is_slashable = netuid == subnets::ROOT && authorities::is_slashable(state, hotkey, &coldkey, now);
-    if subnets::is_dissolving(state, netuid) || is_slashable {
-        return None;
-    }
-    let pool = subnets::state_of(state, netuid)?.pool;
-    let stake = stakes::stake(state, netuid, hotkey, &coldkey);
-    let most = locks::available_of(state, netuid, &coldkey, stake, now);
-    let alpha = match U64F64::from_int(needed.units()).div(pool.price()).to_u64() {
-        0 => most,
-        alpha => Some(Alpha::new(alpha)).filter(|alpha| *alpha <= most)?,
-    };
-    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, 0).ok()?;
-    (!sale.paid_out.is_zero()).then_some((Position { coldkey, hotkey: *hotkey, netuid }, alpha))
-}
-
-#[cfg(test)]
-mod tests;

@@ -5,7 +5,7 @@
 //!    cost, and its flags. [`calls`](crate::calls) implements it.
 //! 2. A number never changes: it is signed and stored.
 //! 3. A unit of cost is about a microsecond of work. Fees and the limits of blocks follow from it. Some calls cost more
-//!    for each stored entry that they move ([`cost_of_entries`](crate::admit::cost_of_entries)).
+//!    for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
 
 use crate::{
     authority::{Authority, ConsensusMode},

@@ -10,7 +10,7 @@
 //! 4. [`Receipt`]s and [`Event`]s report the results, and [`query`] reads the state. The header commits to all of it
 //!    by the root of the state tree.
 //!
-//! The modules form layers: types, then [`state`], [`ledger`], [`calls`] and [`step`], [`admit`],
+//! The modules form layers: types, then [`state`], [`ledger`], [`calls`] and [`step`], [`fees`], [`admit`],
 //! [`execute`](mod@execute). A module uses only layers below its own. There is no I/O and no clock: the same block on
 //! the same state gives the same root on every machine.
 
@@ -31,6 +31,7 @@ pub mod error;
 pub mod event;
 pub mod execute;
 pub mod extrinsic;
+pub mod fees;
 pub mod genesis;
 pub mod keys;
 pub mod ledger;

@@ -23,9 +23,10 @@ use std::{
     fmt,
 };
 use taonet_chain::{
-    AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, admit, admit_verified,
-    check_body, check_execution,
+    AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, admit_verified, check_body,
+    check_execution,
     execute::Waiting,
+    fees,
     ledger::{accounts, neurons, params::settings},
     state::StateRead,
 };
@@ -290,7 +291,7 @@ impl Mempool {
         let (settings, balance) = (settings(state), accounts::balance(state, &entry.account()));
         let others = queue.entries.values().filter(|other| other.nonce() != entry.nonce());
         let needed = others.chain([entry]).fold(Tao::ZERO, |sum, entry| {
-            sum.saturating_add(admit::fee_in_tao(&settings, &entry.transaction.body))
+            sum.saturating_add(fees::fee_in_tao(&settings, &entry.transaction.body))
         });
         if needed > balance {
             return Err(MempoolError::Invalid(InvalidTransaction::CannotPayFee { needed, balance }));

@@ -2,25 +2,30 @@
 //!
 //! Limits:
 //! 1. Bytes and cost are both limited. The cost of a transaction is the work of its call or, if that is more, its
-//!    bytes, plus the entries that it moves ([`crate::admit::cost_of_entries`]).
+//!    bytes, plus the entries that it moves ([`crate::fees::cost_of_entries`]).
 //! 2. Free calls get half of a block, so that transactions with a fee always have the other half.
 //! 3. Nobody pays for counting the entries of a call that then does not fit. When a proposer has counted half a block
 //!    of those, the calls that can have many entries wait for the next block.
 
 use super::{BlockError, MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
-    admit::{self, EntryCost, InvalidTransaction},
+    admit,
+    admit::InvalidTransaction,
     block::{BlockContext, Receipt},
     calls,
     crypto::Hash,
     event::Event,
+    fees,
+    fees::EntryCost,
     ledger::{
         accounts, authorities,
         epochs::EpochFunction,
-        params::{self, Limits, Settings},
+        params,
+        params::{Limits, Settings},
     },
     state::{Overlay, StateRead, tree::Tree},
-    step::{self, StepObserver},
+    step,
+    step::StepObserver,
     transaction::{MAX_TRANSACTION_BYTES, Transaction},
     vote::{Evidence, Network},
 };
@@ -141,7 +146,7 @@ impl<'a> Run<'a> {
             return false;
         }
         let Ok(fee) = self.check(transaction) else { return false };
-        let entries = admit::cost_of_entries(&self.state, &self.block, &transaction.body);
+        let entries = fees::cost_of_entries(&self.state, &self.block, &transaction.body);
         let room = self.room.after(transaction, entries.units);
         if let Some(room) = room
             && self.transaction(transaction, fee, entries).is_ok()
@@ -172,7 +177,7 @@ impl<'a> Run<'a> {
             if !is_checked(&transaction.id()) && !transaction.verify() {
                 return Err(BlockError::Transaction(index, InvalidTransaction::BadSignature));
             }
-            let entries = admit::cost_of_entries(&self.state, &self.block, &transaction.body);
+            let entries = fees::cost_of_entries(&self.state, &self.block, &transaction.body);
             let room = self.room.after(transaction, entries.units);
             self.room = room.ok_or(BlockError::TooMuch)?;
             self.check(transaction)
@@ -191,11 +196,12 @@ impl<'a> Run<'a> {
         entries: EntryCost,
     ) -> Result<(), InvalidTransaction> {
         let body = &transaction.body;
-        let needed = admit::with_entries(&self.state, body, fee, entries);
+        let needed = fees::with_entries(&self.state, body, fee, entries);
         let (block, must_succeed) = (self.block, admit::must_succeed(&self.state, body));
         let (fee, of_fee, result) = self.state.attempt(|state| {
             accounts::count_transaction(state, &body.signer);
-            let (paid, of_fee) = admit::pay(state, &block, body, needed)?;
+            let (paid, of_fee) = fees::pay(state, &block, body, needed)
+                .map_err(|balance| InvalidTransaction::CannotPayFee { needed, balance })?;
             let result = match entries.error {
                 Some(error) => Err(error),
                 None => calls::check_price_signed(state, body)

@@ -7,6 +7,7 @@ use crate::{
     authority::Authority,
     beacon::round_secret,
     execute::MAX_EVIDENCE,
+    fees,
     ledger::{accounts, authorities, issuance, params::settings},
     memory::MemoryChain,
     testing::{account, body, chain, key, signed},
@@ -52,7 +53,7 @@ fn blocks_and_headers_survive_encoding() {
 fn a_transfer_moves_the_amount_and_the_fee_goes_to_the_author() {
     let mut chain = chain();
     let call = pay("//Ferdie", Tao::whole(5));
-    let fee = admit::fee(&settings(&chain.state), &body(&chain, "//Alice", call.clone()));
+    let fee = fees::fee(&settings(&chain.state), &body(&chain, "//Alice", call.clone()));
     assert!(!fee.is_zero());
     let before = (balance(&chain, "//Alice"), balance(&chain, "//Ferdie"));
     let transaction = signed(&chain, "//Alice", call);
@@ -86,7 +87,7 @@ fn each_error_of_admission() {
     let good = || body(&chain, "//Alice", pay("//Bob", Tao::whole(1)));
     let stranger = "//nobody";
     let poor = Body { signer: account(stranger), ..good() };
-    let needed = admit::fee(&settings(&chain.state), &poor);
+    let needed = fees::fee(&settings(&chain.state), &poor);
     let table = [
         ("another network", Body { genesis: Hash::ZERO, ..good() }, InvalidTransaction::WrongNetwork),
         ("too early", Body { valid_from: 5, ..good() }, InvalidTransaction::NotYetValid(5)),
@@ -174,7 +175,7 @@ fn free_calls_leave_half_of_a_block_to_paid_calls() {
 fn bytes_count_towards_the_cost_like_work() {
     let chain = chain();
     let limits = settings(&chain.state).limits;
-    let fee = |call| admit::fee(&settings(&chain.state), &body(&chain, "//Eve", call));
+    let fee = |call| fees::fee(&settings(&chain.state), &body(&chain, "//Eve", call));
     let full_block = limits.fee_per_cost.saturating_mul(limits.block_cost);
     let junk = Call::SetRootClaimType {
         claim_type: crate::RootClaimType::KeepSubnets { subnets: (0..4_096).collect() },
@@ -304,7 +305,7 @@ fn only_the_sudo_account_replaces_the_authorities_and_only_by_a_real_list() {
 #[test]
 fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
     let mut chain = chain();
-    let fee = |call: Call| admit::fee(&settings(&chain.state), &body(&chain, "//Bob", call));
+    let fee = |call: Call| fees::fee(&settings(&chain.state), &body(&chain, "//Bob", call));
     let all =
         balance(&chain, "//Bob").saturating_sub(fee(pay("//Eve", Tao::ZERO))).saturating_sub(Tao::new(499));
     let transaction = signed(&chain, "//Bob", pay("//new", all));

@@ -5,15 +5,16 @@ use crate::{api_error::ApiError, proto, store::View};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use taonet_chain::{
     AccountId, AxonInfo, BlockContext, CallError, RootClaimType, Transaction,
-    admit::{self, admit},
-    dispatch,
+    admit::admit,
+    dispatch, fees,
     ledger::{
         accounts, authorities::JailTerm, channels::Channel, children, epochs::Mechanism, params, subnets,
         swaps::Announcement,
     },
+    query,
     query::{
-        self, CommitInfo, EmissionInfo, HotkeySubnetInfo, LockInfo, NeuronInfo, ParamInfo, PoolInfo,
-        StakeInfo, StandingInfo, SubnetInfo, TimelockedInfo,
+        CommitInfo, EmissionInfo, HotkeySubnetInfo, LockInfo, NeuronInfo, ParamInfo, PoolInfo, StakeInfo,
+        StandingInfo, SubnetInfo, TimelockedInfo,
     },
     roles::payments::ChannelView,
     state::Overlay,
@@ -78,9 +79,9 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction) -> Answer<pro
     let body = &transaction.body;
     let block = BlockContext { number, author: None, parent_hash: head.id };
     let settings = params::settings(view);
-    let entries = admit::cost_of_entries(view, &block, body);
+    let entries = fees::cost_of_entries(view, &block, body);
     let of_entries = settings.limits.fee_per_cost.saturating_mul(entries.units);
-    let fee = admit::fee(&settings, body).saturating_add(of_entries).units();
+    let fee = fees::fee(&settings, body).saturating_add(of_entries).units();
     let mut state = Overlay::new(view);
     let result = entries.error.map_or(Ok(()), Err);
     let (error, events) = match result.and_then(|()| dispatch(&mut state, &block, &body.signer, &body.call)) {

@@ -30,8 +30,9 @@ use subnets::{
     SubnetHyperparamsV2, SubnetInfo, SubnetInfov2, SubnetState,
 };
 use taonet_chain::{
-    AccountId, BlockContext, Extrinsic, ExtrinsicError, admit,
-    extrinsic::{self, SPEC_VERSION, TRANSACTION_VERSION, types::FixedU128},
+    AccountId, BlockContext, Extrinsic, ExtrinsicError, extrinsic,
+    extrinsic::{SPEC_VERSION, TRANSACTION_VERSION, types::FixedU128},
+    fees,
     ledger::{accounts, params, stakes as stake, subnets as ledger},
     query,
 };
@@ -215,8 +216,8 @@ fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchI
     let extrinsic = Extrinsic { genesis, spec_version: SPEC_VERSION, birth, birth_hash, bytes };
     let body = extrinsic.decode().map_err(invalid)?;
     let block = BlockContext { number: at.next_height(), author: None, parent_hash: at.hash };
-    let units = admit::cost_of_entries(at.state, &block, &body).units;
-    let fee = admit::fee(&settings, &body).saturating_sub(body.tip);
+    let units = fees::cost_of_entries(at.state, &block, &body).units;
+    let fee = fees::fee(&settings, &body).saturating_sub(body.tip);
     let fee = fee.saturating_add(settings.limits.fee_per_cost.saturating_mul(units));
     // A unit of cost is a microsecond, one of weight a picosecond.
     let ref_time = body.cost().saturating_add(units).saturating_mul(1_000_000);

@@ -31,7 +31,7 @@ impl User {
     }
 
     /// Runs a command, which must succeed, and returns its output.
-    fn says(&self, words: &str) -> Value {
+    fn succeeds(&self, words: &str) -> Value {
         self.home.json(&self.words(words))
     }
 
@@ -45,18 +45,18 @@ impl User {
 
     /// Waits for the next epoch of subnet 1 and one block more.
     fn waits_for_an_epoch(&self) {
-        let subnet = &self.says("query subnet 1")["subnet"];
+        let subnet = &self.succeeds("query subnet 1")["subnet"];
         let height = number(subnet, "next_epoch_block").max(number(subnet, "height")) + 1;
-        self.says(&format!("query block {height} --wait"));
+        self.succeeds(&format!("query block {height} --wait"));
     }
 
     fn address(&self, account: &str) -> String {
-        text(&self.says(&format!("wallet balance {account}")), "account").to_owned()
+        text(&self.succeeds(&format!("wallet balance {account}")), "account").to_owned()
     }
 
     /// The alpha of an account with a hotkey on subnet 1.
     fn staked(&self, account: &str, hotkey: &str) -> u64 {
-        let (stakes, hotkey) = (self.says(&format!("stake list {account}")), self.address(hotkey));
+        let (stakes, hotkey) = (self.succeeds(&format!("stake list {account}")), self.address(hotkey));
         let is_meant = |stake: &&Value| stake["hotkey"] == hotkey.as_str() && stake["netuid"] == 1;
         stakes.as_array().expect("a list").iter().find(is_meant).map_or(0, |stake| number(stake, "alpha"))
     }
@@ -65,34 +65,34 @@ impl User {
 #[test]
 fn stake_is_moved_and_locked() {
     let user = User::begin();
-    user.says("stake add -k //Bob -u 1 -H //val-a --amount 20");
+    user.succeeds("stake add -k //Bob -u 1 -H //val-a --amount 20");
     assert!(user.staked("//Bob", "//val-a") > 0, "stake was bought");
     let moves =
         "stake move -k //Bob --origin-hotkey //val-a --dest-hotkey //val-b --origin-netuid 1 --amount 2";
-    assert!(number(&user.says(&format!("{moves} --dry-run")), "fee") > 0);
+    assert!(number(&user.succeeds(&format!("{moves} --dry-run")), "fee") > 0);
     assert_eq!(user.staked("//Bob", "//val-b"), 0, "a dry run changes nothing");
-    user.says(moves);
+    user.succeeds(moves);
     assert!(user.staked("//Bob", "//val-b") > 0, "stake was moved");
 
-    user.says("lock add 1 -k //Bob -H //val-a --amount 1");
-    user.says("lock mode perpetual -u 1 -k //Bob");
-    let locks = user.says("lock show //Bob")["locks"].clone();
+    user.succeeds("lock add 1 -k //Bob -H //val-a --amount 1");
+    user.succeeds("lock mode perpetual -u 1 -k //Bob");
+    let locks = user.succeeds("lock show //Bob")["locks"].clone();
     assert_eq!(locks[0]["hotkey"], user.address("//val-a").as_str());
     assert_eq!(locks[0]["perpetual"], true);
     // It had decayed for a block or two.
     assert!((999_000_000..=1_000_000_000).contains(&number(&locks[0], "mass")), "{locks}");
-    assert_eq!(user.says("lock list 1")["locks"][0]["coldkey"], user.address("//Bob").as_str());
+    assert_eq!(user.succeeds("lock list 1")["locks"][0]["coldkey"], user.address("//Bob").as_str());
 }
 
 #[test]
 fn a_validator_lowers_its_take_lends_stake_and_claims_dividends() {
     let user = User::begin();
-    let val_a = |user: &User| user.says("query hotkey //val-a --netuid 1");
-    user.says("root set-take -k //Alice -H //val-a --take 9%");
+    let val_a = |user: &User| user.succeeds("query hotkey //val-a --netuid 1");
+    user.succeeds("root set-take -k //Alice -H //val-a --take 9%");
     assert_eq!(val_a(&user)["take"], 5_898);
     assert_eq!(user.refused("root set-take -k //Bob -H //val-a --take 8%"), "NonAssociatedColdKey");
 
-    user.says("stake child set 1 -k //Alice -H //val-a --children //m1 --proportions 25%");
+    user.succeeds("stake child set 1 -k //Alice -H //val-a --children //m1 --proportions 25%");
     let children = &val_a(&user)["subnets"][0];
     let asked =
         if children["pending"].is_null() { &children["children"] } else { &children["pending"]["children"] };
@@ -100,11 +100,11 @@ fn a_validator_lowers_its_take_lends_stake_and_claims_dividends() {
     assert_eq!(asked[0]["proportion"], u64::MAX / 4);
 
     user.waits_for_an_epoch();
-    assert_eq!(user.says("root claims //Alice")["claim_type"], "swap");
-    user.says("root set-claim-type keep --netuids 1 -k //Alice");
-    let claims = user.says("root claims //Alice");
+    assert_eq!(user.succeeds("root claims //Alice")["claim_type"], "swap");
+    user.succeeds("root set-claim-type keep --netuids 1 -k //Alice");
+    let claims = user.succeeds("root claims //Alice");
     assert_eq!((&claims["claim_type"], &claims["keep_netuids"]), (&json!("keep"), &json!([1])));
-    let claimed = user.says("root claim --netuids 1 -k //Alice");
+    let claimed = user.succeeds("root claim --netuids 1 -k //Alice");
     let names: Vec<&str> =
         claimed["events"].as_array().expect("events").iter().map(|event| text(event, "name")).collect();
     assert!(names.contains(&"RootClaimed"), "{names:?}");
@@ -117,24 +117,24 @@ fn a_validator_hides_its_weights_and_reveals_them() {
     let open = user.home.taonet(&user.words("weights commit 1 -k //val-a --uids 3 --weights 1"));
     let printed = String::from_utf8_lossy(&open.stdout);
     assert!(printed.contains("taonet hparams set commit_reveal_enabled true --netuid 1"), "{printed}");
-    user.says("hparams set commit_reveal_enabled true --netuid 1 -k //Alice");
+    user.succeeds("hparams set commit_reveal_enabled true --netuid 1 -k //Alice");
     user.refused("weights commit 1 -k //stranger --uids 3 --weights 1");
     assert_eq!(kept(), 0, "no salt of a commit that was refused");
-    user.says("subnets register 1 -k //Bob -H //story");
-    let uid = number(&user.says("query hotkey //story --netuid 1")["subnets"][0], "uid");
-    assert_eq!(user.refused("weights reveal 1 -k //story"), "NoWeightsCommitFound");
+    user.succeeds("subnets register 1 -k //Bob -H //judge");
+    let uid = number(&user.succeeds("query hotkey //judge --netuid 1")["subnets"][0], "uid");
+    assert_eq!(user.refused("weights reveal 1 -k //judge"), "NoWeightsCommitFound");
     user.waits_for_an_epoch();
-    user.says(&format!("weights commit 1 -k //story --uids {uid} --weights 1"));
+    user.succeeds(&format!("weights commit 1 -k //judge --uids {uid} --weights 1"));
     assert_eq!(kept(), 1);
-    let commits = user.says("weights commits 1 -H //story");
+    let commits = user.succeeds("weights commits 1 -H //judge");
     assert_eq!(commits["by_hash"].as_array().expect("commits").len(), 1);
-    assert_eq!(user.refused("weights reveal 1 -k //story"), "RevealTooEarly");
+    assert_eq!(user.refused("weights reveal 1 -k //judge"), "RevealTooEarly");
 
     user.waits_for_an_epoch();
-    user.says("weights reveal 1 -k //story");
-    let row = &user.says(&format!("weights show 1 --uid {uid}"))["rows"][0];
+    user.succeeds("weights reveal 1 -k //judge");
+    let row = &user.succeeds(&format!("weights show 1 --uid {uid}"))["rows"][0];
     assert_eq!((&row["uids"], &row["values"]), (&json!([uid]), &json!([65_535])));
-    let hidden = user.says("weights commits 1 -H //story");
+    let hidden = user.succeeds("weights commits 1 -H //judge");
     assert!(hidden["by_hash"].as_array().expect("commits").is_empty());
 }
 
@@ -156,9 +156,9 @@ fn a_stream_ends_when_nobody_reads_it_any_more() {
 fn work_registers_a_hotkey_and_can_be_stopped() {
     let user = User::begin();
     assert_eq!(user.refused("subnets register-pow 1 -k //worker"), "WorkDoesNotPay");
-    user.says("hparams set pow_registration true -k //Alice");
-    user.says("hparams set registration_rule interval --netuid 1 -k //Alice");
-    user.says("hparams set difficulty 1000000000000000000 --netuid 1 -k //Alice");
+    user.succeeds("hparams set pow_registration true -k //Alice");
+    user.succeeds("hparams set registration_rule interval --netuid 1 -k //Alice");
+    user.succeeds("hparams set difficulty 1000000000000000000 --netuid 1 -k //Alice");
 
     let mut command = Command::new(TAONET);
     command.args(["--rpc", &user.rpc, "subnets", "register-pow", "1", "-k", "//worker"]).stdin(Stdio::null());
@@ -169,11 +169,11 @@ fn work_registers_a_hotkey_and_can_be_stopped() {
     assert!(progress.contains("hashes a second") && progress.contains("are expected"), "{progress}");
     interrupt(&working);
     assert_eq!(working.wait().expect("it ends").code(), Some(130));
-    assert_eq!(number(&user.says("wallet balance //worker"), "nonce"), 0, "nothing was sent");
+    assert_eq!(number(&user.succeeds("wallet balance //worker"), "nonce"), 0, "nothing was sent");
 
-    user.says("hparams set difficulty 1000 --netuid 1 -k //Alice");
-    user.says("subnets register-pow 1 -k //worker --coldkey //Bob --threads 2");
-    let worker = user.says("query hotkey //worker --netuid 1");
+    user.succeeds("hparams set difficulty 1000 --netuid 1 -k //Alice");
+    user.succeeds("subnets register-pow 1 -k //worker --coldkey //Bob --threads 2");
+    let worker = user.succeeds("query hotkey //worker --netuid 1");
     assert_eq!(worker["owner"], user.address("//Bob").as_str());
     assert!(worker["subnets"][0]["uid"].is_u64());
 }

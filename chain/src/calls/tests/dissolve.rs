@@ -226,7 +226,7 @@ fn a_signer_that_cannot_pay_for_entries_pays_for_counting_them() {
         "//Ferdie",
         Call::SwapHotkey { hotkey: account("//val-b"), new_hotkey: account("//new"), netuid: None },
     );
-    let fee = crate::admit::fee(&params::settings(&chain.state), &transaction.body);
+    let fee = crate::fees::fee(&params::settings(&chain.state), &transaction.body);
     let most = fee.saturating_add(price.saturating_mul(1_000));
     let mut state = Overlay::new(&chain.state);
     let rest = accounts::balance(&state, &account("//Ferdie")).saturating_sub(most);

@@ -1,0 +1,348 @@
+//! Fees: what a transaction costs, and who pays it (peripherals.md section 5).
+//!
+//! Rules:
+//! 1. A fee is paid in TAO to the author of the block, and stays paid when the call fails.
+//! 2. If the signer has too little TAO, and its call takes alpha out of exactly one stake, that stake pays: alpha
+//!    worth the fee is sold without the pool's fee, and the author gets the TAO. Locked or slashable stake cannot
+//!    pay. A tip is always paid in TAO.
+//! 3. A fee worth less than one unit of alpha takes the whole stake. A stake worth less than the fee cannot pay.
+//! 4. The cost of entries that a call moves is added to the fee, even if a stake pays. Other calls fail if the signer
+//!    has too little TAO for it. But an announced coldkey swap costs at most the signer's balance: the announcement had
+//!    a price, and the mempool must know without counting that the swap will succeed.
+
+use crate::{
+    block::BlockContext,
+    call::Call,
+    calls,
+    crypto::AccountId,
+    error::CallError,
+    event::Event,
+    ledger::{
+        accounts, authorities, locks,
+        params::{self, Limits, Settings},
+        pools::{self, Position},
+        stakes, subnets,
+    },
+    state::{Overlay, StateRead},
+    transaction::Body,
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    fixed::U64F64,
+    pool::DEFAULT_SELL_LIMIT,
+};
+
+/// The fee of a transaction, tip included.
+pub fn fee(settings: &Settings, body: &Body) -> Tao {
+    let price = if body.call.is_free() { Tao::ZERO } else { settings.limits.fee_per_cost };
+    price.saturating_mul(body.cost()).saturating_add(body.tip)
+}
+
+/// The part of [`fee`] that must be paid in TAO: all of it, unless the call takes alpha out of a stake that can pay.
+pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {
+    if body.call.stake_taken().is_some() { body.tip } else { fee(settings, body) }
+}
+
+/// The additional cost of the entries that a call moves or reads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct EntryCost {
+    /// In units of work.
+    pub units: u64,
+    /// Why the call is not executed; then the units are the price of counting.
+    pub error: Option<CallError>,
+}
+
+/// The cost of the entries of a call ([`calls`]), if the signer also pays the fee.
+pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
+    let settings = params::settings(state);
+    let Limits { block_cost, fee_per_cost, .. } = settings.limits;
+    let room = block_cost.saturating_sub(body.cost());
+    let left = accounts::balance(state, &body.signer).saturating_sub(fee(&settings, body));
+    let is_swap = matches!(body.call, Call::SwapColdkeyAnnounced { .. });
+    let payable = match left.units().checked_div(fee_per_cost.units()) {
+        Some(units) if body.call.stake_taken().is_none() && !is_swap => units,
+        _ => u64::MAX,
+    };
+    match calls::count_entries(state, block, &body.signer, &body.call, room.min(payable)) {
+        Ok(units) => EntryCost { units, error: None },
+        Err(units) if payable < room => EntryCost { units, error: Some(CallError::InsufficientBalance) },
+        Err(units) => EntryCost { units, error: Some(CallError::TooMuchForABlock) },
+    }
+}
+
+/// Adds the cost of the entries of a call to its fee (rule 4).
+pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries: EntryCost) -> Tao {
+    if entries.units == 0 {
+        return fee;
+    }
+    let all = params::settings(state).limits.fee_per_cost.saturating_mul(entries.units).saturating_add(fee);
+    if body.call.stake_taken().is_some() { all } else { all.min(accounts::balance(state, &body.signer)) }
+}
+
+/// Takes a fee of `needed`; returns what the author got, and the event of a fee paid in alpha. If the signer cannot
+/// pay, the error is its balance, and the caller must revert the state.
+pub(crate) fn pay(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    body: &Body,
+    needed: Tao,
+) -> Result<(Tao, Option<Event>), Tao> {
+    let balance = accounts::balance(state, &body.signer);
+    if accounts::withdraw(state, &body.signer, needed).is_ok() {
+        accounts::pay_fee(state, block.author, needed);
+        return Ok((needed, None));
+    }
+    let due = alpha_due(state, block.number, body, needed.saturating_sub(body.tip));
+    let (position, alpha) = due.ok_or(balance)?;
+    accounts::withdraw(state, &body.signer, body.tip).map_err(|_| balance)?;
+    accounts::pay_fee(state, block.author, body.tip);
+    let tao = pools::sell_stake_for(state, block, position, alpha, author(block)).map_err(|_| balance)?;
+    let Position { coldkey: who, netuid, .. } = position;
+    let paid = tao.saturating_add(body.tip);
+    Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
+}
+
+fn author(block: &BlockContext) -> AccountId {
+    block.author.unwrap_or(accounts::BURN_ACCOUNT)
+}
+
+/// The stake that pays a fee of `needed`, and the alpha that is sold for it; `None` if no stake can pay.
+pub(crate) fn alpha_due(
+    state: &dyn StateRead,
+    now: u64,
+    body: &Body,
+    needed: Tao,
+) -> Option<(Position, Alpha)> {
+    let (coldkey, (hotkey, subnets)) = (body.signer, body.call.stake_taken()?);
+    let has_stake = |netuid: &u16| !stakes::stake(state, *netuid, hotkey, &coldkey).is_zero();
+    let mut staked = stakes::netuids_of_stake(state, hotkey, &coldkey)
+        .filter(|netuid| subnets.contains(netuid) && has_stake(netuid));
+    let netuid = staked.next().filter(|_| staked.next().is_none())?;
+    let is_slashable = netuid == subnets::ROOT && authorities::is_slashable(state, hotkey, &coldkey, now);
+    if subnets::is_dissolving(state, netuid) || is_slashable {
+        return None;
+    }
+    let pool = subnets::state_of(state, netuid)?.pool;
+    let stake = stakes::stake(state, netuid, hotkey, &coldkey);
+    let most = locks::available_of(state, netuid, &coldkey, stake, now);
+    let alpha = match U64F64::from_int(needed.units()).div(pool.price()).to_u64() {
+        0 => most,
+        alpha => Some(Alpha::new(alpha)).filter(|alpha| *alpha <= most)?,
+    };
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, 0).ok()?;
+    (!sale.paid_out.is_zero()).then_some((Position { coldkey, hotkey: *hotkey, netuid }, alpha))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{
+        AccountId, Body, Call, CallError, DevOptions, Event, InvalidTransaction, Receipt, Transaction, admit,
+        genesis::{Genesis, GenesisStake, ParamText},
+        ledger::{
+            accounts,
+            params::settings,
+            stakes,
+            subnets::{self, Dissolution, ROOT},
+        },
+        memory::MemoryChain,
+        state::Overlay,
+        testing::{account, body, change, key},
+        violations,
+    };
+    use taonet_subnets::amount::{Alpha, Tao};
+
+    /// A signer with this much alpha with `//val-b` on subnet 1, and no TAO at all.
+    const POOR: &str = "//poor";
+
+    fn chain_with(alpha: Alpha) -> MemoryChain {
+        let mut genesis = Genesis::dev(DevOptions::default());
+        let stake = GenesisStake { hotkey: account("//val-b"), coldkey: account(POOR), alpha };
+        genesis.subnets[0].stakes.push(stake);
+        genesis.params.insert("num_root_claims".to_owned(), ParamText::from(0));
+        MemoryChain::new(&genesis).expect("it builds")
+    }
+
+    fn stake_of(chain: &MemoryChain) -> Alpha {
+        stakes::stake(&chain.state, 1, &account("//val-b"), &account(POOR))
+    }
+
+    /// The next transaction of the poor signer.
+    fn poor(chain: &MemoryChain, call: Call, tip: Tao) -> Transaction {
+        Transaction::sign(&key(POOR), Body { tip, ..body(chain, POOR, call) })
+    }
+
+    fn fee_of(chain: &MemoryChain, transaction: &Transaction) -> Tao {
+        super::fee(&settings(&chain.state), &transaction.body)
+    }
+
+    fn remove(amount: u64) -> Call {
+        Call::RemoveStake { hotkey: account("//val-b"), netuid: 1, amount: Alpha::new(amount) }
+    }
+
+    /// The only receipt of a block with `transaction`, and what was observed.
+    fn execute(chain: &mut MemoryChain, transaction: Transaction) -> (Receipt, Vec<Event>) {
+        let (_, outcome) = chain.produce(vec![transaction]);
+        let [receipt] = outcome.receipts[..] else { panic!("one receipt") };
+        (receipt, receipt.events(&outcome.events).to_vec())
+    }
+
+    #[test]
+    fn stake_that_is_sold_moved_or_destroyed_can_pay_the_fee() {
+        let (hotkey, amount) = (account("//val-b"), Alpha::whole(1));
+        let calls = [
+            remove(1_000_000_000),
+            Call::RemoveStakeLimit { hotkey, netuid: 1, amount, limit: 1, allow_partial: true },
+            Call::RemoveStakeFullLimit { hotkey, netuid: 1, limit: None },
+            Call::UnstakeAll { hotkey, min_received: Tao::ZERO },
+            Call::UnstakeAllAlpha { hotkey, min_received: Tao::ZERO },
+            Call::MoveStake {
+                origin_hotkey: hotkey,
+                destination_hotkey: account("//val-c"),
+                origin_netuid: 1,
+                destination_netuid: 1,
+                amount,
+                min_received: Alpha::ZERO,
+            },
+            Call::SwapStake { hotkey, origin_netuid: 1, destination_netuid: ROOT, amount },
+            Call::TransferStake {
+                destination_coldkey: account("//Eve"),
+                hotkey,
+                origin_netuid: 1,
+                destination_netuid: 1,
+                amount,
+                min_received: Alpha::ZERO,
+            },
+            Call::RecycleAlpha { hotkey, amount, netuid: 1 },
+            Call::BurnAlpha { hotkey, amount, netuid: 1 },
+        ];
+        for call in calls {
+            let mut chain = chain_with(Alpha::whole(10));
+            let transaction = poor(&chain, call.clone(), Tao::ZERO);
+            let needed = fee_of(&chain, &transaction);
+            assert_eq!(admit::admit(&chain.state, 1, &transaction), Ok(()), "{call:?}");
+            let (receipt, events) = execute(&mut chain, transaction);
+            assert_eq!(receipt.result, Ok(()), "{call:?}");
+            let Some(Event::TransactionFeePaidWithAlpha { who, netuid: 1, alpha, tao }) = events.first()
+            else {
+                panic!("{call:?}: {events:?}");
+            };
+            // A price of 1.25, which the block step raised a little; floored twice.
+            let expected = needed.units() * 4 / 5;
+            assert!(
+                *who == account(POOR) && expected - alpha.units() < expected / 1_000,
+                "{call:?}: {alpha}"
+            );
+            assert!(
+                *tao == receipt.fee && needed.units() - tao.units() < needed.units() / 1_000,
+                "{call:?}: {tao} for {needed}"
+            );
+            assert_eq!(violations(&chain.state), []);
+        }
+    }
+
+    #[test]
+    fn the_author_keeps_an_alpha_fee_when_the_call_fails() {
+        let mut chain = chain_with(Alpha::whole(10));
+        let before = subnets::state_of(&chain.state, 1).expect("it exists");
+        let author: AccountId = chain.draft(Vec::new()).proposer;
+        let held = accounts::balance(&chain.state, &author);
+        // One unit is too little to unstake.
+        let transaction = poor(&chain, remove(1), Tao::ZERO);
+        let (receipt, events) = execute(&mut chain, transaction);
+        assert_eq!(receipt.result, Err(CallError::AmountTooLow));
+        let [Event::TransactionFeePaidWithAlpha { alpha, tao, .. }] = events[..] else {
+            panic!("{events:?}")
+        };
+        assert_eq!(accounts::balance(&chain.state, &author), held.saturating_add(tao));
+        assert_eq!(stake_of(&chain), Alpha::whole(10).saturating_sub(alpha));
+        let after = subnets::state_of(&chain.state, 1).expect("it exists");
+        assert_eq!(after.user_flow, before.user_flow - tao.units() as i64);
+        assert_eq!(accounts::nonce(&chain.state, &account(POOR)), 1);
+        assert_eq!(violations(&chain.state), []);
+    }
+
+    #[test]
+    fn a_fee_above_the_stake_takes_nothing() {
+        let chain = chain_with(Alpha::whole(1));
+        let everything = Call::UnstakeAll { hotkey: account("//val-b"), min_received: Tao::ZERO };
+        assert_eq!(admit::admit(&chain.state, 1, &poor(&chain, everything.clone(), Tao::ZERO)), Ok(()));
+        let chain = chain_with(Alpha::new(10_000_000));
+        let transaction = poor(&chain, everything, Tao::ZERO);
+        let refusal =
+            InvalidTransaction::CannotPayFee { needed: fee_of(&chain, &transaction), balance: Tao::ZERO };
+        assert_eq!(admit::admit(&chain.state, 1, &transaction), Err(refusal));
+        let (block, _) = chain.build(chain.draft(vec![transaction]));
+        assert!(block.transactions.is_empty());
+        assert_eq!(stake_of(&chain), Alpha::new(10_000_000));
+    }
+
+    #[test]
+    fn a_subnet_in_dissolution_buys_no_alpha_for_fees() {
+        let mut chain = chain_with(Alpha::whole(10));
+        let transaction = poor(&chain, remove(1_000_000_000), Tao::ZERO);
+        assert_eq!(admit::admit(&chain.state, 1, &transaction), Ok(()));
+        let mut state = Overlay::new(&chain.state);
+        subnets::put_dissolution(&mut state, 1, &Dissolution { pot: Tao::ZERO, claims: 0 });
+        let changes = state.into_changes();
+        chain.state.apply(&changes);
+        let needed = fee_of(&chain, &transaction);
+        let refusal = InvalidTransaction::CannotPayFee { needed, balance: Tao::ZERO };
+        assert_eq!(admit::admit(&chain.state, 1, &transaction), Err(refusal));
+    }
+
+    #[test]
+    fn a_tip_is_paid_in_tao() {
+        let chain = chain_with(Alpha::whole(10));
+        let transaction = poor(&chain, remove(1_000_000_000), Tao::new(1));
+        let refusal =
+            InvalidTransaction::CannotPayFee { needed: fee_of(&chain, &transaction), balance: Tao::ZERO };
+        assert_eq!(admit::admit(&chain.state, 1, &transaction), Err(refusal));
+    }
+
+    #[test]
+    fn tao_pays_before_alpha() {
+        let mut chain = chain_with(Alpha::whole(10));
+        let transaction = Transaction::sign(&key("//Two"), body(&chain, "//Two", remove(1_000_000_000)));
+        let needed = fee_of(&chain, &transaction);
+        let (receipt, events) = execute(&mut chain, transaction);
+        assert_eq!(receipt.fee, needed);
+        assert!(matches!(events[..], [Event::StakeRemoved { .. }]), "{events:?}");
+    }
+
+    #[test]
+    fn an_alpha_fee_needs_exactly_one_stake() {
+        let hotkey = account("//val-b");
+        let chain = chain_with(Alpha::whole(10));
+        let other = Call::RemoveStake { hotkey: account("//val-c"), netuid: 1, amount: Alpha::whole(1) };
+        let nowhere = Call::RemoveStake { hotkey, netuid: 9, amount: Alpha::whole(1) };
+        let calls =
+            [other, nowhere, Call::Transfer { to: hotkey, amount: Tao::ZERO }, Call::StartCall { netuid: 1 }];
+        for call in calls {
+            let transaction = poor(&chain, call.clone(), Tao::ZERO);
+            let needed = fee_of(&chain, &transaction);
+            let refusal = InvalidTransaction::CannotPayFee { needed, balance: Tao::ZERO };
+            assert_eq!(admit::admit(&chain.state, 1, &transaction), Err(refusal), "{call:?}");
+            let (block, _) = chain.build(chain.draft(vec![transaction]));
+            assert!(block.transactions.is_empty(), "{call:?}");
+        }
+    }
+
+    #[test]
+    fn stake_pays_for_entries_as_well() {
+        let burn = Call::BurnAlpha { hotkey: account("//val-b"), amount: Alpha::new(1), netuid: 1 };
+        let [mut chain, short] = [Alpha::whole(10), Alpha::new(200_000)].map(|alpha| {
+            let (mut chain, coldkey) = (chain_with(alpha), account(POOR));
+            change(&mut chain, |state| {
+                (1..=215).for_each(|byte| stakes::own(state, &AccountId([byte; 32]), &coldkey));
+            });
+            chain
+        });
+        // 200 units for the call, and 4 for each of the 200 hotkeys above 16.
+        let needed = Tao::new(500_000);
+        let transaction = poor(&chain, burn.clone(), Tao::ZERO);
+        let (receipt, _) = execute(&mut chain, transaction);
+        assert!(receipt.result.is_ok() && needed.units() - receipt.fee.units() < 10, "{receipt:?}");
+        let refusal = InvalidTransaction::CannotPayFee { needed, balance: Tao::ZERO };
+        assert_eq!(admit::admit(&short.state, 1, &poor(&short, burn, Tao::ZERO)), Err(refusal));
+    }
+}
