@@ -73,11 +73,11 @@ pub(super) fn key(name: &str, which: KeyName) -> Result<Keypair, HarnessError> {
     key.ok_or_else(|| HarnessError::Name(name.to_owned()))
 }
 
-pub(super) fn cold(name: &str) -> Result<AccountId, HarnessError> {
+pub(crate) fn cold(name: &str) -> Result<AccountId, HarnessError> {
     Ok(key(name, KeyName::Cold)?.account())
 }
 
-pub(super) fn hot(name: &str) -> Result<AccountId, HarnessError> {
+pub(crate) fn hot(name: &str) -> Result<AccountId, HarnessError> {
     Ok(key(name, KeyName::Hot)?.account())
 }
 

@@ -59,6 +59,7 @@ pub use cluster::{Cluster, Cut, NodeReport};
 pub use error::HarnessError;
 pub use history::Done;
 pub use participants::RemoteChain;
+pub(crate) use setup::as_text;
 pub use setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, TradeSetup, ValidatorSetup};
 pub use sim::{Checkpoint, Sim};
 pub use taonet_subnets::neurons::registry::{AnyTask, TaskRegistry};

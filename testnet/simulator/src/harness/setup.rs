@@ -347,7 +347,7 @@ fn default_patience() -> u64 {
 }
 
 /// Values with a text form: amounts in whole units, which may also be numbers, and policies.
-mod as_text {
+pub(crate) mod as_text {
     use super::{FromStr, fmt};
     use serde::{Deserialize, Deserializer, Serializer, de};
     use taonet_chain::genesis::ParamText;
@@ -356,7 +356,7 @@ mod as_text {
         to.collect_str(value)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>, T>(from: D) -> Result<T, D::Error>
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>, T>(from: D) -> Result<T, D::Error>
     where
         T: FromStr,
         T::Err: fmt::Display,

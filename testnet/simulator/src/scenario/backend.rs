@@ -3,7 +3,7 @@
 //! Two backends are here. The third runs real processes and belongs to the crate `taonet-testnet`.
 
 use super::{
-    file::{Action, BackendKind, Scenario},
+    file::{Action, AlphaAction, BackendKind, Scenario},
     read::Checked,
     validate,
     validate::NO_NETWORK,
@@ -13,7 +13,7 @@ use crate::{
     sim::Link,
 };
 use taonet_chain::{Call, ConsensusMode, Hash, ledger::subnets::ROOT};
-use taonet_subnets::amount::Tao;
+use taonet_subnets::amount::{Alpha, Tao};
 
 /// Why a scenario cannot continue.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -101,20 +101,49 @@ fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, BackendE
         let index = setup.subnet(name).ok_or_else(|| BackendError(format!("unknown subnet `{name}`")))?;
         Ok::<u16, BackendError>(index as u16 + 1)
     };
-    let call = match action {
+    let hot = |name: &str| keys::hot(name).map_err(BackendError::of);
+    let (sender, call) = match action {
         Action::SetParam { subnet, name, value } => {
             let netuid = subnet.as_deref().map(netuid).transpose()?;
-            keys::set_param(netuid, name, value).map_err(BackendError::of)?
+            (keys::SUDO, keys::set_param(netuid, name, value).map_err(BackendError::of)?)
         }
-        Action::Dissolve(subnet) => Call::DissolveNetwork { netuid: netuid(subnet)? },
-        Action::StakeMode => Call::SetConsensusMode { mode: ConsensusMode::Stake },
+        Action::Dissolve(subnet) => (keys::SUDO, Call::DissolveNetwork { netuid: netuid(subnet)? }),
+        Action::StakeMode => (keys::SUDO, Call::SetConsensusMode { mode: ConsensusMode::Stake }),
         Action::Stand(nodes) => {
             let calls = nodes.iter().map(|(node, tao)| stand(node, *tao, setup));
             return Ok(calls.collect::<Result<Vec<_>, _>>()?.concat());
         }
+        Action::Claim(all) => {
+            return Ok(all
+                .iter()
+                .map(|who| (who.clone(), Call::ClaimRoot { subnets: [1].into() }))
+                .collect());
+        }
+        Action::LeaveRoot(who) => {
+            (who.as_str(), Call::RemoveStakeFullLimit { hotkey: hot(who)?, netuid: ROOT, limit: None })
+        }
+        Action::WaiveTake(who) => (who.as_str(), Call::DecreaseTake { hotkey: hot(who)?, take: 0 }),
+        Action::SetChild { parent, child } => {
+            let children = vec![(u64::MAX, hot(child)?)];
+            (parent.as_str(), Call::SetChildren { hotkey: hot(parent)?, netuid: 1, children })
+        }
+        Action::Lock(AlphaAction { from, to, alpha }) => {
+            (from.as_str(), Call::LockStake { hotkey: hot(to)?, netuid: 1, amount: *alpha })
+        }
+        Action::TransferStake(AlphaAction { from, to, alpha }) => {
+            let call = Call::TransferStake {
+                destination_coldkey: keys::cold(to).map_err(BackendError::of)?,
+                hotkey: hot(from)?,
+                origin_netuid: 1,
+                destination_netuid: 1,
+                amount: *alpha,
+                min_received: Alpha::ZERO,
+            };
+            (from.as_str(), call)
+        }
         _ => return Ok(Vec::new()),
     };
-    Ok(vec![(keys::SUDO.to_owned(), call)])
+    Ok(vec![(sender.to_owned(), call)])
 }
 
 /// A node becomes its own owner, stakes to itself, and becomes a candidate.

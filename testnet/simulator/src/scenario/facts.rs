@@ -15,7 +15,7 @@ use crate::harness::View;
 use std::fmt;
 use taonet_chain::{
     AccountId, DevOptions, Keypair,
-    ledger::{accounts, authorities, channels, issuance, neurons, stakes, subnets},
+    ledger::{accounts, authorities, channels, claims, issuance, locks, neurons, stakes, subnets},
     query::{self, NeuronInfo, SubnetInfo},
     state::StateRead,
     violations,
@@ -49,7 +49,8 @@ enum Read {
     /// Of a neuron, with all neurons of its subnet.
     Neuron(fn(&NeuronInfo, &[NeuronInfo]) -> f64),
     NeuronIs(fn(&NeuronInfo) -> bool),
-    Revenue,
+    /// An amount in base units, of a hotkey on a subnet.
+    Hotkey(fn(&View<'_>, u16, &AccountId) -> u64),
 }
 
 const FACTS: &[Fact] = &[
@@ -62,7 +63,12 @@ const FACTS: &[Fact] = &[
     Fact("stake", Read::Neuron(|neuron, _| neuron.alpha_stake.units() as f64 / RAO)),
     Fact("stake_share", Read::Neuron(stake_share)),
     // The TAO that a miner has collected from customers.
-    Fact("revenue", Read::Revenue),
+    Fact(
+        "revenue",
+        Read::Hotkey(|view, netuid, hotkey| channels::revenue(view.state(), hotkey, netuid).units()),
+    ),
+    Fact("unclaimed", Read::Hotkey(unclaimed)),
+    Fact("conviction", Read::Hotkey(conviction)),
     Fact("registered", Read::NeuronIs(|_| true)),
     Fact("permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
     // The free TAO of a coldkey, and the same with its stake at the current prices.
@@ -124,7 +130,7 @@ impl Fact {
             Read::Node(_) => &[Kind::Node],
             Read::Subnet(_) | Read::SubnetExists => &[Kind::Subnet],
             Read::Account(_) => &[Kind::Participant],
-            Read::Neuron(_) | Read::NeuronIs(_) | Read::Revenue => &[Kind::Subnet, Kind::Participant],
+            Read::Neuron(_) | Read::NeuronIs(_) | Read::Hotkey(_) => &[Kind::Subnet, Kind::Participant],
         }
     }
 
@@ -205,9 +211,7 @@ impl Now<'_> {
         let neuron = neurons::uid(state, netuid, &hotkey).and_then(|uid| all.get(usize::from(uid)));
         match read {
             Read::Neuron(read) => Some(Value::Number(neuron.map_or(0.0, |neuron| read(neuron, &all)))),
-            Read::Revenue => {
-                Some(Value::Number(channels::revenue(state, &hotkey, netuid).units() as f64 / RAO))
-            }
+            Read::Hotkey(read) => Some(Value::Number(read(&self.view, netuid, &hotkey) as f64 / RAO)),
             Read::NeuronIs(is) => Some(Value::Truth(neuron.is_some_and(is))),
             _ => None,
         }
@@ -222,6 +226,16 @@ fn stake_share(neuron: &NeuronInfo, all: &[NeuronInfo]) -> f64 {
     let stake = |neuron: &NeuronInfo| neuron.alpha_stake.units() as f64 / RAO;
     let sum: f64 = all.iter().map(stake).sum();
     if sum > 0.0 { stake(neuron) / sum } else { 0.0 }
+}
+
+/// The root dividends of a hotkey that its owner can claim.
+fn unclaimed(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
+    let owner = stakes::owner(view.state(), hotkey);
+    owner.map_or(0, |owner| claims::owed(view.state(), netuid, hotkey, &owner).units())
+}
+
+fn conviction(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
+    locks::convictions(view.state(), netuid, view.height()).get(hotkey).map_or(0, |sum| sum.to_u64())
 }
 
 fn balance(state: &dyn StateRead, coldkey: &AccountId) -> f64 {

@@ -26,13 +26,13 @@
 //! 4. A scenario may name one change that must make it fail. This shows that its assertions can fail.
 
 use crate::{
-    harness::{AccountSetup, Preset, Setup, SubnetSetup},
+    harness::{AccountSetup, Preset, Setup, SubnetSetup, as_text},
     sim::Link,
 };
 use serde::{Deserialize, Deserializer, Serialize, de};
 use std::{collections::BTreeMap, fmt};
 use taonet_chain::genesis::ParamTexts;
-use taonet_subnets::amount::Tao;
+use taonet_subnets::amount::{Alpha, Tao};
 use toml::Spanned;
 
 /// The version of the format that this program reads.
@@ -185,6 +185,30 @@ pub enum Action {
     Stand(BTreeMap<String, Tao>),
     /// The sudo account switches to authorities elected by stake, from the next era on.
     StakeMode,
+    /// These participants claim their root dividends of the first subnet.
+    Claim(Vec<String>),
+    /// A validator removes its own stake from root.
+    LeaveRoot(String),
+    /// A neuron of the first subnet lends all its stake weight to another one.
+    #[allow(missing_docs)]
+    SetChild { parent: String, child: String },
+    /// A neuron lowers its delegate take to 0.
+    WaiveTake(String),
+    /// A participant locks alpha for a neuron.
+    Lock(AlphaAction),
+    /// A neuron gives alpha that it has staked with itself to another participant.
+    TransferStake(AlphaAction),
+}
+
+/// Two participants and an amount of the first subnet's alpha.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[allow(missing_docs)]
+pub struct AlphaAction {
+    pub from: String,
+    pub to: String,
+    #[serde(with = "as_text")]
+    pub alpha: Alpha,
 }
 
 /// A condition that must hold.

@@ -20,7 +20,7 @@ pub use read::{Checked, ScenarioError, broken, read, read_setup};
 pub use run::{Report, run};
 
 /// The bundled scenarios, in reading order. Each names a change that must make it fail; the tests run it both ways.
-pub const LIBRARY: [(&str, &str); 22] = [
+pub const LIBRARY: [(&str, &str); 28] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
     ("late-mover", include_str!("../../../scenarios/late-mover.toml")),
@@ -37,6 +37,12 @@ pub const LIBRARY: [(&str, &str); 22] = [
     ("subnet-deregistration", include_str!("../../../scenarios/subnet-deregistration.toml")),
     ("last-buyer", include_str!("../../../scenarios/last-buyer.toml")),
     ("stake-before-the-epoch", include_str!("../../../scenarios/stake-before-the-epoch.toml")),
+    ("dividends-without-stakers", include_str!("../../../scenarios/dividends-without-stakers.toml")),
+    ("unstake-before-claiming", include_str!("../../../scenarios/unstake-before-claiming.toml")),
+    ("blocked-claims", include_str!("../../../scenarios/blocked-claims.toml")),
+    ("crowded-claims", include_str!("../../../scenarios/crowded-claims.toml")),
+    ("erased-conviction", include_str!("../../../scenarios/erased-conviction.toml")),
+    ("repeated-conviction", include_str!("../../../scenarios/repeated-conviction.toml")),
     ("leaked-answers", include_str!("../../../scenarios/leaked-answers.toml")),
     ("copied-answers", include_str!("../../../scenarios/copied-answers.toml")),
     ("two-faces", include_str!("../../../scenarios/two-faces.toml")),

@@ -183,6 +183,10 @@ impl<'a> Names<'a> {
         known("subnet", name, self.subnets.iter().copied())
     }
 
+    fn participant(&self, name: &str) -> Result<(), String> {
+        known("neuron or account", name, self.participants.iter().copied())
+    }
+
     fn of_action(&self, action: &Action) -> Result<(), String> {
         match action {
             Action::Partition(groups) => groups.iter().flatten().try_for_each(|node| self.node(node)),
@@ -191,6 +195,12 @@ impl<'a> Names<'a> {
             Action::Link { from, to, .. } => self.node(from).and_then(|()| self.node(to)),
             Action::SetParam { subnet, .. } => subnet.iter().try_for_each(|subnet| self.subnet(subnet)),
             Action::Dissolve(subnet) => self.subnet(subnet),
+            Action::Claim(all) => all.iter().try_for_each(|who| self.participant(who)),
+            Action::LeaveRoot(who) | Action::WaiveTake(who) => self.participant(who),
+            Action::SetChild { parent, child } => self.participant(parent).and(self.participant(child)),
+            Action::Lock(one) | Action::TransferStake(one) => {
+                self.participant(&one.from).and(self.participant(&one.to))
+            }
             Action::Heal | Action::StakeMode => Ok(()),
         }
     }
@@ -207,9 +217,7 @@ impl<'a> Names<'a> {
         for (kind, argument) in kinds.iter().zip(&call.arguments) {
             match (kind, argument) {
                 (Kind::Subnet, Expr::Literal(Value::Text(name))) => self.subnet(name),
-                (Kind::Participant, Expr::Literal(Value::Text(name))) => {
-                    known("neuron or account", name, self.participants.iter().copied())
-                }
+                (Kind::Participant, Expr::Literal(Value::Text(name))) => self.participant(name),
                 (Kind::Node, Expr::Literal(Value::Text(name))) => self.node(name),
                 _ => Ok(()),
             }
