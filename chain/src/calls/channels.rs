@@ -4,8 +4,10 @@
 //! 1. The payee collects the part of a voucher's total that it has not collected yet, as far as the channel has TAO.
 //! 2. A hotkey has no TAO for fees, so the fee of collecting is taken from the collected amount.
 //! 3. The rest buys alpha of the subnet, which is staked with the payee for its owner. The owner gets TAO instead if
-//!    the payee is no longer a neuron of the subnet, or if the pool cannot trade.
-//! 4. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
+//!    the pool cannot trade within the limit price. So no trade of others can make a collection fail.
+//! 4. A payee that is no longer a neuron of the subnet gets the TAO itself, because anybody can become the owner of a
+//!    hotkey that was swapped.
+//! 5. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
 //!    still collect. The second returns the rest.
 
 use super::{prelude::*, stake::market};
@@ -22,7 +24,7 @@ pub(crate) fn collection_fee(state: &dyn StateRead) -> Tao {
     params::settings(state).limits.fee_per_cost.saturating_mul(COLLECT_COST)
 }
 
-/// Collects a voucher. Fails if alpha costs more than `limit`, in RAO per whole alpha.
+/// Collects a voucher. `limit` is the highest price, in RAO per whole alpha.
 pub(super) fn collect(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -37,12 +39,17 @@ pub(super) fn collect(
     ensure(proceeds >= accounts::EXISTENTIAL_DEPOSIT, CallError::NothingToCollect)?;
     ensure(channel.verifies(params::settings(state).genesis, voucher), CallError::InvalidVoucher)?;
 
-    let coldkey = stakes::owner(state, &payee).unwrap_or(payee);
+    let is_neuron = netuid != ROOT && neurons::uid(state, netuid, &payee).is_some();
+    let coldkey = stakes::owner(state, &payee).filter(|_| is_neuron).unwrap_or(payee);
     channel.write(state, collected.saturating_add(amount), closes_at);
     accounts::withdraw(state, &channel.account(), amount)?;
     accounts::pay_fee(state, block.author, fee);
     accounts::deposit(state, &coldkey, proceeds)?;
-    let bought = buy_alpha(state, block, Position { coldkey, hotkey: payee, netuid }, proceeds, limit)?;
+    let position = Position { coldkey, hotkey: payee, netuid };
+    let bought = match is_neuron && params::subnet(state, netuid).subtoken_enabled {
+        true => state.attempt(|state| buy_alpha(state, block, position, proceeds, limit)).ok(),
+        false => None,
+    };
     let (alpha, staked) = bought.unzip();
     let event =
         Event::PaymentCollected { netuid, payer, payee, amount, fee, alpha: alpha.unwrap_or_default() };
@@ -55,16 +62,11 @@ fn buy_alpha(
     position: Position,
     amount: Tao,
     limit: u64,
-) -> Result<Option<(Alpha, Event)>, CallError> {
-    let Position { hotkey, netuid, .. } = position;
-    let is_neuron = netuid != ROOT && neurons::uid(state, netuid, &hotkey).is_some();
-    if !is_neuron || !params::subnet(state, netuid).subtoken_enabled {
-        return Ok(None);
-    }
-    let terms = Terms::up_to(DEFAULT_BUY_LIMIT);
-    let bought = state.attempt(|state| pools::stake_into_subnet(state, block, position, amount, terms)).ok();
-    let price = market(state, netuid).0.price().mul(U64F64::from_int(Tao::whole(1).units())).to_u64();
-    ensure(bought.is_none() || price <= limit, CallError::SlippageTooHigh)?;
+) -> Result<(Alpha, Event), CallError> {
+    let bought = pools::stake_into_subnet(state, block, position, amount, Terms::up_to(DEFAULT_BUY_LIMIT))?;
+    let price =
+        market(state, position.netuid).0.price().mul(U64F64::from_int(Tao::whole(1).units())).to_u64();
+    ensure(price <= limit, CallError::SlippageTooHigh)?;
     Ok(bought)
 }
 

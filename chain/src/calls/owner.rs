@@ -31,6 +31,7 @@ const MAX_IMMUNE_PERCENTAGE: usize = 80;
 pub(super) fn start_call(state: &mut Overlay<'_>, now: u64, origin: &AccountId, netuid: u16) -> CallResult {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetNotExists)?;
     ensure(subnet.owner == Some(*origin), CallError::BadOrigin)?;
+    ensure(!subnets::is_dissolving(state, netuid), CallError::SubnetNotExists)?;
     let first = subnets::state_of(state, netuid).unwrap_or_default().first_emission_block;
     ensure(first.is_none(), CallError::FirstEmissionBlockNumberAlreadySet)?;
     let start = subnet.registered_at.saturating_add(params::network(state).start_call_delay);

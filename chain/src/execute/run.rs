@@ -6,6 +6,8 @@
 //! 2. Free calls get half of a block, so that transactions with a fee always have the other half.
 //! 3. Nobody pays for counting the entries of a call that then does not fit. When a proposer has counted half a block
 //!    of those, the calls that can have many entries wait for the next block.
+//! 4. One trade can leave thousands of stakes too small for the fees that they should pay. So a proposer checks only as
+//!    many of these transactions as fit into a block.
 
 use super::{BlockError, MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
@@ -24,11 +26,11 @@ use crate::{
         params::{Limits, Settings},
     },
     state::{Overlay, StateRead, tree::Tree},
-    step,
-    step::StepObserver,
-    transaction::{MAX_TRANSACTION_BYTES, Transaction},
+    step::{self, StepObserver},
+    transaction::{Body, MAX_TRANSACTION_BYTES, Transaction},
     vote::{Evidence, Network},
 };
+use std::cell::Cell;
 use taonet_subnets::amount::Tao;
 
 /// A block during its execution.
@@ -42,6 +44,8 @@ pub(super) struct Run<'a> {
     room: BlockSpace,
     /// The cost of the calls that were counted and did not fit.
     unpaid: u64,
+    /// The cost of the checked transactions whose fee a stake must pay.
+    paid_by_stake: Cell<u64>,
 }
 
 impl<'a> Run<'a> {
@@ -60,6 +64,7 @@ impl<'a> Run<'a> {
             receipts: Vec::new(),
             room,
             unpaid: 0,
+            paid_by_stake: Cell::new(0),
         }
     }
 
@@ -120,9 +125,9 @@ impl<'a> Run<'a> {
         kept.extend(first.into_iter().filter(|transaction| self.try_transaction(transaction)));
         let mut was_taken = true;
         // In a nearly full block, the first transaction that is not taken ends the search.
-        while let Some(transaction) =
-            waiting.next(was_taken, &|next| self.room.is_nearly_full() || self.may_fit(next))
-        {
+        while let Some(transaction) = waiting.next(was_taken, &|next| {
+            (self.room.is_nearly_full() || self.may_fit(next)) && self.may_check_fee(&next.body)
+        }) {
             was_taken = self.try_transaction(&transaction);
             if was_taken {
                 kept.push(transaction);
@@ -138,6 +143,16 @@ impl<'a> Run<'a> {
         let must_wait = self.unpaid > self.settings.limits.block_cost / 2
             && calls::can_have_many_entries(&transaction.body.call);
         !must_wait && self.room.after(transaction, 0).is_some()
+    }
+
+    /// Applies limit 4 to a waiting transaction.
+    fn may_check_fee(&self, body: &Body) -> bool {
+        let has_tao = || accounts::balance(&self.state, &body.signer) >= fees::fee(&self.settings, body);
+        if body.call.stake_taken().is_none() || has_tao() {
+            return true;
+        }
+        self.paid_by_stake.set(self.paid_by_stake.get().saturating_add(body.cost()));
+        self.paid_by_stake.get() <= self.settings.limits.block_cost
     }
 
     /// Executes a transaction if it is valid and fits; returns whether it did.

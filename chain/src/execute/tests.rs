@@ -324,3 +324,24 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
         accounts::balances(&chain.state).iter().fold(Tao::ZERO, |sum, (_, held)| sum.saturating_add(*held));
     assert_eq!(sum, after);
 }
+
+#[test]
+fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
+    /// Counts how often a proposer would check each of these transactions, and offers none.
+    struct Checks([(Transaction, usize); 2]);
+    impl super::Waiting for Checks {
+        fn next(&mut self, _: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
+            for (transaction, count) in &mut self.0 {
+                *count = (0..2_000).filter(|_| may_fit(transaction)).count();
+            }
+            None
+        }
+    }
+    let chain = chain();
+    let unstake = Call::RemoveStakeFullLimit { hotkey: account("//val-a"), netuid: 1, limit: None };
+    let mut checks = Checks(["//no-tao", "//Alice"].map(|who| (signed(&chain, who, unstake.clone()), 0)));
+    super::Run::start(&chain.network, &chain.state, crate::testing::block(1))
+        .keep_transactions(Vec::new(), &mut checks);
+    let one_block = settings(&chain.state).limits.block_cost / unstake.cost();
+    assert_eq!(checks.0.map(|(_, count)| count as u64), [one_block, 2_000]);
+}

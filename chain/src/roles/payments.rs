@@ -7,6 +7,7 @@
 //! 2. A miner accepts a voucher only if the channel covers it and is not closing. So it can collect each one.
 //! 3. A miner collects shortly before each epoch, and at the latest one tempo after a sale.
 //! 4. Both ignore vouchers of another branch, which were signed before a development network was reverted.
+//! 5. A miner that buys answers for a customer spends at most what the customer paid.
 
 use super::Subnet;
 use crate::{
@@ -14,6 +15,7 @@ use crate::{
     calls::collection_fee,
     crypto::{AccountId, Domain, Hash, Keypair},
     ledger::{accounts, channels::Channel, params},
+    params::SubnetParams,
     state::StateRead,
 };
 use std::collections::BTreeMap;
@@ -40,6 +42,12 @@ const LEAD: u64 = 3;
 /// The key with which a neuron pays for answers. Others cannot derive its account from the hotkey's.
 pub fn customer_key(hotkey: &Keypair) -> Keypair {
     Keypair::from_seed(Hash::of_value(Domain::SEED, &("customer", hotkey.seed())).0)
+}
+
+/// The most that a miner spends on each of its `orders` for one question. `paid` is the price that a customer paid for
+/// the question; `None` for a validator.
+pub fn order_budget(paid: Option<Tao>, orders: usize) -> Tao {
+    paid.map_or(Tao::MAX, |paid| Tao::new(paid.units() / orders.max(1) as u64))
 }
 
 /// A channel after some block.
@@ -99,6 +107,8 @@ impl ChannelView {
 #[derive(Clone, Debug)]
 pub struct Seller {
     price: Tao,
+    /// The shortest tempo so far, since a notice period may have begun under it. A dissolved subnet has the default.
+    tempo: u64,
     /// The last voucher of each payer, and the height of the first sale or of the last attempt to collect.
     vouchers: BTreeMap<AccountId, (Voucher, u64)>,
 }
@@ -106,7 +116,8 @@ pub struct Seller {
 impl Seller {
     /// A miner with this price, or with the default one.
     pub fn new(price: Option<Tao>) -> Seller {
-        Seller { price: price.unwrap_or(DEFAULT_PRICE), vouchers: BTreeMap::new() }
+        let tempo = SubnetParams::default().tempo.into();
+        Seller { price: price.unwrap_or(DEFAULT_PRICE), tempo, vouchers: BTreeMap::new() }
     }
 
     /// The price of an answer, which covers at least the fee of collecting it, and the payer's last voucher.
@@ -148,11 +159,11 @@ impl Seller {
     /// The payers for which the miner should call [`Seller::collect`] after this block.
     pub fn due(&mut self, subnet: &Subnet) -> Vec<AccountId> {
         let (now, before_epoch) = (subnet.height, subnet.next_epoch.saturating_sub(LEAD));
+        self.tempo = self.tempo.min(subnet.tempo);
         let mut payers = Vec::new();
         for (payer, (_, since)) in &mut self.vouchers {
             // After a revert, `since` can be in the future.
-            if now.abs_diff(*since) >= subnet.tempo.max(LEAD) || *since < before_epoch && now >= before_epoch
-            {
+            if now.abs_diff(*since) >= self.tempo.max(LEAD) || *since < before_epoch && now >= before_epoch {
                 *since = now;
                 payers.push(*payer);
             }
@@ -160,7 +171,7 @@ impl Seller {
         payers
     }
 
-    /// The call that collects what a payer owes, if alpha costs at most 5 % more than `alpha_price`. If nothing can be
+    /// The call that collects what a payer owes. It buys alpha at up to 5 % above `alpha_price`. If nothing can be
     /// collected, the miner forgets the payer.
     pub fn collect(&mut self, view: &ChannelView, alpha_price: u64) -> Option<Call> {
         let Channel { payer, netuid, .. } = view.channel;
@@ -170,8 +181,7 @@ impl Seller {
             self.vouchers.remove(&payer);
             return None;
         };
-        // A closing channel leaves no time to wait for a better price.
-        let limit = view.closes_at.map_or(alpha_price.saturating_add(alpha_price / 20), |_| u64::MAX);
+        let limit = alpha_price.saturating_add(alpha_price / 20);
         Some(Call::CollectPayment { payer, netuid, voucher: Box::new(voucher), limit })
     }
 }

@@ -84,11 +84,17 @@ impl<'c, C: Chain> Customer<'c, C> {
         Customer { chain, key: customer_key(hotkey), max_price: DEFAULT_MAX_PRICE, buying: Mutex::default() }
     }
 
-    /// Buys one answer that the miner `buyer` needs within `time`.
-    pub(super) async fn supply(&self, buyer: AccountId, order: &Order, time: Duration) -> Option<String> {
+    /// Buys one answer that the miner `buyer` needs within `time`, and spends at most `budget`.
+    pub(super) async fn supply(
+        &self,
+        buyer: AccountId,
+        order: &Order,
+        budget: Tao,
+        time: Duration,
+    ) -> Option<String> {
         let buying = async {
             let _one_by_one = self.buying.lock().await;
-            self.buy(order, 1, Some(buyer), time).await
+            self.buy(order, 1, Some(buyer), budget, time).await
         };
         let purchases = timeout(time, buying).await.ok()?;
         let purchases = purchases.inspect_err(|error| tracing::warn!("cannot buy: {error}")).ok()?;
@@ -101,6 +107,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         order: &Order,
         count: usize,
         buyer: Option<AccountId>,
+        budget: Tao,
         time: Duration,
     ) -> Result<Vec<Purchase>, ApiError> {
         let (netuid, name) = find(&self.chain.names().await?, &order.subnet)?;
@@ -108,13 +115,16 @@ impl<'c, C: Chain> Customer<'c, C> {
         let question = Question::new(order.task, netuid, &order.challenge, time);
         let miners = subnet.sellers(buyer).into_iter().filter(|miner| may_connect(miner, is_dev));
         let (mut miners, mut purchases, mut answers) = (miners.take(count + SPARE_MINERS), Vec::new(), 0);
+        let mut paid = Tao::ZERO;
         loop {
+            let limit = self.max_price.min(budget.saturating_sub(paid));
             let next = miners.by_ref().take(count - answers);
-            let more = join_all(next.map(|miner| self.buy_from(miner, &question))).await;
+            let more = join_all(next.map(|miner| self.buy_from(miner, &question, limit))).await;
             if more.is_empty() {
                 break;
             }
             answers += more.iter().filter(|purchase| purchase.answer.is_some()).count();
+            paid = more.iter().fold(paid, |sum, purchase| sum.saturating_add(purchase.price));
             purchases.extend(more);
         }
         if answers > 0 {
@@ -122,21 +132,20 @@ impl<'c, C: Chain> Customer<'c, C> {
         }
         let reason =
             purchases.first().and_then(|best| Some(format!("UID {}: {}", best.uid, best.error.as_ref()?)));
-        let paid = purchases.iter().fold(Tao::ZERO, |sum, purchase| sum.saturating_add(purchase.price));
         let reason = reason.unwrap_or_else(|| "none serves yet".to_owned());
         let sentence = format!("no miner of `{}` sold an answer ({paid} TAO paid); {reason}", quoted(&name));
         let remedy = format!("Check the payer's balance, --max-price, and `taonet subnets show {netuid}`.");
         Err(ApiError::new(Code::NotFound, "NoAnswer", sentence, &remedy))
     }
 
-    /// Buys the answer of one miner.
-    pub(super) async fn buy_from(&self, miner: &Neuron, question: &Question) -> Purchase {
+    /// Buys the answer of one miner, if its price is at most `limit`.
+    pub(super) async fn buy_from(&self, miner: &Neuron, question: &Question, limit: Tao) -> Purchase {
         let Neuron { uid, hotkey, incentive, .. } = *miner;
         let mut purchase =
             Purchase { netuid: question.netuid, uid, hotkey, incentive, ..Purchase::default() };
         let question = Question { round: 0, payer: Some(self.key.account()), ..question.clone() };
         purchase.error =
-            self.trade(miner, &question, &mut purchase).await.err().map(|why| escaped(&why, 200));
+            self.trade(miner, &question, limit, &mut purchase).await.err().map(|why| escaped(&why, 200));
         purchase
     }
 
@@ -144,16 +153,14 @@ impl<'c, C: Chain> Customer<'c, C> {
         &self,
         miner: &Neuron,
         question: &Question,
+        limit: Tao,
         purchase: &mut Purchase,
     ) -> Result<(), String> {
         // The miner sees the challenge only with the payment.
         let blank = json!(Question { challenge: Value::Null, ..question.clone() }).to_string();
         let offer = Offer::read(&post(miner, Vec::new(), &blank, question.timeout()).await?)?;
-        if offer.price > self.max_price {
-            return Err(format!(
-                "its price of {} TAO is above the limit of {} TAO",
-                offer.price, self.max_price
-            ));
+        if offer.price > limit {
+            return Err(format!("its price of {} TAO is above the limit of {limit} TAO", offer.price));
         }
         let channel = Channel { payer: self.key.account(), payee: miner.hotkey, netuid: question.netuid };
         let view = self.chain.channel(channel).await.map_err(|error| error.to_string())?;
@@ -183,9 +190,13 @@ impl<'c, C: Chain> Customer<'c, C> {
     }
 }
 
-/// The subnet with this netuid, or else the first one with this name.
+/// The subnet with this netuid, or else the only one with this name. Any owner can choose any name.
 fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiError> {
     let fits = |(netuid, name): &&(u16, String)| wanted.parse().map_or(name == wanted, |n: u16| n == *netuid);
+    if subnets.iter().filter(fits).count() > 1 {
+        let sentence = format!("several subnets have the name `{}`", quoted(wanted));
+        return Err(ApiError::invalid(sentence, "Use the netuid, which `taonet subnets list` shows."));
+    }
     subnets.iter().find(fits).cloned().ok_or_else(|| {
         let names: Vec<String> = subnets.iter().take(16).map(|(_, name)| quoted(name)).collect();
         let remedy =
@@ -238,7 +249,7 @@ impl Market {
     pub async fn buy(&self, order: &Order) -> Result<Vec<Purchase>, ApiError> {
         let (key, max_price) = (self.key.clone(), self.args.max_price);
         let customer = Customer { chain: &self.chain, key, max_price, buying: Mutex::default() };
-        customer.buy(order, self.args.miners.into(), None, super::protocol::MAX_WORK_TIME).await
+        customer.buy(order, self.args.miners.into(), None, Tao::MAX, super::protocol::MAX_WORK_TIME).await
     }
 
     /// Buys beliefs from subnets, and combines them: the mean by incentive within a subnet, and the product across
@@ -272,5 +283,15 @@ impl Market {
             }
         }
         Ok((combined, purchases.concat()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_subnet_cannot_take_the_customers_of_another_by_its_name() {
+        let subnets = [(1, "text".to_owned()), (2, "text".to_owned())];
+        assert!(super::find(&subnets, "text").is_err());
+        assert_eq!(super::find(&subnets, "2").ok().as_ref(), subnets.last());
     }
 }

@@ -116,7 +116,8 @@ pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &S
 async fn follow<C: Chain>(chain: &C, server: &Server) {
     /// Collections in progress: half of the transactions that one account can have in the mempool.
     const MAX_COLLECTIONS: usize = 32;
-    let (mut follower, mut subnet, mut due) = (HeadFollower::new(chain), Subnet::default(), VecDeque::new());
+    let (mut follower, mut due) = (HeadFollower::new(chain), VecDeque::new());
+    let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
     let (mut publishing, mut collecting) = (FuturesUnordered::new(), FuturesUnordered::new());
     loop {
         tokio::select! {

@@ -139,11 +139,21 @@ impl Chain for View {
     }
 
     async fn names(&self) -> Result<Vec<(u16, String)>, ApiError> {
-        Err(ApiError::stopping())
+        Ok(vec![(NETUID, "one".to_owned())])
     }
 
-    async fn channel(&self, _: Channel) -> Result<ChannelView, ApiError> {
-        Err(ApiError::stopping())
+    async fn channel(&self, channel: Channel) -> Result<ChannelView, ApiError> {
+        let (balance, collected, fee) = (Tao::whole(1), Tao::ZERO, Tao::ZERO);
+        Ok(ChannelView {
+            channel,
+            genesis: GENESIS,
+            branch: 0,
+            height: 0,
+            balance,
+            collected,
+            closes_at: None,
+            fee,
+        })
     }
 
     async fn deposit(&self, _: Channel, _: Tao) -> Result<u64, ApiError> {

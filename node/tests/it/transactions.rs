@@ -2,7 +2,7 @@
 
 use crate::{Fixture, account, balance, key, status, transfer};
 use taonet_chain::{Body, Call, CallError, Code, Hash, Proof, Signature, Transaction};
-use taonet_node::{ApiError, Client, api_error::Paid};
+use taonet_node::{ApiError, Client, api_error::Paid, proto::Production};
 use taonet_subnets::amount::{RAO_PER_TAO, Tao};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -156,6 +156,29 @@ async fn two_signers_with_one_key_find_the_right_nonce() {
         signer.execute(transfer(1)).await.expect("executed").into_result().expect("worked");
     }
     assert_eq!(balance(&client, "//receiver").await, 4 * RAO_PER_TAO);
+    node.stop().await.expect("stopped");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dropped_transaction_does_not_block_the_later_ones_of_its_signer() {
+    let fixture = Fixture::new("dropped");
+    let node = fixture.start().await;
+    let client = node.client().expect("a client");
+    let signer = client.signer(key("//Alice"));
+    client.produce(Production::Manual, 0).await.expect("held");
+    let horizon = client.status().await.expect("a status").height + 2;
+    client.produce(Production::Manual, horizon).await.expect("held");
+    client.wait_for_height(horizon).await.expect("the last block");
+    signer.submit(transfer(1)).await.expect("taken");
+    // The mempool checks a free call only when its nonce is the next one.
+    signer.submit(Call::SetCommitment { netuid: 9, fields: Vec::new() }).await.expect("taken");
+    let horizon = client.status().await.expect("a status").height + 3;
+    client.produce(Production::Manual, horizon).await.expect("held");
+    client.wait_for_height(horizon).await.expect("the last block");
+    let next = async || client.prepare(&signer.account()).await.expect("a nonce").nonce;
+    assert_eq!(next().await, 1);
+    signer.submit(transfer(1)).await.expect("taken");
+    assert_eq!(next().await, 2);
     node.stop().await.expect("stopped");
 }
 

@@ -49,7 +49,13 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
         let methods = AnyTask::methods_of(subnet).1.into_iter().take(if is_tour { 5 } else { 3 });
         for ((number, method), (_, coldkey)) in (1..).zip(methods).zip(DEV_MINERS) {
             let name = if is_tour { format!("m{number}") } else { format!("{subnet}-{number}") };
-            all.push(NeuronRecord { method: Some(method.to_owned()), ..named(&name, coldkey, MINER)? });
+            // It buys two answers for each one that it sells.
+            let policy = (method == "mixture").then(|| "mixture+price:0.003".to_owned());
+            all.push(NeuronRecord {
+                method: Some(method.to_owned()),
+                policy,
+                ..named(&name, coldkey, MINER)?
+            });
         }
     }
     Ok(all)

@@ -39,7 +39,7 @@ fn close() -> Call {
 
 #[test]
 fn errors() {
-    use CallError::{ChannelEmpty, InvalidVoucher, NothingToCollect, NoticePeriodNotOver, SlippageTooHigh};
+    use CallError::{ChannelEmpty, InvalidVoucher, NothingToCollect, NoticePeriodNotOver};
     let view = view(&dev_state());
     let good = pay(&view, None, PRICE);
     let signed_for = |view: ChannelView| collect(pay(&view, None, PRICE), u64::MAX);
@@ -70,7 +70,6 @@ fn errors() {
                 signed_for(ChannelView { genesis: Hash::ZERO, ..view }),
                 InvalidVoucher,
             ),
-            ("above the limit", fill, "//m1", collect(good, 1_250_000_000), SlippageTooHigh),
             ("somebody else closes", fill, "//Eve", close(), ChannelEmpty),
             ("one block early", closing, "//Charlie", close(), NoticePeriodNotOver),
         ],
@@ -121,6 +120,51 @@ fn a_customer_adds_only_to_a_total_that_it_signed_on_this_branch() {
     let first = pay(&view, None, PRICE);
     assert_eq!(pay(&view, Some(&Voucher { total: Tao::whole(9), ..first }), PRICE).total, PRICE);
     assert_eq!(pay(&ChannelView { branch: 1, ..view }, Some(&first), PRICE).total, PRICE);
+}
+
+#[test]
+fn a_raised_price_neither_stops_a_collection_nor_makes_the_miner_buy() {
+    let base = dev_state();
+    for closes_at in [None, Some(40)] {
+        let (mut state, mut seller) = (Overlay::new(&base), Seller::new(None));
+        fill(&mut state);
+        let view = view(&state);
+        seller.accept(&view, pay(&view, None, PRICE), b"question").expect("paid");
+        let collect = seller.collect(&ChannelView { closes_at, ..view }, 1_250_000_000).expect("a call");
+        let buy = Call::AddStake { hotkey: account("//val-a"), netuid: 1, amount: Tao::whole(500) };
+        call(&mut state, 1, "//Charlie", &buy).expect("bought");
+        call(&mut state, 1, "//m1", &collect).expect("collected");
+        let balance = |state: &dyn StateRead| accounts::balance(state, &account("//Two"));
+        assert_eq!(balance(&state).checked_sub(balance(&base)), PRICE.checked_sub(view.fee));
+        assert_eq!(violations(&state), []);
+    }
+}
+
+#[test]
+fn a_stranger_who_claims_a_swapped_hotkey_gets_none_of_its_payments() {
+    let base = dev_state();
+    let (mut state, hotkey) = (Overlay::new(&base), channel().payee);
+    fill(&mut state);
+    let swap = Call::SwapHotkey { hotkey, new_hotkey: account("//new"), netuid: None };
+    call(&mut state, 10_000, "//Two", &swap).expect("swapped");
+    call(&mut state, 10_000, "//Eve", &Call::TryAssociateHotkey { hotkey }).expect("claimed");
+    let view = view(&state);
+    call(&mut state, 10_000, "//m1", &collect(pay(&view, None, PRICE), u64::MAX)).expect("collected");
+    assert_eq!(accounts::balance(&state, &account("//Eve")), accounts::balance(&base, &account("//Eve")));
+    assert_eq!(Some(accounts::balance(&state, &hotkey)), PRICE.checked_sub(view.fee));
+}
+
+#[test]
+fn a_longer_tempo_does_not_delay_a_collection_beyond_the_notice_period() {
+    let view = ChannelView { balance: PRICE, ..view(&dev_state()) };
+    let subnet = |height, tempo| Subnet { height, tempo, next_epoch: tempo, ..Subnet::default() };
+    let after_dissolution = params::subnet(&dev_state(), 9).tempo.into();
+    for (tempo, half_of_notice) in [(20, 20), (50_400, after_dissolution)] {
+        let mut seller = Seller::new(None);
+        seller.accept(&view, pay(&view, None, PRICE), b"question").expect("paid");
+        assert_eq!(seller.due(&subnet(1, tempo)), []);
+        assert_eq!(seller.due(&subnet(1 + half_of_notice, 50_400)), [channel().payer]);
+    }
 }
 
 proptest! {

@@ -73,6 +73,16 @@ fn errors_of_starting() {
             ("not the owner", |_| {}, "//Bob", start(1), CallError::BadOrigin),
             ("started", |_| {}, "//Alice", start(1), CallError::FirstEmissionBlockNumberAlreadySet),
             (
+                "being dissolved",
+                |state| {
+                    subnets::update(state, 1, |subnet| subnet.first_emission_block = None);
+                    subnets::put_dissolution(state, 1, &subnets::Dissolution { pot: Tao::ZERO, claims: 0 });
+                },
+                "//Alice",
+                start(1),
+                CallError::SubnetNotExists,
+            ),
+            (
                 "too young",
                 |state| {
                     subnets::update(state, 1, |subnet| subnet.first_emission_block = None);

@@ -6,8 +6,8 @@
 //!    (503).
 //! 2. Every other request comes from a customer, and needs a payment (402). The miner accepts the payment last, so a
 //!    request that it refuses costs nothing.
-//! 3. Customers have their own workers, and a copy of the method answers them. So they cannot delay validators, and
-//!    cannot change what the miner has learned.
+//! 3. Customers have their own workers, and a copy of the method answers them. So they take no worker from
+//!    validators, and cannot change what the miner has learned.
 
 use super::super::{
     chain::{Chain, Neuron, Subnet},
@@ -39,13 +39,16 @@ use std::{
 use taonet_chain::{
     AccountId, Keypair,
     ledger::channels::Channel,
-    roles::payments::{ChannelView, Seller},
+    roles::payments::{ChannelView, Seller, order_budget},
 };
-use taonet_subnets::neurons::{
-    Caller, MinerPolicy, MinerRole, RequestError,
-    beliefs::Beliefs,
-    registry::{AnyMiner, AnyTask},
-    task::Task,
+use taonet_subnets::{
+    amount::Tao,
+    neurons::{
+        Caller, MinerPolicy, MinerRole, RequestError,
+        beliefs::Beliefs,
+        registry::{AnyMiner, AnyTask},
+        task::Task,
+    },
 };
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, watch},
@@ -56,7 +59,8 @@ use tokio::{
 const MAX_VALIDATORS: usize = 16;
 /// Questions of customers that are answered at the same time, each on its own thread.
 const MAX_CUSTOMERS: usize = 8;
-/// Channels that are being read from the node. Strangers cause these reads without paying.
+/// Channels that are being read from the node. Strangers cause these reads without paying, so further ones wait: a
+/// refusal would hit paying customers too.
 const MAX_READS: usize = 16;
 /// How long a miner waits for a block with a deposit that the customer's node has already.
 const CATCH_UP_TIME: Duration = Duration::from_secs(2);
@@ -170,7 +174,7 @@ impl Server {
                 let _protected = protect(&request);
                 let question = self.read(&request)?;
                 let (method, permit) = (self.policy.method_at(height), acquire(&self.validators)?);
-                Ok(Json(self.answer(buyer, method, question, permit, true).await?).into_response())
+                Ok(Json(self.answer(buyer, method, question, permit, None).await?).into_response())
             }
             ("POST", FORWARD) => self.sell(buyer, self.policy.customers_at(height), &request).await,
             (_, FORWARD) => Err(ErrorReply::new(StatusCode::METHOD_NOT_ALLOWED, "not_post", "use POST")),
@@ -237,33 +241,35 @@ impl Server {
         };
         checked.map_err(bad_question)?;
         let permit = acquire(&self.customers)?;
+        let (price, _) = locked(&self.seller).offer(&view);
         let accepted = locked(&self.seller).accept(&view, voucher, request.body());
         if let Err(why) = accepted {
             return Ok(offer(&view, why));
         }
         let _protected = protect(request);
-        let body = json!(self.answer(buyer, method, question, permit, false).await?).to_string();
+        let body = json!(self.answer(buyer, method, question, permit, Some(price)).await?).to_string();
         let receipt = encode_header(&Receipt::sign(&self.key, &voucher, body.as_bytes()));
         Ok(([(CONTENT_TYPE.as_str(), "application/json"), (RECEIPT, &receipt)], body).into_response())
     }
 
     async fn read_channel<C: Chain>(&self, chain: &C, payer: AccountId) -> Result<ChannelView, ErrorReply> {
-        let _permit = self.reads.try_acquire().map_err(|_| busy("too many questions at once"))?;
+        let _permit = self.reads.acquire().await;
         chain.channel(self.channel(payer)).await.map_err(|_| busy("this miner cannot reach its node"))
     }
 
-    /// Computes an answer. With `learns`, the method keeps its new state.
+    /// Computes an answer. `paid` is the price that a customer paid. For a validator, the method keeps its new state.
     async fn answer<C: Chain>(
         &self,
         buyer: &Customer<'_, C>,
         method: &str,
         question: Question,
         permit: OwnedSemaphorePermit,
-        learns: bool,
+        paid: Option<Tao>,
     ) -> Result<Reply, ErrorReply> {
         // The rest of the sender's time is for the way back.
         let time = question.timeout() * 4 / 5;
         let challenge = question.challenge.to_string();
+        let learns = paid.is_none();
         let work = async {
             tokio::time::sleep(Duration::from_millis(self.policy.slow_ms)).await;
             let methods = match &self.source {
@@ -273,8 +279,10 @@ impl Server {
             let _one_by_one = if learns { Some(self.learning.lock().await) } else { None };
             let mut miner = locked(methods)[method].clone();
             let orders = miner.orders(&challenge).map_err(bad_question)?;
+            let budget = order_budget(paid, orders.len());
             let bought =
-                join_all(orders.iter().map(|order| buyer.supply(self.key.account(), order, time))).await;
+                join_all(orders.iter().map(|order| buyer.supply(self.key.account(), order, budget, time)))
+                    .await;
             // The thread keeps the permit even if the sender leaves.
             let work = move || (miner.answer(&challenge, &bought), miner, permit);
             let (answer, miner, _) = tokio::task::spawn_blocking(work).await.map_err(broken)?;

@@ -2,20 +2,22 @@
 
 use super::super::{
     BuyerArgs, Market,
+    customer::Customer,
     miner::{Endpoint, Server, Source},
-    protocol::{self, CONNECTION_TIME, HttpRequest, PAYMENT},
+    protocol::{self, CONNECTION_TIME, HttpRequest, PAYMENT, Question},
 };
 use super::*;
 use axum::{Json, http::StatusCode, response::IntoResponse};
+use futures::future::join_all;
 use serde_json::{Value, json};
-use std::{future::pending, time::Duration};
+use std::{cell::Cell, future::pending, time::Duration};
 use taonet_chain::roles::{
     axon_info,
     payments::{DEFAULT_MAX_PRICE, DEFAULT_PRICE},
 };
 use taonet_subnets::neurons::{
     registry::{Json as AnyJson, TaskRegistry},
-    task::{Miner, Order, Validator, Verdict},
+    task::{Miner, Order, Task, Validator, Verdict},
 };
 
 async fn listener() -> (TcpListener, SocketAddr) {
@@ -82,6 +84,14 @@ async fn a_cheating_miner_gets_at_most_one_price_and_the_next_miner_answers() {
             let total = DEFAULT_PRICE.saturating_mul(count);
             assert_eq!(seen, [(None, None), (Some(DEFAULT_PRICE), None), (Some(total), Some(json!(42)))]);
         }
+        // Free requests of strangers do not make the miner refuse others.
+        let miner = Neuron { axon: Some(honest.1), ..Neuron::default() };
+        let blank = json!({ "task": AnyJson::NAME, "netuid": NETUID }).to_string();
+        for offer in
+            join_all((0..64).map(|_| protocol::post(&miner, Vec::new(), &blank, CONNECTION_TIME))).await
+        {
+            assert_eq!(offer.expect("a response").status(), StatusCode::PAYMENT_REQUIRED);
+        }
         let channel = Channel { payer: key("//Eve").account(), payee: key("//m3").account(), netuid: NETUID };
         let mut blocks = HeadFollower::new(&chain);
         while chain.channel(channel).await.expect("a channel").collected != DEFAULT_PRICE.saturating_mul(2) {
@@ -95,6 +105,56 @@ async fn a_cheating_miner_gets_at_most_one_price_and_the_next_miner_answers() {
         () = buying => (),
     }
     node.stop().await.expect("stopped");
+}
+
+/// A miner that buys two answers for each question.
+#[derive(Clone)]
+struct Reseller;
+
+impl Miner<AnyJson> for Reseller {
+    fn orders(&self, challenge: &String) -> Vec<Order> {
+        vec![Order::new::<AnyJson>("1", challenge); 2]
+    }
+
+    fn forward(&mut self, challenge: &String) -> String {
+        challenge.clone()
+    }
+}
+
+#[tokio::test]
+async fn a_miner_spends_no_more_for_a_customer_than_the_customer_paid() {
+    let (reseller, suppliers) = (listener().await, listener().await);
+    let at = |uid: u8, address| Neuron {
+        axon: Some(address),
+        incentive: 1,
+        ..neuron(uid.into(), &key(uid), false)
+    };
+    let (world, _calls) = World::new(vec![at(0, reseller.1), at(1, suppliers.1), at(2, suppliers.1)]);
+    let (task, policy) = (TaskRegistry::<AnyJson>::new(Echo).method("buy", Reseller), MinerPolicy::by("buy"));
+    let source = Source::methods(&task.into(), &policy).expect("a method");
+    let (server, chain) = (Server::new(key(0), NETUID, reseller.1, policy, source), world.seen_by(&key(0)));
+    // The suppliers take vouchers and never answer.
+    let (price, spent) = (Cell::new(0), Cell::new(0));
+    let supply = async |request: HttpRequest| {
+        spent.set(spent.get() + if request.headers().contains_key(PAYMENT) { price.get() } else { 0 });
+        Json(json!({ "accepts": [{ "amount": price.get().to_string() }] })).into_response()
+    };
+    let buying = async {
+        let (paid, question) =
+            (DEFAULT_PRICE.units(), Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME));
+        for (asked, expected) in [(DEFAULT_MAX_PRICE.units(), 0), (paid / 2, paid)] {
+            price.set(asked);
+            let purchase = Customer::of_neuron(&chain, &key(1))
+                .buy_from(&at(0, reseller.1), &question, DEFAULT_PRICE)
+                .await;
+            assert_eq!((purchase.error, spent.take()), (None, expected));
+        }
+    };
+    tokio::select! {
+        () = protocol::serve(&suppliers.0, CONNECTION_TIME, supply) => panic!("it serves forever"),
+        () = miner::serve(&chain, reseller.0, &server) => panic!("it serves forever"),
+        () = buying => (),
+    }
 }
 
 #[tokio::test]

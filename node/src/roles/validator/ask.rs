@@ -1,6 +1,7 @@
 //! Sends questions to miners over HTTP, to all of them at once.
 //!
 //! In a paid round the validator asks as a customer. It asks a miner that does not sell to it as in any other round.
+//! It pays no miner without incentive, which could otherwise live on these payments without answering.
 
 use super::super::{
     chain::{Chain, Neuron},
@@ -15,7 +16,7 @@ use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr},
     time::Duration,
 };
-use taonet_chain::Keypair;
+use taonet_chain::{Keypair, roles::payments::DEFAULT_MAX_PRICE};
 
 /// Questions in progress: one for each neuron of a subnet of the default size.
 const MAX_IN_PROGRESS: usize = 256;
@@ -52,8 +53,10 @@ impl Query {
             if !may_connect(miner, self.is_dev) {
                 return Err("its address is not public".to_owned());
             }
-            if let Some(customer) = &customer {
-                let purchase = customer.buy_from(miner, &question).await;
+            if let Some(customer) = &customer
+                && miner.incentive > 0
+            {
+                let purchase = customer.buy_from(miner, &question, DEFAULT_MAX_PRICE).await;
                 let error = purchase.error.unwrap_or_default();
                 if purchase.voucher.is_some() {
                     return Ok(Reply { method: purchase.method, answer: purchase.answer.ok_or(error)? });

@@ -10,11 +10,14 @@ use taonet_chain::{
     call::Voucher,
     ledger::channels::Channel,
     roles::{
-        Subnet,
-        payments::{ChannelView, DEFAULT_MAX_PRICE, SPARE_MINERS, customer_key},
+        Neuron, Subnet,
+        payments::{ChannelView, DEFAULT_MAX_PRICE, SPARE_MINERS, customer_key, order_budget},
     },
 };
-use taonet_subnets::neurons::{Uid, registry::AnyMiner, task::Order};
+use taonet_subnets::{
+    amount::Tao,
+    neurons::{Uid, registry::AnyMiner, task::Order},
+};
 
 /// All miners after one block.
 pub(super) struct Market<'a> {
@@ -41,9 +44,9 @@ impl Market<'_> {
     /// The answer of a miner to a validator, if it comes in time.
     pub(super) fn ask(&mut self, round: &Round<'_>, uid: Uid) -> Option<String> {
         let Round { netuid, subnet, validator, challenge, .. } = *round;
-        let hotkey = subnet.neurons.get(usize::from(uid))?.hotkey;
+        let Neuron { hotkey, incentive, .. } = *subnet.neurons.get(usize::from(uid))?;
         let payment = round.payer.as_ref().and_then(|payer| self.pay(payer, netuid, hotkey, challenge));
-        if let Some(payment) = payment.filter(|_| round.is_paid) {
+        if let Some(payment) = payment.filter(|_| round.is_paid && incentive > 0) {
             return self.sell(payment, challenge);
         }
         let (miner, timeout_ms) = self.miner(netuid, hotkey)?;
@@ -55,7 +58,7 @@ impl Market<'_> {
         }
         let (name, mut method) = miner.methods.remove_entry(miner.policy.method_at(subnet.height))?;
         let key = miner.key.clone();
-        let answer = self.answer(&key, &mut *method, challenge);
+        let answer = self.answer(&key, &mut *method, challenge, None);
         self.miner(netuid, hotkey)?.0.methods.insert(name, method);
         answer
     }
@@ -67,20 +70,28 @@ impl Market<'_> {
         (!miner.policy.is_offline(self.view.height)).then_some((miner, neurons.timeout_ms))
     }
 
-    fn answer(&mut self, hotkey: &Keypair, method: &mut dyn AnyMiner, challenge: &str) -> Option<String> {
+    fn answer(
+        &mut self,
+        hotkey: &Keypair,
+        method: &mut dyn AnyMiner,
+        challenge: &str,
+        paid: Option<Tao>,
+    ) -> Option<String> {
         let orders = method.orders(challenge).ok()?;
         self.buying.push(hotkey.account());
-        let bought: Vec<_> = orders.iter().map(|order| self.buy(hotkey, order)).collect();
+        let bought: Vec<_> =
+            orders.iter().map(|order| self.buy(hotkey, order, order_budget(paid, orders.len()))).collect();
         self.buying.pop();
         method.answer(challenge, &bought).ok()
     }
 
     /// Buys one answer for a miner.
-    fn buy(&mut self, buyer: &Keypair, order: &Order) -> Option<String> {
+    fn buy(&mut self, buyer: &Keypair, order: &Order, mut budget: Tao) -> Option<String> {
         let netuid = self.subnets.iter().find(|neurons| neurons.name == order.subnet)?.netuid;
         let (subnet, payer) = (Subnet::read(self.view.state, self.view.height, netuid)?, customer_key(buyer));
         subnet.sellers(Some(buyer.account())).iter().take(1 + SPARE_MINERS).find_map(|seller| {
             let payment = self.pay(&payer, netuid, seller.hotkey, &order.challenge)?;
+            budget = budget.checked_sub(payment.2)?;
             self.sell(payment, &order.challenge)
         })
     }
@@ -94,20 +105,21 @@ impl Market<'_> {
             return None;
         }
         let voucher = view.pay(payer, last.as_ref(), price, challenge.as_bytes());
-        let Some(amount) = view.deposit_for(voucher.total) else { return Some((view, voucher)) };
+        let Some(amount) = view.deposit_for(voucher.total) else { return Some((view, voucher, price)) };
         let call = Call::Transfer { to: channel.account(), amount };
         self.requests.push(Request { actor: Actor::Customer, key: payer.clone(), call });
         None
     }
 
     /// The answer of a miner to a customer, from a copy of its method.
-    fn sell(&mut self, (view, voucher): Payment, challenge: &str) -> Option<String> {
+    fn sell(&mut self, (view, voucher, price): Payment, challenge: &str) -> Option<String> {
         let (miner, timeout_ms) = self.miner(view.channel.netuid, view.channel.payee)?;
         miner.seller.accept(&view, voucher, challenge.as_bytes()).ok()?;
         let mut method = miner.methods.get(miner.policy.customers_at(view.height))?.clone();
         let (key, is_in_time) = (miner.key.clone(), miner.policy.slow_ms <= timeout_ms);
-        self.answer(&key, &mut *method, challenge).filter(|_| is_in_time)
+        self.answer(&key, &mut *method, challenge, Some(price)).filter(|_| is_in_time)
     }
 }
 
-type Payment = (ChannelView, Voucher);
+/// A voucher with its channel, and the price that it pays.
+type Payment = (ChannelView, Voucher, Tao);
