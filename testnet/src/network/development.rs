@@ -86,5 +86,8 @@ pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<G
         }
         genesis.subnets.push(subnet);
     }
+    // One subnet alone has fewer validators than the preset has on root.
+    let neurons = || genesis.subnets.iter().flat_map(|subnet| &subnet.neurons);
+    genesis.root.stakes.retain(|stake| neurons().any(|neuron| neuron.hotkey == stake.hotkey));
     Ok(genesis)
 }
