@@ -70,4 +70,4 @@ def start(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def localnet(start):
-    return start("--preset", "localnet", "--blocks", "instant")
+    return start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
