@@ -150,6 +150,11 @@ def test_sudo_reports_the_outcome_of_its_call_in_an_event(here):
         assert receipt.is_success == ("'sudo_result': {'Err'" in str(receipt.triggered_events)) == governs
 
 
+def test_with_slow_blocks_a_new_subnet_can_be_started_at_once(start):
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "12s")
+    assert bt.Subtensor(network.url).query_subtensor("StartCallDelay").value == 0
+
+
 def test_blocks_by_hand_and_a_revert(start, localnet, tmp_path):
     network = start("--bare", "--nodes", "1", "--blocks", "manual")
     subtensor, wallet = bt.Subtensor(network.url), make_wallet(tmp_path, "Alice")

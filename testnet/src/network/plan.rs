@@ -282,6 +282,10 @@ fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> io::Result<
     if preset == Preset::Dev && !options.held {
         sdk::add_to(&mut genesis, neurons).map_err(|error| invalid(error.to_string()))?;
     }
+    // The delay of a localnet is for fast blocks. With slow ones, tools start a subnet in the next block.
+    if preset == Preset::Localnet && options.slot_ms > Some(genesis.timing.slot_ms) {
+        genesis.params.remove("start_call_delay");
+    }
     genesis.timing.slot_ms = options.slot_ms.unwrap_or(genesis.timing.slot_ms);
     genesis.new_subnet.extend(options.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
     Ok(genesis)
