@@ -13,6 +13,8 @@
 //!    signer is a neuron.
 //! 7. A node that never proposes does not notice that a transaction became invalid, or that no proposer has it. So a
 //!    nearly full pool checks some accounts again after each block ([`Mempool::recheck`]).
+//! 8. Neurons cannot tip for their free calls, such as weights. So each neuron can have one small free call in a full
+//!    pool, whatever others tip. If two blocks have left it out, it goes before all tips, the longest waiting first.
 
 mod queue;
 
@@ -43,6 +45,9 @@ pub const MAX_PER_ACCOUNT: usize = 64;
 
 /// The maximum number of accounts that a nearly full mempool checks again after a block: more than can fill it.
 const MAX_RECHECKED: usize = 320;
+
+/// The highest cost of a free call that tips cannot keep out: enough for the weights of a full subnet.
+const MAX_PROTECTED_COST: u64 = 1_000;
 
 /// Why the mempool rejects a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -177,13 +182,18 @@ impl Mempool {
         if transaction.size() > MAX_TRANSACTION_BYTES {
             return Err(MempoolError::Invalid(InvalidTransaction::TooLarge));
         }
-        let entry = Entry::new(transaction);
+        let mut entry = Entry::new(transaction);
         if self.known.contains(&entry.id) {
             return Err(MempoolError::Known);
         }
         check_body(state, height, &entry.transaction).map_err(MempoolError::Invalid)?;
         self.check_gap(state, &entry)?;
         self.check_account(state, &entry)?;
+        let body = &entry.transaction.body;
+        let is_protected = body.call.is_free()
+            && body.cost() <= MAX_PROTECTED_COST
+            && !neurons::registrations(state, &body.signer).is_empty();
+        entry.protected_since = is_protected.then_some(height);
         self.check_room(state, &entry)?;
         if !entry.transaction.verify() {
             return Err(MempoolError::Invalid(InvalidTransaction::BadSignature));
@@ -208,14 +218,17 @@ impl Mempool {
 
     /// The transactions for the block at `height`, best first.
     pub fn offer<'a>(&'a self, state: &'a dyn StateRead, height: u64) -> Selection<'a> {
-        let next = |account| self.next(account, accounts::nonce(state, account), 0);
+        let next = |account| self.next(account, accounts::nonce(state, account), 0, height);
         let next = self.accounts.keys().filter_map(next).collect();
         Selection { pool: self, state, height, next, last: None, stale: Vec::new() }
     }
 
-    fn next(&self, account: &AccountId, nonce: u64, position: u64) -> Option<Next> {
-        let tip_per_kib = self.get(account, nonce)?.tip_per_kib;
-        Some(Next { tip_per_kib, position: Reverse(position), account: *account, nonce })
+    fn next(&self, account: &AccountId, nonce: u64, position: u64, height: u64) -> Option<Next> {
+        let queue = self.accounts.get(account)?;
+        let Entry { tip_per_kib, protected_since, .. } = *queue.entries.get(&nonce)?;
+        let since = protected_since.filter(|_| position == 0).unwrap_or(height).max(queue.settled);
+        let overdue = height.saturating_sub(since).saturating_sub(1);
+        Some(Next { overdue, tip_per_kib, position: Reverse(position), account: *account, nonce })
     }
 
     /// Removes the transactions of [`Selection::into_stale`].
@@ -233,7 +246,10 @@ impl Mempool {
             while let Some(used) = first(self).filter(|first| *first <= nonce) {
                 self.remove(&account, used);
             }
-            self.change(account, |queue| queue.next = queue.next.max(nonce.saturating_add(1)));
+            self.change(account, |queue| {
+                queue.next = queue.next.max(nonce.saturating_add(1));
+                queue.settled = height;
+            });
         }
         if self.first_expiry < height {
             let waiting = self.transactions().map(|transaction| &transaction.body);
@@ -374,7 +390,9 @@ impl Waiting for Selection<'_> {
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
         if let Some(Next { account, nonce, position, .. }) = self.last.take().filter(|_| was_taken) {
             let following = nonce.checked_add(1);
-            self.next.extend(following.and_then(|next| self.pool.next(&account, next, position.0 + 1)));
+            self.next.extend(
+                following.and_then(|next| self.pool.next(&account, next, position.0 + 1, self.height)),
+            );
         }
         while let Some(next) = self.next.pop() {
             let Some(entry) = self.pool.get(&next.account, next.nonce) else { continue };

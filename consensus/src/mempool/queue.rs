@@ -13,6 +13,8 @@ pub(super) struct Entry {
     /// Tip in RAO per 1,024 bytes; 0 for free calls. Validators have no TAO for tips, so tips must not delay their
     /// calls.
     pub(super) tip_per_kib: u64,
+    /// For a small free call of a neuron: the height at which it arrived.
+    pub(super) protected_since: Option<u64>,
 }
 
 impl Entry {
@@ -20,7 +22,7 @@ impl Entry {
         let (id, size) = (transaction.id(), transaction.size() + transaction.body.call.extra_memory());
         let tip = if transaction.body.call.is_free() { 0 } else { transaction.body.tip.units() };
         let tip_per_kib = tip.saturating_mul(1_024).checked_div(size as u64).unwrap_or(0);
-        Entry { transaction, id, size, tip_per_kib }
+        Entry { transaction, id, size, tip_per_kib, protected_since: None }
     }
 
     pub(super) fn account(&self) -> AccountId {
@@ -43,6 +45,8 @@ impl Entry {
 pub(super) struct Rank {
     /// Whether no nonce is missing. Transactions after a gap cannot enter a block, so their tips cost nothing.
     is_gapless: bool,
+    /// Whether its only transaction is a small free call of a neuron.
+    is_protected: bool,
     /// The lowest of their tips. A high tip on a later transaction does not count, because the earlier ones must enter
     /// a block first.
     tip_per_kib: u64,
@@ -61,13 +65,14 @@ impl Rank {
         // Used nonces do not wait, so counting is enough to find a gap.
         let is_gapless =
             last_nonce.checked_sub(next).is_some_and(|gap| gap.saturating_add(1) == count as u64);
-        Some(Rank { is_gapless, tip_per_kib, count: Reverse(count), account, last_nonce })
+        let is_protected = count == 1 && last.protected_since.is_some();
+        Some(Rank { is_gapless, is_protected, tip_per_kib, count: Reverse(count), account, last_nonce })
     }
 
     /// Whether this account loses its last transaction to a new one whose account would get the rank `other`. Among
     /// equal tips it does so only if it still has at least as many transactions afterwards.
     pub(super) fn gives_way_to(&self, other: &Rank) -> bool {
-        let value = |rank: &Rank| (rank.is_gapless, rank.tip_per_kib, rank.count);
+        let value = |rank: &Rank| (rank.is_gapless, rank.is_protected, rank.tip_per_kib, rank.count);
         self.account != other.account && value(self) < value(other)
     }
 }
@@ -75,6 +80,8 @@ impl Rank {
 /// A transaction that a block could take next; the greatest is the best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Next {
+    /// For a small free call of a neuron: how many blocks it has waited too long. Otherwise 0.
+    pub(super) overdue: u64,
     pub(super) tip_per_kib: u64,
     /// How many transactions of its account come before it.
     pub(super) position: Reverse<u64>,
@@ -91,6 +98,8 @@ pub(super) struct Queue {
     pub(super) next: u64,
     /// The height at which its first transaction was last checked again; 0 for never.
     pub(super) checked: u64,
+    /// The height after the last block with a transaction of the account; 0 if unknown.
+    pub(super) settled: u64,
 }
 
 impl Queue {

@@ -536,3 +536,35 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn neither_tips_nor_other_free_calls_keep_out_the_weights_of_a_validator() {
+    let (genesis, state) = ledger();
+    let weights = |uri, nonce| {
+        let key = Keypair::from_uri(uri).expect("a URI");
+        let call = Call::SetWeights { netuid: 1, uids: vec![3], values: vec![1], version_key: 0 };
+        Transaction::sign(&key, Body { signer: key.account(), call, ..transfer(&genesis, 0, nonce, 0).body })
+    };
+    for (honest, rival) in [("//val-a", "//val-b"), ("//val-b", "//val-a")] {
+        let (mut pool, mut chain) = (Mempool::default(), MemoryChain::new(&genesis).expect("a preset"));
+        let flood = (0..8).flat_map(|nonce| [weights(rival, nonce), transfer(&genesis, 0, nonce, 900)]);
+        for transaction in flood.chain([weights(honest, 0)]) {
+            pool.insert(&state, 1, transaction).expect("it is good");
+        }
+        // Each block has room for one transaction.
+        for height in 1..=4 {
+            let best = offered(&mut pool, &chain.state, height).remove(0);
+            pool.settle([&best], height + 1);
+            chain.produce(vec![best]);
+        }
+        assert_eq!(accounts::nonce(&chain.state, &weights(honest, 0).body.signer), 1);
+    }
+    let mut full = bounded(2, MAX_BYTES);
+    for account in 0..2 {
+        full.insert(&state, 1, transfer(&genesis, account, 0, 900)).expect("it is good");
+    }
+    let first = full.insert(&state, 1, weights("//val-a", 0)).expect("a neuron has one place");
+    assert_eq!(full.insert(&state, 1, weights("//val-a", 1)), Err(MempoolError::Full));
+    full.insert(&state, 1, transfer(&genesis, 2, 0, 9_000)).expect("a higher tip");
+    assert!(full.contains(&first));
+}

@@ -8,6 +8,7 @@
 //!    request that it refuses costs nothing.
 //! 3. Customers have their own workers, and a copy of the method answers them. So they take no worker from
 //!    validators, and cannot change what the miner has learned.
+//! 4. Customers share a model server and suppliers with validators, so only one customer at a time uses them.
 
 use super::super::{
     chain::{Chain, Neuron, Subnet},
@@ -101,6 +102,8 @@ pub(crate) struct Server {
     reads: Semaphore,
     /// Locked while a method answers a validator, because each answer may change its state.
     learning: tokio::sync::Mutex<()>,
+    /// Locked while a customer uses the model server or the suppliers.
+    sharing: tokio::sync::Mutex<()>,
 }
 
 /// The server's data about validators.
@@ -139,6 +142,7 @@ impl Server {
             customers: Arc::new(Semaphore::new(MAX_CUSTOMERS)),
             reads: Semaphore::new(MAX_READS),
             learning: tokio::sync::Mutex::default(),
+            sharing: tokio::sync::Mutex::default(),
         }
     }
 
@@ -235,11 +239,13 @@ impl Server {
             view = self.read_channel(buyer.chain, payer).await?;
         }
         let challenge = question.challenge.to_string();
-        let checked = match &self.source {
-            Source::Methods(_, methods) => locked(methods)[method].orders(&challenge).map(drop),
-            Source::Endpoint(_) => Beliefs::read_challenge(&challenge).map(drop),
+        let is_shared = match &self.source {
+            Source::Methods(_, methods) => {
+                locked(methods)[method].orders(&challenge).map(|all| !all.is_empty())
+            }
+            Source::Endpoint(_) => Beliefs::read_challenge(&challenge).map(|_| true),
         };
-        checked.map_err(bad_question)?;
+        let is_shared = is_shared.map_err(bad_question)?;
         let permit = acquire(&self.customers)?;
         let (price, _) = locked(&self.seller).offer(&view);
         let accepted = locked(&self.seller).accept(&view, voucher, request.body());
@@ -247,6 +253,7 @@ impl Server {
             return Ok(offer(&view, why));
         }
         let _protected = protect(request);
+        let _one_by_one = if is_shared { Some(self.sharing.lock().await) } else { None };
         let body = json!(self.answer(buyer, method, question, permit, Some(price)).await?).to_string();
         let receipt = encode_header(&Receipt::sign(&self.key, &voucher, body.as_bytes()));
         Ok(([(CONTENT_TYPE.as_str(), "application/json"), (RECEIPT, &receipt)], body).into_response())

@@ -5,12 +5,17 @@ use super::super::{
     customer::Customer,
     miner::{Endpoint, Server, Source},
     protocol::{self, CONNECTION_TIME, HttpRequest, PAYMENT, Question},
+    validator::Query,
 };
 use super::*;
 use axum::{Json, http::StatusCode, response::IntoResponse};
 use futures::future::join_all;
 use serde_json::{Value, json};
-use std::{cell::Cell, future::pending, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    future::pending,
+    time::Duration,
+};
 use taonet_chain::roles::{
     axon_info,
     payments::{DEFAULT_MAX_PRICE, DEFAULT_PRICE},
@@ -184,4 +189,52 @@ async fn a_slow_failing_or_babbling_model_loses_only_those_questions() {
             assert_eq!(answer.as_deref(), Ok(r#"[{},{},{},{},{"yes":65535}]"#));
         }
     }
+}
+
+#[tokio::test]
+async fn a_miner_that_is_busy_with_customers_keeps_its_score_in_a_paid_round() {
+    let (listener, address) = listener().await;
+    let busy = async |request: HttpRequest| match request.headers() {
+        headers if headers.contains_key(PAYMENT) => StatusCode::SERVICE_UNAVAILABLE.into_response(),
+        headers if headers.contains_key(crate::btauth::header::HOTKEY) => {
+            Json(json!({ "answer": 42 })).into_response()
+        }
+        _ => Json(json!({ "accepts": [{ "amount": "1000" }] })).into_response(),
+    };
+    let miners = vec![Neuron { axon: Some(address), incentive: 1, ..Neuron::default() }];
+    let chain = World::new(Vec::new()).0.seen_by(&key(0));
+    let mut query = Query::new(key(0), NETUID, CONNECTION_TIME);
+    query.is_dev = true;
+    let question = Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME);
+    tokio::select! {
+        () = protocol::serve(&listener, CONNECTION_TIME, busy) => panic!("it serves forever"),
+        mut all = query.send_all(question, miners, Some(Customer::of_neuron(&chain, &key(0)))) => {
+            assert_eq!(all.remove(0).result.map(|reply| reply.answer), Ok(json!(42)));
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_model_works_for_one_customer_at_a_time() {
+    let (model, axon, prompts) = (listener().await, listener().await, RefCell::new(Vec::new()));
+    let note = async |request: HttpRequest| {
+        prompts.borrow_mut().push(request.into_body());
+        StatusCode::OK.into_response()
+    };
+    let base = format!("http://{}/v1", model.1);
+    let source = Source::Endpoint(Endpoint { base, model: "any".to_owned(), api_key: None, subnet: None });
+    let server = Server::new(key(0), NETUID, axon.1, MinerPolicy::by("any"), source);
+    let miner = Neuron { axon: Some(axon.1), ..neuron(0, &key(0), false) };
+    let chain = World::new(Vec::new()).0.seen_by(&key(0));
+    let buy = async |customer: u8| {
+        let challenge = json!(vec![json!({ "input": customer.to_string(), "options": [] }); 16]).to_string();
+        let question = Question::new("beliefs", NETUID, &challenge, CONNECTION_TIME);
+        Customer::of_neuron(&chain, &key(customer)).buy_from(&miner, &question, DEFAULT_PRICE).await.error
+    };
+    tokio::select! {
+        () = protocol::serve(&model.0, CONNECTION_TIME, note) => panic!("it serves forever"),
+        () = miner::serve(&chain, axon.0, &server) => panic!("it serves forever"),
+        errors = join_all([1, 2, 3].map(buy)) => assert_eq!(errors, [None, None, None]),
+    }
+    assert_eq!(prompts.take().chunk_by(PartialEq::eq).count(), 3);
 }

@@ -1,6 +1,8 @@
 //! Sends questions to miners over HTTP, to all of them at once.
 //!
-//! In a paid round the validator asks as a customer. It asks a miner that does not sell to it as in any other round.
+//! In a paid round the validator asks as a customer. If it gets no answer, it asks again as in any other round,
+//! because other customers can keep a miner busy.
+//!
 //! It pays no miner without incentive, which could otherwise live on these payments without answering.
 
 use super::super::{
@@ -22,9 +24,9 @@ use taonet_chain::{Keypair, roles::payments::DEFAULT_MAX_PRICE};
 const MAX_IN_PROGRESS: usize = 256;
 
 /// The reply of one miner, or the reason why there is none.
-pub(super) struct Response {
+pub(in crate::roles) struct Response {
     pub(super) uid: u16,
-    pub(super) result: Result<Reply, String>,
+    pub(in crate::roles) result: Result<Reply, String>,
 }
 
 /// Sends questions, signed with the key of a validator.
@@ -33,7 +35,7 @@ pub(crate) struct Query {
     pub(super) key: Keypair,
     pub(super) netuid: u16,
     pub(super) timeout: Duration,
-    pub(super) is_dev: bool,
+    pub(in crate::roles) is_dev: bool,
 }
 
 impl Query {
@@ -42,7 +44,7 @@ impl Query {
     }
 
     /// Sends one question to all miners, and returns one response for each of them, in the same order.
-    pub(super) async fn send_all<C: Chain>(
+    pub(in crate::roles) async fn send_all<C: Chain>(
         self,
         question: Question,
         miners: Vec<Neuron>,
@@ -57,11 +59,10 @@ impl Query {
                 && miner.incentive > 0
             {
                 let purchase = customer.buy_from(miner, &question, DEFAULT_MAX_PRICE).await;
-                let error = purchase.error.unwrap_or_default();
-                if purchase.voucher.is_some() {
-                    return Ok(Reply { method: purchase.method, answer: purchase.answer.ok_or(error)? });
+                if let Some(answer) = purchase.answer {
+                    return Ok(Reply { method: purchase.method, answer });
                 }
-                tracing::info!("cannot buy from UID {}: {error}", miner.uid);
+                tracing::info!("cannot buy from UID {}: {}", miner.uid, purchase.error.unwrap_or_default());
             }
             let request = Request { method: "POST", target: FORWARD, body: body.as_bytes() };
             let headers = request.sign(&self.key, Some(miner.hotkey), now_ns());
