@@ -12,7 +12,10 @@ use super::{
 };
 use taonet_chain::{
     Genesis, Keypair,
-    genesis::{DEV_MINERS, DEV_VALIDATORS, GenesisAccount, GenesisNeuron, GenesisStake, GenesisSubnet},
+    genesis::{
+        DEV_MINERS, DEV_VALIDATORS, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake,
+        GenesisSubnet,
+    },
     roles::payments::customer_key,
 };
 use taonet_subnets::{
@@ -65,6 +68,9 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
 pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<Genesis, String> {
     let (tour, neurons) = (genesis.subnets.remove(0), neurons(subnets)?);
     let key = |uri: &str| Keypair::from_uri(uri).map_err(|error| error.to_string());
+    if subnets.iter().all(|name| name != TOUR) {
+        genesis.root.stakes.retain(|stake| tour.neurons.iter().all(|neuron| neuron.hotkey != stake.hotkey));
+    }
     for (netuid, name) in (1..).zip(subnets) {
         let mut subnet = GenesisSubnet { netuid, name: name.clone(), ..tour.clone() };
         if name != TOUR {
@@ -74,11 +80,9 @@ pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<G
                 let (hotkey, permit) = (key.account(), neuron.role == VALIDATOR);
                 subnet.neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
                 if permit {
-                    subnet.stakes.push(GenesisStake {
-                        hotkey,
-                        coldkey,
-                        alpha: Alpha::whole(DEV_VALIDATORS[uid].2),
-                    });
+                    let (.., alpha, tao) = DEV_VALIDATORS[uid];
+                    subnet.stakes.push(GenesisStake { hotkey, coldkey, alpha: Alpha::whole(alpha) });
+                    genesis.root.stakes.push(GenesisRootStake { hotkey, coldkey, tao: Tao::whole(tao) });
                 }
                 let account = customer_key(&key).account();
                 genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(1_000) });
@@ -86,8 +90,23 @@ pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<G
         }
         genesis.subnets.push(subnet);
     }
-    // One subnet alone has fewer validators than the preset has on root.
-    let neurons = || genesis.subnets.iter().flat_map(|subnet| &subnet.neurons);
-    genesis.root.stakes.retain(|stake| neurons().any(|neuron| neuron.hotkey == stake.hotkey));
     Ok(genesis)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_chain::{ConsensusMode, DevOptions};
+
+    #[test]
+    fn every_validator_and_every_elected_authority_has_root_stake() {
+        for (names, validators) in [("see", 2), ("tour", 3), ("text,hear,see,health,see-hear,tour", 13)] {
+            let genesis =
+                Genesis::dev(DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() });
+            let subnets: Vec<String> = names.split(',').map(str::to_owned).collect();
+            let genesis = with_subnets(genesis, &subnets).expect("built-in subnets");
+            assert_eq!(genesis.root.stakes.len(), validators + genesis.authorities.len(), "{names}");
+            genesis.build().expect(names);
+        }
+    }
 }
