@@ -52,7 +52,7 @@ impl Standing {
     /// The average score.
     pub fn score(&self) -> Score {
         // Few paid rounds can be bad luck, so the limit has a margin that shrinks with their number.
-        let margin = self.average.checked_div(2 * self.paid_rounds.min(MEMORY)).unwrap_or(self.average);
+        let margin = self.average / self.paid_rounds.clamp(1, MEMORY);
         Score(u16::try_from(self.average.min(self.paid_average + margin) >> 16).unwrap_or(u16::MAX))
     }
 

@@ -509,7 +509,7 @@ fn incentive_follows_skill_on_every_built_in_subnet() {
         net.run_epochs(4).expect("epochs");
         let neurons = net.metagraph(subnet).expect("a subnet");
         let [baseline, good, best] = methods.map(|method| neurons[method].incentive);
-        assert!(baseline == 0.0 && good.min(best) > 0.05 && (best > good || subnet == "health"), "{neurons}");
+        assert!(baseline == 0.0 && good.min(best) > 0.15 && (best > good || subnet == "health"), "{neurons}");
         let is_paid = |miner| {
             let hotkey = net.account(&format!("{miner}.hot")).expect("a miner");
             !taonet_chain::ledger::channels::revenue(net.state(), &hotkey, 1).is_zero()
