@@ -18,7 +18,7 @@ use taonet_node::{
 };
 use taonet_simulator::explain::Names;
 use taonet_subnets::neurons::{
-    beliefs::{Belief, Example, Question, WHOLE, subnets::BuiltIn},
+    beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},
     task::{Order, Task},
     tour::{Challenge, Point, Tour},
 };
@@ -144,6 +144,10 @@ impl Ask {
             let (output, subnets) = (Output::from(global), market.subnets(&self.subnets).await?);
             let start = client.status().await?.height;
             let mut report = self.buy(&market, &subnets).await?;
+            let has_no_gap = self.input.as_ref().is_some_and(|input| !input.contains(GAP));
+            if has_no_gap && subnets[0].1 == "text" && report.beliefs == [Belief::default()] {
+                output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
+            }
             if self.wait {
                 output.note("waiting until the miners collect, which they do before each epoch");
             }

@@ -204,9 +204,9 @@ impl Up {
             }
         }
         if let Some(Pace::OnRequest(production)) = self.blocks {
-            let conductor = TimeControl::of(&network.record).await?;
-            let height = conductor.hold().await?;
-            conductor.produce(production, 0).await?;
+            let control = TimeControl::of(&network.record).await?;
+            let height = control.hold().await?;
+            control.produce(production, 0).await?;
             let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
             screen.done("blocks", format!("paused at {height}; make the next one with: {next}"));
         }

@@ -100,15 +100,15 @@ impl Watch<'_> {
 
     /// Follows the blocks of one node until its stream ends or another node is ahead.
     async fn follow(&mut self, index: usize, client: &Client) {
-        let patience = Duration::from_millis((SLOTS_WITHOUT_BLOCK * self.record.slot_ms).max(1_000));
+        let limit = Duration::from_millis((SLOTS_WITHOUT_BLOCK * self.record.slot_ms).max(1_000));
         let is_paused = NodeState::of(self.record.nodes[index].process) == NodeState::Paused;
         let blocks = if is_paused { None } else { client.blocks(None).await.ok() };
         let Some(mut blocks) = blocks else {
             self.no_block().await;
-            return sleep(patience).await;
+            return sleep(limit).await;
         };
         loop {
-            match timeout(patience, blocks.message()).await {
+            match timeout(limit, blocks.message()).await {
                 Ok(Ok(Some(block))) => self.block(client, &block).await,
                 Ok(_) => return,
                 Err(_) => {

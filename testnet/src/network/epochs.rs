@@ -129,8 +129,8 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), NetworkError> {
         }
         let idle = record.neurons.iter().find(|neuron| !works(neuron, &metagraphs[&neuron.netuid]));
         let Some(idle) = idle else { return Ok(()) };
-        let patience = patience(idle, &metagraphs[&idle.netuid], record.slot_ms);
-        match timeout_at(started + patience, blocks.message()).await {
+        let limit = time_limit(idle, &metagraphs[&idle.netuid], record.slot_ms);
+        match timeout_at(started + limit, blocks.message()).await {
             Ok(Ok(Some(_))) => {}
             Ok(_) => {
                 let check = format!("it stopped before {} worked", idle.name);
@@ -138,7 +138,7 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), NetworkError> {
             }
             Err(_) => {
                 let missing = if idle.role == VALIDATOR { "set no weights" } else { "published no axon" };
-                return Err(of_program(idle, format!("it has {missing} after {patience:?}")));
+                return Err(of_program(idle, format!("it has {missing} after {limit:?}")));
             }
         }
     }
@@ -155,7 +155,7 @@ fn works(neuron: &NeuronRecord, metagraph: &Metagraph) -> bool {
 }
 
 /// How long a neuron may take; a validator needs some epochs before it sets weights.
-fn patience(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Duration {
+fn time_limit(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Duration {
     let tempo = metagraph.subnet.as_ref().map_or(0, |subnet| u64::from(subnet.tempo));
     let blocks = if neuron.role == VALIDATOR { EPOCHS_TO_WEIGHTS * tempo } else { BLOCKS_TO_SERVE };
     SERVING_TIMEOUT + Duration::from_millis(blocks * slot_ms)
@@ -268,7 +268,7 @@ async fn follow(
     node: &Node,
     subnet: &Subnet,
     epoch: u64,
-    patience: Duration,
+    limit: Duration,
     screen: &mut Screen,
 ) -> Result<u64, NetworkError> {
     let fault = |fault: ApiError| NetworkError::of(&node.record, format!("request for epochs: {fault}"));
@@ -277,7 +277,7 @@ async fn follow(
     let mut stream = node.client.events(request).await.map_err(fault)?;
     let mut seen = 0;
     while seen < epoch {
-        match timeout(patience, stream.message()).await {
+        match timeout(limit, stream.message()).await {
             Ok(Ok(Some(block))) if !block.events.is_empty() => {
                 seen += block.events.len() as u64;
                 screen.done(
@@ -291,7 +291,7 @@ async fn follow(
             Ok(Ok(Some(_))) => {}
             Ok(_) => return Err(NetworkError::of(&node.record, "it stopped before the epoch ran")),
             Err(_) => {
-                return Err(NetworkError::of(&node.record, format!("no epoch ran in {patience:?}")));
+                return Err(NetworkError::of(&node.record, format!("no epoch ran in {limit:?}")));
             }
         }
     }
