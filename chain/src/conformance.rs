@@ -241,7 +241,7 @@ mod tests {
         let earned = |(neuron, incentive): (neurons::Neuron, u64)| Earnings {
             hotkey: neuron.hotkey,
             incentive: Alpha::new(incentive),
-            // The dividend counts as well: UID 4 is not the last.
+            // The dividend counts as well, so UID 4 does not have the lowest emission.
             dividend: if incentive == 0 { 5 } else { 0 },
         };
         let recorded: Vec<Earnings> =

@@ -5,7 +5,8 @@
 //! Rules:
 //! 1. Every signature covers the network: genesis hash and branch are part of the signed bytes ([`Network`]), so a vote
 //!    of one network is invalid on every other one.
-//! 2. A certificate is precommits of *more than two thirds* of the power of its height's authorities, each once.
+//! 2. A certificate holds precommits from authorities with *more than two thirds* of the power at its height. Each
+//!    authority appears at most once.
 //! 3. Evidence is two signed messages of one authority for the same height, round and kind that differ. Anyone can
 //!    check it later.
 

@@ -9,8 +9,8 @@
 //!    lowest. So higher tips win, and one account with many transactions cannot keep out the first one of another.
 //! 4. An account must have the TAO for all fees and tips of its waiting transactions together.
 //! 5. A transaction replaces the waiting one with the same nonce if its tip is at least a tenth higher.
-//! 6. A free call cannot be checked before its nonce is the next one. So it waits for a missing nonce only if its
-//!    signer is a neuron.
+//! 6. A free call cannot be checked before its nonce is the next one. So the pool accepts a free call after a nonce gap
+//!    only if its signer is a neuron.
 //! 7. A node that never proposes does not notice that a transaction became invalid, or that no proposer has it. So a
 //!    nearly full pool checks some accounts again after each block ([`Mempool::recheck`]).
 //! 8. Neurons cannot tip for their free calls, such as weights. So each neuron can have one small free call in a full
@@ -261,7 +261,7 @@ impl Mempool {
         }
     }
 
-    /// If the pool is nearly full, checks the first transaction of the accounts that were not checked for longest.
+    /// If the pool is nearly full, takes the least recently checked accounts and checks the first transaction of each.
     /// Removes the invalid ones, so that their accounts rank lowest, and returns the others to be broadcast again.
     pub fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
         let mut valid = Vec::new();
@@ -365,8 +365,8 @@ impl Mempool {
 }
 
 /// The transactions for one block, best first. A block takes them until it is full, so that invalid ones take no room.
-/// The transactions of an account end with the first one that the block does not take, because later ones need its
-/// nonce. So an account can waste the time of one attempt, however many of its transactions wait.
+/// If the block refuses a transaction, the selection skips the later ones of that account, because they need its nonce.
+/// So an account can waste the time of one attempt, however many of its transactions wait.
 pub struct Selection<'a> {
     pool: &'a Mempool,
     state: &'a dyn StateRead,

@@ -168,8 +168,8 @@ impl Peers {
         self.all.get_mut(peer)?.postponed.take()
     }
 
-    /// Selects a peer to ask for the blocks from `height` on, unless a response is awaited: the next in order among
-    /// those with the lowest rank. It must be at least `lead` heights ahead.
+    /// Selects a peer to ask for the blocks from `height` on. The peer must be at least `lead` heights ahead, and the
+    /// peers with the lowest rank take turns. Returns `None` while the node waits for a response.
     pub(crate) fn request_blocks(
         &mut self,
         height: u64,

@@ -283,7 +283,7 @@ impl Agreement {
         self.window.get(round).and_then(|round| round.proposals.first()).map(|(proposal, _)| proposal)
     }
 
-    /// The blocks that kept proposals, the lock and the valid value refer to.
+    /// The blocks of the stored proposals, of the lock and of the valid value.
     pub(crate) fn blocks(&self) -> impl Iterator<Item = BlockId> {
         let proposed = self.window.iter().flat_map(|(_, round)| round.proposals.iter());
         let held = self.valid.iter().map(|valid| valid.value).chain(self.locked.map(|(_, value)| value));

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A height starts one slot after the timestamp of its parent, or at once if that time has passed. All nodes derive
 //!    the start from the same block, so local delays do not add up. A late block shifts the schedule permanently. If
-//!    the parent is stamped in the future, the slot counts from its decision at this node, but not from earlier than
-//!    its timestamp minus the allowed drift.
+//!    the parent is stamped in the future, the node counts the slot from the later of two times: when it decided the
+//!    parent, and the parent's timestamp minus the allowed drift.
 //! 2. A proposer stamps its block with the start of the height, or with the current time if it is late by more than a
 //!    tenth of a slot. The tolerance keeps a timer that fires a millisecond late from moving the schedule. So the same
 //!    genesis and transactions give the same timestamps, and the same blocks, in simulations and real networks.
@@ -21,7 +21,7 @@ pub type Time = u64;
 /// The tolerance of rule 2 is a slot divided by this.
 const PUNCTUAL_PART: u64 = 10;
 
-/// The start of the height after a block that is stamped `parent` and was decided at this node at `decided`.
+/// When the next height starts. `parent` is the timestamp of the last block; this node decided it at `decided`.
 pub fn start(timing: &Timing, parent: Time, decided: Time) -> Time {
     let earliest = parent.saturating_sub(timing.max_drift_ms);
     slot_after(timing, parent.min(decided.max(earliest)))

@@ -3,9 +3,9 @@
 //! Rules:
 //! 1. Authorities are always accepted, because the chain stops without them.
 //! 2. All others share [`Limits::connections`]. One IP address gets only a part of them ([`PART_PER_ADDRESS`]), except
-//!    loopback, where whole networks share one address. At the connection limit, the address with the most connections
-//!    loses its newest one to an address that would still have fewer. Otherwise a few computers could keep out all new
-//!    nodes.
+//!    loopback, where whole networks share one address. At the connection limit, a new connection replaces the newest
+//!    one of the address with the most connections. That address must have at least two more than the newcomer's
+//!    address. Otherwise a few computers could keep out all new nodes.
 //! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted.
 //! 4. Outgoing connections are not limited here: they lead to configured peers.
 
@@ -73,7 +73,8 @@ impl Admission {
         Ok(())
     }
 
-    /// The newest connection of the address with the most, if these are more than `address` will have.
+    /// Finds the address with the most connections and returns its newest one. That address must have at least two more
+    /// connections than `address`.
     fn replaceable(&self, address: Option<IpAddr>) -> Option<(ConnectionId, PeerId)> {
         let mut counts = HashMap::<_, usize>::new();
         let others = || self.incoming.iter().filter(|(_, (peer, _))| !self.authorities.contains(peer));

@@ -53,8 +53,8 @@ fn earned(rate: I96F32, root_stake: Tao) -> I96F32 {
     rate.mul(I96F32::from_int(root_stake.units()))
 }
 
-/// The indices, among `n` coldkeys, for which a block claims: at most `k` (the setting NumRootClaims), from the hash of
-/// its parent.
+/// Selects at most `k` of `n` coldkeys by the parent's hash, and returns their indices. The block claims for these
+/// coldkeys. `k` is the setting NumRootClaims.
 ///
 /// The hash is read in words of eight bytes, repeatedly. Each word is added to the last index, modulo `n`.
 ///

@@ -1,13 +1,13 @@
 //! Swapping a coldkey (peripherals.md section 4).
 //!
 //! Rules:
-//! 1. The coldkey announces the hash of its successor, for a price the first time, and waits. Some time after the swap
-//!    became possible, it can replace or withdraw the announcement.
+//! 1. The coldkey announces the hash of its successor and waits. It pays only for the first announcement. Some time
+//!    after the swap became possible, it can replace or withdraw the announcement.
 //! 2. The successor must be unused: it has never staked, and is not a hotkey. But anybody can give stake to an account
 //!    or claim it as a hotkey, and the old coldkey is frozen until the swap. So a successor that accepts locked stake
 //!    from others (`set_reject_locked_alpha`) counts as having agreed, and gets everything even if it is in use.
-//! 3. Everything moves: identity, subnets, stakes with their watermarks, hotkeys, locks, and finally the balance. The
-//!    settings of such a successor stay.
+//! 3. Everything moves: identity, subnets, stakes with their watermarks, hotkeys, locks, and finally the balance. A
+//!    successor that is already in use keeps its settings.
 //! 4. The swap must fit into one block, which is checked when it is announced. From then on nobody can give stake to
 //!    the coldkey, because others could make the swap too large.
 //! 5. The owner of a stolen coldkey uses it to dispute the thief's announcement. Then nothing moves until governance
@@ -25,14 +25,15 @@ const PER_SHARE: u64 = 20;
 /// The cost of moving the watermark of a stake on one subnet.
 const PER_WATERMARK: u64 = 10;
 
-/// Adds the stakes of a coldkey, which a swap moves, to `bill`.
+/// Adds the cost of moving a coldkey's stakes to `meter`.
 pub(super) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMeter) {
     for hotkey in stakes::staking_hotkeys(state, old) {
         if meter.is_over() {
             break;
         }
         meter.add(PER_SHARE, stakes::netuids_of_stake(state, &hotkey, old));
-        // Others decide where the hotkeys have rates. A rate without a watermark costs only one read.
+        // The coldkey cannot control on which subnets its hotkeys have rates of root dividends. A rate without a
+        // watermark costs only one read.
         let rates = claims::rates(state, &hotkey);
         meter.add(1, &rates);
         let has_watermark = |(netuid, _): &&_| claims::has_watermark(state, *netuid, &hotkey, old);

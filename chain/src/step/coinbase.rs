@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. The terms of all subnets are computed first, then applied one by one in ascending order.
-//! 2. TAO moves from the block's credit to a subnet's account before it counts in its pool. TAO that cannot be
-//!    placed, or belongs to no subnet, stays in the credit.
+//! 2. The block's *credit* holds its new TAO. This TAO moves to a subnet's account first, and only then counts in the
+//!    subnet's pool. TAO that cannot be placed, or belongs to no subnet, stays in the credit.
 //! 3. The injection reweighs the pool; then the excess buys alpha at the old reserves; then the reserves grow.
 //! 4. After all injections, each subnet's alpha is set aside for its participants.
 //!

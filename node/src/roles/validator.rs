@@ -109,7 +109,7 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
     task: &'static str,
     role: ValidatorRole<Json, Box<dyn AnyJudge>>,
     subnet: Subnet,
-    /// Read once per epoch, and again when weights were refused, because they rarely change.
+    /// The rules rarely change. So the loop reads them once per epoch, and again after the chain refuses weights.
     rules: Option<Rules>,
     notes: Notes,
     page: watch::Sender<String>,

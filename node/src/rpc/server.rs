@@ -1,8 +1,9 @@
 //! The HTTP server of the API: TLS, deadlines, and the end of unused connections.
 //!
 //! Rules:
-//! 1. A connection without requests in progress is closed after the idle time, even if the client sends other data, or
-//!    when a new connection needs its place ([`crate::connections`]). Clients reconnect with their next request.
+//! 1. The server closes a connection that has no request in progress after the idle time, even if the client sends
+//!    other data. It closes it earlier if a new connection needs its place ([`crate::connections`]). Clients reconnect
+//!    with their next request.
 //! 2. A connection whose client does not read its answers is closed.
 //! 3. HTTP/2 pings detect clients that disappeared, so that their streams end.
 //! 4. A server with TLS answers plain HTTP only with an error that says so.

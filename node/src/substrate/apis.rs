@@ -211,7 +211,7 @@ fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchI
     let invalid = |error: ExtrinsicError| ApiError::invalid(error, "Build the extrinsic anew.");
     let settings = params::settings(at.state);
     let birth = extrinsic::era(&bytes).map_err(invalid)?.map_or(0, |era| era.birth(at.height));
-    // Only the signature covers the hash of the block of birth.
+    // Any hash works for the era's birth block, because only the signature depends on it.
     let (genesis, birth_hash) = (settings.genesis, settings.genesis);
     let extrinsic = Extrinsic { genesis, spec_version: SPEC_VERSION, birth, birth_hash, bytes };
     let body = extrinsic.decode().map_err(invalid)?;
@@ -219,7 +219,7 @@ fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchI
     let units = fees::cost_of_entries(at.state, &block, &body).units;
     let fee = fees::fee(&settings, &body).saturating_sub(body.tip);
     let fee = fee.saturating_add(settings.limits.fee_per_cost.saturating_mul(units));
-    // A unit of cost is a microsecond, one of weight a picosecond.
+    // A unit of cost is a microsecond. A unit of weight is a picosecond.
     let ref_time = body.cost().saturating_add(units).saturating_mul(1_000_000);
     let weight = Weight { ref_time, proof_size: 0 };
     Ok(RuntimeDispatchInfo { weight, class: DispatchClass::Normal, partial_fee: fee.units() })

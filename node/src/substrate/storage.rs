@@ -3,11 +3,12 @@
 //! Rules:
 //! 1. Pallets, items, keys and types are the public network's. Each item is declared once, in [`items`]. Its entry in
 //!    the metadata, its value and the list of its keys follow from that.
-//! 2. A raw key is the 128-bit xxHash of the pallet and of the item, and then each part of the key after its hash.
+//! 2. A raw key starts with the 128-bit xxHashes of the pallet and of the item. Each part of the key follows: first its
+//!    hash, then the part itself.
 //! 3. Where there is no value, clients use the default of the metadata. So items of features that this network does not
 //!    have are declared without values.
-//! 4. Keys are listed in the order of their raw bytes, which is not that of the state. So a page needs all first parts
-//!    of the keys, but only those further parts that are on the page.
+//! 4. Keys are listed in the order of their raw bytes, which is not that of the state. So the node lists the first
+//!    parts of all keys to build a page. It lists further parts only for the keys on that page.
 
 mod items;
 mod read;
@@ -106,7 +107,7 @@ impl Item {
     }
 }
 
-/// Lists all values of a part after the parts before it; all are encoded.
+/// Takes the earlier parts of a key, and lists all values of the next part. Input and output are encoded.
 type Lister = dyn Fn(&BlockState<'_>, &[u8]) -> Vec<Vec<u8>> + Send + Sync;
 
 /// A part of the keys of a map.
@@ -118,7 +119,7 @@ struct Part {
 }
 
 impl Part {
-    /// A part that `list` lists for the parts before it.
+    /// Creates a part. `list` takes the earlier parts of a key, and returns the values of this part.
     fn new<K: Decode, P: Encode>(
         hasher: StorageHasher,
         list: impl Fn(&BlockState<'_>, K) -> Vec<P> + Send + Sync + 'static,
@@ -127,11 +128,11 @@ impl Part {
             let parts = K::decode(&mut before).map(|before| list(at, before));
             parts.unwrap_or_default().iter().map(Encode::encode).collect()
         };
-        // All parts are numbers or accounts, which have as many bytes when they are encoded.
+        // Every part is a number or an account, so its encoded size equals its size in memory.
         Part { hasher, bytes: size_of::<P>(), list: Box::new(list) }
     }
 
-    /// The part after its hash, as it is in a raw key.
+    /// Returns the hash of the part followed by the part itself, as in a raw key.
     fn hashed(&self, plain: &[u8]) -> Vec<u8> {
         let hash = match self.hasher {
             StorageHasher::Blake2_128Concat => Blake2b::<U16>::digest(plain).to_vec(),
@@ -188,8 +189,8 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// Adds the keys of an item that begin with `raw`. It has all parts of the keys except the last ones, `parts`;
-    /// `plain` has the same parts without hashes.
+    /// Adds the keys of an item that begin with `raw`. `raw` holds the first parts of a key, and `plain` holds them
+    /// without hashes. `parts` are the remaining parts.
     fn add(&mut self, item: &Item, raw: &[u8], plain: &[u8], parts: &[Part]) {
         let is_wanted = raw.starts_with(self.prefix) || self.prefix.starts_with(raw);
         let is_above = raw > self.after || self.after.starts_with(raw);

@@ -3,12 +3,14 @@
 //! Rules:
 //! 1. If no miner earned anything, validators also get the miners' half (8.1).
 //! 2. A hotkey earns a dividend with its own stake, minus what it lent to its children, plus what its parents lent to
-//!    it. Each parent gets its share in proportion to what it contributed, and the child gets the rest. From the share
-//!    of a parent of another owner, a part may be recycled and the child keeps its take (8.2).
-//! 3. A dividend counts partly for alpha and partly for root stake, in proportion to the two. The accumulated amounts
-//!    are paid in proportion to these parts (8.3).
+//!    it. Each parent gets its share in proportion to what it contributed, and the child gets the rest. If a parent has
+//!    another owner than the child, the child keeps its take of that parent's share, and the chain may recycle a part
+//!    of the share (8.2).
+//! 3. A dividend has two parts, in proportion to the hotkey's alpha and its weighted root stake. The accumulated
+//!    amounts are paid in proportion to these parts (8.3).
 //! 4. A validator keeps its take of both; the rest goes to everyone who staked to it (8.4).
-//! 5. What the subnet owner's own keys mined is withheld. The fraction reduces the subnet's next TAO (8.4).
+//! 5. The chain withholds the incentive of the subnet owner's keys. The withheld fraction reduces the TAO that the
+//!    subnet gets next (8.4).
 
 use super::fraction_of_u16;
 use crate::amount::{Alpha, Tao};
@@ -106,7 +108,7 @@ pub struct Parent {
     pub same_owner: bool,
 }
 
-/// What is taken from the share of a parent of another owner.
+/// The deductions from a parent's share, if parent and child have different owners.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ChildTerms {
     /// The child's take, in 65,535ths.

@@ -128,7 +128,8 @@ impl Pool {
     /// The maximum TAO, including the fee, that a buy can take before the price exceeds `limit` (staking.md sections 3
     /// to 5).
     ///
-    /// This is what a buy of 1,000 times the reserve would take. Without a market it is everything or nothing.
+    /// This is what a buy of 1,000 times the reserve would take. A stable pool has a fixed price, so it takes any
+    /// amount or nothing.
     pub fn max_buy(&self, limit: u64, fee_rate: u16) -> Result<Tao, PoolError> {
         if self.mechanism == Mechanism::Stable {
             return Ok(if limit >= RAO_PER_TAO { Tao::MAX } else { Tao::ZERO });

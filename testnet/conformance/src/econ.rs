@@ -1,8 +1,8 @@
 //! Vectors of the economy: pools, emission, shares, prices, selections, payouts, locks.
 //!
-//! A file is an object with one list of cases per rule. The name of a list determines its rule. Where two files use the
-//! same name, a field that only its cases have decides. The name of the file does not matter. One step of a sequence
-//! counts as one case. Strings next to the lists are comments.
+//! A file is an object with one list of cases per rule. The name of a list determines its rule. If two lists have the
+//! same name, the runner tells them apart by a field that only one of them has. The name of the file does not matter.
+//! One step of a sequence counts as one case. Strings next to the lists are comments.
 //!
 //! A file of whole blocks (`steps`) is executed through the chain itself: see [`run`].
 

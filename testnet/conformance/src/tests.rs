@@ -32,7 +32,7 @@ fn all_yuma_vectors_agree() {
     assert_eq!(report.skipped, [""; 0], "nothing is left out");
 }
 
-/// The liquid worked example with `from` replaced by `to`, which must occur.
+/// Replaces `from` by `to` in the worked example of liquid alpha, and runs it. The example must contain `from`.
 fn altered(from: &str, to: &str) -> Report {
     let file = vectors("yuma").join("example_yuma3_liquid.json");
     let content = fs::read_to_string(file).expect("the vectors are part of the project");
@@ -51,7 +51,7 @@ fn a_wrong_number_of_an_epoch_is_named_with_its_position() {
         (r#""bonds":[[2,49549"#, r#""bonds":[[2,49548"#, "bonds[0][1]"),
         (r#""kappa":2147450879"#, r#""kappa":2147450880"#, "trace.kappa"),
         (r#""bonds_ema":[[2,3247296208"#, r#""bonds_ema":[[2,3247296209"#, "trace.bonds_ema[0][1]"),
-        // A rate of a pair that has a weight; those of other pairs do not matter.
+        // This rate belongs to a pair that has a weight. The rates of other pairs do not matter.
         ("3142981289", "3142981288", "trace.alphas[0][1]"),
         (r#""110680464442257309696000000000000""#, r#""0""#, "trace.stake_filtered_i64f64[0]"),
     ] {

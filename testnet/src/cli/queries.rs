@@ -215,7 +215,7 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
     if wanted.from.is_some_and(|first| first > last) {
         return Ok(());
     }
-    // The stream of events leaves out blocks without events, so the end would be missed there.
+    // This follows blocks: the event stream skips blocks without events, so it could miss the last height.
     let mut blocks = session.client.blocks(wanted.from).await?;
     while let Some(block) = blocks.message().await?.filter(|block| block.height <= last) {
         let height = block.height;

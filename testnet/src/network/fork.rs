@@ -26,7 +26,7 @@ pub struct Fork {
 }
 
 impl Fork {
-    /// The fork of a subnet; by default that of the first one with neurons. `None` if there is none.
+    /// Forks subnet `netuid`, or by default the first subnet that has neurons. `None` if no such subnet exists.
     pub fn new(genesis: Genesis, netuid: Option<u16>) -> Option<Fork> {
         let mut subnets = genesis.subnets.iter();
         let subnet =

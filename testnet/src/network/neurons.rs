@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. A description ([`Setup`]) gives each neuron its name, keys, subnet and policy, as on all backends.
-//! 2. A neuron may be a custom program, also one of the official SDK ([`super::sdk`]). Only a scenario trades for
-//!    accounts and registers miners that join later; without one, a description that needs this is refused.
+//! 2. A neuron may be a custom program, also one of the official SDK ([`super::sdk`]). Accounts that trade and miners
+//!    that join later need a scenario. Outside a scenario, the network refuses a description that has them.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. A name that is used on two subnets gets the number
 //!    of the subnet.
 //! 4. A custom program runs in a shell under a keeper process (`taonet keep`), in its own process group. When the
@@ -124,7 +124,7 @@ pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRec
     Ok(all)
 }
 
-/// The method of a miner, and its policy unless that is the method alone.
+/// Returns a miner's method and policy. The policy is `None` if it only names the method.
 fn work_of(miner: &MinerSetup, subnet: &str) -> Result<(String, Option<String>), String> {
     let (mut policy, (default, methods)) = (miner.policy.clone(), AnyTask::methods_of(subnet));
     if policy.method.is_empty() {
@@ -161,7 +161,7 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
 }
 
 /// Starts a miner or a validator. Its settings are environment variables, the same for built-in neurons and custom
-/// programs. Each neuron starts its list of nodes with another one, which spreads the load.
+/// programs. Each neuron gets a different node first in its list, which spreads the load.
 pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));

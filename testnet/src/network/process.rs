@@ -129,7 +129,7 @@ impl Process {
     /// Sends a signal, if it is still the same process.
     pub fn signal(&self, signal: Signal) {
         let handle = self.number().and_then(|pid| pidfd_open(pid, PidfdFlags::empty()).ok());
-        // The handle always refers to the same process; the check that it is this one must come afterwards.
+        // A handle never changes its process. So open the handle first, and then check that the process is this one.
         if let Some(handle) = handle.filter(|_| self.is_running()) {
             // It may have ended just now.
             let _ = pidfd_send_signal(handle, signal);
@@ -146,8 +146,8 @@ impl Process {
 pub struct Writers(Vec<(PathBuf, Process)>);
 
 impl Writers {
-    /// Those of all networks below a folder. Its path must be absolute and without symbolic links, as the kernel
-    /// reports it.
+    /// Finds the writers of all networks below a folder. Its path must be absolute and without symbolic links, as the
+    /// kernel reports it.
     pub fn below(folder: &Path) -> Writers {
         let numbers = fs::read_dir("/proc").into_iter().flatten().flatten();
         let numbers = numbers.filter_map(|entry| entry.file_name().to_str()?.parse().ok());

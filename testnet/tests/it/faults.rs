@@ -163,7 +163,7 @@ async fn two_halves_stop_and_continue_after_healing() {
     let mut fixture = Fixture::start().await;
     fixture.partition(&[&[0, 1], &[2, 3]]).await;
     let cut = fixture.top(&[0, 1, 2, 3]).await;
-    // Four slots and more pass while two nodes start again.
+    // At least four slots pass while two nodes restart.
     fixture.restart(0).await;
     fixture.restart(3).await;
     assert!(fixture.top(&[0, 1, 2, 3]).await <= cut + 1, "a half has made blocks");

@@ -15,7 +15,7 @@ pub(crate) const TAONET: &str = env!("CARGO_BIN_EXE_taonet");
 /// A home folder with the networks of one test; what still runs is stopped when the test ends, however it ends.
 pub(crate) struct Home(pub(crate) TempDir);
 
-/// Networks take the port at which the SDK looks for them if it is free. Tests run in parallel, and a node cannot
+/// A network takes the SDK's default port if that port is free. Tests run in parallel, and a node cannot
 /// restart if another network has taken its port. So no test network gets that port.
 static SDK_PORT: LazyLock<io::Result<TcpListener>> = LazyLock::new(|| TcpListener::bind("127.0.0.1:9944"));
 

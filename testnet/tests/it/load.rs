@@ -2,7 +2,7 @@
 //!
 //! In the soak test, two nodes with a short history and one archive make blocks without a pause. An epoch runs every 20
 //! blocks. `make soak` runs it with the default history for 100,000 blocks and prints what it samples; the suite runs
-//! the same with shorter ones.
+//! it with a shorter history and fewer blocks.
 //!
 //! The database grows with its log and its young tables, and shrinks again whenever it merges them: by several MiB in
 //! thousands of blocks. So a slope is meaningful only over many compactions.

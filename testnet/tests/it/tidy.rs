@@ -59,7 +59,7 @@ fn files(dir: &Path, ending: &str) -> Vec<PathBuf> {
 
 fn sources() -> Vec<(String, String)> {
     let root = root();
-    // The declarations of a foreign interface are a table of hundreds of lines; a program writes the code of the API.
+    // Two folders are exempt: the RocksDB bindings are one long table, and the code of the API is generated.
     let exempt = [root.join("node/librocksdb-sys"), root.join("node/proto/taonet.v1.rs")];
     let paths = CRATES.iter().flat_map(|name| files(&root.join(name), "rs"));
     paths

@@ -363,7 +363,7 @@ fn others_cannot_prevent_an_agreed_coldkey_swap() {
     let stopped = call(&mut state, 36_001, "//Two", &swap_to("//fresh"));
     assert_eq!(stopped, Err(CallError::ColdKeyAlreadyAssociated));
     call(&mut state, 36_002, "//fresh", &Call::SetRejectLockedAlpha { enabled: false }).expect("works");
-    // Not even stake with a lock for another hotkey helps.
+    // //Ferdie cannot stop the swap, even with a gift of stake that is locked for another hotkey.
     let all = stake(&state, &account("//Ferdie"));
     call(&mut state, 36_002, "//Ferdie", &lock(account("//val-c"), all)).expect("works");
     call(&mut state, 36_002, "//Ferdie", &give).expect("anybody may");

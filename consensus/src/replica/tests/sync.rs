@@ -187,7 +187,7 @@ fn changing_chain() -> (Chain, Vec<CommittedBlock>) {
     (chain, blocks)
 }
 
-/// The peers that these outputs ask for blocks, each with the first height.
+/// Finds a request for blocks in these outputs. Returns its peer and its first height.
 fn asked(out: &[Outgoing]) -> Option<(NodeId, u64)> {
     out.iter().find_map(|outgoing| match outgoing {
         Outgoing::Send { to, message: Message::Fetch(height) } => Some((*to, *height)),

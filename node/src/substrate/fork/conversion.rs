@@ -1,4 +1,4 @@
-//! Makes a genesis of the values of a chain.
+//! Builds a genesis from the storage values of another chain.
 //!
 //! Rules:
 //! 1. The forked subnet keeps its neurons with weights, bonds and results, the child keys that concern them, its market
@@ -235,7 +235,7 @@ fn neurons(chain: &Known, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<G
     (0..).zip(keys).map(neuron).collect()
 }
 
-/// What hotkeys lend to each other, if one of the two is a neuron. The parents of a neuron keep their order.
+/// The child links in which the parent or the child is a neuron. The parents of a neuron keep their order.
 fn children(chain: &Known, netuid: u16, hotkeys: &[AccountId]) -> Result<Vec<GenesisChild>, ApiError> {
     let link = |parent: AccountId, child: AccountId, proportion| GenesisChild {
         parent,

@@ -34,19 +34,19 @@ pub(super) fn others_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockSt
     move |at: &BlockState<'_>, ()| table.list(at.state, &()).into_iter().map(|key| key.1).collect()
 }
 
-/// The second fields of the keys that start with the part before.
+/// Lists the second fields of the keys that have a given first field.
 pub(super) fn second_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, A) -> Vec<B> {
     move |at: &BlockState<'_>, first| table.list(at.state, &first).into_iter().map(|key| key.1).collect()
 }
 
-/// The second of three fields, in the keys that start with the part before.
+/// Lists the second of three fields, for the keys that have a given first field.
 pub(super) fn middle_of<A: Key, B: Key, C: Key>(
     table: Keys<(A, B, C)>,
 ) -> impl Fn(&BlockState<'_>, A) -> Vec<B> {
     move |at: &BlockState<'_>, first| table.list(at.state, &first).into_iter().map(|key| key.1).collect()
 }
 
-/// The last of three fields, in the keys that start with the parts before.
+/// Lists the last of three fields, for the keys that start with two given fields.
 pub(super) fn last_of<A: Key, B: Key, C: Key>(
     table: Keys<(A, B, C)>,
 ) -> impl Fn(&BlockState<'_>, (A, B)) -> Vec<C> {
@@ -145,7 +145,8 @@ pub(super) fn neuron(at: &BlockState<'_>, netuid: u16, uid: u16) -> Option<Neuro
 pub(super) fn sqrt_price(at: &BlockState<'_>, netuid: u16) -> Option<FixedU128> {
     let pool = subnets::state_of(at.state, netuid)?.pool;
     let bits = pool.initialised.then(|| pool.price().to_bits())?;
-    // The root of bits * 2^64. As much of the factor as fits is inside the root, which makes it exact.
+    // This is the square root of `bits * 2^64`. For precision, it applies as much of the factor as fits before it takes
+    // the root.
     let inside = (bits.leading_zeros() / 2).min(32);
     Some(FixedU128 { bits: (bits << (2 * inside)).isqrt() << (32 - inside) })
 }

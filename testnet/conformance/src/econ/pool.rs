@@ -48,7 +48,7 @@ fn side(name: &str) -> Outcome<Side> {
     }
 }
 
-/// A pool of which only the reserve that a trade pays into is recorded, and the side of the trade.
+/// Returns a pool and the side of a trade. The case records only the reserve that the trade pays into.
 fn half_pool(item: &Fields<'_>) -> Outcome<(Pool, Side)> {
     let (side, reserve) = (side(&item.get::<String>("kind")?)?, item.get("reserve_in")?);
     let pool = match side {

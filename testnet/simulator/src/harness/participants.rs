@@ -394,7 +394,7 @@ impl RemoteChain {
         self.directory.signer(who, call)
     }
 
-    /// The calls after this block that no process makes: registrations of miners that join later, and trades.
+    /// Returns the trades and late registrations of miners that are due after this block. No process makes these calls.
     pub fn due_calls(&self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
         let view = BlockView { genesis: self.directory.id, height, block: Hash::ZERO, state };
         let Participants { subnets, traders, .. } = &self.participants;

@@ -47,7 +47,7 @@ pub struct SubnetRecord {
     pub epochs: Vec<EpochRecord>,
 }
 
-/// A sparse matrix, by UID: rows of UID and part of the row.
+/// A sparse matrix with one row per UID. Each entry holds a target UID and its share of the row's sum.
 pub type Rows = Vec<Vec<(u16, f64)>>;
 
 /// An epoch.
@@ -57,7 +57,7 @@ pub struct EpochRecord {
     pub block: u64,
     /// The results of each neuron, by UID.
     pub neurons: Vec<NeuronRecord>,
-    /// The weights of the first mechanism, by UID: rows of UID and part of the row.
+    /// The weights of the first mechanism, with one row per UID.
     pub weights: Rows,
     /// The bonds of the first mechanism, likewise.
     pub bonds: Rows,

@@ -132,7 +132,7 @@ fn restart(run: &mut Run, node: usize) -> Result<(), Violation> {
     if run.random.chance(60) { run.world.start(node) } else { Ok(()) }
 }
 
-/// Whether all nodes that are Byzantine or do not vote would still have less than a third of the power.
+/// Whether `node` may lose its disk. Byzantine and non-voting nodes together must stay below a third of the power.
 fn may_wipe(run: &mut Run, node: usize) -> bool {
     let Run { world, plan, faults, .. } = run;
     let wiped = faults.wiped(world);
