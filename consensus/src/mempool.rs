@@ -49,6 +49,9 @@ const MAX_RECHECKED: usize = 320;
 /// The highest cost of a free call that tips cannot keep out: enough for the weights of a full subnet.
 const MAX_PROTECTED_COST: u64 = 1_000;
 
+/// The most memory of such a call, so that a few hundred of them cannot fill the mempool.
+const MAX_PROTECTED_BYTES: usize = 8 * 1024;
+
 /// Why the mempool rejects a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MempoolError {
@@ -192,6 +195,7 @@ impl Mempool {
         let body = &entry.transaction.body;
         let is_protected = body.call.is_free()
             && body.cost() <= MAX_PROTECTED_COST
+            && entry.size <= MAX_PROTECTED_BYTES
             && !neurons::registrations(state, &body.signer).is_empty();
         entry.protected_since = is_protected.then_some(height);
         self.check_room(state, &entry)?;

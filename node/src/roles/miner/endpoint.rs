@@ -24,6 +24,8 @@ const MAX_IN_PROGRESS: usize = 4;
 const MAX_RESPONSE_BYTES: usize = 64 * 1024;
 /// The most characters of a reply that become an answer.
 const MAX_ANSWER_CHARS: usize = 2_000;
+/// The most bytes of a question with its options, so that one prompt cannot occupy a model for long.
+const MAX_QUESTION_BYTES: usize = 2_000;
 
 /// A server with a model.
 pub(crate) struct Endpoint {
@@ -36,9 +38,17 @@ pub(crate) struct Endpoint {
 }
 
 impl Endpoint {
+    /// Reads a challenge, and checks the length of its questions.
+    pub(super) fn read(challenge: &str) -> Result<Vec<Question>, Malformed> {
+        let questions = Beliefs::read_challenge(challenge)?;
+        let are_short =
+            questions.iter().all(|one| one.input.len() + one.options.join(", ").len() <= MAX_QUESTION_BYTES);
+        are_short.then_some(questions).ok_or(Malformed("questions of at most 2000 bytes"))
+    }
+
     /// Answers as many questions of a challenge as `time` allows.
     pub(crate) async fn answer(&self, challenge: &str, time: Duration) -> Result<String, Malformed> {
-        let (questions, deadline) = (Beliefs::read_challenge(challenge)?, Instant::now() + time);
+        let (questions, deadline) = (Endpoint::read(challenge)?, Instant::now() + time);
         let ask = async |(at, question)| (at, self.ask(question, deadline).await);
         let mut replies =
             stream::iter(questions.iter().enumerate()).map(ask).buffer_unordered(MAX_IN_PROGRESS);
@@ -107,6 +117,15 @@ fn belief(reply: &str, question: &Question) -> Belief {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_questions_are_refused() {
+        let read = |bytes: usize, options: usize| {
+            Endpoint::read(&json!([{ "input": "x".repeat(bytes), "options": vec![""; options] }]).to_string())
+                .is_ok()
+        };
+        assert_eq!([read(2_000, 0), read(2_001, 0), read(0, 2_000)], [true, false, false]);
+    }
 
     #[test]
     fn a_reply_becomes_a_belief() {

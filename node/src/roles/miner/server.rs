@@ -243,9 +243,12 @@ impl Server {
             Source::Methods(_, methods) => {
                 locked(methods)[method].orders(&challenge).map(|all| !all.is_empty())
             }
-            Source::Endpoint(_) => Beliefs::read_challenge(&challenge).map(|_| true),
+            Source::Endpoint(_) => Endpoint::read(&challenge).map(|_| true),
         };
         let is_shared = is_shared.map_err(bad_question)?;
+        let turn = async { if is_shared { Some(self.sharing.lock().await) } else { None } };
+        let _one_by_one =
+            timeout(question.timeout() / 10, turn).await.map_err(|_| busy("it serves another customer"))?;
         let permit = acquire(&self.customers)?;
         let (price, _) = locked(&self.seller).offer(&view);
         let accepted = locked(&self.seller).accept(&view, voucher, request.body());
@@ -253,7 +256,6 @@ impl Server {
             return Ok(offer(&view, why));
         }
         let _protected = protect(request);
-        let _one_by_one = if is_shared { Some(self.sharing.lock().await) } else { None };
         let body = json!(self.answer(buyer, method, question, permit, Some(price)).await?).to_string();
         let receipt = encode_header(&Receipt::sign(&self.key, &voucher, body.as_bytes()));
         Ok(([(CONTENT_TYPE.as_str(), "application/json"), (RECEIPT, &receipt)], body).into_response())
@@ -290,6 +292,10 @@ impl Server {
             let bought =
                 join_all(orders.iter().map(|order| buyer.supply(self.key.account(), order, budget, time)))
                     .await;
+            // The customer may be a validator. A weak answer would limit the score; after an error it asks again.
+            if !learns && bought.contains(&None) {
+                return Err(busy("a supplier did not answer"));
+            }
             // The thread keeps the permit even if the sender leaves.
             let work = move || (miner.answer(&challenge, &bought), miner, permit);
             let (answer, miner, _) = tokio::task::spawn_blocking(work).await.map_err(broken)?;

@@ -152,7 +152,8 @@ async fn a_miner_spends_no_more_for_a_customer_than_the_customer_paid() {
             let purchase = Customer::of_neuron(&chain, &key(1))
                 .buy_from(&at(0, reseller.1), &question, DEFAULT_PRICE)
                 .await;
-            assert_eq!((purchase.error, spent.take()), (None, expected));
+            assert_eq!(spent.take(), expected);
+            assert!(purchase.error.is_some_and(|error| error.contains("a supplier did not answer")));
         }
     };
     tokio::select! {

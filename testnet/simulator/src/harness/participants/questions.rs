@@ -46,8 +46,10 @@ impl Market<'_> {
         let Round { netuid, subnet, validator, challenge, .. } = *round;
         let Neuron { hotkey, incentive, .. } = *subnet.neurons.get(usize::from(uid))?;
         let payment = round.payer.as_ref().and_then(|payer| self.pay(payer, netuid, hotkey, challenge));
-        if let Some(payment) = payment.filter(|_| round.is_paid && incentive > 0) {
-            return self.sell(payment, challenge);
+        if let Some(payment) = payment.filter(|_| round.is_paid && incentive > 0)
+            && let Some(answer) = self.sell(payment, challenge)
+        {
+            return Some(answer);
         }
         let (miner, timeout_ms) = self.miner(netuid, hotkey)?;
         miner.role.admit(subnet.asker(&validator)).ok()?;
@@ -82,6 +84,9 @@ impl Market<'_> {
         let bought: Vec<_> =
             orders.iter().map(|order| self.buy(hotkey, order, order_budget(paid, orders.len()))).collect();
         self.buying.pop();
+        if paid.is_some() && bought.contains(&None) {
+            return None;
+        }
         method.answer(challenge, &bought).ok()
     }
 
