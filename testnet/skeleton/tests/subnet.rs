@@ -17,7 +17,9 @@ use taonet_simulator::{
 /// The judge of this subnet and the methods of its miners.
 /// The first method is the default.
 fn registry() -> TaskRegistry<Change> {
-    TaskRegistry::new(Cashier).method("thorough", Thorough).method("greedy", Greedy)
+    TaskRegistry::new(Cashier)
+        .method("thorough", Thorough)
+        .method("greedy", Greedy)
 }
 
 #[test]

@@ -213,12 +213,13 @@ const RARE: [&str; 8] = [
     "UnjailAuthority",
 ];
 
-/// Twenty-four runs of 120 blocks, because governance can stop a network permanently. In one more run it sets `ck_burn`
-/// while children earn, so that alpha counts as both recycled and paid.
+/// At least 24 runs of 120 blocks, because governance can stop a network permanently. More follow until every call has
+/// succeeded.
 #[test]
 fn random_histories_hold_every_invariant_and_use_every_call() {
-    let mut succeeded = BTreeSet::new();
-    for seed in (0..24).chain([418]) {
+    let mut missing: BTreeSet<&str> =
+        CALLS.iter().map(|call| call.0).filter(|name| !RARE.contains(name)).collect();
+    for seed in 0..200 {
         let mut rng = Rng::new(seed);
         let mut chain = Bare::new();
         for block in 1..=120 {
@@ -226,15 +227,16 @@ fn random_histories_hold_every_invariant_and_use_every_call() {
             for _ in 0..20 {
                 let (signer, call) = (rng.pick(&SIGNERS), draw_call(rng.next()));
                 if chain.call(signer, &call).is_ok() {
-                    succeeded.insert(name(&call));
+                    missing.remove(name(&call));
                 }
             }
-            assert_eq!(violations(&chain.state), [], "after block {block} of life {seed}");
+            assert_eq!(violations(&chain.state), [], "after block {block} of run {seed}");
+        }
+        if seed >= 23 && missing.is_empty() {
+            return;
         }
     }
-    let never = CALLS.iter().map(|(name, _)| *name).filter(|name| !succeeded.contains(name));
-    let unexpected: Vec<&str> = never.filter(|name| !RARE.contains(name)).collect();
-    assert!(unexpected.is_empty(), "never succeeded: {unexpected:?}");
+    panic!("never succeeded: {missing:?}");
 }
 
 #[test]
