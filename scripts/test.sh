@@ -5,6 +5,9 @@ cd "$(dirname "$0")/.."
 
 step() { printf '\n== %s\n' "$*" >&2; }
 
+# Tests of whole networks mostly wait for blocks, so two more of them run than there are cores.
+export RUST_TEST_THREADS="${RUST_TEST_THREADS:-$(($(getconf _NPROCESSORS_ONLN) + 2))}"
+
 step "1/3 compiling everything in release (some minutes the first time)"
 cargo test --release --locked --workspace --no-run
 
