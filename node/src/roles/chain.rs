@@ -51,7 +51,7 @@ pub(crate) trait Chain {
     /// The public key of a round of the network's beacon.
     fn round_key(&self, round: u64) -> impl Future<Output = Result<[u8; 32], ApiError>>;
 
-    /// The netuids and names of all subnets except root.
+    /// The netuids and names of all subnets except root, the oldest first.
     fn names(&self) -> impl Future<Output = Result<Vec<(u16, String)>, ApiError>>;
 
     /// The current state of a payment channel.
@@ -188,8 +188,9 @@ impl Chain for GrpcChain {
     }
 
     async fn names(&self) -> Result<Vec<(u16, String)>, ApiError> {
-        let subnets =
-            in_time(self.client()?.subnets()).await?.subnets.into_iter().filter(|one| one.netuid != 0);
+        let mut subnets = in_time(self.client()?.subnets()).await?.subnets;
+        subnets.sort_by_key(|one| one.registered_at);
+        let subnets = subnets.into_iter().filter(|one| one.netuid != 0);
         subnets.map(|one| Ok((one.netuid.try_into().map_err(|_| invalid("a netuid"))?, one.name))).collect()
     }
 

@@ -22,7 +22,7 @@ use crate::{
 use futures::future::{join_all, try_join_all};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 use taonet_chain::{
     AccountId, Code, Keypair, Signature,
     call::Voucher,
@@ -75,7 +75,7 @@ pub(super) struct Customer<'c, C> {
     key: Keypair,
     max_price: Tao,
     /// Locked during a purchase of a miner, because each voucher builds on the one before.
-    buying: Mutex<()>,
+    buying: Mutex<Suppliers>,
 }
 
 impl<'c, C: Chain> Customer<'c, C> {
@@ -93,8 +93,9 @@ impl<'c, C: Chain> Customer<'c, C> {
         time: Duration,
     ) -> Option<String> {
         let buying = async {
-            let _one_by_one = self.buying.lock().await;
-            self.buy(order, 1, Some(buyer), budget, time).await
+            let mut suppliers = self.buying.lock().await;
+            let subnet = suppliers.choose(&self.chain.names().await?, &order.subnet);
+            self.buy(&Order { subnet, ..order.clone() }, 1, Some(buyer), budget, time).await
         };
         let purchases = timeout(time, buying).await.ok()?;
         let purchases = purchases.inspect_err(|error| tracing::warn!("cannot buy: {error}")).ok()?;
@@ -205,6 +206,21 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
     })
 }
 
+/// The subnets from which a miner buys, by name. A miner cannot ask a user which of two subnets is meant. It takes the
+/// oldest, and keeps it when another one takes the same name.
+#[derive(Default)]
+struct Suppliers(BTreeMap<String, u16>);
+
+impl Suppliers {
+    /// The netuid as text, or `name` itself if no subnet has it. `subnets` starts with the oldest.
+    fn choose(&mut self, subnets: &[(u16, String)], name: &str) -> String {
+        let named = subnets.iter().filter(|subnet| subnet.1 == name).map(|subnet| subnet.0);
+        let chosen = named.min_by_key(|netuid| self.0.get(name) != Some(netuid));
+        self.0.extend(chosen.map(|netuid| (name.to_owned(), netuid)));
+        chosen.map_or_else(|| name.to_owned(), |netuid| netuid.to_string())
+    }
+}
+
 /// How much a user buys, and for how much.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct BuyerArgs {
@@ -288,6 +304,17 @@ impl Market {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_subnet_cannot_cut_a_miner_off_from_its_supplier_by_its_name() {
+        let mut suppliers = super::Suppliers::default();
+        for (names, chosen) in
+            [(["a", "see", "see"], "2"), (["see", "see", "see"], "2"), (["a", "b", "see"], "3")]
+        {
+            let subnets: Vec<_> = (1..).zip(names.map(str::to_owned)).collect();
+            assert_eq!(suppliers.choose(&subnets, "see"), chosen, "{names:?}");
+        }
+    }
+
     #[test]
     fn a_subnet_cannot_take_the_customers_of_another_by_its_name() {
         let subnets = [(1, "text".to_owned()), (2, "text".to_owned())];

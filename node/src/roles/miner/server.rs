@@ -4,8 +4,8 @@
 //! 1. A request with the headers of [`crate::btauth`] comes from a validator. The checks, in this order: the signature
 //!    (401), the permit (403), the rate limit (429), whether the policy skips it (503), the task (400), a free worker
 //!    (503).
-//! 2. Every other request comes from a customer, and needs a payment (402). The miner accepts the payment last, so a
-//!    request that it refuses costs nothing.
+//! 2. Every other request comes from a customer, and needs a payment (402). The miner accepts the payment after all
+//!    checks. It keeps the payment if its model or a supplier fails afterwards.
 //! 3. Customers have their own workers, and a copy of the method answers them. So they take no worker from
 //!    validators, and cannot change what the miner has learned.
 //! 4. Customers share a model server and suppliers with validators, so only one customer at a time uses them.
