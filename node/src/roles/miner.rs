@@ -119,11 +119,18 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
     let (mut follower, mut due) = (HeadFollower::new(chain), VecDeque::new());
     let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
     let (mut publishing, mut collecting) = (FuturesUnordered::new(), FuturesUnordered::new());
+    let mut quotas_until = None;
     loop {
         tokio::select! {
             head = follower.next() => match chain.subnet(server.netuid).await {
                 Ok(new) => {
                     subnet = new;
+                    if quotas_until != Some(subnet.next_epoch)
+                        && let Ok(validators) = chain.rows(server.netuid).await
+                    {
+                        server.renew_quotas(&validators, subnet.tempo);
+                        quotas_until = Some(subnet.next_epoch);
+                    }
                     let address = server.update(&subnet).filter(|_| publishing.is_empty());
                     publishing.extend(address.map(|address| publish(chain, server.netuid, address)));
                 }

@@ -9,6 +9,8 @@
 //! 3. Customers have their own workers, and a copy of the method answers them. So they take no worker from
 //!    validators, and cannot change what the miner has learned.
 //! 4. Customers share a model server and suppliers with validators, so only one customer at a time uses them.
+//! 5. Such answers cost the miner something, and a permit can cost almost nothing. So only validators with 1 % of the
+//!    validators' stake get them for free, and at most twice as many as an honest validator needs.
 
 use super::super::{
     chain::{Chain, Neuron, Subnet},
@@ -45,7 +47,7 @@ use taonet_chain::{
 use taonet_subnets::{
     amount::Tao,
     neurons::{
-        Caller, MinerPolicy, MinerRole, RequestError,
+        Caller, MinerPolicy, MinerRole, PublishedWeights, RequestError,
         beliefs::Beliefs,
         registry::{AnyMiner, AnyTask},
         task::Task,
@@ -113,6 +115,8 @@ struct State {
     neurons: BTreeMap<AccountId, Caller>,
     /// Questions by neuron, so that one sender does not change which questions of others the policy skips.
     questions: BTreeMap<AccountId, u64>,
+    /// The free answers from the model server or from suppliers that are left until the next epoch, by UID.
+    quotas: BTreeMap<u16, u64>,
 }
 
 impl Server {
@@ -129,6 +133,7 @@ impl Server {
             role: MinerRole::new(published),
             neurons: BTreeMap::new(),
             questions: BTreeMap::new(),
+            quotas: BTreeMap::new(),
         };
         Server {
             key,
@@ -159,6 +164,15 @@ impl Server {
         role.committed(&subnet.miner_view(&self.key.account()))
     }
 
+    /// Gives the validators their free answers for one epoch (rule 5).
+    pub(crate) fn renew_quotas(&self, validators: &[PublishedWeights], tempo: u64) {
+        // An honest validator asks five times in a tempo, and at least every 50 blocks.
+        let quota = 2 * (tempo / 50).max(5);
+        let total: u128 = validators.iter().map(|one| u128::from(one.stake)).sum();
+        let large = validators.iter().filter(|one| u128::from(one.stake) * 100 >= total);
+        self.lock().quotas = large.map(|one| (one.uid, quota)).collect();
+    }
+
     /// The channel from a payer to this miner.
     pub(super) fn channel(&self, payer: AccountId) -> Channel {
         Channel { payer, payee: self.key.account(), netuid: self.netuid }
@@ -174,10 +188,13 @@ impl Server {
         match (request.method().as_str(), request.uri().path()) {
             ("POST", FORWARD) if self.policy.is_offline(height) => Err(busy("this miner is offline")),
             ("POST", FORWARD) if request.headers().contains_key(header::HOTKEY) => {
-                self.admit(&request)?;
+                let sender = self.admit(&request)?;
                 let _protected = protect(&request);
                 let question = self.read(&request)?;
                 let (method, permit) = (self.policy.method_at(height), acquire(&self.validators)?);
+                if self.is_shared(method, &question)? {
+                    self.use_quota(&sender)?;
+                }
                 Ok(Json(self.answer(buyer, method, question, permit, None).await?).into_response())
             }
             ("POST", FORWARD) => self.sell(buyer, self.policy.customers_at(height), &request).await,
@@ -196,19 +213,40 @@ impl Server {
     }
 
     /// Authenticates the request of a validator, and counts it.
-    fn admit(&self, request: &HttpRequest) -> Result<(), ErrorReply> {
+    fn admit(&self, request: &HttpRequest) -> Result<AccountId, ErrorReply> {
         let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
         let signed = Request { method: request.method().as_str(), target, body: request.body() };
         let header = |name: &'static str| request.headers().get(name).and_then(|value| value.to_str().ok());
-        let State { verifier, neurons, questions, role } = &mut *self.lock();
+        let State { verifier, neurons, questions, role, .. } = &mut *self.lock();
         let sender = verifier.verify_of(&signed, header, now_ns(), |sender| neurons.contains_key(sender))?;
         role.admit(neurons.get(&sender).copied())?;
         let count = questions.entry(sender).or_default();
         *count = count.saturating_add(1);
         self.policy
             .answers(*count, u64::MAX)
-            .then_some(())
+            .then_some(sender)
             .ok_or_else(|| busy("this miner skips this question"))
+    }
+
+    fn use_quota(&self, sender: &AccountId) -> Result<(), ErrorReply> {
+        let State { neurons, quotas, .. } = &mut *self.lock();
+        let left =
+            neurons.get(sender).and_then(|caller| quotas.get_mut(&caller.uid)).filter(|left| **left > 0);
+        let message = "your stake gets no more free answers until the next epoch; pay as a customer";
+        *left.ok_or_else(|| ErrorReply::new(StatusCode::TOO_MANY_REQUESTS, "no_quota", message))? -= 1;
+        Ok(())
+    }
+
+    /// Checks a challenge, and returns whether its answer needs the model server or suppliers.
+    fn is_shared(&self, method: &str, question: &Question) -> Result<bool, ErrorReply> {
+        let challenge = question.challenge.to_string();
+        let is_shared = match &self.source {
+            Source::Methods(_, methods) => {
+                locked(methods)[method].orders(&challenge).map(|all| !all.is_empty())
+            }
+            Source::Endpoint(_) => Endpoint::read(&challenge).map(|_| true),
+        };
+        is_shared.map_err(bad_question)
     }
 
     fn read(&self, request: &HttpRequest) -> Result<Question, ErrorReply> {
@@ -238,14 +276,7 @@ impl Server {
             let _ = timeout(CATCH_UP_TIME, self.height.subscribe().wait_for(|own| *own >= height)).await;
             view = self.read_channel(buyer.chain, payer).await?;
         }
-        let challenge = question.challenge.to_string();
-        let is_shared = match &self.source {
-            Source::Methods(_, methods) => {
-                locked(methods)[method].orders(&challenge).map(|all| !all.is_empty())
-            }
-            Source::Endpoint(_) => Endpoint::read(&challenge).map(|_| true),
-        };
-        let is_shared = is_shared.map_err(bad_question)?;
+        let is_shared = self.is_shared(method, &question)?;
         let turn = async { if is_shared { Some(self.sharing.lock().await) } else { None } };
         let _one_by_one =
             timeout(question.timeout() / 10, turn).await.map_err(|_| busy("it serves another customer"))?;

@@ -239,3 +239,33 @@ async fn a_model_works_for_one_customer_at_a_time() {
     }
     assert_eq!(prompts.take().chunk_by(PartialEq::eq).count(), 3);
 }
+
+#[tokio::test]
+async fn a_permit_with_little_stake_does_not_make_a_miner_buy() {
+    let (listener, address) = listener().await;
+    let (world, mut calls) = World::new((0..3).map(|uid| neuron(uid.into(), &key(uid), uid > 0)).collect());
+    let row = |(uid, stake)| PublishedWeights { uid, stake, weights: Vec::new() };
+    *world.rows.lock().expect("free") = [(1, 1_000), (2, 9)].map(row).into();
+    let (task, policy) = (TaskRegistry::<AnyJson>::new(Echo).method("buy", Reseller), MinerPolicy::by("buy"));
+    let source = Source::methods(&task.into(), &policy).expect("a method");
+    let (server, chain) = (Server::new(key(0), NETUID, address, policy, source), world.seen_by(&key(0)));
+    world.block();
+    let asking = async {
+        calls.recv().await.expect("the miner publishes its address");
+        let mut answered = [0; 3];
+        for uid in [1, 2].repeat(12) {
+            world.subnet().height += 1;
+            let (subnet, mut query) = (world.subnet().clone(), Query::new(key(uid), NETUID, CONNECTION_TIME));
+            server.update(&subnet);
+            query.is_dev = true;
+            let question = Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME);
+            let responses = query.send_all::<View>(question, subnet.neurons[..1].into(), None).await;
+            answered[usize::from(uid)] += u32::from(responses[0].result.is_ok());
+        }
+        answered
+    };
+    tokio::select! {
+        () = miner::serve(&chain, listener, &server) => panic!("it serves forever"),
+        answered = asking => assert_eq!(answered, [0, 10, 0]),
+    }
+}
