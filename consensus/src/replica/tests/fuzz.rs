@@ -382,7 +382,8 @@ impl Attack {
             12 => (Message::Fetch(self.number(random)), Due::NoReject),
             13 => {
                 let blocks = (0..random.below(3)).map(|_| self.decided(random)).collect();
-                (Message::Blocks(blocks), Due::NoReject)
+                // These blocks may have errors. `agree` sends valid ones, which must not be rejected.
+                (Message::Blocks(blocks), Due::Any)
             }
             _ => {
                 let nearly = (0..32).find_map(|_| Message::decode(&damaged(random, &self.sent)).ok());
