@@ -60,6 +60,8 @@ struct Attack {
     /// The authorities of the current height.
     authorities: AuthoritySet,
     height: u64,
+    /// The height of the victim's last request for blocks, by peer.
+    requested: BTreeMap<NodeId, u64>,
 }
 
 impl Attack {
@@ -81,6 +83,7 @@ impl Attack {
             rounds,
             authorities,
             height: 1,
+            requested: BTreeMap::new(),
         };
         attack.watch(opening);
         // In most runs the height has started; in the others, random messages may start it.
@@ -159,6 +162,9 @@ impl Attack {
                         message.encode().len() <= crate::MAX_MESSAGE_BYTES,
                         "an answer that cannot be sent"
                     );
+                    if let Message::Fetch(height) = message {
+                        self.requested.insert(to, height);
+                    }
                     *per_peer.entry(to).or_insert(0) += 1;
                 }
                 Outgoing::Broadcast(Message::Vote(vote)) => {
@@ -419,7 +425,10 @@ impl Attack {
         let blocks = self.sign_off(block.clone(), round);
         if random.chance(30) {
             let from = self.peer(0);
-            self.step(Incoming::Received { from, message: Message::Blocks(vec![blocks]) }, Due::NoReject);
+            // An honest response starts at the requested height.
+            let is_honest = self.requested.get(&from).is_none_or(|first| *first == height);
+            let due = if is_honest { Due::NoReject } else { Due::Any };
+            self.step(Incoming::Received { from, message: Message::Blocks(vec![blocks]) }, due);
         }
         let proposer = self.node.replica.current.agreement.proposer(round);
         if let Some(key) = self.node.keys[1..].iter().find(|key| Some(key.account()) == proposer) {
