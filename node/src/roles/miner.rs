@@ -119,17 +119,18 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
     let (mut follower, mut due) = (HeadFollower::new(chain), VecDeque::new());
     let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
     let (mut publishing, mut collecting) = (FuturesUnordered::new(), FuturesUnordered::new());
-    let mut quotas_until = None;
+    let mut renewed_at = None;
     loop {
         tokio::select! {
             head = follower.next() => match chain.subnet(server.netuid).await {
                 Ok(new) => {
                     subnet = new;
-                    if quotas_until != Some(subnet.next_epoch)
+                    // Five honest rounds take one tempo, and at most 250 blocks.
+                    if renewed_at.is_none_or(|at| subnet.height.abs_diff(at) >= subnet.tempo.min(250))
                         && let Ok(validators) = chain.rows(server.netuid).await
                     {
-                        server.renew_quotas(&validators, subnet.tempo);
-                        quotas_until = Some(subnet.next_epoch);
+                        server.renew_quotas(&validators);
+                        renewed_at = Some(subnet.height);
                     }
                     let address = server.update(&subnet).filter(|_| publishing.is_empty());
                     publishing.extend(address.map(|address| publish(chain, server.netuid, address)));

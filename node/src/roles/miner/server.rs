@@ -115,7 +115,7 @@ struct State {
     neurons: BTreeMap<AccountId, Caller>,
     /// Questions by neuron, so that one sender does not change which questions of others the policy skips.
     questions: BTreeMap<AccountId, u64>,
-    /// The free answers from the model server or from suppliers that are left until the next epoch, by UID.
+    /// The free answers from the model server or from suppliers that are left, by UID.
     quotas: BTreeMap<u16, u64>,
 }
 
@@ -164,13 +164,12 @@ impl Server {
         role.committed(&subnet.miner_view(&self.key.account()))
     }
 
-    /// Gives the validators their free answers for one epoch (rule 5).
-    pub(crate) fn renew_quotas(&self, validators: &[PublishedWeights], tempo: u64) {
-        // An honest validator asks five times in a tempo, and at least every 50 blocks.
-        let quota = 2 * (tempo / 50).max(5);
+    /// Gives the validators their free answers for the time of five honest rounds (rule 5).
+    pub(crate) fn renew_quotas(&self, validators: &[PublishedWeights]) {
+        const QUOTA: u64 = 10;
         let total: u128 = validators.iter().map(|one| u128::from(one.stake)).sum();
         let large = validators.iter().filter(|one| u128::from(one.stake) * 100 >= total);
-        self.lock().quotas = large.map(|one| (one.uid, quota)).collect();
+        self.lock().quotas = large.map(|one| (one.uid, QUOTA)).collect();
     }
 
     /// The channel from a payer to this miner.
@@ -232,7 +231,7 @@ impl Server {
         let State { neurons, quotas, .. } = &mut *self.lock();
         let left =
             neurons.get(sender).and_then(|caller| quotas.get_mut(&caller.uid)).filter(|left| **left > 0);
-        let message = "your stake gets no more free answers until the next epoch; pay as a customer";
+        let message = "your stake gets no more free answers now; wait, or pay as a customer";
         *left.ok_or_else(|| ErrorReply::new(StatusCode::TOO_MANY_REQUESTS, "no_quota", message))? -= 1;
         Ok(())
     }
