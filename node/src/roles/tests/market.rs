@@ -269,3 +269,27 @@ async fn a_permit_with_little_stake_does_not_make_a_miner_buy() {
         answered = asking => assert_eq!(answered, [0, 10, 0]),
     }
 }
+
+#[tokio::test]
+async fn neurons_that_publish_the_address_of_a_competitor_do_not_take_its_connections() {
+    let ((listener, address), open, most) = (listener().await, Cell::new(0), Cell::new(0));
+    let answer = async |_| {
+        open.set(open.get() + 1);
+        most.set(most.get().max(open.get()));
+        // All requests that are on their way arrive meanwhile.
+        for _ in 0..100 {
+            tokio::task::yield_now().await;
+        }
+        open.set(open.get() - 1);
+        Json(json!({ "answer": 42 })).into_response()
+    };
+    let miners = vec![Neuron { axon: Some(address), ..Neuron::default() }; 64];
+    let mut query = Query::new(key(0), NETUID, CONNECTION_TIME);
+    query.is_dev = true;
+    let question = Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME);
+    tokio::select! {
+        () = protocol::serve(&listener, CONNECTION_TIME, answer) => panic!("it serves forever"),
+        all = query.send_all::<View>(question, miners, None) => assert!(all.iter().all(|one| one.result.is_ok())),
+    }
+    assert!((2..=16).contains(&most.get()), "{most:?}");
+}

@@ -15,13 +15,18 @@ use crate::btauth::Request;
 use futures::{StreamExt, stream};
 use serde_json::json;
 use std::{
+    collections::BTreeMap,
     net::{IpAddr, Ipv4Addr, Ipv6Addr},
     time::Duration,
 };
 use taonet_chain::{Keypair, roles::payments::DEFAULT_MAX_PRICE};
+use tokio::sync::Semaphore;
 
 /// Questions in progress: one for each neuron of a subnet of the default size.
 const MAX_IN_PROGRESS: usize = 256;
+/// Questions in progress to one axon. Neurons can publish the address of a competitor, which accepts only 32
+/// connections of one validator.
+const MAX_PER_AXON: usize = 16;
 
 /// The reply of one miner, or the reason why there is none.
 pub(in crate::roles) struct Response {
@@ -51,10 +56,14 @@ impl Query {
         customer: Option<Customer<'_, C>>,
     ) -> Vec<Response> {
         let body = json!(question).to_string();
+        let axon = |miner: &Neuron| miner.axon.map(|axon| (axon.ip().to_canonical(), axon.port()));
+        let permits: BTreeMap<_, _> =
+            miners.iter().map(|one| (axon(one), Semaphore::new(MAX_PER_AXON))).collect();
         let ask = async |miner: &Neuron| {
             if !may_connect(miner, self.is_dev) {
                 return Err("its address is not public".to_owned());
             }
+            let _permit = permits[&axon(miner)].acquire().await;
             if let Some(customer) = &customer
                 && miner.incentive > 0
             {
