@@ -4,7 +4,8 @@
 //! Rules:
 //! 1. A [`Subnet`] is the same data whether it is read from a state or received from a node.
 //! 2. The seed of a validator's round is a hash of the block and its hotkey. Nobody knows it before the block, and
-//!    every validator has a different one, so that no miner can prepare.
+//!    every validator has a different one, so that no miner can prepare. A real validator mixes its secret key into
+//!    the block's hash, so that miners cannot compute the seed afterwards either.
 //! 3. Where the subnet uses commit-reveal, weights are sealed to the height of the epoch that should open them. If the
 //!    tempo changes in between, they are opened earlier or later, but never before that height.
 

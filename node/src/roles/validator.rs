@@ -26,7 +26,7 @@ use futures::{
 };
 use scores::{Notes, page};
 use std::{fs, net::SocketAddr, path::PathBuf, time::Duration};
-use taonet_chain::{AccountId, Call, Code, roles::Ballot};
+use taonet_chain::{AccountId, Call, Code, Domain, Hash, roles::Ballot};
 use taonet_subnets::neurons::registry::{AnyJudge, AnyTask, Json};
 use taonet_subnets::neurons::{
     Policy, PolicyError, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
@@ -171,7 +171,9 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             true => self.chain.rows(netuid).await?,
             false => Vec::new(),
         };
-        Ok(self.subnet.validator_view(&rules, &self.query.key.account(), head.hash, others))
+        // Miners know the block, and must not be able to compute the seed of a round.
+        let secret = Hash::of_value(Domain::SEED, &("round", self.query.key.seed(), head.hash));
+        Ok(self.subnet.validator_view(&rules, &self.query.key.account(), secret, others))
     }
 
     fn done(&mut self, done: Done) {

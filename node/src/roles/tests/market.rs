@@ -5,7 +5,7 @@ use super::super::{
     customer::Customer,
     miner::{Endpoint, Server, Source},
     protocol::{self, CONNECTION_TIME, HttpRequest, PAYMENT, Question},
-    validator::Query,
+    validator::{Query, ValidatorLoop},
 };
 use super::*;
 use axum::{Json, http::StatusCode, response::IntoResponse};
@@ -292,4 +292,27 @@ async fn neurons_that_publish_the_address_of_a_competitor_do_not_take_its_connec
         all = query.send_all::<View>(question, miners, None) => assert!(all.iter().all(|one| one.result.is_ok())),
     }
     assert!((2..=16).contains(&most.get()), "{most:?}");
+}
+
+#[tokio::test]
+async fn a_miner_cannot_compute_the_seed_of_a_round() {
+    let ((listener, address), (seeds, mut received)) = (listener().await, mpsc::unbounded_channel());
+    let note = async |request: HttpRequest| {
+        let question: Question = serde_json::from_slice(request.body()).expect("a question");
+        seeds.send(question.challenge.as_u64().expect("a seed")).expect("the test waits");
+        StatusCode::OK.into_response()
+    };
+    let miner = Neuron { axon: Some(address), ..neuron(1, &key(1), false) };
+    let (world, _calls) = World::new(vec![neuron(0, &key(0), true), miner]);
+    world.block();
+    let (chain, block) = (world.seen_by(&key(0)), world.heads.borrow().hash);
+    let public = world.subnet().validator_view(&Rules::default(), &key(0).account(), block, Vec::new()).seed;
+    let (task, query) =
+        (TaskRegistry::<AnyJson>::new(Echo).into(), Query::new(key(0), NETUID, CONNECTION_TIME));
+    let validator = ValidatorLoop::new(&chain, task, query, Policy::honest(), watch::Sender::default());
+    tokio::select! {
+        () = protocol::serve(&listener, CONNECTION_TIME, note) => panic!("it serves forever"),
+        () = validator.run() => panic!("it runs forever"),
+        seed = received.recv() => assert_ne!(seed, Some(public)),
+    }
 }

@@ -93,7 +93,7 @@ impl BuiltIn {
     /// The examples that validators ask about. No honest method learns from them.
     pub fn test_set(&self) -> Vec<Example> {
         match self.data {
-            Data::Sentences => gaps(TEXT.lines().step_by(5), &bigrams()),
+            Data::Sentences => gaps(TEXT.lines().step_by(5), &bigrams(), 0),
             Data::Samples(file) => halves(file).1,
             Data::Pairs => pairs(),
         }
@@ -152,7 +152,9 @@ impl BuiltIn {
 
     fn read(&self, questions: &str) -> Result<Vec<Example>, Malformed> {
         if let Data::Sentences = self.data {
-            return Ok(gaps(lines(&questions.to_lowercase())?, &bigrams()));
+            // With a known seed, miners could recognize the wrong options.
+            let seed = questions.bytes().fold(0, |seed, byte| SplitMix64(seed ^ u64::from(byte)).next());
+            return Ok(gaps(lines(&questions.to_lowercase())?, &bigrams(), seed));
         }
         let options = labels(if let Data::Samples(file) = self.data { file } else { SEE });
         let examples = examples(questions, &options)?;
@@ -216,11 +218,11 @@ fn bigrams() -> Arc<Bigrams> {
 
 /// One question for each common word inside the sentences. The wrong options come from random places of the book, so
 /// that the frequency of a word says little.
-fn gaps<'s>(sentences: impl Iterator<Item = &'s str>, counts: &Bigrams) -> Vec<Example> {
+fn gaps<'s>(sentences: impl Iterator<Item = &'s str>, counts: &Bigrams, seed: u64) -> Vec<Example> {
     const OPTIONS: usize = 8;
     let is_common = |word: &str| counts.count(word) >= 3;
     let book: Vec<&str> = TEXT.split_whitespace().filter(|word| is_common(word)).collect();
-    let (mut examples, mut numbers) = (Vec::new(), SplitMix64(0));
+    let (mut examples, mut numbers) = (Vec::new(), SplitMix64(seed));
     for sentence in sentences {
         let words: Vec<&str> = words(sentence).collect();
         for at in (1..words.len().saturating_sub(1)).filter(|at| is_common(words[*at])) {

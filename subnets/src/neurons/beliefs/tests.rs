@@ -157,6 +157,12 @@ fn own_questions_are_checked() {
 }
 
 #[test]
+fn the_wrong_options_of_own_questions_depend_on_the_whole_file() {
+    let round = |file| AnyTask::of_subnet("text", Some(file)).expect("a task").judge("").forward(0);
+    assert_ne!(round("said the queen"), round("said the queen\nsecret"));
+}
+
+#[test]
 fn no_input_makes_a_method_panic() {
     let inputs =
         ["", " ", "___", "é___é ___", &"f".repeat(30), &"f".repeat(64), &"0".repeat(104), &"é".repeat(32)];
