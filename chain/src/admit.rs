@@ -180,8 +180,7 @@ pub(crate) fn check(
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
     calls::check_development(state, &body.call)
-        .and_then(|()| swaps::check_not_announced(state, &body.signer, &body.call))
-        .and_then(|()| swaps::check_tip(state, &body.signer, needed.saturating_sub(body.tip), body.tip))
+        .and_then(|()| calls::check_restrictions(state, height, body, needed))
         .map_err(InvalidTransaction::Call)?;
     Ok(needed)
 }

@@ -26,6 +26,10 @@ enum Flag {
     Development,
     /// A coldkey can make it while its swap is announced.
     DuringSwap,
+    /// Anybody can make it in safe mode.
+    Safe,
+    /// It uses a right of governance, which can make it in safe mode.
+    Governing,
 }
 
 macro_rules! calls {
@@ -70,10 +74,9 @@ calls! {
     /// Moves all TAO to another account; with `keep_alive` all but the existential deposit.
     2 transfer_all TransferAll { to: AccountId, keep_alive: bool } costs 100;
     /// Makes several calls. None can move entries of others that cost extra.
-    3 batch Batch { calls: Vec<Inner>, mode: BatchMode }
-        costs calls.iter().map(|call| call.call().cost()).fold(100, u64::saturating_add);
+    3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls);
     /// Does nothing; its bytes stay in the block.
-    4 remark Remark { bytes: Vec<u8> } costs 100;
+    4 remark Remark { bytes: Vec<u8> } costs 100, Safe;
 
     // Stake (staking.md sections 1 to 7 and 9). A limit is a price in RAO per whole alpha. With `allow_partial` a call
     // trades what fits within the limit; otherwise it fails if not everything fits.
@@ -145,15 +148,15 @@ calls! {
     33 set_subnet_identity SetSubnetIdentity { netuid: u16, identity: Box<SubnetIdentity> } costs 200;
     /// Changes the symbol of a subnet's token to a free one; for its owner. Every subnet is checked for the same
     /// symbol.
-    34 update_symbol UpdateSymbol { netuid: u16, symbol: String } costs 500;
+    34 update_symbol UpdateSymbol { netuid: u16, symbol: String } costs 500, Governing;
     /// Dissolves a subnet; for the sudo account.
-    35 root_dissolve_network DissolveNetwork { netuid: u16 } costs 10_000;
+    35 root_dissolve_network DissolveNetwork { netuid: u16 } costs 10_000, Governing;
     /// Requests an early epoch (emission.md section 7); for the subnet's owner.
     36 trigger_epoch TriggerEpoch { netuid: u16 } costs 200;
     /// Changes the owner hotkey of a subnet.
-    38 set_sn_owner_hotkey SetOwnerHotkey { netuid: u16, hotkey: AccountId } costs 300;
+    38 set_sn_owner_hotkey SetOwnerHotkey { netuid: u16, hotkey: AccountId } costs 300, Governing;
     /// Removes the neurons that earned least until `max_n` are left, and allows no more; for the subnet's owner.
-    39 sudo_trim_to_max_allowed_uids TrimSubnet { netuid: u16, max_n: u16 } costs 10_000;
+    39 sudo_trim_to_max_allowed_uids TrimSubnet { netuid: u16, max_n: u16 } costs 10_000, Governing;
 
     // Neurons (registration.md sections 2 to 6, peripherals.md section 1).
 
@@ -167,48 +170,79 @@ calls! {
     43 register Register { netuid: u16, block_number: u64, nonce: u64, work: Hash, coldkey: AccountId }
         costs 1_000, Free;
     /// Publishes the address of the signer's axon.
-    50 serve_axon ServeAxon { netuid: u16, axon: AxonInfo } costs 100, Free;
+    50 serve_axon ServeAxon { netuid: u16, axon: AxonInfo } costs 100, Free, Safe;
     /// Publishes the address at which the signer serves Prometheus metrics.
-    51 serve_prometheus ServePrometheus { netuid: u16, prometheus: PrometheusInfo } costs 100, Free;
+    51 serve_prometheus ServePrometheus { netuid: u16, prometheus: PrometheusInfo } costs 100, Free, Safe;
     /// Publishes the address of the signer's axon and a certificate: a byte for the algorithm, then the public key.
-    52 serve_axon_tls ServeAxonTls { netuid: u16, axon: AxonInfo, certificate: Vec<u8> } costs 100, Free;
+    52 serve_axon_tls ServeAxonTls { netuid: u16, axon: AxonInfo, certificate: Vec<u8> } costs 100, Free, Safe;
 
     // Weights (yuma.md sections 9 and 10), signed by the validator's hotkey.
 
     /// Sets weights: a value for each UID. Only their proportions count.
     60 set_weights SetWeights { netuid: u16, uids: Vec<u16>, values: Vec<u16>, version_key: u64 }
-        costs 200 + uids.len() as u64, Free;
+        costs 200 + uids.len() as u64, Free, Safe;
     /// Sets weights in one of several mechanisms.
     61 set_mechanism_weights SetMechanismWeights {
         netuid: u16, mechanism: u8, uids: Vec<u16>, values: Vec<u16>, version_key: u64
-    } costs 200 + uids.len() as u64, Free;
+    } costs 200 + uids.len() as u64, Free, Safe;
     /// Commits to weights by the hash of a [`Commitment`](taonet_subnets::yuma::submission::Commitment).
-    62 commit_weights CommitWeights { netuid: u16, mechanism: u8, hash: Hash } costs 200, Free;
+    62 commit_weights CommitWeights { netuid: u16, mechanism: u8, hash: Hash } costs 200, Free, Safe;
     /// Reveals committed weights.
     63 reveal_weights RevealWeights { netuid: u16, mechanism: u8, reveal: Reveal }
-        costs 300 + reveal.uids.len() as u64, Free;
+        costs 300 + reveal.uids.len() as u64, Free, Safe;
     /// Reveals several commits in mechanism 0, all or none. Each costs as much as a full row: a signer who reveals more
     /// than can be committed fails early.
     64 batch_reveal_weights BatchRevealWeights { netuid: u16, reveals: Vec<Reveal> }
-        costs 200 + 400 * reveals.len() as u64, Free;
+        costs 200 + 400 * reveals.len() as u64, Free, Safe;
     /// Commits to weights that the chain itself opens: a
     /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), sealed to a round of the
     /// [`beacon`](crate::beacon). Opening it is paid here, since nobody pays when it happens.
     65 commit_timelocked_weights CommitTimelockedWeights {
         netuid: u16, mechanism: u8, commit: Vec<u8>, round: u64, version: u16
-    } costs 700 + commit.len() as u64 / 16, Free;
+    } costs 700 + commit.len() as u64 / 16, Free, Safe;
     /// Divides a subnet's emission among its mechanisms, in 65,535ths; `None` divides it evenly. For the subnet's
     /// owner.
-    66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200;
+    66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200, Governing;
+
+    // Who governs, and proposals of holders; this network's own.
+
+    /// Offers governance to a key or to the holders; for governance. The cost covers counting the voice of holders.
+    70 hand_over HandOver { to: AccountId } costs 5_000, Governing;
+    /// Takes governance that was offered to the signer.
+    71 accept_governance AcceptGovernance costs 100, Safe;
+    /// Names the key that can veto proposals and enter safe mode; for governance.
+    72 set_guardian SetGuardian { guardian: Option<AccountId> } costs 100, Governing;
+    /// Opens a vote of holders about calls. Making them is paid here, since nobody pays when it happens.
+    73 propose Propose { calls: Vec<Inner> } costs with_calls(10_000, calls), Safe;
+    /// Votes with the signer's lock on root, in place of its hotkey.
+    74 vote Vote { proposal: u32, aye: bool } costs 500, Safe;
+    /// Votes with the root locks for a hotkey whose coldkeys do not vote; signed by it or its coldkey.
+    75 vote_as_hotkey VoteAsHotkey { proposal: u32, hotkey: AccountId, aye: bool } costs 500, Safe;
+    /// Ends the signer's proposal.
+    76 withdraw_proposal WithdrawProposal { proposal: u32 } costs 500, Safe;
+    /// Ends a proposal; for the guardian.
+    77 veto_proposal VetoProposal { proposal: u32 } costs 1_000, Safe;
 
     // Governance (hyperparameters.md).
 
     /// Sets both rates of liquid alpha of a subnet.
-    79 sudo_set_alpha_values SetAlphaValues { netuid: u16, low: u16, high: u16 } costs 200;
+    79 sudo_set_alpha_values SetAlphaValues { netuid: u16, low: u16, high: u16 } costs 200, Governing;
     /// Sets a parameter of a subnet, or of the network for `None`. The value is in the parameter's own unit.
-    80 set_param SetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200;
+    80 set_param SetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200, Governing;
     /// Replaces the appointed authorities, from the next height on in authority mode; for the sudo account.
-    81 set_authorities SetAuthorities { authorities: Vec<Authority> } costs 200 + 8 * authorities.len() as u64;
+    81 set_authorities SetAuthorities { authorities: Vec<Authority> }
+        costs 200 + 8 * authorities.len() as u64, Governing;
+
+    // Safe mode (peripherals.md section 6), and guards, which are this network's own.
+
+    /// Stops all calls that move value, for a limited time; for governance and the guardian.
+    82 enter_safe_mode EnterSafeMode costs 100, Safe;
+    /// Ends safe mode early; for governance.
+    83 leave_safe_mode LeaveSafeMode costs 100, Governing;
+    /// Limits what leaves the signer in a day, and names a key that can freeze it. It stores the price of every subnet.
+    84 set_guard SetGuard { daily: Option<Tao>, rescuer: Option<AccountId> } costs 1_000, Safe;
+    /// Freezes a coldkey until governance resets or swaps it; signed by it or its rescuer.
+    85 freeze_coldkey FreezeColdkey { coldkey: AccountId } costs 200, Safe;
 
     // Root dividends (emission.md section 9) and locks (staking.md section 10).
 
@@ -223,7 +257,7 @@ calls! {
     /// Makes the signer's locks on a subnet perpetual, or lets them decay.
     102 set_perpetual_lock SetPerpetualLock { netuid: u16, enabled: bool } costs 300;
     /// Chooses whether the signer rejects locked stake from others.
-    103 set_reject_locked_alpha SetRejectLockedAlpha { enabled: bool } costs 100;
+    103 set_reject_locked_alpha SetRejectLockedAlpha { enabled: bool } costs 100, Safe;
 
     // Child keys (staking.md section 8).
 
@@ -248,20 +282,20 @@ calls! {
         costs 20_000;
     /// Announces the coldkey that will replace the signer, by its [`coldkey_hash`](crate::ledger::swaps::coldkey_hash).
     /// The cost covers counting the stakes that the swap will move.
-    123 announce_coldkey_swap AnnounceColdkeySwap { new_coldkey_hash: Hash } costs 2_000, DuringSwap;
+    123 announce_coldkey_swap AnnounceColdkeySwap { new_coldkey_hash: Hash } costs 2_000, DuringSwap, Safe;
     /// Replaces the signer by the coldkey that it announced.
-    124 swap_coldkey_announced SwapColdkeyAnnounced { new_coldkey: AccountId } costs 20_000, DuringSwap;
+    124 swap_coldkey_announced SwapColdkeyAnnounced { new_coldkey: AccountId } costs 20_000, DuringSwap, Safe;
     /// Freezes the signer because somebody else made its announcement.
-    125 dispute_coldkey_swap DisputeColdkeySwap costs 100, DuringSwap;
+    125 dispute_coldkey_swap DisputeColdkeySwap costs 100, DuringSwap, Safe;
     /// Withdraws the signer's announcement.
-    126 clear_coldkey_swap_announcement ClearColdkeySwapAnnouncement costs 100, DuringSwap;
+    126 clear_coldkey_swap_announcement ClearColdkeySwapAnnouncement costs 100, DuringSwap, Safe;
     /// Removes the announcement of a coldkey, disputed or not; for the sudo account.
-    127 reset_coldkey_swap ResetColdkeySwap { coldkey: AccountId } costs 100, DuringSwap;
+    127 reset_coldkey_swap ResetColdkeySwap { coldkey: AccountId } costs 100, DuringSwap, Governing;
     /// Replaces a coldkey at once; for the sudo account.
-    128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId } costs 20_000;
+    128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId } costs 20_000, Governing;
     /// Publishes a commitment of the signer, a hotkey. A reset of bonds writes the row of every validator.
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
-        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 }, Free;
+        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 }, Free, Safe;
 
     // Payment channels; this network's own.
 
@@ -276,13 +310,13 @@ calls! {
 
     /// Makes a hotkey a candidate in the elections of authorities; signed by it or its coldkey. Its node must run
     /// with the hotkey's key. The cost covers a search through a full list of candidates.
-    140 join_authorities JoinAuthorities { hotkey: AccountId } costs 2_000;
+    140 join_authorities JoinAuthorities { hotkey: AccountId } costs 2_000, Safe;
     /// Ends the candidacy of a hotkey; signed by it or its coldkey.
-    141 leave_authorities LeaveAuthorities { hotkey: AccountId } costs 200;
+    141 leave_authorities LeaveAuthorities { hotkey: AccountId } costs 200, Safe;
     /// Frees a jailed authority; signed by it or its coldkey.
-    142 unjail_authority UnjailAuthority { authority: AccountId } costs 200;
+    142 unjail_authority UnjailAuthority { authority: AccountId } costs 200, Safe;
     /// Sets how authorities are chosen from the next era on; for the sudo account.
-    143 set_consensus_mode SetConsensusMode { mode: ConsensusMode } costs 200;
+    143 set_consensus_mode SetConsensusMode { mode: ConsensusMode } costs 200, Governing;
 
     // Development networks. Their numbers start at `FIRST_DEVELOPMENT_CALL`.
 
@@ -306,6 +340,10 @@ const fn on_root(netuid: u16) -> u64 {
     if netuid == ROOT { 600 } else { 0 }
 }
 
+fn with_calls(cost: u64, calls: &[Inner]) -> u64 {
+    calls.iter().map(|call| call.call().cost()).fold(cost, u64::saturating_add)
+}
+
 impl Call {
     /// Whether the call costs no fee. In return it must pass its own checks before it may enter a block.
     pub fn is_free(&self) -> bool {
@@ -319,7 +357,7 @@ impl Call {
     /// The memory of its lists whose items can be encoded in one byte. Queues count it besides the encoded bytes.
     pub fn extra_memory(&self) -> usize {
         match self {
-            Call::Batch { calls, .. } => {
+            Call::Batch { calls, .. } | Call::Propose { calls } => {
                 calls.iter().map(|call| size_of::<(Inner, Call)>() + call.call().extra_memory()).sum()
             }
             Call::SetCommitment { fields, .. } => size_of_val(fields.as_slice()),
@@ -336,6 +374,19 @@ impl Call {
     /// Whether a coldkey can make the call while its swap is announced.
     pub(crate) fn is_allowed_during_swap(&self) -> bool {
         self.has(Flag::DuringSwap)
+    }
+
+    /// Whether the call uses a right of governance.
+    pub(crate) fn is_governing(&self) -> bool {
+        self.has(Flag::Governing)
+    }
+
+    /// Whether a signer, who `governs` or not, can make the call in safe mode.
+    pub(crate) fn is_safe(&self, governs: bool) -> bool {
+        match self {
+            Call::Batch { calls, .. } => calls.iter().all(|call| call.call().is_safe(governs)),
+            _ => self.has(Flag::Safe) || self.is_development() || governs && self.is_governing(),
+        }
     }
 
     /// The stake that the call takes alpha out of, which can pay its fee: the hotkey and the subnets.
@@ -358,20 +409,21 @@ impl Call {
 }
 
 /// The first number of a development call. All calls with this number or a higher one are development calls.
-const FIRST_DEVELOPMENT_CALL: u8 = 150;
+pub(crate) const FIRST_DEVELOPMENT_CALL: u8 = 150;
 
-/// The number of a batch.
-const BATCH: u8 = 3;
+/// The numbers of a batch and of a proposal.
+const WITH_CALLS: [u8; 2] = [3, 73];
 
-/// A call inside a batch or a development call. It is neither of these itself, which the decoder checks as well. So
-/// calls nest only once, and no input causes deep recursion in the decoder.
+/// A call inside a batch, a proposal or a development call. It is none of these itself, which the decoder checks as
+/// well. So calls nest only once, and no input causes deep recursion in the decoder.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct Inner(Box<Call>);
 
 impl Inner {
-    /// Wraps a call; `None` for a batch and for a development call.
+    /// Wraps a call; `None` for a batch, a proposal and a development call.
     pub fn new(call: Call) -> Option<Inner> {
-        let is_ordinary = !call.is_development() && !matches!(call, Call::Batch { .. });
+        let is_ordinary =
+            !call.is_development() && !matches!(call, Call::Batch { .. } | Call::Propose { .. });
         is_ordinary.then(|| Inner(Box::new(call)))
     }
 
@@ -384,8 +436,8 @@ impl Inner {
 impl BorshDeserialize for Inner {
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Inner> {
         let number = u8::deserialize_reader(reader)?;
-        if number >= FIRST_DEVELOPMENT_CALL || number == BATCH {
-            let error = "a batch or a development call inside another call";
+        if number >= FIRST_DEVELOPMENT_CALL || WITH_CALLS.contains(&number) {
+            let error = "a batch, a proposal or a development call inside another call";
             return Err(io::Error::new(io::ErrorKind::InvalidData, error));
         }
         Ok(Inner(Box::new(Call::deserialize_variant(reader, number)?)))
@@ -508,36 +560,4 @@ pub struct SubnetIdentity {
     pub description: String,
     pub logo_url: String,
     pub additional: String,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn development_calls_cannot_be_nested() {
-        let account = crate::testing::account("//Alice");
-        let transfer = Call::Transfer { to: account, amount: Tao::new(1) };
-        let inner = Inner::new(transfer.clone()).expect("an ordinary call");
-        assert_eq!(inner.call(), &transfer);
-        let outer = Call::DevImpersonate { account, call: inner };
-        assert_eq!(Inner::new(outer.clone()), None);
-        assert_eq!(Inner::new(Call::DevFund { account, amount: Tao::new(1) }), None);
-        // The number of the call and its account, repeated up to the longest message.
-        let head = borsh::to_vec(&outer).expect("memory does not fail")[..33].to_vec();
-        let deep = head.repeat(30_000);
-        assert!(borsh::from_slice::<Call>(&deep).is_err());
-        let bytes = borsh::to_vec(&outer).expect("memory does not fail");
-        assert_eq!(borsh::from_slice::<Call>(&bytes).expect("just written"), outer);
-    }
-
-    #[test]
-    fn development_calls_are_known_by_their_numbers() {
-        for number in 0..=u8::MAX {
-            let bytes = [&[number][..], &[0; 512]].concat();
-            if let Ok(call) = Call::deserialize(&mut bytes.as_slice()) {
-                assert_eq!(call.is_development(), number >= FIRST_DEVELOPMENT_CALL, "{}", call.name());
-            }
-        }
-    }
 }

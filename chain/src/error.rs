@@ -131,8 +131,8 @@ call_errors! {
         "Register it there first.";
     104 HotKeyNotRegisteredInNetwork NotRegistered "The hotkey has no UID on this subnet."
         "Register it there first.";
-    105 CannotUseSystemAccount InvalidArgument "The account of a subnet cannot be a hotkey."
-        "Use an ordinary key as hotkey.";
+    105 CannotUseSystemAccount InvalidArgument "This account belongs to the network and has no key."
+        "Use an ordinary key.";
     106 CallDisabled Disabled "This call is switched off on this network."
         "Development calls need a genesis that says dev; a parameter that is fixed or built in cannot be set.";
     107 TooManyHotkeys LimitExceeded
@@ -152,7 +152,7 @@ call_errors! {
         "The payment would leave its receiver with an account below the existential deposit of 500 rao."
         "Pay at least 500 rao to an account that does not exist yet.";
     203 AmountTooLow InvalidArgument "The amount is zero, below the minimum stake plus fee, or worth too little."
-        "Use a larger amount; the minimum stake is 0.002 TAO.";
+        "Use a larger amount; see min_stake. A smaller stake can be sold only as a whole.";
     204 NotEnoughStakeToWithdraw InsufficientBalance "The stake is smaller than the amount."
         "Use at most the stake you hold with this hotkey on this subnet.";
     205 InsufficientLiquidity InsufficientLiquidity
@@ -296,7 +296,7 @@ call_errors! {
     605 InvalidValue InvalidArgument "The value does not go together with the network's other settings."
         "Look up the parameter's rule in the list of parameters.";
     606 TxRateLimitExceeded RateLimited "This setting was changed too recently."
-        "Wait; `taonet hparams list` shows the rate limits, such as set_children_rate_limit in blocks.";
+        "Wait. Owners have owner_hyperparam_rate_limit for most settings, child keys have set_children_rate_limit.";
     607 EpochTriggerAlreadyPending AlreadyExists "An early epoch, or one put off, is already pending."
         "Wait until it has run.";
     608 AutoEpochAlreadyImminent AlreadyExists "The next epoch comes sooner than a triggered one could."
@@ -404,8 +404,8 @@ call_errors! {
     822 ColdkeySwapAnnounced NotAuthorized
         "The coldkey is about to be swapped: it can do nothing else, and nobody can give it stake."
         "Make the swap, take the announcement back, or dispute it if it is not yours.";
-    823 ColdkeySwapDisputed NotAuthorized "The swap of this coldkey is disputed, so nothing can be done with it."
-        "Ask governance to reset it.";
+    823 ColdkeySwapDisputed NotAuthorized "This coldkey is frozen or its swap is disputed, so it can make no call."
+        "Ask governance to reset or swap it.";
     824 TipTooHigh LimitExceeded "While a swap of the coldkey is announced, a tip can be as high as the fee at most."
         "Lower the tip.";
 
@@ -444,6 +444,44 @@ call_errors! {
         "Check the payer, the miner's hotkey and the subnet with `taonet channel show`.";
     933 NoticePeriodNotOver TooEarly "The miner still has time to collect from this channel."
         "Close it again from the block that `taonet channel show` names.";
+
+    // Governance by holders; this network's own.
+    940 GovernanceNotOffered NotAuthorized "Governance is not offered to this account."
+        "Let governance run `taonet governance hand-over` first.";
+    941 HoldersDoNotGovern Disabled "A key governs this network, not the holders."
+        "Let that key run `taonet governance hand-over holders`.";
+    942 TooLittleVoice Disabled "The conviction of all locks on root is less than a tenth of the stake there."
+        "Lock more stake on root and let it mature; see `taonet governance list`.";
+    943 NoVoice NotAuthorized "The coldkey has no conviction on root, or had none when the proposal was opened."
+        "Lock stake on root (netuid 0); it counts for proposals that are opened in later blocks.";
+    944 NotADelegate NotFound "The hotkey was not among the 64 with most locks on root when the proposal was opened."
+        "Let its lockers vote with their coldkeys.";
+    945 InvalidProposal InvalidArgument "The proposal has no call, more than 16, or one that only a key can make."
+        "Propose 1 to 16 calls of governance.";
+    946 AlreadyProposing AlreadyExists "The coldkey has an open proposal."
+        "Withdraw that one, or wait until it ends.";
+    947 TooManyProposals LimitExceeded "16 proposals are open, and each is passing or has a proposer with more voice."
+        "Wait until one ends, or let a coldkey with more voice propose.";
+    948 ProposalNotOpen NotFound "No open proposal has this number."
+        "See the open ones with `taonet governance list`.";
+    949 NotProposer NotAuthorized "Another coldkey made this proposal."
+        "Sign with that coldkey, or vote against the proposal.";
+    950 NotGuardian NotAuthorized "The signer is not the guardian, or its term has ended."
+        "See who governs and who is the guardian with `taonet governance list`.";
+
+    // Safe mode and guards; this network's own.
+    960 SafeMode Disabled "The network is in safe mode, which allows neither this call nor tips."
+        "Wait until it ends; see `taonet safe-mode show`.";
+    961 SafeModeTooSoon TooEarly "After a safe mode, the guardian must wait as long as it lasted."
+        "Wait for the block that `taonet safe-mode show` names, or let governance enter it.";
+    962 NotInSafeMode NotFound "The network is not in safe mode."
+        "Nothing to do.";
+    963 GuardLimitExceeded LimitExceeded "More would leave the coldkey than its guard still allows, fee included."
+        "Move less or wait; `taonet guard show` shows what can still leave.";
+    964 InvalidGuard InvalidArgument "The daily limit is below 1 TAO, or the rescuer is the coldkey itself."
+        "Allow at least 1 TAO, and name another key as rescuer.";
+    965 NotRescuer NotAuthorized "The signer is neither this coldkey nor its rescuer."
+        "Sign with one of the two; `taonet guard show` names the rescuer.";
 }
 
 impl CallError {
@@ -497,74 +535,4 @@ impl serde::Serialize for CallError {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use std::fmt::Write;
-
-    /// Two tables in Markdown: the codes with the errors of each, and the errors by number.
-    fn table_markdown() -> String {
-        let mut text = String::from("\n## By code\n\n| code | errors |\n| --- | --- |\n");
-        for &code in Code::ALL {
-            let names: Vec<_> = CallError::ALL
-                .iter()
-                .filter(|error| error.code() == code)
-                .map(|error| error.name())
-                .collect();
-            let names = if names.is_empty() { "(of tools)".to_owned() } else { names.join(", ") };
-            // Writing into a string cannot fail.
-            let _ = writeln!(text, "| `{code}` | {names} |");
-        }
-        text.push_str("\n## By number\n\n| number | error | code | what is wrong | what to do |\n");
-        text.push_str("| --- | --- | --- | --- | --- |\n");
-        for error in CallError::ALL {
-            let (name, code) = (error.name(), error.code());
-            let _ = writeln!(
-                text,
-                "| {} | `{name}` | `{code}` | {} | {} |",
-                error.number(),
-                error.sentence(),
-                error.remedy(),
-            );
-        }
-        text.push('\n');
-        text
-    }
-
-    /// The marks between which the page holds the generated tables.
-    const MARKS: (&str, &str) = ("<!-- errors -->\n", "<!-- end of errors -->\n");
-
-    #[test]
-    fn the_page_of_the_book_is_up_to_date() {
-        let page = include_str!("../../docs/book/errors.md");
-        let (_, rest) = page.split_once(MARKS.0).expect("the page has a place for the errors");
-        let (printed, _) = rest.split_once(MARKS.1).expect("and its end");
-        let expected = table_markdown();
-        assert!(
-            printed == expected,
-            "docs/book/errors.md is not up to date; between its marks belongs\n{expected}"
-        );
-    }
-
-    #[test]
-    fn numbers_ascend_so_none_is_used_twice() {
-        assert!(CallError::ALL.is_sorted_by(|a, b| a.number() < b.number()));
-    }
-
-    #[test]
-    fn there_are_eighteen_codes() {
-        assert_eq!(Code::ALL.len(), 18);
-    }
-
-    #[test]
-    fn every_error_has_a_unique_name_and_number_and_a_remedy() {
-        for &error in CallError::ALL {
-            assert_eq!(CallError::from_number(error.number()), Some(error));
-            assert_eq!(CallError::from_name(error.name()), Some(error));
-            assert!(error.sentence().ends_with('.') && error.remedy().ends_with('.'), "{error:?}");
-            let bytes = borsh::to_vec(&error).expect("memory does not fail");
-            assert_eq!(borsh::from_slice::<CallError>(&bytes).expect("just written"), error);
-        }
-        assert_eq!(CallError::from_number(0), None);
-        assert!(borsh::from_slice::<CallError>(&[0, 0]).is_err());
-    }
-}
+mod tests;

@@ -224,6 +224,68 @@ pub enum Event {
     LastAuthoritySpared { authority: AccountId, height: u64, burned: Tao } = 146,
     /// TAO was minted for an account of a development network.
     Funded { account: AccountId, amount: Tao } = 150,
+
+    /// Governance was offered to an account, or for `None` the offer was withdrawn.
+    GovernanceOffered { to: Option<AccountId> } = 160,
+    /// Another account governs.
+    GovernanceChanged { from: AccountId, to: AccountId } = 161,
+    /// A guardian was named, whose term ends before block `until`, or removed.
+    GuardianSet { guardian: Option<AccountId>, until: Option<u64> } = 162,
+    /// A proposal was opened. Its votes are first counted in block `ends_at`.
+    Proposed { proposal: u32, proposer: AccountId, deposit: Tao, ends_at: u64 } = 163,
+    /// A coldkey, or a hotkey for its lockers, voted or changed its vote.
+    Voted { proposal: u32, voter: AccountId, aye: bool, voice: Tao } = 164,
+    /// A proposal passed the first count. It is executed in block `ends_at` if it still passes then.
+    ProposalAccepted { proposal: u32, ends_at: u64 } = 165,
+    /// The guardian vetoed its own replacement, which now needs more than half of the voice.
+    QuorumRaised { proposal: u32, quorum: Tao } = 166,
+    /// A call of an accepted proposal failed, so none of its calls was made.
+    ProposedCallFailed { proposal: u32, index: u32, error: CallError } = 167,
+    /// A proposal ended. The proposer got `refund` of its deposit back.
+    ProposalEnded { proposal: u32, status: ProposalStatus, ayes: Tao, nays: Tao, refund: Tao } = 168,
+
+    /// Safe mode began or was extended. It ends before block `until`, without another event.
+    SafeModeEntered { by: AccountId, until: u64 } = 170,
+    /// Governance ended safe mode early.
+    SafeModeLeft { by: AccountId } = 171,
+    /// A coldkey set its guard. What is looser than before holds from `from_block` on.
+    GuardSet { coldkey: AccountId, daily: Option<Tao>, rescuer: Option<AccountId>, from_block: u64 } = 172,
+    /// A coldkey was frozen by itself or by its rescuer.
+    ColdkeyFrozen { coldkey: AccountId, by: AccountId } = 173,
+}
+
+/// The phase of a proposal, or how it ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ProposalStatus {
+    /// Before the first count.
+    Voting,
+    /// Between the two counts.
+    Waiting,
+    /// All its calls were made.
+    Executed,
+    /// It passed, but a call failed.
+    Failed,
+    /// It did not pass a count.
+    Rejected,
+    /// Its proposer ended it.
+    Withdrawn,
+    /// The guardian ended it.
+    Vetoed,
+    /// A proposer with more voice needed its place.
+    Replaced,
+}
+
+impl ProposalStatus {
+    /// Whether holders can still vote.
+    pub const fn is_open(self) -> bool {
+        matches!(self, ProposalStatus::Voting | ProposalStatus::Waiting)
+    }
+
+    /// Its name in answers and on screens.
+    pub fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
 }
 
 /// A current or former authority was jailed.

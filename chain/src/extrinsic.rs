@@ -34,7 +34,7 @@ use types::MultiSignature;
 
 /// The version of the calls that extrinsics can make, and of everything else in the metadata. Tools keep the metadata
 /// of a version, so it must change with them.
-pub const SPEC_VERSION: u32 = 2;
+pub const SPEC_VERSION: u32 = 3;
 
 /// The version of the format that signatures cover.
 pub const TRANSACTION_VERSION: u32 = 1;
@@ -147,7 +147,7 @@ impl<'a> Parts<'a> {
             return Err(ExtrinsicError::Format);
         }
         let (signer, signature) = Decode::decode(input).map_err(format)?;
-        if signer == accounts::BURN_ACCOUNT || accounts::is_subnet_account(&signer) {
+        if accounts::is_keyless(&signer) {
             return Err(ExtrinsicError::Signer);
         }
         let rest = *input;
@@ -245,7 +245,7 @@ mod tests {
     use crate::{
         AccountId, BatchMode, Call, Hash, InvalidTransaction, Keypair, Receipt, Sr25519Keypair, Transaction,
         admit::admit,
-        ledger::{accounts, blocks, subnets},
+        ledger::{accounts, blocks, governance::HOLDERS, subnets},
         memory::MemoryChain,
         testing::{account, chain, key},
     };
@@ -377,7 +377,7 @@ mod tests {
     #[test]
     fn nobody_signs_for_accounts_without_a_key() {
         let chain = chain();
-        for keyless in [accounts::BURN_ACCOUNT, accounts::subnet_account(1)] {
+        for keyless in [accounts::BURN_ACCOUNT, accounts::subnet_account(1), HOLDERS] {
             let mut forged = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 0);
             // The account begins after the length (two bytes), the version and the form of the address.
             forged.bytes[4..36].copy_from_slice(&keyless.0);

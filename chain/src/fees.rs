@@ -9,6 +9,7 @@
 //! 4. The cost of entries that a call moves is added to the fee, even if a stake pays. Other calls fail if the signer
 //!    has too little TAO for it. But an announced coldkey swap costs at most the signer's balance: the announcement had
 //!    a price, and the mempool must know without counting that the swap will succeed.
+//! 5. Whatever pays a fee counts against the signer's guard, and no fee is higher than the guard allows.
 
 use crate::{
     block::BlockContext,
@@ -18,7 +19,7 @@ use crate::{
     error::CallError,
     event::Event,
     ledger::{
-        accounts, authorities, locks,
+        accounts, authorities, guards, locks,
         params::{self, Limits, Settings},
         pools::{self, Position},
         stakes, subnets,
@@ -54,6 +55,9 @@ pub struct EntryCost {
 
 /// The cost of the entries of a call ([`calls`]), if the signer also pays the fee.
 pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
+    if !calls::can_have_entries(&body.call) {
+        return EntryCost { units: 0, error: None };
+    }
     let settings = params::settings(state);
     let Limits { block_cost, fee_per_cost, .. } = settings.limits;
     let room = block_cost.saturating_sub(body.cost());
@@ -63,8 +67,15 @@ pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body)
         Some(units) if body.call.stake_taken().is_none() && !is_swap => units,
         _ => u64::MAX,
     };
-    match calls::count_entries(state, block, &body.signer, &body.call, room.min(payable)) {
+    let allowed = calls::max_fee(state, block.number, body).saturating_sub(fee(&settings, body));
+    let allowed = allowed.units().checked_div(fee_per_cost.units()).unwrap_or(u64::MAX);
+    let counted =
+        calls::count_entries(state, block, &body.signer, &body.call, room.min(payable).min(allowed));
+    match counted.map_err(|units| units.min(allowed)) {
         Ok(units) => EntryCost { units, error: None },
+        Err(units) if allowed < room.min(payable) => {
+            EntryCost { units, error: Some(CallError::GuardLimitExceeded) }
+        }
         Err(units) if payable < room => EntryCost { units, error: Some(CallError::InsufficientBalance) },
         Err(units) => EntryCost { units, error: Some(CallError::TooMuchForABlock) },
     }
@@ -90,16 +101,23 @@ pub(crate) fn pay(
     let balance = accounts::balance(state, &body.signer);
     if accounts::withdraw(state, &body.signer, needed).is_ok() {
         accounts::pay_fee(state, block.author, needed);
+        guards::spend(state, &body.signer, needed, block.number);
         return Ok((needed, None));
     }
     let due = alpha_due(state, block.number, body, needed.saturating_sub(body.tip));
     let (position, alpha) = due.ok_or(balance)?;
+    guards::spend(state, &body.signer, counted_by_guard(state, body, position.netuid, alpha), block.number);
     accounts::withdraw(state, &body.signer, body.tip).map_err(|_| balance)?;
     accounts::pay_fee(state, block.author, body.tip);
     let tao = pools::sell_stake_for(state, block, position, alpha, author(block)).map_err(|_| balance)?;
     let Position { coldkey: who, netuid, .. } = position;
     let paid = tao.saturating_add(body.tip);
     Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
+}
+
+/// What the tip and a fee in alpha count against the signer's guard.
+fn counted_by_guard(state: &dyn StateRead, body: &Body, netuid: u16, alpha: Alpha) -> Tao {
+    guards::worth(state, &body.signer, [(netuid, alpha)]).saturating_add(body.tip)
 }
 
 fn author(block: &BlockContext) -> AccountId {
@@ -130,7 +148,8 @@ pub(crate) fn alpha_due(
         alpha => Some(Alpha::new(alpha)).filter(|alpha| *alpha <= most)?,
     };
     let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, 0).ok()?;
-    (!sale.paid_out.is_zero()).then_some((Position { coldkey, hotkey: *hotkey, netuid }, alpha))
+    let is_allowed = counted_by_guard(state, body, netuid, alpha) <= calls::max_fee(state, now, body);
+    (is_allowed && !sale.paid_out.is_zero()).then_some((Position { coldkey, hotkey: *hotkey, netuid }, alpha))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@
 
 mod keys;
 mod network;
+mod preview;
 mod subnets;
 
 pub use crate::calls::least_stake;
@@ -16,6 +17,7 @@ pub use keys::{
 pub use network::{
     AuthoritiesInfo, NetworkInfo, ParamInfo, StandingInfo, authorities, lock_cost, network, parameters,
 };
+pub use preview::{Change, Preview, preview};
 pub use subnets::{
     CommitInfo, CommitsInfo, EmissionInfo, EpochInfo, LocksInfo, MAX_LISTED_LOCKS, NeuronInfo, PoolInfo,
     Price, SubnetInfo, TimelockedInfo, epoch_info, mechanism_weights, metagraph, open_commits, subnet,

@@ -11,6 +11,7 @@
 //! 6. The moving prices follow the prices, after they were used.
 //! 7. Where an epoch was due, requests for children are granted after their cool-down.
 //! 8. A few coldkeys are drawn by the parent's hash, and their root dividends are claimed.
+//! 9. If the phase of a proposal ends, its votes are counted, and its calls may be made.
 
 mod coinbase;
 mod epochs;
@@ -21,7 +22,7 @@ pub use observer::{Payment, StepEvent, StepObserver};
 
 use crate::{
     block::BlockContext,
-    calls::continue_dissolution,
+    calls::{continue_dissolution, end_phases},
     crypto::{AccountId, Hash},
     event::Event,
     ledger::{
@@ -115,6 +116,7 @@ pub fn step_observed(
         events.extend(children::grant_requests(state, netuid, block.number));
     }
     events.extend(claim_automatically(state, &block.parent_hash, network.num_root_claims, observer));
+    events.extend(end_phases(state, block));
     events
 }
 

@@ -108,6 +108,10 @@ requests! {
     economy() -> proto::Economy = chain.get_economy(proto::GetEconomyRequest {});
     /// The authorities, and the candidates for the next era.
     authorities() -> proto::Authorities = chain.get_authorities(proto::GetAuthoritiesRequest {});
+    /// Who governs, the guardian, safe mode, and the proposals of holders.
+    governance() -> proto::Governance = chain.get_governance(proto::GetGovernanceRequest {});
+    /// One proposal: its calls, its votes, and what it would change.
+    proposal(number: u32) -> proto::Proposal = chain.get_proposal(proto::GetProposalRequest { number });
     /// The neurons of a subnet.
     metagraph(netuid: u16) -> proto::Metagraph
         = chain.get_metagraph(proto::GetMetagraphRequest { netuid: netuid.into() });

@@ -8,16 +8,13 @@
 //! 4. A payee that is no longer a neuron of the subnet gets the TAO itself, because anybody can become the owner of a
 //!    hotkey that was swapped.
 //! 5. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
-//!    still collect. The second returns the rest.
+//!    still collect. The second returns the rest. Nobody can collect in safe mode, so the period begins again after it.
 
 use super::{prelude::*, stake::market};
 use crate::{
     call::{COLLECT_COST, Voucher},
     ledger::channels::Channel,
 };
-
-/// The shortest notice period, in blocks, for subnets with a very short tempo.
-const MIN_NOTICE: u64 = 20;
 
 /// The fee of collecting a payment.
 pub(crate) fn collection_fee(state: &dyn StateRead) -> Tao {
@@ -77,8 +74,7 @@ pub(super) fn close(state: &mut Overlay<'_>, now: u64, channel: Channel) -> Call
         (channel.read(state), accounts::balance(state, &channel.account()));
     let Some(closes_at) = closes_at else {
         ensure(!refund.is_zero(), CallError::ChannelEmpty)?;
-        let notice = MIN_NOTICE.max(2 * u64::from(params::subnet(state, netuid).tempo));
-        let closes_at = now.saturating_add(notice);
+        let closes_at = now.saturating_add(channel.notice(state));
         channel.write(state, collected, Some(closes_at));
         return Ok(vec![Event::ChannelClosing { netuid, payer, payee, closes_at }]);
     };

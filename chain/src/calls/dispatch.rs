@@ -3,7 +3,7 @@
 use super::{
     channels, count_entries, create, dissolve, governance, keys, locking, owner,
     prelude::*,
-    register, serve,
+    proposals, protection, register, serve,
     stake::{self, Limit},
     stake_moves::{self, Kind, Move},
     swap_coldkey,
@@ -27,9 +27,9 @@ pub fn dispatch(
     call: &Call,
 ) -> CallResult {
     check_development(state, call)?;
-    swaps::check_not_announced(state, origin, call)?;
+    protection::check_call(state, block.number, origin, call)?;
     keys::check_room(state, origin, call)?;
-    state.attempt(|state| execute(state, block, origin, call))
+    protection::within_guard(state, block.number, (origin, call), |state| execute(state, block, origin, call))
 }
 
 /// Checks that a development call is made on a development network.
@@ -291,12 +291,28 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         Call::LeaveAuthorities { hotkey } => governance::leave(state, origin, hotkey),
         Call::UnjailAuthority { authority } => governance::unjail(state, now, origin, authority),
 
+        Call::HandOver { to } => proposals::hand_over(state, now, origin, to),
+        Call::AcceptGovernance => proposals::accept_governance(state, origin),
+        Call::SetGuardian { guardian } => proposals::set_guardian(state, now, origin, *guardian),
+        Call::Propose { calls } => proposals::propose(state, now, origin, calls),
+        Call::Vote { proposal, aye } => proposals::vote(state, origin, *proposal, *aye),
+        Call::VoteAsHotkey { proposal, hotkey, aye } => {
+            proposals::vote_as_hotkey(state, (origin, hotkey), *proposal, *aye)
+        }
+        Call::WithdrawProposal { proposal } => proposals::withdraw(state, now, origin, *proposal),
+        Call::VetoProposal { proposal } => proposals::veto(state, now, origin, *proposal),
+
+        Call::EnterSafeMode => protection::enter_safe_mode(state, now, origin),
+        Call::LeaveSafeMode => protection::leave_safe_mode(state, now, origin),
+        Call::SetGuard { daily, rescuer } => protection::set_guard(state, now, origin, (*daily, *rescuer)),
+        Call::FreezeColdkey { coldkey } => protection::freeze(state, now, origin, coldkey),
+
         Call::DevFund { account, amount } => fund(state, account, *amount),
         Call::DevSetParam { netuid, param, value } => {
             governance::set_param(state, block, governance::Setter::Developer, *netuid, (*param, *value))
         }
         Call::DevImpersonate { account, call } => {
-            ensure_ordinary(account)?;
+            ensure(!accounts::is_keyless(account), CallError::CannotUseSystemAccount)?;
             dispatch(state, block, account, call.call())
         }
         Call::DevSetMovingPrice { netuid, price } => {
@@ -346,14 +362,8 @@ fn batch(
 
 /// Mints `amount` for an account of a development network. It counts as issued, so the next halving comes sooner.
 fn fund(state: &mut Overlay<'_>, account: &AccountId, amount: Tao) -> CallResult {
-    ensure_ordinary(account)?;
+    ensure(!accounts::is_keyless(account), CallError::CannotUseSystemAccount)?;
     ensure(issuance::mint(state, amount) == amount, CallError::SupplyExhausted)?;
     accounts::deposit(state, account, amount)?;
     Ok(vec![Event::Funded { account: *account, amount }])
-}
-
-/// Checks that an account is neither a subnet's nor the one for burned TAO.
-fn ensure_ordinary(account: &AccountId) -> Result<(), CallError> {
-    let is_ordinary = !accounts::is_subnet_account(account) && *account != accounts::BURN_ACCOUNT;
-    ensure(is_ordinary, CallError::CannotUseSystemAccount)
 }

@@ -86,6 +86,18 @@ pub(crate) fn can_have_many_entries(call: &Call) -> bool {
     }
 }
 
+/// Whether a call can have any entries that cost extra.
+pub(crate) fn can_have_entries(call: &Call) -> bool {
+    let has_few = matches!(
+        call,
+        Call::TryAssociateHotkey { .. }
+            | Call::LockStake { .. }
+            | Call::AddStakeBurn { .. }
+            | Call::DevImpersonate { .. }
+    );
+    has_few || call.stake_taken().is_some() || can_have_many_entries(call)
+}
+
 /// The cost of the entries that a call of `origin` moves or reads.
 ///
 /// # Errors
@@ -100,6 +112,7 @@ pub fn count_entries(
     let now = block.number;
     let mut meter = CostMeter::new(most);
     match call {
+        call if !can_have_entries(call) => return Ok(0),
         Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid } => {
             let swap = Swap { old, new, netuid: *netuid, keep_stake: false };
             swap_hotkey::count(state, now, origin, &swap, &mut meter);

@@ -2,7 +2,7 @@
 //!
 //! Rules for parameters:
 //! 1. The registry of [`crate::params`] defines who can set what. A frozen parameter is frozen for everybody, unless
-//!    its entry exempts governance. Rate limits hold for owners only.
+//!    its entry exempts governance or the holders govern. Rate limits hold for owners only.
 //! 2. A new tempo starts a new cycle. A new number of mechanisms makes their shares even. When the minimum of
 //!    nominations is raised, those below it are paid out.
 //! 3. On development networks anybody can set any parameter that is not built in, at any time, to any value in its
@@ -91,7 +91,7 @@ pub(super) fn set_alpha_values(
     if role == Role::Owner {
         check_owner_rate(state, netuid, (ParamId::alpha_high, Rate::Setting), now)?;
     }
-    ensure(!is_frozen(state, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
+    ensure(!is_frozen(state, origin, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
     let mut values = params::subnet(state, netuid);
     ensure(values.liquid_alpha_enabled, CallError::LiquidAlphaDisabled)?;
     ensure(high >= MIN_ALPHA, CallError::AlphaHighTooLow)?;
@@ -138,7 +138,7 @@ fn set_subnet(
     let is_in_range = if is_root { param.allows(value) } else { param.allows_owner(value) };
     let is_valid = is_in_range && values.set(param.id, value);
     match setter {
-        Setter::Account(_) => check_limits(state, (netuid, now), is_root, param, is_valid)?,
+        Setter::Account(origin) => check_limits(state, (netuid, now), (origin, is_root), param, is_valid)?,
         Setter::Developer => ensure(is_valid, param.error)?,
     }
     check_consistent(state, netuid, param, &values)?;
@@ -160,7 +160,7 @@ fn set_subnet(
 fn check_limits(
     state: &dyn StateRead,
     (netuid, now): (u16, u64),
-    is_root: bool,
+    (origin, is_root): (&AccountId, bool),
     param: &Param,
     is_valid: bool,
 ) -> Result<(), CallError> {
@@ -170,7 +170,7 @@ fn check_limits(
         Window::Frozen => true,
         Window::FrozenOwner => !is_root,
     };
-    let is_frozen = can_be_frozen && is_frozen(state, netuid, now);
+    let is_frozen = can_be_frozen && is_frozen(state, origin, netuid, now);
     let window = ensure(!is_frozen, CallError::AdminActionProhibitedDuringWeightsWindow);
     let value = ensure(is_valid, param.error);
     match param.id {

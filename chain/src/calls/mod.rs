@@ -14,6 +14,8 @@ mod governance;
 mod keys;
 mod locking;
 mod owner;
+mod proposals;
+mod protection;
 mod register;
 mod serve;
 mod stake;
@@ -27,8 +29,11 @@ pub(crate) use create::{check_price_signed, create_subnet, free_symbol, lock_cos
 pub use dispatch::dispatch;
 pub(crate) use dispatch::{check_development, try_call};
 pub(crate) use dissolve::continue_dissolution;
-pub(crate) use entries::can_have_many_entries;
 pub use entries::count_entries;
+pub(crate) use entries::{can_have_entries, can_have_many_entries};
+pub(crate) use proposals::{enact, end_phases};
+pub(crate) use protection::check_restrictions;
+pub use protection::max_fee;
 pub use stake::least_stake;
 pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES};
 pub(crate) use weights::{Submission, set_checked_weights};
@@ -83,9 +88,9 @@ fn role_over(state: &dyn StateRead, origin: &AccountId, netuid: u16) -> Result<R
     Ok(Role::Owner)
 }
 
-/// Checks that `origin` is the sudo account.
+/// Checks that `origin` is the account that governs.
 fn ensure_sudo(state: &dyn StateRead, origin: &AccountId) -> Result<(), CallError> {
-    ensure(params::settings(state).sudo == *origin, CallError::BadOrigin)
+    ensure(crate::ledger::governance::governance(state).account == *origin, CallError::BadOrigin)
 }
 
 #[cfg(test)]

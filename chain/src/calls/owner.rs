@@ -118,7 +118,7 @@ pub(super) fn trim(
         check_owner_rate(state, netuid, (TRIM, rate), now)?;
         set_owner_clock(state, netuid, TRIM, now);
     }
-    ensure(!is_frozen(state, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
+    ensure(!is_frozen(state, origin, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
     let mut values = params::subnet(state, netuid);
     let allowed = values.min_allowed_uids..=values.max_allowed_uids;
     ensure(allowed.contains(&max_n), CallError::InvalidValue)?;
@@ -185,7 +185,7 @@ pub(super) fn set_split(
     if role == Role::Owner {
         check_owner_rate(state, netuid, (SPLIT, MECHANISMS_RATE), now)?;
     }
-    ensure(!is_frozen(state, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
+    ensure(!is_frozen(state, origin, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
     let count = params::subnet(state, netuid).mechanism_count;
     ensure(split.is_none_or(|split| is_valid_split(split, count)), CallError::InvalidValue)?;
     epochs::set_split(state, netuid, split);

@@ -7,7 +7,7 @@
 //!    or claim it as a hotkey, and the old coldkey is frozen until the swap. So a successor that accepts locked stake
 //!    from others (`set_reject_locked_alpha`) counts as having agreed, and gets everything even if it is in use.
 //! 3. Everything moves: identity, subnets, stakes with their watermarks, hotkeys, locks, and finally the balance. A
-//!    successor that is already in use keeps its settings.
+//!    successor that is already in use keeps its settings. A guard ends: only the successor can choose its own.
 //! 4. The swap must fit into one block, which is checked when it is announced. From then on nobody can give stake to
 //!    the coldkey, because others could make the swap too large.
 //! 5. The owner of a stolen coldkey uses it to dispute the thief's announcement. Then nothing moves until governance
@@ -15,6 +15,7 @@
 
 use super::{entries::CostMeter, prelude::*, swap_hotkey::pay};
 use crate::ledger::{
+    guards, proposals,
     stakes::MAX_HOTKEYS,
     swaps::{Announcement, coldkey_hash},
 };
@@ -130,6 +131,8 @@ fn check_successor(
 fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> CallResult {
     // This comes first because it can fail, and the rest may be much work.
     locks::swap_coldkey(state, old, new, now)?;
+    proposals::swap_coldkey(state, old, new);
+    guards::remove(state, old);
     identities::move_identity(state, old, new);
     for netuid in subnets::netuids(state) {
         if let Some(subnet) = subnets::subnet(state, netuid).filter(|subnet| subnet.owner == Some(*old)) {

@@ -30,6 +30,9 @@ const PER_WATERMARK: u64 = 11;
 /// The cost of moving a lock with its index.
 const PER_LOCK: u64 = 20;
 
+/// The cost of moving a lock on root, which is first stored for the open proposals.
+const PER_ROOT_LOCK: u64 = 50;
+
 /// The cost of finding the hotkey with which a miner stakes.
 const PER_NEURON: u64 = 3;
 
@@ -79,7 +82,8 @@ pub(super) fn count(
         meter.add(PER_PARENT, children::parents(state, netuid, swap.old));
         meter.add(PER_REQUEST, children::requests_for(state, netuid, swap.old));
         if swap.moves_locks(state, netuid) {
-            meter.add(PER_LOCK, locks::lockers(state, netuid, swap.old));
+            let cost = if netuid == ROOT { PER_ROOT_LOCK } else { PER_LOCK };
+            meter.add(cost, locks::lockers(state, netuid, swap.old));
         }
         if !swap.keep_stake {
             count_stakers(state, netuid, swap, if netuid == ROOT { rates } else { 0 }, meter);

@@ -12,6 +12,8 @@ mod keys;
 mod locking;
 mod owner;
 mod properties;
+mod proposals;
+mod protection;
 mod register;
 mod serve;
 mod stake;
@@ -169,4 +171,36 @@ fn a_batch_holds_no_call_that_costs_extra() {
     let batch = Call::Batch { calls: vec![swap], mode: BatchMode::All };
     assert_eq!(call(&mut Overlay::new(&base), 50, "//Ferdie", &batch), Err(CallError::TooMuchForABlock));
     assert_eq!(Inner::new(batch), None, "and no other batch");
+}
+
+#[test]
+fn development_calls_cannot_be_nested() {
+    let account = account("//Alice");
+    let transfer = Call::Transfer { to: account, amount: Tao::new(1) };
+    let inner = Inner::new(transfer.clone()).expect("an ordinary call");
+    assert_eq!(inner.call(), &transfer);
+    let outer = Call::DevImpersonate { account, call: inner };
+    assert_eq!(Inner::new(outer.clone()), None);
+    assert_eq!(Inner::new(Call::DevFund { account, amount: Tao::new(1) }), None);
+    // The number of the call and its account, repeated up to the longest message.
+    let head = borsh::to_vec(&outer).expect("memory does not fail")[..33].to_vec();
+    let deep = head.repeat(30_000);
+    assert!(borsh::from_slice::<Call>(&deep).is_err());
+    let bytes = borsh::to_vec(&outer).expect("memory does not fail");
+    assert_eq!(borsh::from_slice::<Call>(&bytes).expect("just written"), outer);
+}
+
+#[test]
+fn development_calls_are_known_by_their_numbers() {
+    for number in 0..=u8::MAX {
+        let bytes = [&[number][..], &[0; 512]].concat();
+        if let Ok(call) = Call::deserialize(&mut bytes.as_slice()) {
+            assert_eq!(
+                call.is_development(),
+                number >= crate::call::FIRST_DEVELOPMENT_CALL,
+                "{}",
+                call.name()
+            );
+        }
+    }
 }

@@ -422,6 +422,12 @@ pallets! {
             => of_network(ParamId::max_epochs_per_block, max_epochs_per_block);
     }
 
+    /// A pause of all calls that move value.
+    20 SafeMode {
+        1 force_enter {} => Call::EnterSafeMode;
+        4 force_exit {} => Call::LeaveSafeMode;
+    }
+
     /// Encrypted extrinsics. A node decrypts what such a call contains and accepts it as well; the call itself does
     /// nothing.
     30 MevShield {

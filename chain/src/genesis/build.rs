@@ -15,6 +15,7 @@ use crate::{
     ledger::{
         accounts, authorities, claims,
         epochs::{self, Mechanism},
+        governance::{Governance, put_governance},
         issuance, neurons,
         params::{self, Settings},
         pools, registration, stakes,
@@ -45,11 +46,11 @@ impl Genesis {
         let settings = Settings {
             genesis: self.hash(),
             dev: self.dev,
-            sudo: self.sudo,
             slot_ms: self.timing.slot_ms,
             limits: self.limits,
         };
         params::init_settings(&mut state, &settings);
+        put_governance(&mut state, &Governance { account: self.sudo, ..Governance::default() });
         self.add_accounts(&mut state)?;
         self.add_params(&mut state)?;
         self.add_subnets(&mut state)?;

@@ -118,7 +118,7 @@ fn a_localnet_has_what_the_tests_of_the_sdk_expect() {
     assert_eq!(violations(&chain.state), []);
     assert_eq!(subnets::netuids(&chain.state), [0, 1]);
     let alice: AccountId = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY".parse().expect("an address");
-    assert_eq!(params::settings(&chain.state).sudo, alice);
+    assert_eq!(crate::query::network(&chain.state, 0).sudo, alice);
     assert_eq!(accounts::balance(&chain.state, &alice), Tao::whole(1_000_000));
     let [root, apex] = &query::subnets(&chain.state)[..] else { panic!("two subnets") };
     assert_eq!((root.owner, root.neurons, root.max_neurons), (Some(alice), 0, 64));

@@ -7,7 +7,10 @@
 //! 4. All TAO is in accounts: each subnet, root included, has a keyless account that holds the TAO staked there.
 //! 5. A nonce remains when its account is removed, so that no transaction is executed twice.
 
-use super::issuance;
+use super::{
+    governance::{DEPOSITS, HOLDERS},
+    issuance,
+};
 use crate::{
     crypto::AccountId,
     error::CallError,
@@ -46,6 +49,11 @@ pub fn subnet_account(netuid: u16) -> AccountId {
 pub fn is_subnet_account(account: &AccountId) -> bool {
     let netuid = account.0.get(14..16).and_then(|bytes| bytes.try_into().ok()).map(u16::from_be_bytes);
     netuid.is_some_and(|netuid| subnet_account(netuid) == *account)
+}
+
+/// Whether an account belongs to the network itself.
+pub(crate) fn is_keyless(account: &AccountId) -> bool {
+    [BURN_ACCOUNT, HOLDERS, DEPOSITS].contains(account) || is_subnet_account(account)
 }
 
 /// The free balance; zero if the account does not exist.

@@ -6,6 +6,7 @@
 //! 3. The collected total never decreases, not even when the channel is closed or its subnet is dissolved. So a voucher
 //!    pays only once.
 
+use super::{governance::safe_mode, params};
 use crate::{
     call::Voucher,
     crypto::{AccountId, Domain, Hash},
@@ -18,6 +19,9 @@ tables! {
     CHANNELS: Table<(AccountId, u16, AccountId), (Tao, Option<u64>)> = 120,
         "By payee, subnet and payer: the collected total of a payment channel, and the end of its notice period.";
 }
+
+/// The shortest notice period, in blocks, for subnets with a very short tempo.
+const MIN_NOTICE: u64 = 20;
 
 /// The two parties and the subnet of a channel. The payee is the hotkey of a miner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize)]
@@ -36,7 +40,17 @@ impl Channel {
 
     /// The total that the payee has collected, and the first block in which the payer can withdraw the rest.
     pub fn read(&self, state: &dyn StateRead) -> (Tao, Option<u64>) {
-        CHANNELS.read(state, &(self.payee, self.netuid, self.payer))
+        let (collected, closes_at) = CHANNELS.read(state, &(self.payee, self.netuid, self.payer));
+        let after_safe_mode = |block: u64| match safe_mode(state).until {
+            0 => block,
+            until => block.max(until.saturating_add(self.notice(state))),
+        };
+        (collected, closes_at.map(after_safe_mode))
+    }
+
+    /// The length of its notice period, in blocks.
+    pub(crate) fn notice(&self, state: &dyn StateRead) -> u64 {
+        MIN_NOTICE.max(2 * u64::from(params::subnet(state, self.netuid).tempo))
     }
 
     pub(crate) fn write(&self, state: &mut Overlay<'_>, collected: Tao, closes_at: Option<u64>) {

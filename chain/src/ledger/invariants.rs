@@ -14,6 +14,8 @@
 //! 8. Every entry of a table by subnet belongs to an existing subnet, except what outlives its subnet (registration.md
 //!    section 9).
 //! 9. The authorities are the accounts with an open term, and none of them is jailed.
+//! 10. The agenda lists the stored proposals, and the direct votes of an open one are those of its voters. Governance
+//!     is not offered to itself, and voice is counted exactly while it is offered to the holders.
 //!
 //! The checks read every table completely. Tests run them after calls, and simulations after every height.
 
@@ -24,10 +26,13 @@ use super::{
     children::{CHILDREN, Link, PARENTS},
     claims,
     claims::{CLAIMANT_INDICES, CLAIMANTS},
-    epochs, issuance, locks,
+    epochs,
+    governance::{HOLDERS, governance},
+    issuance, locks,
     locks::LOCKERS,
     neurons,
     neurons::UIDS,
+    proposals::{self, PROPOSALS, VOTERS, Voter},
     stakes,
     stakes::{AUTO_STAKE, OWNED, OWNERS, SHARE_ORDER, STAKE_POOLS, STAKE_SHARES},
     subnets,
@@ -69,6 +74,8 @@ errors! {
             "{listed} claimants are listed, but {entries} have entries and {indexed} are indexed";
         Authority { authority: AccountId }
             "{authority} is a jailed authority, or its open term does not match the authority set";
+        Proposal { number: u32 } "proposal {number} does not agree with the agenda or with its voters";
+        Handover "the offer of governance is not consistent";
         Leftover { table: &'static str, netuid: u16 }
             "table {table} has entries of subnet {netuid}, which does not exist";
     }
@@ -92,6 +99,7 @@ pub fn violations(state: &dyn StateRead) -> Vec<Violation> {
     found.extend(lock_violations(state));
     found.extend(claimant_violation(state));
     found.extend(authority_violations(state));
+    found.extend(governance_violations(state));
     found.extend(leftovers(state));
     found
 }
@@ -155,6 +163,30 @@ fn authority_violations(state: &dyn StateRead) -> Vec<Violation> {
     let jailed = set.iter().filter(|id| authorities::jail_term(state, id).is_some());
     let wrong: BTreeSet<AccountId> = set.symmetric_difference(&serving).chain(jailed).copied().collect();
     wrong.into_iter().map(|authority| Violation::Authority { authority }).collect()
+}
+
+fn governance_violations(state: &dyn StateRead) -> Vec<Violation> {
+    let (agenda, governance) = (proposals::agenda(state), governance(state));
+    let stored = PROPOSALS.iter(state).map(|(number, _)| number);
+    let numbers: BTreeSet<u32> = agenda.open.keys().chain(&agenda.ended).copied().chain(stored).collect();
+    let votes = |number: &u32, side: bool| {
+        VOTERS.iter(state).fold(Tao::ZERO, |sum, (_, voters)| match voters.get(number) {
+            Some(Voter::Voted { aye, voice }) if *aye == side => sum.saturating_add(*voice),
+            _ => sum,
+        })
+    };
+    let agrees = |number: &u32| match proposals::proposal(state, *number) {
+        Some(open) if open.status.is_open() => {
+            agenda.open.get(number) == Some(&open.ends_at)
+                && open.direct == [false, true].map(|side| votes(number, side))
+        }
+        ended => ended.is_some() && agenda.ended.contains(number) && !agenda.open.contains_key(number),
+    };
+    let is_wrong = governance.successor == Some(governance.account)
+        || agenda.next_count.is_some() != (governance.successor == Some(HOLDERS));
+    let wrong =
+        numbers.into_iter().filter(|number| !agrees(number)).map(|number| Violation::Proposal { number });
+    wrong.chain(is_wrong.then_some(Violation::Handover)).collect()
 }
 
 fn owner_violations(state: &dyn StateRead) -> Vec<Violation> {

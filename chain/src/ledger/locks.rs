@@ -9,13 +9,17 @@
 //!    its part of the conviction. Nobody gets a second lock, or locked alpha without having agreed.
 //! 5. Locks follow keys that are swapped.
 //! 6. `sums` holds the sums of all locks for a hotkey.
+//! 7. Conviction on root is the voice of holders, so no owner hotkey gets it at once there.
 
 mod sums;
 
-pub(crate) use sums::swap_roles;
 pub use sums::{convictions, lock_sum};
+pub(crate) use sums::{largest_on_root, swap_roles};
 
-use super::{params, stakes, subnets};
+use super::{
+    params, proposals, stakes,
+    subnets::{self, ROOT},
+};
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
@@ -55,11 +59,19 @@ struct Class {
 }
 
 fn class(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool) -> Class {
-    let owner_hotkey = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey);
+    Class { netuid, hotkey: *hotkey, terms: terms(state, netuid, hotkey, perpetual) }
+}
+
+/// How a lock for a hotkey changes with time.
+pub(super) fn terms(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool) -> LockTerms {
     let network = params::network(state);
     let (unlock, maturity) = (network.unlock_rate, network.maturity_rate);
-    let terms = LockTerms { unlock, maturity, perpetual, owner: owner_hotkey == Some(*hotkey) };
-    Class { netuid, hotkey: *hotkey, terms }
+    LockTerms { unlock, maturity, perpetual, owner: owner_hotkey(state, netuid) == Some(*hotkey) }
+}
+
+/// The hotkey whose locks have their conviction at once.
+fn owner_hotkey(state: &dyn StateRead, netuid: u16) -> Option<AccountId> {
+    subnets::subnet(state, netuid).filter(|_| netuid != ROOT)?.owner_hotkey
 }
 
 /// The class of a lock of `coldkey` for `hotkey`.
@@ -403,6 +415,9 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
 
 /// Stores the lock of a coldkey; dust is removed.
 fn put(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, hotkey: &AccountId, lock: Lock) {
+    if netuid == ROOT {
+        proposals::remember_lock(state, coldkey);
+    }
     if let Some(held) = LOCKS.get(state, &(netuid, *coldkey)) {
         LOCKERS.remove(state, &(netuid, held.hotkey, *coldkey));
     }

@@ -15,6 +15,8 @@ pub mod children;
 pub mod claims;
 pub mod commits;
 pub mod epochs;
+pub mod governance;
+pub mod guards;
 pub mod identities;
 pub mod invariants;
 pub mod issuance;
@@ -22,6 +24,7 @@ pub mod locks;
 pub mod neurons;
 pub mod params;
 pub mod pools;
+pub mod proposals;
 pub mod registration;
 pub mod stakes;
 pub mod subnets;
@@ -47,7 +50,7 @@ macro_rules! modules_with_tables {
 
 modules_with_tables! {
     params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
-    claims, locks, children, channels, authorities
+    claims, locks, children, channels, authorities, governance, proposals, guards
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The settings of the genesis, the values of all parameters, and when owners last changed them.
 
-use super::{subnets, subnets::ROOT};
+use super::{governance::HOLDERS, subnets, subnets::ROOT};
 use crate::{
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
@@ -39,8 +39,6 @@ pub struct Settings {
     pub genesis: Hash,
     /// Whether this is a development network, which allows development calls and loopback axons.
     pub dev: bool,
-    /// The account of governance.
-    pub sudo: AccountId,
     /// The minimum time between two blocks, in milliseconds.
     pub slot_ms: u64,
     /// The limits and prices of blocks.
@@ -103,11 +101,12 @@ pub fn new_subnet(state: &dyn StateRead) -> SubnetParams {
     NEW_SUBNET.get(state, &()).unwrap_or_else(SubnetParams::fresh)
 }
 
-/// Whether a subnet is so close to its epoch that its parameters are frozen.
-pub(crate) fn is_frozen(state: &dyn StateRead, netuid: u16, now: u64) -> bool {
+/// Whether a subnet is so close to its epoch that its parameters are frozen for `origin`. The holders are exempt: their
+/// change was known for days, and the subnet's owner could make it fail by moving the epoch.
+pub(crate) fn is_frozen(state: &dyn StateRead, origin: &AccountId, netuid: u16, now: u64) -> bool {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     let window = u64::from(network(state).admin_freeze_window);
-    netuid != ROOT && clock.counters(subnet(state, netuid).tempo).frozen(now, window)
+    netuid != ROOT && *origin != HOLDERS && clock.counters(subnet(state, netuid).tempo).frozen(now, window)
 }
 
 /// Whether `interval` blocks have passed since block `last`; 0 stands for never.

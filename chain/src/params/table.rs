@@ -281,7 +281,7 @@ params! {
     1_028 maturity_rate u64 = 934_866 / 934_866, 1..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
         ValueNotInBounds "The time constant with which a lock becomes conviction.";
     1_029 coldkey_swap_delay u64 = 36_000 / 36_000, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
-        ValueNotInBounds "Blocks between the announcement of a coldkey swap and the swap.";
+        ValueNotInBounds "Blocks that an announced coldkey swap waits, and so does a looser guard.";
     1_030 coldkey_swap_reannounce_delay u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free, ValueNotInBounds
         "Blocks after the first possible swap before another one can be announced.";
@@ -338,6 +338,18 @@ params! {
         "The number of missed slots in a row that jails an authority; 0 turns this off.";
     1_066 jail_burn_share u16 = 0 / 0, 0..=65_535 Part16 Network Fixed, Open Free, ValueNotInBounds
         "The part of its owner's root stake that a double signer loses, in stake mode.";
+    1_070 voting_period u64 = 50_400 / 50_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
+        "Blocks between the opening of a proposal and the first count of its votes.";
+    1_071 enactment_period u64 = 14_400 / 14_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
+        "Blocks between the first count and the second, after which a proposal is executed.";
+    1_072 proposal_deposit u64 = 10_000_000_000 / 10_000_000_000, 500..=10_000_000_000_000 Rao Network
+        Root, Open Free, ValueNotInBounds "What a proposer loses if less than a tenth of the voice votes.";
+    1_073 guardian_term u64 = 2_628_000 / 2_628_000, 0..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
+        "Blocks for which a new guardian can veto proposals and enter safe mode.";
+    1_074 safe_mode_duration u64 = 7_200 / 7_200, 1..=216_000 Blocks Network Root, Open Free, ValueNotInBounds
+        "Blocks after which safe mode ends by itself.";
+    1_075 guard_period u64 = 7_200 / 7_200, 1..=2_628_000 Blocks Network Fixed, Open Free, ValueNotInBounds
+        "Blocks for which an amount counts against the daily limit of a guard.";
 }
 
 impl NetworkParams {

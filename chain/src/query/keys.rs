@@ -7,6 +7,7 @@ use crate::{
         accounts,
         children::{self, Link, Pending},
         claims,
+        guards::{self, Guard},
         identities::{self, Commitment},
         locks, neurons, stakes, subnets,
         swaps::{self, Announcement},
@@ -98,6 +99,8 @@ pub struct ColdkeyInfo {
     pub accepts_locked_alpha: bool,
     /// The announced swap.
     pub swap: Option<Announcement>,
+    /// Its guard.
+    pub guard: Option<Guard>,
     /// Its identity.
     pub identity: Option<Identity>,
 }
@@ -133,6 +136,8 @@ pub fn coldkey(state: &dyn StateRead, coldkey: &AccountId, height: u64) -> Coldk
         locks: netuids.iter().filter_map(lock).collect(),
         accepts_locked_alpha: locks::accepts_locked_alpha(state, coldkey),
         swap: swaps::announcement(state, coldkey),
+        guard: Some(guards::guard(state, coldkey, height.saturating_add(1)))
+            .filter(|guard| guard.terms != Default::default()),
         identity: identities::identity(state, coldkey),
     }
 }

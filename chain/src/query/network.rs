@@ -6,6 +6,7 @@ use crate::{
     crypto::AccountId,
     ledger::{
         authorities::{self, JailTerm},
+        governance::governance,
         issuance, params, stakes,
         subnets::{self, ROOT},
     },
@@ -51,7 +52,7 @@ pub fn network(state: &dyn StateRead, height: u64) -> NetworkInfo {
         block_emission: totals.block_emission,
         lock_cost: lock_cost(state, height.saturating_add(1)),
         subnets: u16::try_from(count).unwrap_or(u16::MAX),
-        sudo: settings.sudo,
+        sudo: governance(state).account,
         dev: settings.dev,
         fee_per_cost: settings.limits.fee_per_cost,
     }

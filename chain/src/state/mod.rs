@@ -101,6 +101,16 @@ impl<'a> Overlay<'a> {
         self.write(key, None);
     }
 
+    /// Everything that was written, even if it changes nothing.
+    pub(crate) fn into_writes(self) -> Changes {
+        self.changes
+    }
+
+    /// Adds the changes of another overlay.
+    pub(crate) fn apply(&mut self, changes: Changes) {
+        changes.into_iter().for_each(|(key, value)| self.write(key, value));
+    }
+
     fn write(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
         if self.depth == 0 {
             self.changes.insert(key, value);

@@ -13,6 +13,8 @@ use taonet_chain::{
     ledger::channels::Channel,
     ledger::{
         children::{MAX_PARENTS, MAX_PENDING},
+        governance::HOLDERS,
+        proposals::{MAX_DELEGATES, MAX_OPEN_PROPOSALS},
         stakes::MAX_HOTKEYS,
         swaps::coldkey_hash,
     },
@@ -90,6 +92,7 @@ pub(crate) fn crowded() -> MemoryState {
             apply(&mut state, 1, &account(hotkey), &vote);
         }
     }
+    lock_on_root(&mut state);
     for number in 1..NOW {
         if number == 100 {
             ask_for_children(&mut state, number, b'p', MAX_PARENTS);
@@ -107,6 +110,22 @@ pub(crate) fn crowded() -> MemoryState {
     own_hotkeys(&mut state, "//Eve", b'E', MAX_HOTKEYS / 2 - 2);
     nominate(&mut state);
     state
+}
+
+/// Each delegate gets a decaying and a perpetual lock; later lockers have more voice.
+fn lock_on_root(state: &mut MemoryState) {
+    for index in 0..2 * MAX_DELEGATES {
+        let (coldkey, hotkey, tao) = (stranger(b'v', index), stranger(b'd', index / 2), 100 + index as u64);
+        for call in [
+            Call::DevFund { account: coldkey, amount: Tao::whole(300) },
+            Call::TryAssociateHotkey { hotkey },
+            Call::AddStake { hotkey, netuid: 0, amount: Tao::whole(tao) },
+            Call::SetPerpetualLock { netuid: 0, enabled: index % 2 == 0 },
+            Call::LockStake { hotkey, netuid: 0, amount: Alpha::whole(tao - 1) },
+        ] {
+            apply(state, 1, &coldkey, &call);
+        }
+    }
 }
 
 fn own_hotkeys(state: &mut MemoryState, coldkey: &str, kind: u8, count: usize) {
@@ -139,6 +158,7 @@ fn genesis() -> Genesis {
         ("network_immunity_period", 5),
         ("subnet_limit", SUBNETS),
         ("num_root_claims", 0),
+        ("maturity_rate", 10),
     ];
     genesis.params.extend(values.map(|(name, value)| (name.to_owned(), ParamText::from(value))));
     // Long enough for all subnets to have their turn.
@@ -191,10 +211,57 @@ impl Row {
 
 /// A row for each call.
 pub(crate) fn rows() -> Vec<Row> {
-    [money(), moves(), keys(), networks(), neurons(), weights(), governance(), swaps(), channels()]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        money(),
+        moves(),
+        keys(),
+        networks(),
+        neurons(),
+        weights(),
+        governance(),
+        swaps(),
+        channels(),
+        proposals(),
+        protection(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
+}
+
+fn proposals() -> Vec<Row> {
+    let (voter, hotkey, proposal, aye) = (|index| stranger(b'v', index), stranger(b'd', 0), 1, true);
+    let propose = || Call::Propose { calls: Inner::new(Call::LeaveSafeMode).into_iter().collect() };
+    let with_full_list = |signer, call| {
+        let mut before = vec![(account("//Alice"), Call::HandOver { to: HOLDERS })];
+        before.extend((0..MAX_OPEN_PROPOSALS).map(|index| (voter(index), propose())));
+        Row { signer, call, before }
+    };
+    vec![
+        row("//Alice", Call::HandOver { to: HOLDERS }),
+        row("//Eve", Call::AcceptGovernance).after("//Alice", Call::HandOver { to: account("//Eve") }),
+        row("//Alice", Call::SetGuardian { guardian: Some(hotkey) }),
+        with_full_list(voter(99), propose()),
+        with_full_list(voter(99), Call::Vote { proposal, aye }),
+        with_full_list(voter(99), Call::MoveLock { destination_hotkey: hotkey, netuid: 0 }),
+        with_full_list(hotkey, Call::VoteAsHotkey { proposal, hotkey, aye }),
+        with_full_list(voter(0), Call::WithdrawProposal { proposal }),
+        with_full_list(account("//Alice"), Call::VetoProposal { proposal }),
+    ]
+}
+
+/// The calls of safe mode and guards, and those that move money when a guard measures them.
+fn protection() -> Vec<Row> {
+    let guard = || Call::SetGuard { daily: Some(Tao::MAX), rescuer: Some(account("//Eve")) };
+    let mut rows: Vec<Row> = money().into_iter().chain(moves()).collect();
+    rows.iter_mut().for_each(|row| row.before.push((row.signer, guard())));
+    rows.extend([
+        row("//Alice", Call::EnterSafeMode),
+        row("//Alice", Call::LeaveSafeMode).after("//Alice", Call::EnterSafeMode),
+        row("//Two", guard()).after("//Two", guard()),
+        row("//Eve", Call::FreezeColdkey { coldkey: account("//Two") }).after("//Two", guard()),
+    ]);
+    rows
 }
 
 fn channels() -> Vec<Row> {

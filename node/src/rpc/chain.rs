@@ -4,7 +4,7 @@ use super::{
     Context, StateReader,
     blocks::{self, Answers, StoredBlock},
     convert::{self, ToProto},
-    grpc_service,
+    governance, grpc_service,
     history::{self, History},
     state,
 };
@@ -44,6 +44,8 @@ grpc_service! {
     read get_subnet(GetSubnetRequest) -> Subnet = state::subnet;
     read get_economy(GetEconomyRequest) -> Economy = state::economy;
     read get_authorities(GetAuthoritiesRequest) -> Authorities = state::authorities;
+    read get_governance(GetGovernanceRequest) -> Governance = governance::governance;
+    read get_proposal(GetProposalRequest) -> Proposal = governance::proposal;
     read get_metagraph(GetMetagraphRequest) -> Metagraph = state::metagraph;
     read get_weights(GetWeightsRequest) -> Weights = state::weights;
     read get_commits(GetCommitsRequest) -> Commits = state::commits;
@@ -185,6 +187,7 @@ fn status(view: &View<'_>, context: &Context) -> Result<proto::Status, ApiError>
         dev: context.genesis.is_dev(),
         consensus_mode: era.mode.to_string(),
         era: era.number,
+        safe_mode_until: governance::safe_mode_until(view, head.height),
         era_last_block: era.last_block(&params::network(view)),
         connected: context.peers.borrow().iter().map(ToString::to_string).collect(),
     })

@@ -148,10 +148,7 @@ arguments! {
     TransferKeepAlive { to, amount.units };
     TransferAll { to, keep_alive };
     Remark { bytes } = json!({ "bytes": hex::encode(bytes) });
-    Batch { calls, mode } = {
-        let call = |call: &Inner| json!({ "call": call.call().name(), "arguments": arguments(call.call()) });
-        json!({ "mode": mode, "calls": calls.iter().map(call).collect::<Vec<Value>>() })
-    };
+    Batch { calls, mode } = json!({ "mode": mode, "calls": inner_calls(calls) });
     AddStake { hotkey, netuid, amount.units };
     AddStakeLimit { hotkey, netuid, amount.units, limit, allow_partial };
     RemoveStake { hotkey, netuid, amount.units };
@@ -232,12 +229,31 @@ arguments! {
     SetConsensusMode { mode };
     CollectPayment { payer, netuid, voucher, limit };
     CloseChannel { payee, netuid };
+    HandOver { to };
+    AcceptGovernance {};
+    SetGuardian { guardian };
+    Propose { calls } = json!({ "calls": inner_calls(calls) });
+    Vote { proposal, aye };
+    VoteAsHotkey { proposal, hotkey, aye };
+    WithdrawProposal { proposal };
+    VetoProposal { proposal };
+    EnterSafeMode {};
+    LeaveSafeMode {};
+    SetGuard { daily, rescuer };
+    FreezeColdkey { coldkey };
     DevFund { account, amount.units };
     DevSetParam { netuid, param, value } = parameter(*netuid, *param, *value);
     DevImpersonate { account, call }
         = json!({ "account": account, "call": call.call().name(), "arguments": arguments(call.call()) });
     DevSetMovingPrice { netuid, price } = json!({ "netuid": netuid, "price": price.to_string() });
     DevSetSubnetOwner { netuid, owner };
+}
+
+fn inner_calls(calls: &[Inner]) -> Value {
+    calls
+        .iter()
+        .map(|call| json!({ "call": call.call().name(), "arguments": arguments(call.call()) }))
+        .collect()
 }
 
 /// A parameter by its name, and its value as people write it.

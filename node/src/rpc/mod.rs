@@ -13,6 +13,7 @@ mod blocks;
 mod chain;
 mod convert;
 mod development;
+mod governance;
 mod guard;
 mod history;
 mod server;

@@ -4,8 +4,9 @@ use super::convert::{self, ToProto, message, to_proto};
 use crate::{api_error::ApiError, proto, store::View};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use taonet_chain::{
-    AccountId, AxonInfo, BlockContext, CallError, RootClaimType, Transaction,
+    AccountId, AxonInfo, BlockContext, Call, CallError, RootClaimType, Transaction,
     admit::admit,
+    calls::max_fee,
     dispatch, fees,
     ledger::{
         accounts, authorities::JailTerm, channels::Channel, children, epochs::Mechanism, params, subnets,
@@ -88,11 +89,19 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction) -> Answer<pro
         Ok(events) => (None, events),
         Err(error) => (Some(error), Vec::new()),
     };
-    // The fee is paid before the call is executed, so the balance must suffice for both.
+    // The fee is paid before the call is executed, so the balance and the guard must suffice for both.
     let left = accounts::balance(&state, &body.signer).units();
     let error = error.or_else(|| (left < fee).then_some(CallError::InsufficientBalance));
+    let allowed = max_fee(&state, number, body).units();
+    let error = error.or_else(|| (allowed < fee).then_some(CallError::GuardLimitExceeded));
     let error = error.map(|error| ApiError::from(error).to_detail());
-    Ok(proto::Forecast { fee, error, events: events.to_proto() })
+    let preview = match &body.call {
+        Call::Propose { calls } if error.is_none() => {
+            Some(query::preview(view, head.height, calls).to_proto())
+        }
+        _ => None,
+    };
+    Ok(proto::Forecast { fee, error, events: events.to_proto(), preview })
 }
 
 pub(super) fn account(view: &View<'_>, request: &proto::GetAccountRequest) -> Answer<proto::Account> {
@@ -212,7 +221,7 @@ pub(super) fn coldkey(view: &View<'_>, request: &proto::GetColdkeyRequest) -> An
         RootClaimType::KeepSubnets { subnets } => ("keep", subnets.iter().copied().map(u32::from).collect()),
     };
     Ok(message!(
-        Coldkey from info: coldkey, auto_stakes, locks, accepts_locked_alpha, swap;
+        Coldkey from info: coldkey, auto_stakes, locks, accepts_locked_alpha, swap, guard;
         height = height,
         claim_type = claim_type.into(),
         keep_netuids = keep_netuids,

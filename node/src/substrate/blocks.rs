@@ -11,7 +11,10 @@ use crate::{
 };
 use parity_scale_codec::{Compact, Encode};
 use serde_json::{Value, json};
-use taonet_chain::{Extrinsic, Hash, Transaction, block::Header, extrinsic::blake2_256, ledger::params};
+use taonet_chain::{
+    AccountId, Event, Extrinsic, Hash, Receipt, Transaction, block::Header, extrinsic::blake2_256,
+    ledger::governance::governance,
+};
 
 /// The number of the pallet for calls of governance.
 const SUDO: u8 = 12;
@@ -118,28 +121,37 @@ pub(super) fn with_state<T>(
         },
     };
     let failure = std::cell::Cell::new(None);
-    let events = || match if is_new { Ok(Vec::new()) } else { events_of(view, height) } {
-        Ok(events) => events,
-        Err(error) => {
-            failure.set(Some(error));
-            Vec::new()
-        }
-    };
+    let events =
+        || match if is_new { Ok(Vec::new()) } else { events_of(view, height, governance(&state).account) } {
+            Ok(events) => events,
+            Err(error) => {
+                failure.set(Some(error));
+                Vec::new()
+            }
+        };
     let slot_ms = context.genesis.timing().slot_ms;
     let answer = read(&BlockState { state: &state, height, hash, timestamp_ms, slot_ms, events: &events });
     failure.take().map_or(Ok(answer), Err)
 }
 
-fn events_of(view: &View<'_>, height: u64) -> Result<Vec<EventRecord>, ApiError> {
+/// The events of a block, after which `last_sudo` governs.
+fn events_of(view: &View<'_>, height: u64, last_sudo: AccountId) -> Result<Vec<EventRecord>, ApiError> {
     let StoredBlock { committed, results } = StoredBlock::read(view, height)?;
-    let sudo = params::settings(view).sudo;
-    let signed = |transaction: &Transaction| Signed {
+    let sudo = |receipt: &Receipt| {
+        let former = results.events.iter().skip(receipt.first_event as usize).find_map(|event| match event {
+            Event::GovernanceChanged { from, .. } => Some(*from),
+            _ => None,
+        });
+        former.unwrap_or(last_sudo)
+    };
+    let signed = |(transaction, receipt): (&Transaction, &Receipt)| Signed {
         who: transaction.body.signer,
         tip: transaction.body.tip.units(),
-        is_sudo: transaction.body.signer == sudo
-            && transaction.extrinsic().and_then(Extrinsic::pallet) == Some(SUDO),
+        is_sudo: transaction.extrinsic().and_then(Extrinsic::pallet) == Some(SUDO)
+            && transaction.body.signer == sudo(receipt),
         encrypted: transaction.extrinsic().and_then(Extrinsic::encrypted).map(|bytes| blake2_256(&bytes)),
     };
-    let signed: Vec<Signed> = committed.block.transactions.iter().map(signed).collect();
+    let signed: Vec<Signed> =
+        committed.block.transactions.iter().zip(&results.receipts).map(signed).collect();
     Ok(events::records(&results.events, &results.receipts, &signed))
 }

@@ -227,6 +227,7 @@ fn pallets(slot_ms: u64) -> Vec<PalletMetadata> {
         pallet(12, "Sudo", of::<calls::Sudo>(), of::<SudoEvent>(), Vec::new()),
         pallet(18, "Commitments", of::<calls::Commitments>(), of::<CommitmentsEvent>(), Vec::new()),
         pallet(19, "AdminUtils", of::<calls::AdminUtils>(), None, Vec::new()),
+        pallet(20, "SafeMode", of::<calls::SafeMode>(), None, Vec::new()),
         pallet(26, "Drand", None, None, Vec::new()),
         pallet(28, "Swap", None, None, Vec::new()),
         pallet(30, "MevShield", of::<calls::MevShield>(), of::<MevShieldEvent>(), Vec::new()),
@@ -284,7 +285,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "814ab0ad677dea7f c577a191f0ea31e1", "{help}");
+        assert_eq!(hash.join(" "), "ce3a7d3cd64cd27a f15c32aa5da3a053", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

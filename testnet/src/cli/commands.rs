@@ -20,7 +20,7 @@ use taonet_chain::{AccountId, Call};
 use taonet_node::{ApiError, Client};
 
 /// The groups of commands with their help texts. Aliases follow after `|`.
-const GROUPS: [(&str, &str); 15] = [
+const GROUPS: [(&str, &str); 18] = [
     ("wallet|w", "Keys, balances and transfers"),
     ("wallet swap-coldkey", "Replace the signer by another coldkey after a delay"),
     ("stake|st", "Stake TAO to hotkeys, unstake it, show stakes"),
@@ -34,6 +34,9 @@ const GROUPS: [(&str, &str); 15] = [
     ("axon", "Publish a miner's address and commitments"),
     ("channel", "Payment channels from customers to miners: show, collect, close"),
     ("hparams|hp|sudo", "Show and set the parameters of a subnet or of the network"),
+    ("governance|gov", "Who governs; proposals and votes of holders"),
+    ("guard", "Protect a coldkey against theft: a daily limit, a rescuer, freezing"),
+    ("safe-mode", "Stop all movement of value for a limited time"),
     ("query|q", "Query a node"),
     ("tx", "Sign and send any transaction"),
 ];

@@ -26,6 +26,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
     let mut all = about_the_chain();
     all.extend(about_accounts());
     all.extend(about_subnets());
+    all.extend(about_governance());
     all
 }
 
@@ -53,6 +54,31 @@ fn about_the_chain() -> Vec<ChainCommand> {
             .about("The authorities that make blocks, the candidates, and who is jailed")
             .also("authorities list"),
     ]
+}
+
+fn about_governance() -> Vec<ChainCommand> {
+    vec![
+        query("governance|proposals", screens::governance, async |client, ()| client.governance().await)
+            .about("Who governs, the guardian, and the proposals of holders")
+            .also("governance list"),
+        query("proposal", screens::proposal, async |client, Proposal { number }| {
+            client.proposal(number).await
+        })
+        .about("A proposal: its calls, its votes, and what it would change")
+        .also("governance show"),
+        query("safe-mode", screens::safe_mode, async |client, ()| client.governance().await)
+            .about("Whether the network is in safe mode, and who can enter it")
+            .also("safe-mode show"),
+        query("guard", screens::guard, async |client, of: Account| client.coldkey(&of.account()?).await)
+            .about("The guard of a coldkey, and what can still leave it")
+            .also("guard show"),
+    ]
+}
+
+#[derive(Args)]
+struct Proposal {
+    /// The number of the proposal
+    number: u32,
 }
 
 fn about_accounts() -> Vec<ChainCommand> {

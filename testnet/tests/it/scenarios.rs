@@ -102,9 +102,9 @@ fn links_out_of_range_are_refused_with_their_line() {
 
 /// A bundled scenario, and the state root of its network after 1,000 blocks.
 const ROOTS: [(&str, &str); 3] = [
-    ("authority-to-stake", "17611494cbfc319d69968b01a287e3bd7191478fb3960fb1956b9a5ff5d90fa7"),
-    ("copier-against-commit-reveal", "f8523abec5ae80e7ba05ad4f40a58dffc0c9ff2b28a7cac8989162d20c17caa0"),
-    ("late-mover", "9a5c9b1d1b837bcee309d0e72eb86bd50650deea8ccb5693123d3efed455a64c"),
+    ("authority-to-stake", "65e435f55c7411cc997af08fca1faee4fa7dce918fdf0350b9d822bddab26ed9"),
+    ("copier-against-commit-reveal", "ec1b898236aadf5d31ebb3b889e8b3204d2e12fa3dc4e90e429fc44ab7a527c5"),
+    ("late-mover", "dd04c45f51d57efe8539c4ed2567b27de7bfccbc7db3152e10bb42c6d22fcea4"),
 ];
 
 #[test]

@@ -125,8 +125,8 @@ impl Draw for u16 {
 }
 
 impl Draw for u32 {
-    fn draw(rng: &mut Rng, _: &str) -> u32 {
-        rng.next() as u32
+    fn draw(rng: &mut Rng, field: &str) -> u32 {
+        if field == "proposal" { rng.below(6) as u32 } else { rng.next() as u32 }
     }
 }
 
@@ -391,6 +391,18 @@ calls! {
     SetCommitment { netuid, fields }
     CollectPayment { payer, netuid, voucher, limit }
     CloseChannel { payee, netuid }
+    HandOver { to }
+    AcceptGovernance {}
+    SetGuardian { guardian }
+    Propose { calls }
+    Vote { proposal, aye }
+    VoteAsHotkey { proposal, hotkey, aye }
+    WithdrawProposal { proposal }
+    VetoProposal { proposal }
+    EnterSafeMode {}
+    LeaveSafeMode {}
+    SetGuard { daily, rescuer }
+    FreezeColdkey { coldkey }
     DevFund { account, amount }
     DevSetParam { netuid, param, value }
     DevImpersonate { account, call }

@@ -17,7 +17,9 @@ use proptest::prelude::*;
 use taonet_subnets::yuma::submission::{Commitment, WeightsPayload};
 
 /// Parameters of the network that let much happen in few blocks.
-const NETWORK: [(&str, u64); 12] = [
+const NETWORK: [(&str, u64); 14] = [
+    ("safe_mode_duration", 3),
+    ("guard_period", 5),
     ("subnet_limit", 4),
     ("network_immunity_period", 5),
     ("network_min_lock", 1_000_000_000),
@@ -32,7 +34,7 @@ const NETWORK: [(&str, u64); 12] = [
     ("owner_hotkey_rate_limit", 1),
 ];
 
-fn fast_chain() -> MemoryChain {
+pub(super) fn fast_chain() -> MemoryChain {
     let mut genesis = Genesis::dev(DevOptions { tempo: 5, ..DevOptions::default() });
     let set = |(name, value): (&str, u64)| (name.to_owned(), ParamText::from(value));
     genesis.params.extend(NETWORK.map(set));
@@ -56,18 +58,19 @@ fn fast_chain() -> MemoryChain {
 }
 
 /// A chain without transactions: it applies block steps and calls directly.
-struct Bare {
-    state: MemoryState,
-    block: BlockContext,
+#[derive(Clone)]
+pub(super) struct Bare {
+    pub(super) state: MemoryState,
+    pub(super) block: BlockContext,
 }
 
 impl Bare {
-    fn new() -> Bare {
+    pub(super) fn new() -> Bare {
         let block = BlockContext { number: 0, author: Some(account("//Bob")), parent_hash: Hash::default() };
         Bare { state: fast_chain().state, block }
     }
 
-    fn next_block(&mut self) -> Vec<Event> {
+    pub(super) fn next_block(&mut self) -> Vec<Event> {
         self.block.number += 1;
         self.block.parent_hash = Hash([self.block.number as u8; 32]);
         let mut overlay = Overlay::new(&self.state);
@@ -78,7 +81,7 @@ impl Bare {
     }
 
     /// Executes a call; one that fails has changed nothing.
-    fn call(&mut self, signer: &str, call: &Call) -> Result<Vec<Event>, CallError> {
+    pub(super) fn call(&mut self, signer: &str, call: &Call) -> Result<Vec<Event>, CallError> {
         let mut overlay = Overlay::new(&self.state);
         let result = dispatch(&mut overlay, &self.block, &account(signer), call);
         let changes = overlay.into_changes();
@@ -201,8 +204,13 @@ proptest! {
     }
 }
 
-/// Random arguments do not reach these, or only after evidence. Separate tests cover them.
-const RARE: [&str; 8] = [
+/// Random arguments do not reach these, or only after evidence or under the holders. Separate tests cover them.
+const RARE: [&str; 13] = [
+    "Propose",
+    "Vote",
+    "VoteAsHotkey",
+    "WithdrawProposal",
+    "VetoProposal",
     "Register",
     "RevealWeights",
     "BatchRevealWeights",

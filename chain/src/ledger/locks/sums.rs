@@ -6,16 +6,18 @@
 //! 2. A sum changes with time like a single lock with its mass and conviction.
 //! 3. When a roll lowers a lock, its sum is not rolled: it loses what the lock lost and counts as new. So it loses the
 //!    conviction that it would have gained since its last change, and the decay of its mass (matches subtensor). If
-//!    `exact_lock_sums` is on, the sum is rolled as well.
+//!    `exact_lock_sums` is on, the sum is rolled as well. It always is on root, where sums are counted as votes.
 
-use super::{Class, HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS, class, difference, empty, is_empty, sum};
+use super::{
+    Class, HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS, class, difference, empty, is_empty, owner_hotkey, sum,
+};
 use crate::{
     crypto::AccountId,
-    ledger::{params, subnets},
+    ledger::{params, subnets::ROOT},
     state::{Overlay, StateRead},
 };
 use std::collections::BTreeMap;
-use taonet_subnets::{fixed::U64F64, locks::Lock};
+use taonet_subnets::{amount::Tao, fixed::U64F64, locks::Lock};
 
 /// The maximum number of sums of locks that count for the conviction on a subnet; the largest count. Every epoch reads
 /// them and nobody pays for it. A full subnet has half as many.
@@ -87,7 +89,7 @@ pub(super) fn follow(state: &mut Overlay<'_>, class: &Class, before: &Lock, afte
     let now = after.last_update;
     // Unsigned: a gain counts as no loss.
     let lost = difference(*before, after);
-    let total = match is_empty(&lost) || params::network(state).exact_lock_sums {
+    let total = match is_empty(&lost) || class.netuid == ROOT || params::network(state).exact_lock_sums {
         true => rolled(state, class, now),
         false => {
             let lowered = difference(read(state, class).unwrap_or(empty(now)), &lost);
@@ -120,7 +122,7 @@ pub fn convictions(state: &dyn StateRead, netuid: u16, now: u64) -> BTreeMap<Acc
         let class = class(state, netuid, &hotkey, mode != 0).with_role(false);
         count(hotkey, rolled(state, &class, now).conviction);
     }
-    if let Some(hotkey) = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey) {
+    if let Some(hotkey) = owner_hotkey(state, netuid) {
         for perpetual in MODES {
             let class = class(state, netuid, &hotkey, perpetual);
             count(hotkey, rolled(state, &class, now).conviction);
@@ -129,9 +131,29 @@ pub fn convictions(state: &dyn StateRead, netuid: u16, now: u64) -> BTreeMap<Acc
     all
 }
 
+/// The `most` hotkeys with the largest sums on root, each with its conviction in block `now`.
+pub(crate) fn largest_on_root(state: &dyn StateRead, most: usize, now: u64) -> BTreeMap<AccountId, Tao> {
+    let mut largest = BTreeMap::new();
+    for ((.., (hotkey, _)), ()) in LOCK_ORDER.iter_from(state, &ROOT) {
+        if largest.len() == most {
+            break;
+        }
+        largest.entry(hotkey).or_insert_with(|| {
+            let class = class(state, ROOT, &hotkey, false);
+            let [decaying, perpetual] =
+                MODES.map(|mode| rolled(state, &class.with_mode(mode), now).conviction);
+            Tao::new(decaying.add(perpetual).to_u64())
+        });
+    }
+    largest
+}
+
 /// Moves the sums when `new` becomes the owner's hotkey instead of `old`: the sums of the role become the old
 /// hotkey's own, and those of the new hotkey become the role's. The locks follow when they are next rolled.
 pub(crate) fn swap_roles(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
+    if netuid == ROOT {
+        return;
+    }
     for perpetual in MODES {
         let (old, new) = (class(state, netuid, old, perpetual), class(state, netuid, new, perpetual));
         let (role, old, new) = (old.with_role(true), old.with_role(false), new.with_role(false));

@@ -28,7 +28,7 @@ use taonet_chain::{
     calls::COMMIT_REVEAL_VERSION,
     extrinsic::types::{BoundedVec, FixedI128, FixedU128, RootClaimTypeEnum::Swap},
     ledger::{
-        children, claims, commits, epochs, identities,
+        children, claims, commits, epochs, governance, identities,
         issuance::issuance,
         keys, locks, neurons, params, stakes,
         subnets::{self, ROOT},
@@ -73,7 +73,13 @@ items! {
         TotalIssuance[] = Some(0), |at, ()| Some(issuance(at.state).total.units());
     }
     Sudo {
-        Key[] = None, |at, ()| Some(params::settings(at.state).sudo);
+        Key[] = None, |at, ()| Some(governance::governance(at.state).account);
+    }
+    SafeMode {
+        EnteredUntil[] = None, |at, ()| {
+            let safe_mode = governance::safe_mode(at.state);
+            safe_mode.is_on(at.height).then(|| block_number(safe_mode.until - 1))
+        };
     }
     Drand {
         LastStoredRound[] = Some(0), |at, ()| Some(at.height);

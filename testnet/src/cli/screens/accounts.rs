@@ -40,6 +40,7 @@ pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
     if coldkey.accepts_locked_alpha {
         facts = facts.add("locked alpha", "accepted from others");
     }
+    facts = super::governance::with_guard(facts, coldkey);
     if let Some(swap) = &coldkey.swap {
         let state = match (swap.disputed, swap.executable_at > coldkey.height + 1) {
             (true, _) => "disputed: only the sudo account can end it".into(),

@@ -1,9 +1,11 @@
 //! Answers of nodes as text. `--json` prints the answers themselves.
 
 mod accounts;
+mod governance;
 mod subnets;
 
 pub(super) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakes};
+pub(super) use governance::{governance, guard, proposal, safe_mode};
 pub(super) use subnets::{
     lock_cost, mechanisms, metagraph, parameters, price, subnet, subnet_identity, subnets, weights,
 };
@@ -60,6 +62,7 @@ pub(super) fn status(status: &proto::Status) -> String {
         .add("mempool", status.mempool)
         .add("memory", format_args!("{} MiB", status.rss_bytes >> 20))
         .add("slot", format_args!("{} ms", status.slot_ms))
+        .add("safe mode", governance::safe_mode_state(status.safe_mode_until, status.height))
         .add("authorities", authorities.join(" "))
         .add("era", format_args!("{era} in {consensus_mode} mode; the next is chosen in block {last_block}"))
         .0
@@ -108,7 +111,9 @@ pub(super) fn executed(executed: &proto::ExecutedTransaction) -> String {
 }
 
 pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {
-    format!("{call} would succeed now, for a fee of {} τ\n", exact(forecast.fee)) + &events(&forecast.events)
+    format!("{call} would succeed now, for a fee of {} τ\n", exact(forecast.fee))
+        + &events(&forecast.events)
+        + &forecast.preview.as_ref().map(governance::preview).unwrap_or_default()
 }
 
 fn events(events: &[proto::Event]) -> String {

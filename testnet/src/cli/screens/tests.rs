@@ -222,6 +222,7 @@ fn lock() -> proto::Lock {
 #[test]
 fn a_coldkey_with_all_its_settings() {
     let text = coldkey(&proto::Coldkey {
+        guard: None,
         height: 99,
         coldkey: ALICE.into(),
         claim_type: "keep".into(),

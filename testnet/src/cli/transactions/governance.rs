@@ -182,15 +182,25 @@ pub(super) struct Impersonate {
 }
 
 async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Result<Plan, ApiError> {
-    let (account, commands) = (account(&other.account)?, commands::all());
-    let line = inner_line(&commands, &other.words)?;
-    let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
-    let plan = session.plan(command, matches, account).await?;
+    let account = account(&other.account)?;
+    let plan = inner_plan(session, &other.words, account).await?;
     let call = Inner::new(plan.call).ok_or_else(|| {
-        let sentence = "a development call cannot be made as another account";
-        ApiError::invalid(sentence, "Make it directly: every account may.")
+        let sentence = "a development call or a proposal cannot be made as another account";
+        ApiError::invalid(sentence, "Make it directly, and sign it with --key.")
     })?;
     Ok(Plan { call: Call::DevImpersonate { account, call }, ..plan })
+}
+
+/// The call that the words of a transaction mean for another account.
+pub(super) async fn inner_plan(
+    session: &Session,
+    words: &[String],
+    account: AccountId,
+) -> Result<Plan, ApiError> {
+    let commands = commands::all();
+    let line = inner_line(&commands, words)?;
+    let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
+    session.plan(command, matches, account).await
 }
 
 /// Parses the words of a transaction. Options about signing belong to the outer command.
@@ -208,7 +218,7 @@ pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<
     };
     match ["key", "dry_run", "no_wait", "wait"].iter().find(|id| given(id)) {
         Some(option) => {
-            let sentence = format!("`--{}` belongs to the development call", option.replace('_', "-"));
+            let sentence = format!("`--{}` belongs to the outer command", option.replace('_', "-"));
             Err(ApiError::invalid(sentence, "Write it before the `--`."))
         }
         None => Ok(line),

@@ -6,6 +6,7 @@
 mod accounts;
 mod delegation;
 mod governance;
+mod proposals;
 mod stake;
 mod subnets;
 mod weights;
@@ -37,6 +38,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         subnets::administration(),
         weights::commands(),
         governance::commands(),
+        proposals::commands(),
+        proposals::protection(),
     ];
     topics.into_iter().flatten().collect()
 }

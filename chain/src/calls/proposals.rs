@@ -1,0 +1,291 @@
+//! Handing governance over, and how holders govern by proposals. The public network has only its sudo key.
+//!
+//! Rules for a handover:
+//! 1. Governance offers itself, and governs until the offer is taken. A key takes it by a call. The holders take it
+//!    when they have enough voice, which is counted at the offer and then every `era_length` blocks.
+//! 2. When the holders take it, the guardian begins a new term. Without one, the former key becomes the guardian.
+//!
+//! Rules for proposals:
+//! 3. A proposal must pass twice: after `voting_period`, and after `enactment_period` more. Votes stay open until then.
+//! 4. Then the block step makes its calls as [`HOLDERS`], all or none. A block ends the phase of at most one proposal,
+//!    whose calls and entries cost at most one block.
+//! 5. A coldkey has one open proposal. If the list is full, a new one replaces the failing proposal whose proposer has
+//!    least voice, if that is less. So deposits alone cannot keep others out.
+//! 6. The deposit is returned if a tenth of the voice has voted, and always in safe mode. Otherwise it is recycled.
+//! 7. A veto ends a proposal. One that only replaces the guardian stays open, with a higher quorum.
+
+use super::{count_entries, dispatch, prelude::*};
+use crate::{
+    call::Inner,
+    event::ProposalStatus,
+    ledger::{
+        governance::{DEPOSITS, Governance, HOLDERS, governance, put_governance, safe_mode},
+        proposals::{self, Delegate, MAX_OPEN_PROPOSALS, Proposal},
+    },
+};
+
+/// The maximum number of calls of a proposal, so that none can hide among the others.
+const MAX_PROPOSED_CALLS: usize = 16;
+
+/// Offers governance to another account. An offer to `origin` itself withdraws the earlier one.
+pub(super) fn hand_over(state: &mut Overlay<'_>, now: u64, origin: &AccountId, to: &AccountId) -> CallResult {
+    ensure_sudo(state, origin)?;
+    let successor = Some(*to).filter(|to| to != origin);
+    put_governance(state, &Governance { successor, ..governance(state) });
+    let mut events = vec![Event::GovernanceOffered { to: successor }];
+    match successor {
+        Some(HOLDERS) => events.extend(count_voice(state, now)),
+        _ => proposals::set_next_count(state, None),
+    }
+    Ok(events)
+}
+
+/// Makes `origin` governance, if that was offered to it.
+pub(super) fn accept_governance(state: &mut Overlay<'_>, origin: &AccountId) -> CallResult {
+    ensure(governance(state).successor == Some(*origin), CallError::GovernanceNotOffered)?;
+    Ok(vec![install(state, origin)])
+}
+
+fn install(state: &mut Overlay<'_>, to: &AccountId) -> Event {
+    let before = governance(state);
+    put_governance(state, &Governance { account: *to, successor: None, ..before });
+    proposals::set_next_count(state, None);
+    Event::GovernanceChanged { from: before.account, to: *to }
+}
+
+/// Hands governance to the holders if they have enough voice, and otherwise plans the next count.
+fn count_voice(state: &mut Overlay<'_>, now: u64) -> Vec<Event> {
+    if delegates_with_enough_voice(state, now).is_err() {
+        let next = now.saturating_add(params::network(state).era_length);
+        proposals::set_next_count(state, Some(next));
+        return Vec::new();
+    }
+    let before = governance(state);
+    let guardian = before.guardian_at(now).unwrap_or(before.account);
+    vec![install(state, &HOLDERS), appoint(state, now, Some(guardian))]
+}
+
+fn delegates_with_enough_voice(state: &dyn StateRead, now: u64) -> Result<Vec<Delegate>, CallError> {
+    let delegates = proposals::delegates(state, now);
+    ensure(proposals::total(&delegates) >= proposals::needed_voice(state), CallError::TooLittleVoice)?;
+    Ok(delegates)
+}
+
+/// Replaces or removes the guardian.
+pub(super) fn set_guardian(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    guardian: Option<AccountId>,
+) -> CallResult {
+    ensure_sudo(state, origin)?;
+    Ok(vec![appoint(state, now, guardian)])
+}
+
+fn appoint(state: &mut Overlay<'_>, now: u64, guardian: Option<AccountId>) -> Event {
+    let until = guardian.map(|_| now.saturating_add(params::network(state).guardian_term));
+    put_governance(state, &Governance { guardian: guardian.zip(until), ..governance(state) });
+    Event::GuardianSet { guardian, until }
+}
+
+/// Opens a vote about `calls`.
+pub(super) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, calls: &[Inner]) -> CallResult {
+    ensure(governance(state).account == HOLDERS, CallError::HoldersDoNotGovern)?;
+    ensure((1..=MAX_PROPOSED_CALLS).contains(&calls.len()), CallError::InvalidProposal)?;
+    let mut events = Vec::from_iter(make_room(state, now, origin)?);
+    let network = params::network(state);
+    let proposal = Proposal {
+        proposer: *origin,
+        deposit: Tao::new(network.proposal_deposit),
+        opened_at: now,
+        ends_at: now.saturating_add(network.voting_period),
+        status: ProposalStatus::Voting,
+        vetoed: false,
+        failure: None,
+        direct: [Tao::ZERO; 2],
+        delegates: delegates_with_enough_voice(state, now)?,
+    };
+    accounts::transfer(state, origin, &DEPOSITS, proposal.deposit)?;
+    let Proposal { proposer, deposit, ends_at, .. } = proposal;
+    events.push(Event::Proposed {
+        proposal: proposals::add(state, &proposal, calls),
+        proposer,
+        deposit,
+        ends_at,
+    });
+    Ok(events)
+}
+
+/// Applies rule 5. It compares the present voices, because one lock can be passed from proposer to proposer.
+fn make_room(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> Result<Option<Event>, CallError> {
+    let (voice, open) = (proposals::voice_of(state, origin, now), proposals::open(state));
+    ensure(!voice.is_zero(), CallError::NoVoice)?;
+    ensure(open.iter().all(|(_, other)| other.proposer != *origin), CallError::AlreadyProposing)?;
+    if open.len() < MAX_OPEN_PROPOSALS {
+        return Ok(None);
+    }
+    let failing = open.into_iter().filter(|(_, other)| !other.is_passing());
+    let weakest = failing
+        .map(|(number, other)| (proposals::voice_of(state, &other.proposer, now), number, other))
+        .min_by_key(|(voice, ..)| *voice);
+    let (_, number, other) =
+        weakest.filter(|(least, ..)| *least < voice).ok_or(CallError::TooManyProposals)?;
+    Ok(Some(end(state, now, (number, other), ProposalStatus::Replaced)))
+}
+
+fn open_proposal(state: &dyn StateRead, number: u32) -> Result<Proposal, CallError> {
+    proposals::proposal(state, number)
+        .filter(|found| found.status.is_open())
+        .ok_or(CallError::ProposalNotOpen)
+}
+
+/// Votes with the lock of `origin`.
+pub(super) fn vote(state: &mut Overlay<'_>, origin: &AccountId, number: u32, aye: bool) -> CallResult {
+    let proposal = open_proposal(state, number)?;
+    let voice = proposals::vote(state, (number, proposal), origin, aye)?;
+    Ok(vec![Event::Voted { proposal: number, voter: *origin, aye, voice }])
+}
+
+/// Votes for the lockers of a hotkey. Its owner signs, or the hotkey itself until the owner swaps it.
+pub(super) fn vote_as_hotkey(
+    state: &mut Overlay<'_>,
+    (origin, hotkey): (&AccountId, &AccountId),
+    number: u32,
+    aye: bool,
+) -> CallResult {
+    let mut proposal = open_proposal(state, number)?;
+    let delegate = proposal.delegates.iter_mut().find(|delegate| delegate.hotkey == *hotkey);
+    let delegate = delegate.ok_or(CallError::NotADelegate)?;
+    let is_hotkey = origin == hotkey && stakes::owner(state, hotkey) == delegate.owner;
+    ensure(is_hotkey || delegate.owner == Some(*origin), CallError::NonAssociatedColdKey)?;
+    delegate.aye = Some(aye);
+    let event = Event::Voted { proposal: number, voter: *hotkey, aye, voice: delegate.voice };
+    proposals::put(state, number, &proposal);
+    Ok(vec![event])
+}
+
+/// Ends a proposal of `origin`.
+pub(super) fn withdraw(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number: u32) -> CallResult {
+    let proposal = open_proposal(state, number)?;
+    ensure(proposal.proposer == *origin, CallError::NotProposer)?;
+    Ok(vec![end(state, now, (number, proposal), ProposalStatus::Withdrawn)])
+}
+
+/// Applies rule 7.
+pub(super) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number: u32) -> CallResult {
+    ensure(governance(state).guardian_at(now) == Some(*origin), CallError::NotGuardian)?;
+    let mut proposal = open_proposal(state, number)?;
+    let mut calls = proposals::calls(state, number);
+    calls.retain(|call| !matches!(call.call(), Call::Remark { .. }));
+    if !matches!(&calls[..], [only] if matches!(only.call(), Call::SetGuardian { .. })) {
+        return Ok(vec![end(state, now, (number, proposal), ProposalStatus::Vetoed)]);
+    }
+    proposal.vetoed = true;
+    proposals::put(state, number, &proposal);
+    Ok(vec![Event::QuorumRaised { proposal: number, quorum: proposal.quorum() }])
+}
+
+/// The part of the block step: ends the phase that is due first, and counts the voice for a handover.
+pub(crate) fn end_phases(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
+    let (agenda, now) = (proposals::agenda(state), block.number);
+    let mut events = Vec::new();
+    if agenda.next_count.is_some_and(|due| due <= now) {
+        events = count_voice(state, now);
+    }
+    let due = agenda.open.into_iter().filter(|(_, due)| *due <= now).min_by_key(|(_, due)| *due);
+    if let Some((number, _)) = due
+        && let Some(proposal) = proposals::proposal(state, number)
+    {
+        events.extend(end_phase(state, block, number, proposal));
+    }
+    events
+}
+
+fn end_phase(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    number: u32,
+    mut proposal: Proposal,
+) -> Vec<Event> {
+    let now = block.number;
+    if !proposal.is_passing() {
+        return vec![end(state, now, (number, proposal), ProposalStatus::Rejected)];
+    }
+    if proposal.status == ProposalStatus::Voting {
+        let ends_at = now.saturating_add(params::network(state).enactment_period);
+        proposals::put(state, number, &Proposal { status: ProposalStatus::Waiting, ends_at, ..proposal });
+        return vec![Event::ProposalAccepted { proposal: number, ends_at }];
+    }
+    let calls = proposals::calls(state, number);
+    let (mut events, status) = match enact(state, block, &calls) {
+        Ok(events) => {
+            // The calls may have swapped the proposer.
+            proposal = proposals::proposal(state, number).unwrap_or(proposal);
+            (events, ProposalStatus::Executed)
+        }
+        Err((index, error)) => {
+            proposal.failure = Some((index, error));
+            (vec![Event::ProposedCallFailed { proposal: number, index, error }], ProposalStatus::Failed)
+        }
+    };
+    events.push(end(state, now, (number, proposal), status));
+    events
+}
+
+/// Makes calls as the holders, all or none. The error has the index of the call that failed.
+pub(crate) fn enact(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    calls: &[Inner],
+) -> Result<Vec<Event>, (u32, CallError)> {
+    let mut room = params::settings(state).limits.block_cost;
+    let mut make = |state: &mut Overlay<'_>, call: &Call| {
+        ensure(governance(state).account == HOLDERS, CallError::HoldersDoNotGovern)?;
+        ensure(!needs_a_key(call), CallError::InvalidProposal)?;
+        room = room.checked_sub(call.cost()).ok_or(CallError::TooMuchForABlock)?;
+        let entries = count_entries(state, block, &HOLDERS, call, room);
+        room = room.saturating_sub(entries.map_err(|_| CallError::TooMuchForABlock)?);
+        dispatch(state, block, &HOLDERS, call)
+    };
+    state.attempt(|state| {
+        let mut events = Vec::new();
+        for (index, call) in (0..).zip(calls) {
+            events.extend(make(state, call.call()).map_err(|error| (index, error))?);
+        }
+        Ok(events)
+    })
+}
+
+/// Whether a call could restrict the account of the holders, or end the proposal that is being executed.
+fn needs_a_key(call: &Call) -> bool {
+    matches!(
+        call,
+        Call::AnnounceColdkeySwap { .. }
+            | Call::SetGuard { .. }
+            | Call::FreezeColdkey { coldkey: HOLDERS }
+            | Call::WithdrawProposal { .. }
+            | Call::VetoProposal { .. }
+    )
+}
+
+/// Ends an open proposal, and returns or recycles its deposit.
+fn end(
+    state: &mut Overlay<'_>,
+    now: u64,
+    (number, proposal): (u32, Proposal),
+    status: ProposalStatus,
+) -> Event {
+    let (ayes, nays) = (proposal.votes(true), proposal.votes(false));
+    let is_returned =
+        ayes.saturating_add(nays).saturating_mul(10) >= proposal.voice() || safe_mode(state).is_on(now);
+    let mut refund = Tao::ZERO;
+    // Only governance can empty the account, by swapping it.
+    if accounts::withdraw(state, &DEPOSITS, proposal.deposit).is_ok() {
+        match is_returned && accounts::deposit(state, &proposal.proposer, proposal.deposit).is_ok() {
+            true => refund = proposal.deposit,
+            false => issuance::destroy(state, proposal.deposit),
+        }
+    }
+    proposals::put(state, number, &Proposal { status, ends_at: now, ..proposal });
+    Event::ProposalEnded { proposal: number, status, ayes, nays, refund }
+}

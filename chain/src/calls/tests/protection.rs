@@ -1,0 +1,252 @@
+//! Safe mode, guards and freezing, and what a thief can take with any call.
+
+use super::{
+    draw::{CALLS, Rng},
+    properties::{Bare, fast_chain},
+    *,
+};
+use crate::{
+    ledger::{channels::Channel, guards, swaps::coldkey_hash},
+    query,
+    testing::change,
+};
+use CallError::*;
+
+/// A coldkey with TAO, stake on root and on subnets, a hotkey and a subnet.
+const OWNER: &str = "//Ferdie";
+
+fn guard(daily: Option<u64>, rescuer: Option<&str>) -> Call {
+    Call::SetGuard { daily: daily.map(Tao::whole), rescuer: rescuer.map(account) }
+}
+
+fn steal(tao: u64) -> Call {
+    pay_eve(Tao::whole(tao))
+}
+
+fn freeze() -> Call {
+    Call::FreezeColdkey { coldkey: account(OWNER) }
+}
+
+/// A chain with the default periods, on which 100 TAO can leave the owner in a day.
+fn guarded() -> Bare {
+    let mut chain = Bare { state: dev_state(), block: block(1) };
+    chain.ok(OWNER, guard(Some(100), Some("//Dave")));
+    chain
+}
+
+fn with_tip(chain: &MemoryChain, signer: &str, call: Call, tip: Tao) -> Transaction {
+    Transaction::sign(&key(signer), Body { tip, ..body(chain, signer, call) })
+}
+
+/// The result of a transaction in the next block. The mempool must agree with the block.
+fn send(chain: &mut MemoryChain, signer: &str, call: Call, tip: Tao) -> Result<(), InvalidTransaction> {
+    let transaction = with_tip(chain, signer, call, tip);
+    let admitted = admit(&chain.state, chain.head.height + 1, &transaction);
+    let receipts = chain.produce(vec![transaction]).1.receipts;
+    assert_eq!(admitted.is_ok(), !receipts.is_empty());
+    admitted.and_then(|()| receipts[0].result.map_err(InvalidTransaction::Call))
+}
+
+fn allowance(chain: &MemoryChain) -> Tao {
+    guards::guard(&chain.state, &account(OWNER), chain.head.height).allowance().expect("a limit")
+}
+
+#[test]
+fn safe_mode_ends_by_itself_and_the_guardian_must_wait() {
+    let mut chain = guarded();
+    chain.fails("//Dave", Call::EnterSafeMode, NotGuardian);
+    chain.ok("//Alice", Call::SetGuardian { guardian: Some(account("//Dave")) });
+    chain.ok("//Dave", Call::EnterSafeMode);
+    chain.block.number = 7_200;
+    chain.fails("//Alice", steal(1), SafeMode);
+    chain.fails("//Dave", Call::LeaveSafeMode, SafeMode);
+    chain.fails("//Dave", Call::EnterSafeMode, SafeModeTooSoon);
+    chain.block.number = 7_201;
+    chain.ok("//Alice", steal(1));
+    chain.fails("//Alice", Call::LeaveSafeMode, NotInSafeMode);
+    chain.block.number = 14_400;
+    chain.fails("//Dave", Call::EnterSafeMode, SafeModeTooSoon);
+    chain.block.number = 14_401;
+    chain.ok("//Dave", Call::EnterSafeMode);
+    chain.ok("//Alice", Call::EnterSafeMode);
+    chain.ok("//Alice", Call::LeaveSafeMode);
+    chain.ok("//Alice", steal(1));
+}
+
+#[test]
+fn in_safe_mode_weights_go_on_and_only_governance_tips() {
+    let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(SafeMode)));
+    let weights = Call::SetWeights { netuid: 1, uids: vec![3], values: vec![1], version_key: 0 };
+    assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
+    assert_eq!(send(&mut chain, "//val-a", weights, Tao::ZERO), Ok(()));
+    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::new(1)), refused);
+    assert_eq!(send(&mut chain, "//Alice", Call::LeaveSafeMode, Tao::new(1)), Ok(()));
+}
+
+#[test]
+fn a_miner_can_collect_after_safe_mode() {
+    let (mut chain, payee, netuid) = (guarded(), account("//m1"), 1);
+    let channel = Channel { payer: account("//Eve"), payee, netuid };
+    chain.ok("//Eve", Call::Transfer { to: channel.account(), amount: Tao::whole(1) });
+    chain.ok("//Eve", Call::CloseChannel { payee, netuid });
+    chain.ok("//Alice", Call::EnterSafeMode);
+    chain.block.number = 7_240;
+    chain.fails("//Eve", Call::CloseChannel { payee, netuid }, NoticePeriodNotOver);
+    chain.block.number = 7_241;
+    chain.ok("//Eve", Call::CloseChannel { payee, netuid });
+}
+
+#[test]
+fn the_limit_holds_for_any_day() {
+    let (mut chain, mut rng, mut taken) = (guarded(), Rng::new(1), Vec::new());
+    while chain.block.number < 40_000 {
+        chain.block.number += rng.below(200);
+        let (now, tao) = (chain.block.number, 1 + rng.below(5));
+        let within =
+            |blocks| taken.iter().filter(|(at, _)| at + blocks > now).map(|(_, tao)| tao).sum::<u64>();
+        if chain.call(OWNER, &steal(tao)).is_ok() {
+            assert!(within(7_200) + tao <= 100, "too much in block {now}");
+            taken.push((now, tao));
+        } else {
+            assert!(within(7_500) + tao > 100, "refused in block {now}");
+        }
+    }
+}
+
+#[test]
+fn only_stricter_terms_hold_at_once() {
+    let mut chain = guarded();
+    chain.fails(OWNER, guard(Some(0), None), InvalidGuard);
+    chain.fails(OWNER, guard(None, Some(OWNER)), InvalidGuard);
+    chain.ok(OWNER, guard(Some(10), Some("//Eve")));
+    chain.fails("//Eve", freeze(), NotRescuer);
+    chain.ok(OWNER, guard(None, None));
+    chain.block.number = 36_000;
+    chain.fails(OWNER, steal(11), GuardLimitExceeded);
+    let mut cancelled = chain.clone();
+    cancelled.ok(OWNER, guard(Some(10), Some("//Dave")));
+    (chain.block.number, cancelled.block.number) = (36_001, 99_000);
+    chain.ok(OWNER, steal(1_000));
+    cancelled.fails(OWNER, steal(11), GuardLimitExceeded);
+}
+
+#[test]
+fn a_rescuer_stops_a_swap_and_a_looser_guard_once() {
+    let (mut chain, new_coldkey) = (guarded(), account("//thief"));
+    chain.ok(OWNER, guard(None, None));
+    chain.ok(OWNER, Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&new_coldkey) });
+    let mut unnoticed = chain.clone();
+    chain.ok("//Dave", freeze());
+    (chain.block.number, unnoticed.block.number) = (36_001, 36_001);
+    unnoticed.ok(OWNER, Call::SwapColdkeyAnnounced { new_coldkey });
+    chain.fails(OWNER, Call::SwapColdkeyAnnounced { new_coldkey }, ColdkeySwapDisputed);
+    chain.ok("//Alice", Call::ResetColdkeySwap { coldkey: account(OWNER) });
+    chain.fails("//Dave", freeze(), NotRescuer);
+    chain.fails(OWNER, steal(101), GuardLimitExceeded);
+}
+
+#[test]
+fn trades_and_locks_count_but_staking_on_root_does_not() {
+    let (mut chain, hotkey) = (guarded(), account("//val-b"));
+    let (amount, alpha) = (Tao::whole(101), Alpha::whole(101));
+    chain.ok(OWNER, Call::AddStake { hotkey, netuid: ROOT, amount });
+    chain.ok(OWNER, Call::RemoveStake { hotkey, netuid: ROOT, amount: alpha });
+    chain.fails(OWNER, Call::AddStake { hotkey, netuid: 1, amount }, GuardLimitExceeded);
+    chain.fails(OWNER, Call::LockStake { hotkey, netuid: ROOT, amount: alpha }, GuardLimitExceeded);
+    // The thief lowers the price from 1.25 to 0.2, and sets the guard again.
+    chain.ok("//Alice", Call::RemoveStakeFullLimit { hotkey: account("//val-a"), netuid: 1, limit: None });
+    chain.ok(OWNER, guard(Some(100), Some("//Dave")));
+    chain.fails(OWNER, Call::RemoveStake { hotkey, netuid: 1, amount: Alpha::whole(81) }, GuardLimitExceeded);
+    chain.ok(OWNER, Call::RemoveStake { hotkey, netuid: 1, amount: Alpha::whole(79) });
+}
+
+#[test]
+fn tips_and_entries_count_and_the_owner_can_always_freeze() {
+    let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(GuardLimitExceeded)));
+    let burn = Call::BurnAlpha { hotkey: account("//val-b"), amount: Alpha::ZERO, netuid: 1 };
+    change(&mut chain, |state| {
+        (1..200).for_each(|byte| stakes::own(state, &AccountId([byte; 32]), &account(OWNER)));
+    });
+    assert_eq!(send(&mut chain, OWNER, guard(Some(100), None), Tao::ZERO), Ok(()));
+    let before = accounts::balance(&chain.state, &account(OWNER));
+    assert_eq!(send(&mut chain, OWNER, steal(0), Tao::whole(100)), refused);
+    // The rest is the fee of the call without its entries.
+    assert_eq!(send(&mut chain, OWNER, burn, Tao::new(99_999_900_000)), refused);
+    assert_eq!(before.saturating_sub(accounts::balance(&chain.state, &account(OWNER))), Tao::whole(100));
+    assert_eq!(send(&mut chain, OWNER, Call::DisputeColdkeySwap, Tao::ZERO), refused);
+    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::new(1)), refused);
+    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::ZERO), Ok(()));
+}
+
+/// What the owner has in `state`, at the prices of `then`. It reads all stakes, not only those that changed.
+fn wealth(state: &dyn StateRead, then: &dyn StateRead) -> Tao {
+    let info = query::account(state, &account(OWNER));
+    let worth = |stake: &query::StakeInfo| {
+        subnets::state_of(then, stake.netuid).map_or(Tao::ZERO, |subnet| subnet.pool.worth(stake.alpha))
+    };
+    info.stakes.iter().map(worth).fold(info.balance, Tao::saturating_add)
+}
+
+/// Executes random calls of every kind with the owner's key, each in a block on top of `base`; most would succeed
+/// without protection. `check` gets the call, the chain after an empty block, and the chain after the call's block.
+fn with_every_call(base: &MemoryChain, mut check: impl FnMut(&Call, &MemoryChain, &MemoryChain)) {
+    let (mut idle, mut rng) = (base.clone(), Rng::new(7));
+    idle.produce(Vec::new());
+    let unprotected = fast_chain().state;
+    let succeeds = |drawn: &Call| call(&mut Overlay::new(&unprotected), 1, OWNER, drawn).is_ok();
+    for (_, draw) in CALLS {
+        let mut calls: Vec<Call> = (0..400).map(|_| draw(&mut rng)).filter(succeeds).take(8).collect();
+        calls.push(draw(&mut rng));
+        for call in calls.into_iter().filter(|call| !call.is_development()) {
+            let tip = Tao::whole(rng.pick(&[0, 0, 0, 0, 7, 5_000]));
+            let mut chain = base.clone();
+            chain.produce(vec![with_tip(base, OWNER, call.clone(), tip)]);
+            check(&call, &idle, &chain);
+        }
+    }
+}
+
+#[test]
+fn a_guard_counts_all_that_any_transaction_takes() {
+    // Without free TAO, stake pays the fees.
+    for (free, least_kinds) in [(50_000, 12), (0, 7)] {
+        let (mut base, mut taking) = (fast_chain(), BTreeSet::new());
+        change(&mut base, |state| {
+            for setup in [steal(100_000 - free), guard(Some(1_500), None)] {
+                call(state, 0, OWNER, &setup).expect("it succeeds");
+            }
+        });
+        with_every_call(&base, |call, idle, chain| {
+            let lost = wealth(&idle.state, &idle.state).saturating_sub(wealth(&chain.state, &idle.state));
+            let counted = allowance(idle).saturating_sub(allowance(chain));
+            // A fee in alpha lowers the price a little before the call.
+            let tolerance = 5 + counted.units() / 10_000;
+            assert!(
+                lost.units() <= counted.units() + tolerance,
+                "{call:?} takes {lost} and counts {counted}"
+            );
+            taking.extend((lost > Tao::whole(if free > 0 { 8 } else { 0 })).then_some(call.name()));
+        });
+        assert!(taking.len() >= least_kinds, "{taking:?}");
+    }
+}
+
+#[test]
+fn in_safe_mode_any_transaction_moves_only_its_fee() {
+    let mut base = fast_chain();
+    assert_eq!(send(&mut base, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
+    let payers = [account(OWNER), base.draft(Vec::new()).proposer];
+    let holdings = |chain: &MemoryChain| {
+        let mut balances = accounts::balances(&chain.state);
+        balances.retain(|(account, _)| !payers.contains(account));
+        (balances, stakes::all_shares(&chain.state), stakes::all_pools(&chain.state))
+    };
+    with_every_call(&base, |call, idle, chain| {
+        assert!(holdings(idle) == holdings(chain), "{call:?} moves value");
+        let lost = wealth(&idle.state, &idle.state).saturating_sub(wealth(&chain.state, &idle.state));
+        let fee = crate::fees::fee(&params::settings(&base.state), &body(&base, OWNER, call.clone()));
+        let is_announced = query::coldkey(&chain.state, &account(OWNER), 0).swap.is_some();
+        let price = if is_announced { params::network(&base.state).key_swap_cost } else { 0 };
+        assert!(lost.units() <= fee.units() + price, "{call:?} takes {lost}");
+    });
+}

@@ -1,0 +1,79 @@
+//! Who governs, who is the guardian, and whether the network is in safe mode.
+//!
+//! Rules:
+//! 1. Exactly one account governs: a key, or [`HOLDERS`], which acts only through accepted proposals.
+//! 2. The term of a guardian and a safe mode end at a stored block, so no block has to end them.
+
+use crate::{
+    crypto::AccountId,
+    state::{Overlay, StateRead, table::tables},
+};
+use borsh::{BorshDeserialize, BorshSerialize};
+
+tables! {
+    GOVERNANCE: Table<(), Governance> = 140, "Who governs, and the guardian.";
+    SAFE_MODE: Table<(), SafeMode> = 141, "The current or the last safe mode.";
+}
+
+/// The account of all holders. Its bytes are neither an ed25519 nor an sr25519 public key, so no signature is valid.
+pub const HOLDERS: AccountId = AccountId(*b"taonet/holders\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xff");
+
+/// The account that holds the deposits of open proposals; it is not a public key either.
+pub const DEPOSITS: AccountId = AccountId(*b"taonet/deposits\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xfd");
+
+/// The accounts with rights over the whole network.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Governance {
+    /// The account that governs; the public network calls it the sudo key.
+    pub account: AccountId,
+    /// The account to which governance is offered.
+    pub successor: Option<AccountId>,
+    /// The last guardian, and the first block after its term.
+    pub guardian: Option<(AccountId, u64)>,
+}
+
+impl Governance {
+    /// The guardian in block `now`.
+    pub fn guardian_at(&self, now: u64) -> Option<AccountId> {
+        self.guardian.filter(|(_, until)| now < *until).map(|(guardian, _)| guardian)
+    }
+}
+
+/// The blocks of a safe mode; both are 0 if there has been none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct SafeMode {
+    /// The block in which it was entered or last extended.
+    pub since: u64,
+    /// The first block after it.
+    pub until: u64,
+}
+
+impl SafeMode {
+    /// Whether it lasts in block `now`.
+    pub const fn is_on(&self, now: u64) -> bool {
+        now < self.until
+    }
+
+    /// The first block in which the guardian can enter the next one: it waits as long as this one lasted.
+    pub const fn next_for_guardian(&self) -> u64 {
+        self.until.saturating_add(self.until.saturating_sub(self.since))
+    }
+}
+
+/// Who governs.
+pub fn governance(state: &dyn StateRead) -> Governance {
+    GOVERNANCE.read(state, &())
+}
+
+/// The current or the last safe mode.
+pub fn safe_mode(state: &dyn StateRead) -> SafeMode {
+    SAFE_MODE.read(state, &())
+}
+
+pub(crate) fn put_governance(state: &mut Overlay<'_>, governance: &Governance) {
+    GOVERNANCE.put(state, &(), governance);
+}
+
+pub(crate) fn put_safe_mode(state: &mut Overlay<'_>, safe_mode: &SafeMode) {
+    SAFE_MODE.put(state, &(), safe_mode);
+}

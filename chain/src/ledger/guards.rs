@@ -1,0 +1,170 @@
+//! Guards: the daily limit and the rescuer that the owner of a coldkey has chosen. The public network has none.
+//!
+//! Rules:
+//! 1. At most the limit leaves in any `guard_period` blocks. An amount counts for that long, rounded up to the next
+//!    24th of the period.
+//! 2. A lower limit and a first rescuer hold at once. Every other change waits for `coldkey_swap_delay`, and the next
+//!    change replaces it.
+//! 3. What leaves is measured in the state, so no call can be forgotten: the decrease of TAO, free or on root, plus the
+//!    decrease of alpha on each subnet. What a trade brings in is not subtracted, because the thief may own the pool.
+//! 4. Alpha counts at the highest of its price, its moving price, and its prices when the guard was set. A thief can
+//!    lower only the first of them quickly.
+
+use super::{
+    accounts, params,
+    stakes::{self, STAKE_SHARES_PREFIX, ShareKey},
+    subnets::{self, ROOT},
+};
+use crate::{
+    crypto::AccountId,
+    state::{
+        Changes, Overlay, StateRead,
+        table::{Key, tables},
+    },
+};
+use borsh::{BorshDeserialize, BorshSerialize};
+use serde::Serialize;
+use std::collections::BTreeMap;
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    fixed::U64F64,
+};
+
+tables! {
+    GUARDS: Table<AccountId, Guard> = 146, "The guard of each coldkey that has set one.";
+    GUARD_PRICES: Table<AccountId, Vec<(u16, U64F64)>> = 147, "The price of each subnet when a guard was set.";
+}
+
+/// The maximum number of sums in which a guard counts what has left: one for each hour of a day, and the current one.
+const MAX_SUMS: u64 = 25;
+
+/// What the owner of a coldkey chooses. The default is no guard.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+pub struct GuardTerms {
+    /// The most that can leave in `guard_period` blocks.
+    pub daily: Option<Tao>,
+    /// The key that can freeze the coldkey.
+    pub rescuer: Option<AccountId>,
+}
+
+/// The guard of a coldkey.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+pub struct Guard {
+    /// The terms that hold now.
+    pub terms: GuardTerms,
+    /// Looser terms, and the block from which they hold.
+    pub pending: Option<(GuardTerms, u64)>,
+    /// What has left, each with the first block in which it no longer counts.
+    spent: Vec<(Tao, u64)>,
+}
+
+impl Guard {
+    /// What can still leave; `None` without a limit.
+    pub fn allowance(&self) -> Option<Tao> {
+        Some(self.spent.iter().fold(self.terms.daily?, |left, (amount, _)| left.saturating_sub(*amount)))
+    }
+}
+
+/// The guard of a coldkey in block `now`.
+pub fn guard(state: &dyn StateRead, coldkey: &AccountId, now: u64) -> Guard {
+    let mut guard = GUARDS.read(state, coldkey);
+    if let Some((terms, _)) = guard.pending.take_if(|(_, from)| *from <= now) {
+        guard.terms = terms;
+    }
+    guard.spent.retain(|(_, until)| now < *until);
+    guard
+}
+
+/// Changes the terms of a guard (rule 2); returns the block from which all of them hold.
+pub(crate) fn set(state: &mut Overlay<'_>, coldkey: &AccountId, wanted: GuardTerms, now: u64) -> u64 {
+    let mut guard = guard(state, coldkey, now);
+    let GuardTerms { daily, rescuer } = guard.terms;
+    if daily.is_none() {
+        GUARD_PRICES.remove(state, coldkey);
+    }
+    if wanted.daily.is_some() {
+        raise_prices(state, coldkey);
+    }
+    guard.terms = GuardTerms {
+        daily: daily.into_iter().chain(wanted.daily).min(),
+        rescuer: rescuer.or(wanted.rescuer),
+    };
+    let later = now.saturating_add(params::network(state).coldkey_swap_delay);
+    guard.pending = (guard.terms != wanted).then_some((wanted, later));
+    GUARDS.put_or_remove(state, coldkey, &guard);
+    guard.pending.map_or(now, |(_, from)| from)
+}
+
+fn raise_prices(state: &mut Overlay<'_>, coldkey: &AccountId) {
+    let earlier = BTreeMap::from_iter(GUARD_PRICES.read(state, coldkey));
+    let prices = subnets::states(state).into_iter().map(|(netuid, subnet)| {
+        (netuid, subnet.pool.price().max(earlier.get(&netuid).copied().unwrap_or(U64F64::ZERO)))
+    });
+    GUARD_PRICES.put(state, coldkey, &prices.collect());
+}
+
+/// Removes the rescuer and the pending terms of a coldkey that was frozen.
+pub(crate) fn keep_only_limit(state: &mut Overlay<'_>, coldkey: &AccountId, now: u64) {
+    let mut guard = guard(state, coldkey, now);
+    (guard.terms.rescuer, guard.pending) = (None, None);
+    GUARDS.put_or_remove(state, coldkey, &guard);
+}
+
+/// Removes the guard of a coldkey that was swapped.
+pub(crate) fn remove(state: &mut Overlay<'_>, coldkey: &AccountId) {
+    GUARDS.remove(state, coldkey);
+    GUARD_PRICES.remove(state, coldkey);
+}
+
+/// Counts an amount that has left a coldkey, if it has a limit.
+pub(crate) fn spend(state: &mut Overlay<'_>, coldkey: &AccountId, amount: Tao, now: u64) {
+    let mut guard = guard(state, coldkey, now);
+    if guard.terms.daily.is_none() || amount.is_zero() {
+        return;
+    }
+    let period = params::network(state).guard_period;
+    let hour = period.div_ceil(MAX_SUMS - 1);
+    let until = now.checked_next_multiple_of(hour).unwrap_or(now).saturating_add(period);
+    let is_full = guard.spent.len() as u64 >= MAX_SUMS;
+    match guard.spent.last_mut().filter(|last| is_full || last.1 >= until) {
+        Some(last) => *last = (last.0.saturating_add(amount), last.1.max(until)),
+        None => guard.spent.push((amount, until)),
+    }
+    GUARDS.put(state, coldkey, &guard);
+}
+
+/// What amounts of alpha, by subnet, count against the limit of a coldkey (rule 4).
+pub(crate) fn worth(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    amounts: impl IntoIterator<Item = (u16, Alpha)>,
+) -> Tao {
+    let mut earlier = None;
+    let worth = |(netuid, alpha): (u16, Alpha)| {
+        if netuid == ROOT {
+            return Tao::new(alpha.units());
+        }
+        let earlier = earlier.get_or_insert_with(|| BTreeMap::from_iter(GUARD_PRICES.read(state, coldkey)));
+        let subnet = subnets::state_of(state, netuid).unwrap_or_default();
+        let price = subnet.pool.price().max(subnet.moving_price.convert());
+        let price = earlier.get(&netuid).map_or(price, |earlier| price.max(*earlier));
+        Tao::new(price.mul(U64F64::from_int(alpha.units())).to_u64())
+    };
+    amounts.into_iter().map(worth).fold(Tao::ZERO, Tao::saturating_add)
+}
+
+/// What leaves a coldkey if `changes` are applied to the state (rule 3).
+pub(crate) fn outflow(before: &dyn StateRead, changes: &Changes, coldkey: &AccountId) -> Tao {
+    let mut after = Overlay::new(before);
+    after.apply(changes.clone());
+    let free = |state: &dyn StateRead| Alpha::new(accounts::balance(state, coldkey).units());
+    let mut held = BTreeMap::from([(ROOT, (free(before), free(&after)))]);
+    let shares =
+        changes.keys().filter_map(|key| ShareKey::decode(&mut key.strip_prefix(&[STAKE_SHARES_PREFIX])?));
+    for (netuid, hotkey, _) in shares.filter(|(.., owner)| owner == coldkey) {
+        let (had, has) = held.entry(netuid).or_default();
+        *had = had.saturating_add(stakes::stake(before, netuid, &hotkey, coldkey));
+        *has = has.saturating_add(stakes::stake(&after, netuid, &hotkey, coldkey));
+    }
+    worth(before, coldkey, held.into_iter().map(|(netuid, (had, has))| (netuid, had.saturating_sub(has))))
+}

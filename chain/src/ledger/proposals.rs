@@ -1,0 +1,267 @@
+//! Proposals of holders, and their votes. The public network has none.
+//!
+//! Rules:
+//! 1. *Voice* is the conviction of a lock on root when a proposal is opened. What happens to the lock later does not
+//!    count for that proposal, so no lock can vote twice.
+//! 2. The hotkey of a lock is its *delegate*, and votes with its voice until the coldkey votes itself.
+//! 3. Opening a proposal stores only the sums of the largest delegates. The lock of a coldkey is stored when it is
+//!    about to change, or votes. A lock for another hotkey joins the whole voice when it votes.
+//! 4. A coldkey's entries for ended proposals are removed when it gets new ones, so ending a proposal reads no votes.
+
+use super::{locks, stakes, subnets::ROOT};
+use crate::{
+    call::Inner,
+    crypto::AccountId,
+    error::{CallError, ensure},
+    event::ProposalStatus,
+    state::{Overlay, StateRead, table::tables},
+};
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::collections::BTreeMap;
+use taonet_subnets::{amount::Tao, locks::Lock};
+
+tables! {
+    AGENDA: Table<(), Agenda> = 142, "The numbers of the stored proposals, and when their phases end.";
+    PROPOSALS: Table<u32, Proposal> = 143, "The open and the last ended proposals.";
+    PROPOSED_CALLS: Table<u32, Vec<Inner>> = 144, "The calls of each of them.";
+    VOTERS: Table<AccountId, BTreeMap<u32, Voter>> = 145, "The lock and the vote of a coldkey for each proposal.";
+}
+
+/// The maximum number of open proposals: few enough for holders to read all of them.
+pub const MAX_OPEN_PROPOSALS: usize = 16;
+
+/// The maximum number of ended proposals that the state keeps for people to look up.
+const MAX_ENDED_PROPOSALS: usize = 16;
+
+/// The maximum number of hotkeys that vote for their lockers on a proposal: as many as root has members.
+pub const MAX_DELEGATES: usize = 64;
+
+/// All that a block reads in which no phase ends.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Agenda {
+    /// The number of the last proposal; the first has 1.
+    pub last: u32,
+    /// The open proposals, each with the block in which its phase ends.
+    pub open: BTreeMap<u32, u64>,
+    /// The ended proposals that are still stored, oldest first.
+    pub ended: Vec<u32>,
+    /// While governance is offered to the holders: the block in which their voice is counted again.
+    pub next_count: Option<u64>,
+}
+
+/// A proposal without its calls.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Proposal {
+    /// The coldkey that paid the deposit.
+    pub proposer: AccountId,
+    /// What it paid.
+    pub deposit: Tao,
+    /// The block in which voice is measured.
+    pub opened_at: u64,
+    /// The block in which its phase ends, or in which it ended.
+    pub ends_at: u64,
+    /// Its phase, or how it ended.
+    pub status: ProposalStatus,
+    /// Whether the guardian has vetoed it.
+    pub vetoed: bool,
+    /// The index and the error of the call that failed.
+    pub failure: Option<(u32, CallError)>,
+    /// The voice of the coldkeys that voted themselves: nays, then ayes.
+    pub direct: [Tao; 2],
+    /// The hotkeys that can vote for their lockers.
+    pub delegates: Vec<Delegate>,
+}
+
+/// A hotkey that can vote for its lockers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Delegate {
+    /// The hotkey that the locks name.
+    pub hotkey: AccountId,
+    /// Its owner when the proposal was opened. Anybody can become the owner of a hotkey that was swapped since.
+    pub owner: Option<AccountId>,
+    /// The voice of its lockers that have not voted themselves.
+    pub voice: Tao,
+    /// Its vote.
+    pub aye: Option<bool>,
+}
+
+/// A coldkey, as one proposal counts it.
+#[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
+pub(super) enum Voter {
+    WithoutLock,
+    Locked { hotkey: AccountId, lock: Lock, perpetual: bool },
+    Voted { aye: bool, voice: Tao },
+}
+
+impl Proposal {
+    /// The voice that voted aye, or nay.
+    pub fn votes(&self, aye: bool) -> Tao {
+        let delegated = total(self.delegates.iter().filter(|delegate| delegate.aye == Some(aye)));
+        delegated.saturating_add(self.direct[usize::from(aye)])
+    }
+
+    /// The whole voice.
+    pub fn voice(&self) -> Tao {
+        self.direct.into_iter().fold(total(&self.delegates), Tao::saturating_add)
+    }
+
+    /// The ayes that it needs: a fifth of the whole voice, or more than half against a veto.
+    pub fn quorum(&self) -> Tao {
+        let voice = self.voice().units();
+        Tao::new(if self.vetoed { voice / 2 + 1 } else { voice.div_ceil(5) })
+    }
+
+    /// Whether it would be accepted now. Nays do not count for the quorum, so a nay never helps it.
+    pub fn is_passing(&self) -> bool {
+        self.votes(true) > self.votes(false) && self.votes(true) >= self.quorum()
+    }
+}
+
+/// The voice of some delegates together.
+pub fn total<'a>(delegates: impl IntoIterator<Item = &'a Delegate>) -> Tao {
+    delegates.into_iter().fold(Tao::ZERO, |sum, delegate| sum.saturating_add(delegate.voice))
+}
+
+/// The delegates of a proposal that is opened in block `now`.
+pub fn delegates(state: &dyn StateRead, now: u64) -> Vec<Delegate> {
+    let largest = locks::largest_on_root(state, MAX_DELEGATES, now).into_iter();
+    let delegate =
+        |(hotkey, voice)| Delegate { hotkey, owner: stakes::owner(state, &hotkey), voice, aye: None };
+    largest.map(delegate).collect()
+}
+
+/// The voice that holders need to govern: a tenth of the stake on root.
+pub fn needed_voice(state: &dyn StateRead) -> Tao {
+    let staked = super::subnets::state_of(state, ROOT).unwrap_or_default().pool.tao;
+    Tao::new(staked.units().div_ceil(10).max(1))
+}
+
+/// The voice of a coldkey for a proposal that is opened in block `now`.
+pub fn voice_of(state: &dyn StateRead, coldkey: &AccountId, now: u64) -> Tao {
+    Tao::new(locks::lock_at(state, ROOT, coldkey, now).map_or(0, |(_, lock)| lock.conviction.to_u64()))
+}
+
+/// The numbers of the stored proposals.
+pub fn agenda(state: &dyn StateRead) -> Agenda {
+    AGENDA.read(state, &())
+}
+
+/// A proposal that is open, or ended lately.
+pub fn proposal(state: &dyn StateRead, number: u32) -> Option<Proposal> {
+    PROPOSALS.get(state, &number)
+}
+
+/// The calls of such a proposal.
+pub fn calls(state: &dyn StateRead, number: u32) -> Vec<Inner> {
+    PROPOSED_CALLS.read(state, &number)
+}
+
+/// The open proposals, by number.
+pub fn open(state: &dyn StateRead) -> Vec<(u32, Proposal)> {
+    agenda(state).open.into_keys().filter_map(|number| Some((number, proposal(state, number)?))).collect()
+}
+
+/// Stores a new proposal; returns its number.
+pub(crate) fn add(state: &mut Overlay<'_>, proposal: &Proposal, calls: &[Inner]) -> u32 {
+    let number = agenda(state).last.saturating_add(1);
+    PROPOSED_CALLS.put(state, &number, &calls.to_vec());
+    put(state, number, proposal);
+    number
+}
+
+/// Stores a proposal that is open or has just ended.
+pub(crate) fn put(state: &mut Overlay<'_>, number: u32, proposal: &Proposal) {
+    let mut agenda = agenda(state);
+    agenda.last = agenda.last.max(number);
+    if proposal.status.is_open() {
+        agenda.open.insert(number, proposal.ends_at);
+    } else {
+        agenda.open.remove(&number);
+        agenda.ended.push(number);
+    }
+    if agenda.ended.len() > MAX_ENDED_PROPOSALS {
+        let oldest = agenda.ended.remove(0);
+        PROPOSALS.remove(state, &oldest);
+        PROPOSED_CALLS.remove(state, &oldest);
+    }
+    PROPOSALS.put(state, &number, proposal);
+    AGENDA.put(state, &(), &agenda);
+}
+
+pub(crate) fn set_next_count(state: &mut Overlay<'_>, next_count: Option<u64>) {
+    let agenda = Agenda { next_count, ..agenda(state) };
+    AGENDA.put_or_remove(state, &(), &agenda);
+}
+
+/// A coldkey as each open proposal counts it. Its lock has not changed since the opening of one without an entry.
+fn voters(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u32, Voter> {
+    let open = agenda(state).open;
+    if open.is_empty() {
+        return BTreeMap::new();
+    }
+    let (stored, perpetual) = (VOTERS.read(state, coldkey), locks::is_perpetual(state, ROOT, coldkey));
+    let lock = locks::lock(state, ROOT, coldkey);
+    let present = lock.map_or(Voter::WithoutLock, |(hotkey, lock)| Voter::Locked { hotkey, lock, perpetual });
+    open.into_keys().map(|number| (number, stored.get(&number).copied().unwrap_or(present))).collect()
+}
+
+/// Stores the root lock of a coldkey for the open proposals; to be called before it changes.
+pub(super) fn remember_lock(state: &mut Overlay<'_>, coldkey: &AccountId) {
+    let voters = voters(state, coldkey);
+    if !voters.is_empty() {
+        VOTERS.put(state, coldkey, &voters);
+    }
+}
+
+/// Counts or changes the vote of a coldkey on an open proposal; returns its voice.
+pub(crate) fn vote(
+    state: &mut Overlay<'_>,
+    (number, mut proposal): (u32, Proposal),
+    coldkey: &AccountId,
+    aye: bool,
+) -> Result<Tao, CallError> {
+    let mut voters = voters(state, coldkey);
+    // A sum of locks is rounded differently from its parts, so it can be a few RAO short.
+    let take = |from: &mut Tao, voice: Tao| {
+        let taken = voice.min(*from);
+        *from = from.saturating_sub(taken);
+        taken
+    };
+    let voice = match voters.get(&number).copied().unwrap_or(Voter::WithoutLock) {
+        Voter::WithoutLock => Tao::ZERO,
+        Voter::Voted { aye, voice } => take(&mut proposal.direct[usize::from(aye)], voice),
+        Voter::Locked { hotkey, lock, perpetual } => {
+            let terms = locks::terms(state, ROOT, &hotkey, perpetual);
+            let voice = Tao::new(lock.rolled(proposal.opened_at, &terms).conviction.to_u64());
+            let delegate = proposal.delegates.iter_mut().find(|delegate| delegate.hotkey == hotkey);
+            delegate.map_or(voice, |delegate| take(&mut delegate.voice, voice))
+        }
+    };
+    ensure(!voice.is_zero(), CallError::NoVoice)?;
+    let side = &mut proposal.direct[usize::from(aye)];
+    *side = side.saturating_add(voice);
+    voters.insert(number, Voter::Voted { aye, voice });
+    VOTERS.put(state, coldkey, &voters);
+    put(state, number, &proposal);
+    Ok(voice)
+}
+
+/// Gives the proposal, the delegates and the votes of a swapped coldkey to the new one, so that a thief loses them.
+/// Where both coldkeys had a lock, each keeps its own vote.
+pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
+    for (number, mut proposal) in open(state) {
+        let owners = proposal.delegates.iter_mut().filter_map(|delegate| delegate.owner.as_mut());
+        owners.chain([&mut proposal.proposer]).filter(|key| *key == old).for_each(|key| *key = *new);
+        put(state, number, &proposal);
+    }
+    let (mut from, mut to) = (voters(state, old), voters(state, new));
+    for (from, to) in
+        from.values_mut().zip(to.values_mut()).filter(|(_, to)| matches!(to, Voter::WithoutLock))
+    {
+        std::mem::swap(from, to);
+    }
+    if !from.is_empty() {
+        VOTERS.put(state, old, &from);
+        VOTERS.put(state, new, &to);
+    }
+}

@@ -1,0 +1,161 @@
+//! Governance, proposals, safe mode and guards.
+
+use super::{Facts, event, events, printable};
+use crate::cli::ui::{Table, amount, exact, grouped, wrap};
+use serde_json::Value;
+use taonet_node::proto;
+
+/// A later block, and how far it is from `height`.
+fn later(block: u64, height: u64) -> String {
+    format!("block {} (in {})", grouped(block), grouped(block.saturating_sub(height)))
+}
+
+pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
+    let mut facts = with_governance(Facts::default(), answer);
+    if let Some(block) = answer.next_count {
+        facts = facts
+            .add("offered to", format!("the holders; voice is counted in {}", later(block, answer.height)));
+    } else if let Some(successor) = &answer.successor {
+        facts = facts.add("offered to", successor);
+    }
+    let (voice, needed) = (amount(answer.voice), amount(answer.needed_voice));
+    let facts = facts
+        .add("voice", format!("{voice} τ; the holders need {needed} τ to govern"))
+        .add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
+    if answer.proposals.is_empty() {
+        return facts.add("proposals", "none").0;
+    }
+    let table = Table::new(&answer.proposals)
+        .number("#", |one| one.number)
+        .text("STATUS", |one| &one.status)
+        .number("BLOCK", |one| grouped(one.ends_at))
+        .number("AYES(τ)", |one| amount(one.ayes))
+        .number("NAYS(τ)", |one| amount(one.nays))
+        .number("QUORUM(τ)", |one| amount(one.quorum))
+        .text("CALLS", |one| one.calls.join(", "));
+    format!("{}\n{table}", facts.0)
+}
+
+fn with_governance(facts: Facts, answer: &proto::Governance) -> Facts {
+    let guardian = answer.guardian.as_ref().zip(answer.guardian_until);
+    let guardian = guardian.map(|(guardian, until)| format!("{guardian} until block {}", grouped(until)));
+    facts
+        .add("governance", if answer.holders_govern { "the holders" } else { &answer.account })
+        .add("guardian", guardian.as_deref().unwrap_or("none"))
+}
+
+pub(super) fn safe_mode_state(until: Option<u64>, height: u64) -> String {
+    until.map_or_else(|| "off".into(), |until| format!("on: no value moves until {}", later(until, height)))
+}
+
+pub(in crate::cli) fn safe_mode(answer: &proto::Governance) -> String {
+    let facts = Facts::default().add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
+    let facts = with_governance(facts, answer);
+    match answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
+        true => {
+            facts.add("", format!("can enter it again in {}", later(answer.next_safe_mode, answer.height))).0
+        }
+        false => facts.0,
+    }
+}
+
+pub(in crate::cli) fn proposal(answer: &proto::Proposal) -> String {
+    let one = answer.summary.clone().unwrap_or_default();
+    let (count, now) = (later(one.ends_at, answer.height), if one.passing { "passes" } else { "fails" });
+    let status = match one.status.as_str() {
+        "voting" => format!("voting: it {now} now; the first count is in {count}"),
+        "waiting" => format!("waiting: it {now} now; the last count is in {count}"),
+        ended => format!("{ended} in block {}", grouped(one.ends_at)),
+    };
+    let veto = if one.vetoed { ", raised by a veto" } else { "" };
+    let mut text = Facts::default()
+        .add("proposal", format!("{}, opened in block {}", one.number, grouped(one.opened_at)))
+        .add("proposer", &one.proposer)
+        .add("status", status)
+        .add("ayes", format!("{} τ; the quorum is {} τ{veto}", amount(one.ayes), amount(one.quorum)))
+        .add("nays", format!("{} τ", amount(one.nays)))
+        .add("whole voice", format!("{} τ", amount(one.voice)))
+        .0;
+    text.push_str("\nCalls\n");
+    text.extend(answer.calls.iter().enumerate().map(|(index, one)| call(index, one)));
+    text.extend(one.failure.map(|failed| format!("\nNothing was changed.\n{}", failure(&failed))));
+    text.extend(answer.preview.as_ref().map(preview));
+    let delegates = Table::new(&answer.delegates)
+        .address("DELEGATE", |one| &one.hotkey)
+        .number("DELEGATED(τ)", |one| amount(one.voice))
+        .text("VOTE", |one| one.aye.map_or("-", |aye| if aye { "aye" } else { "nay" }));
+    format!("{text}\n{delegates}")
+}
+
+/// A proposed call. Its texts come from the proposer, who must not control the terminal.
+fn call(index: usize, call: &proto::ProposedCall) -> String {
+    let mut arguments: Value = serde_json::from_str(&call.arguments_json).unwrap_or_default();
+    if let Some(bytes) = arguments["bytes"].as_str().and_then(|digits| hex::decode(digits).ok()) {
+        return wrap(
+            &format!("  {index}  remark (no effect) "),
+            6,
+            &format!("{:?}", String::from_utf8_lossy(&bytes)),
+        );
+    }
+    for value in arguments.as_object_mut().into_iter().flat_map(|fields| fields.values_mut()) {
+        if let Value::String(text) = value {
+            *text = printable(text);
+        }
+    }
+    let fields = proto::Event { name: call.call.clone(), fields_json: arguments.to_string(), netuid: None };
+    event(&format!("  {index}"), &fields)
+}
+
+fn failure(failed: &proto::FailedCall) -> String {
+    let error = failed.error.clone().unwrap_or_default();
+    wrap(&format!("  call {} fails with {}: ", failed.index, error.name), 6, &error.sentence)
+}
+
+/// What a proposal would change.
+pub(super) fn preview(preview: &proto::Preview) -> String {
+    if let Some(failed) = &preview.failure {
+        return format!("\nIf it were executed now, nothing would change.\n{}", failure(failed));
+    }
+    let mut text = "\nIf it were executed now\n".to_owned();
+    for proto::Change { what, before, after } in &preview.changes {
+        text += &wrap("  ", 6, &format!("{what}: {before} → {after}"));
+    }
+    text += &events(&preview.events);
+    match (preview.omitted, preview.changes.len() + preview.events.len()) {
+        (0, 0) => text + "  no event and no change\n",
+        (0, _) => text,
+        (more, _) => format!("{text}  and {} more\n", grouped(more)),
+    }
+}
+
+pub(in crate::cli) fn guard(coldkey: &proto::Coldkey) -> String {
+    let facts = with_guard(Facts::default().add("coldkey", &coldkey.coldkey), coldkey);
+    let facts = if coldkey.guard.is_none() { facts.add("guard", "none") } else { facts };
+    match &coldkey.swap {
+        Some(swap) if swap.disputed => facts.add("frozen", "until governance resets or swaps it").0,
+        Some(swap) => {
+            facts.add("swap", format!("announced for {}", later(swap.executable_at, coldkey.height))).0
+        }
+        None => facts.0,
+    }
+}
+
+/// Adds the guard of a coldkey, if it has one.
+pub(super) fn with_guard(facts: Facts, coldkey: &proto::Coldkey) -> Facts {
+    let Some(guard) = &coldkey.guard else { return facts };
+    let limit =
+        |terms: &proto::GuardTerms| terms.daily.map_or("none".into(), |tao| format!("{} τ", exact(tao)));
+    let terms = guard.terms.clone().unwrap_or_default();
+    let left = guard.allowance.map(|left| format!("; {} τ can still leave", exact(left)));
+    let facts = facts
+        .add("daily limit", limit(&terms) + &left.unwrap_or_default())
+        .add("rescuer", terms.rescuer.as_deref().unwrap_or("none"));
+    let Some((pending, from)) = guard.pending.as_ref().zip(guard.pending_from) else { return facts };
+    facts
+        .add(
+            "looser from",
+            format!("{}; if you did not ask for it, freeze the coldkey", later(from, coldkey.height)),
+        )
+        .add("  daily limit", limit(pending))
+        .add("  rescuer", pending.rescuer.as_deref().unwrap_or("none"))
+}
