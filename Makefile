@@ -3,6 +3,7 @@
 #   make up     install what is missing, build, and start a network with subnets, miners and validators
 #   make test   the whole test suite, from a fresh clone
 #
+# make test-page installs a browser, and tests the live page in it.
 # make test-sdk runs miners, validators and tools that use the official SDK; it needs Python and the internet.
 # Both use the release profile, so RocksDB and libp2p compile once.
 
@@ -10,13 +11,17 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 CARGO := cargo
 ARGS ?=
 
-.PHONY: up test test-sdk storm scenarios mutations setup build fmt lint bench load fuzz soak help
+.PHONY: up test test-page test-sdk storm scenarios mutations setup build fmt lint bench load fuzz soak help
 
 up: build
 	@$(TARGET)/release/taonet up $(ARGS)
 
 test: setup
 	@sh scripts/test.sh
+
+test-page: build
+	@sh scripts/test-page.sh install
+	@sh scripts/test-page.sh $(ARGS)
 
 test-sdk: build
 	@sh scripts/test-sdk.sh $(ARGS)
@@ -81,4 +86,4 @@ soak: setup
 	@TAONET_SOAK_BLOCKS=$(BLOCKS) $(CARGO) test --release --locked -p taonet-testnet --test it memory_and_disk -- --nocapture
 
 help:
-	@sed -n 's/^# \{0,1\}//p' Makefile | head -6
+	@sed -n 's/^# \{0,1\}//p' Makefile | head -7

@@ -19,6 +19,7 @@ pub mod error;
 pub mod files;
 pub mod links;
 pub mod node;
+pub mod page;
 pub mod roles;
 pub mod store;
 pub mod telemetry;

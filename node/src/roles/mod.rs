@@ -21,7 +21,7 @@ pub(crate) mod chain;
 mod customer;
 mod gateway;
 mod miner;
-mod protocol;
+pub(crate) mod protocol;
 mod validator;
 
 #[cfg(test)]

@@ -65,7 +65,7 @@ pub(super) const PAYMENT: &str = "payment-signature";
 pub(super) const RECEIPT: &str = "payment-response";
 
 /// A request with its whole body.
-pub(super) type HttpRequest = Request<Bytes>;
+pub(crate) type HttpRequest = Request<Bytes>;
 
 /// The body of a request.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -220,7 +220,7 @@ type Job = (HttpRequest, oneshot::Sender<Response>);
 
 /// Serves HTTP forever: one request for each connection, within `time`. `handle` runs in the task of the caller, and is
 /// cancelled when the client leaves.
-pub(super) async fn serve(
+pub(crate) async fn serve(
     listener: &TcpListener,
     time: Duration,
     handle: impl AsyncFn(HttpRequest) -> Response,
@@ -238,7 +238,7 @@ pub(super) async fn serve(
 
 /// While the permit exists, no new connection replaces the connection of this request. The addresses of miners are
 /// public, so only requests that are authenticated or paid get one.
-pub(super) fn protect(request: &HttpRequest) -> Option<RequestPermit> {
+pub(crate) fn protect(request: &HttpRequest) -> Option<RequestPermit> {
     request.extensions().get::<Arc<Connection>>().and_then(Connection::begin_request)
 }
 

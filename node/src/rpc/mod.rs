@@ -210,7 +210,7 @@ async fn with_detail(response: Response) -> Response {
 async fn not_substrate() -> impl IntoResponse {
     let text = "This is a taonet node. It speaks gRPC (package taonet.v1; list it with reflection) and shows its \
                 metrics at /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and connect \
-                to that address.\n";
+                to that address. For a page that shows the network, run `taonet page`.\n";
     (StatusCode::NOT_FOUND, text)
 }
 

@@ -135,7 +135,7 @@ fn connect(global: &Global) -> Result<(BlockingClient, u64), CliError> {
 }
 
 /// Executes a block again on the state before it.
-fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<'_>, BlockTrace), CliError> {
+pub(super) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<'_>, BlockTrace), CliError> {
     let raw = client.raw_block(block)?;
     let network = Network { genesis: raw.committed.block.header.genesis, branch: 0 };
     let record = Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events };

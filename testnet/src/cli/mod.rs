@@ -16,6 +16,7 @@ mod load;
 mod net;
 mod networks;
 mod offline;
+mod page;
 mod pow;
 mod queries;
 mod scenario;
@@ -62,6 +63,10 @@ enum Command {
     Ls,
     /// Show the nodes and neurons of a network
     Status(networks::Status),
+    /// Print the address of the page that shows a network live in a browser
+    Page(page::Page),
+    /// Show a network live in the terminal
+    Top(page::Top),
     /// Inject faults into a running network: dead nodes, partitions, slow links
     Net(net::Net),
     /// Show the logs of a network's processes
@@ -126,6 +131,8 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Down(down) => down.run(global),
         Command::Ls => networks::list(output),
         Command::Status(status) => status.run(global),
+        Command::Page(page) => page.run(global),
+        Command::Top(top) => top.run(global),
         Command::Net(net) => net.run(global),
         Command::Logs(logs) => logs.run(global),
         Command::Accounts(accounts) => accounts.run(global),

@@ -63,7 +63,7 @@ struct Run {
     /// Write a JUnit report for continuous integration to this file
     #[arg(long, value_name = "FILE.xml")]
     junit: Option<PathBuf>,
-    /// Write a page and tables for each scenario to this folder
+    /// Write a page and tables for each scenario to this folder, and an index.html
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
     /// The folder for data about failures
@@ -157,6 +157,7 @@ struct Job {
 struct Finished {
     file: String,
     name: String,
+    about: String,
     seconds: f64,
     result: Result<Report, String>,
 }
@@ -178,6 +179,7 @@ impl Run {
         if output.json {
             output.result(&all.iter().map(Finished::as_json).collect::<Vec<_>>(), String::new);
         }
+        unwritten = unwritten.or(self.write_index(&all, output).err());
         if let Some(file) = &self.junit {
             let cases: Vec<Case> = all.iter().flat_map(Finished::cases).collect();
             let written = fs::write(file, junit(&cases)).map_err(|error| cannot_write(file, &error));
@@ -230,11 +232,12 @@ impl Run {
         let result = backend::start(checked)
             .and_then(|mut backend| taonet_simulator::scenario::run(checked, &mut *backend, &mut progress))
             .map_err(|error| error.to_string());
-        Finished { file: job.source.name.clone(), seconds: started.elapsed().as_secs_f64(), result, name }
+        let (file, about) = (job.source.name.clone(), checked.scenario.about.clone());
+        Finished { file, about, seconds: started.elapsed().as_secs_f64(), result, name }
     }
 
     fn summary(&self, job: &Job, finished: &Finished) -> String {
-        let Finished { file, name, seconds, result } = finished;
+        let Finished { file, name, seconds, result, .. } = finished;
         let report = match result {
             Err(error) => return format!("✘ {name:<30} could not run: {error}"),
             Ok(report) => report,

@@ -218,9 +218,12 @@ impl Up {
             screen.end_status();
             return Ok(print_report(&report, output));
         }
+        let page = super::page::address(&network.record)?;
         self.introduce(&network.record, netuid, &names, screen);
+        screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
-        let value = json!({ "ready_s": ready_s, "height": height, "hash": hash, "network": network.record });
+        let value = json!({ "ready_s": ready_s, "height": height, "hash": hash, "page": page,
+            "network": network.record });
         if output.json || self.detach {
             output.line(&value, || network.record.id.clone());
         }

@@ -22,7 +22,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{
-    AccountId, Call, Hash, Keypair,
+    AccountId, Call, Event, Hash, Keypair,
     state::{Changes, MemoryState, tree::Tree},
 };
 use taonet_node::{
@@ -31,6 +31,7 @@ use taonet_node::{
 };
 use taonet_p2p::LinkFaults;
 use taonet_simulator::{
+    explain::{Record, epoch::Epoch},
     harness::{MinerSetup, RemoteChain, Setup, View, keys, keys::KeyName},
     scenario::{
         Backend, BackendError, Checked, ScenarioError, backend,
@@ -108,6 +109,8 @@ struct Head {
     root: Hash,
     timestamp_ms: u64,
     state: MemoryState,
+    /// The block, and the state before it; `None` for the genesis.
+    block: Option<(Record, MemoryState)>,
     /// The node that had the block first.
     node: usize,
 }
@@ -241,7 +244,8 @@ impl ProcessBackend {
             Ok::<_, ApiError>((client.raw_block(height).await?, state_after(client, height).await?))
         };
         let (block, state) = self.runtime.block_on(read).map_err(BackendError::of)?;
-        let header = block.committed.block.header;
+        let block = Record { block: block.committed.block, receipts: block.receipts, events: block.events };
+        let header = &block.block.header;
         let root = Tree::of(&state).root();
         if header.state_root != root {
             let name = &self.network.record.nodes[node].name;
@@ -255,7 +259,8 @@ impl ProcessBackend {
         self.trace.extend(block.events.iter().map(|event| format!("{height} {event:?}")));
         let surplus = self.trace.len().saturating_sub(TRACE_LINES);
         self.trace.drain(..surplus);
-        self.head = Head { height, root, timestamp_ms: header.timestamp_ms, state, node };
+        let (timestamp_ms, before) = (header.timestamp_ms, std::mem::take(&mut self.head.state));
+        self.head = Head { height, root, timestamp_ms, state, block: Some((block, before)), node };
         for node in self.up().collect::<Vec<_>>() {
             if let Ok(status) = self.runtime.block_on(self.network.nodes[node].client.status()) {
                 self.heights[node] = status.height;
@@ -394,6 +399,15 @@ impl Backend for ProcessBackend {
 
     fn view(&self) -> Result<View<'_>, BackendError> {
         Ok(self.chain.view(&self.head.state, self.head.height))
+    }
+
+    fn events(&self) -> &[Event] {
+        self.head.block.as_ref().map_or(&[], |(block, _)| &block.events)
+    }
+
+    fn epoch(&self, subnet: &str) -> Result<Epoch, BackendError> {
+        let (block, before) = self.head.block.as_ref().ok_or_else(|| BackendError::of("no block yet"))?;
+        self.view()?.epoch(subnet, block, before).map_err(BackendError::of)
     }
 
     fn root(&self) -> Hash {

@@ -278,7 +278,7 @@ fn stat(pid: u32) -> Option<Stat> {
 }
 
 /// A command of the program `taonet` for a process of this network, which ends with the network's supervisor.
-pub(super) fn taonet(network: &Record) -> io::Result<Command> {
+pub(crate) fn taonet(network: &Record) -> io::Result<Command> {
     let own = network.binary == PathBuf::new();
     let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
     if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {

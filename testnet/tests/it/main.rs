@@ -9,6 +9,7 @@ mod limits;
 mod load;
 mod market;
 mod net;
+mod page;
 mod printed;
 mod scenarios;
 mod tidy;

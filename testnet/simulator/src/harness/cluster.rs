@@ -22,7 +22,7 @@ use crate::{
     sim::{Link, World, byzantine::MessageFilter},
 };
 use std::{collections::BTreeMap, fmt};
-use taonet_chain::{Call, Hash, Keypair};
+use taonet_chain::{Call, Event, Hash, Keypair};
 use taonet_consensus::{Replica, Store, Time};
 
 /// The longest time that [`Cluster::until`] waits, in slots: enough for any recovery.
@@ -294,6 +294,11 @@ impl Cluster {
     /// The description.
     pub fn setup(&self) -> &Setup {
         &self.directory.setup
+    }
+
+    /// The events of a block that is kept.
+    pub(crate) fn events_of(&self, height: u64) -> &[Event] {
+        self.history.get(height).map_or(&[], |record| &record.events)
     }
 
     /// Explains the payments of the last epoch of a subnet, as `taonet explain epoch` would at a node.

@@ -12,7 +12,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use taonet_chain::{
     Event, Hash, Network, Receipt,
     ledger::subnets,
-    state::{Changes, Overlay},
+    state::{Changes, Overlay, StateRead},
 };
 
 /// The number of blocks that are kept: as many as a node keeps by default.
@@ -82,9 +82,7 @@ impl History {
         let record = self.get(height).ok_or_else(forgotten)?;
         let before = self.state_after(view, height - 1).ok_or_else(forgotten)?;
         let after = self.state_after(view, height).ok_or_else(forgotten)?;
-        let network = Network { genesis: view.directory.id, branch: 0 };
-        let trace = explain::trace(&network, &before, &after, record)?;
-        Ok(epoch(&trace, &before, netuid, 0, &view.directory.names)?)
+        View { state: &after, height, ..*view }.epoch(subnet, record, &before)
     }
 
     /// The state after the block at `height`; `None` if a later block is no longer kept.
@@ -99,5 +97,17 @@ impl History {
             }
         }
         Some(state)
+    }
+}
+
+impl View<'_> {
+    /// Explains the epoch that a subnet ran in the block of this view, from that block and the state before it.
+    ///
+    /// # Errors
+    /// The subnet does not exist, or it had no epoch in this block.
+    pub fn epoch(&self, subnet: &str, block: &Record, before: &dyn StateRead) -> Result<Epoch, HarnessError> {
+        let network = Network { genesis: self.directory.id, branch: 0 };
+        let trace = explain::trace(&network, before, self.state, block)?;
+        Ok(epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)?)
     }
 }

@@ -252,6 +252,11 @@ impl Sim {
         self.now.history.events()
     }
 
+    /// The events of a block that is kept.
+    pub(crate) fn events_of(&self, height: u64) -> &[Event] {
+        self.now.history.get(height).map_or(&[], |record| &record.events)
+    }
+
     /// Explains the payments of the last epoch of a subnet, with the text of `taonet explain epoch`.
     ///
     /// # Errors

@@ -9,10 +9,11 @@ use super::{
     validate::NO_NETWORK,
 };
 use crate::{
+    explain::epoch::Epoch,
     harness::{AnyTask, Builder, Cluster, Setup, Sim, View, keys},
     sim::Link,
 };
-use taonet_chain::{Call, ConsensusMode, Hash, ledger::subnets::ROOT};
+use taonet_chain::{Call, ConsensusMode, Event, Hash, ledger::subnets::ROOT};
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// Why a scenario cannot continue.
@@ -49,6 +50,12 @@ pub trait Backend {
 
     /// The network after the last block.
     fn view(&self) -> Result<View<'_>, BackendError>;
+
+    /// The events of the last block.
+    fn events(&self) -> &[Event];
+
+    /// Explains the epoch that a subnet ran in the last block.
+    fn epoch(&self, subnet: &str) -> Result<Epoch, BackendError>;
 
     /// The state root after the last block.
     fn root(&self) -> Hash;
@@ -220,6 +227,14 @@ impl Backend for SimBackend {
         Ok(self.sim.view())
     }
 
+    fn events(&self) -> &[Event] {
+        self.sim.events_of(self.sim.height())
+    }
+
+    fn epoch(&self, subnet: &str) -> Result<Epoch, BackendError> {
+        self.sim.epoch(subnet).map_err(BackendError::of)
+    }
+
     fn root(&self) -> Hash {
         self.sim.root()
     }
@@ -313,6 +328,14 @@ impl Backend for ClusterBackend {
 
     fn view(&self) -> Result<View<'_>, BackendError> {
         self.cluster.view(self.first().0).map_err(BackendError::of)
+    }
+
+    fn events(&self) -> &[Event] {
+        self.cluster.events_of(self.first().1)
+    }
+
+    fn epoch(&self, subnet: &str) -> Result<Epoch, BackendError> {
+        self.cluster.epoch(self.first().0, subnet).map_err(BackendError::of)
     }
 
     fn root(&self) -> Hash {

@@ -140,6 +140,16 @@ impl Expr {
         }
     }
 
+    /// Adds the facts that it names to `seen`, except those that no plot shows and those without a value now.
+    pub(super) fn observe(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) {
+        let _ = self.each_call(&mut |call| {
+            if !["supply_conserved", "height", "at_block"].contains(&call.name.as_str()) {
+                let _ = call.value(facts, seen);
+            }
+            Ok(())
+        });
+    }
+
     /// Evaluates an assertion.
     ///
     /// # Errors

@@ -63,7 +63,7 @@ mod tests {
         file::{BackendKind, When},
         read::{Checked, broken, read, read_setup},
         record::{EpochRecord, NeuronRecord, Recording},
-        report::{Case, Page, csv, html, junit},
+        report::{Case, csv, html, index, junit},
         run::{Report, run},
         validate,
     };
@@ -376,6 +376,8 @@ do = { crash = "n0" }
             if !report.held() {
                 wrong.push_str(&format!("{name} does not hold:\n{}", failures(&report)));
             }
+            let marks = &report.recording.marks;
+            assert!(marks.iter().all(|mark| !mark.text.contains("not recorded")), "{name}: {marks:?}");
             if ran(&broken).held() {
                 wrong.push_str(&format!("{name} holds in spite of its change\n"));
             }
@@ -410,7 +412,7 @@ do = { crash = "n0" }
         assert!(!report.held() && report.findings.iter().any(|finding| finding.missed.is_none()), "{report}");
     }
 
-    fn neuron(uid: u16, name: &str, incentive: f64) -> NeuronRecord {
+    fn neuron(uid: usize, name: &str, incentive: f64) -> NeuronRecord {
         NeuronRecord {
             uid,
             name: name.to_owned(),
@@ -421,6 +423,7 @@ do = { crash = "n0" }
             incentive,
             dividends: 0.25,
             emission: incentive * 20.0,
+            ..NeuronRecord::default()
         }
     }
 
@@ -431,11 +434,12 @@ do = { crash = "n0" }
         subnet.name = "echo".to_owned();
         for block in [20, 40] {
             subnet.price.push(block as f64, 0.02);
+            subnet.emission.push(block as f64, 1.0);
             subnet.epochs.push(EpochRecord {
                 block,
                 neurons: vec![neuron(0, "<b>=1,\"x\"", 0.0), neuron(1, "good", 1.0), neuron(2, "bad", 0.0)],
-                weights: vec![vec![(1, 1.0)], vec![], vec![]],
-                bonds: vec![vec![(1, 0.5), (2, 0.5)], vec![], vec![]],
+                cells: vec![(0, 2, 0.0, 0.0, 0.5), (0, 1, 1.0, 0.75, 0.5)],
+                ..EpochRecord::default()
             });
         }
         recording.node("n0", 1.5, 40, 3);
@@ -443,39 +447,16 @@ do = { crash = "n0" }
         recording
     }
 
-    fn page() -> Page {
-        Page {
-            title: "a & b".to_owned(),
-            about: "What <happens>.".to_owned(),
-            facts: vec![("seed".to_owned(), "7".to_owned())],
-            checks: vec![
-                ("1 < 2".to_owned(), true, String::new()),
-                ("2 < 1".to_owned(), false, "x = 1".to_owned()),
-            ],
-            plots: Vec::new(),
-        }
-    }
-
     #[test]
-    fn the_page_shows_what_was_asked_for_and_needs_nothing_else() {
-        let all = html(&page(), &recording());
-        for wanted in [
-            "a &amp; b",
-            "What &lt;happens&gt;.",
-            "Emission by neuron",
-            "Bonds of the last",
-            "Finalised height of each",
-            "behind the furthest",
-        ] {
-            assert!(all.contains(wanted), "{wanted} is missing");
+    fn pages_need_no_other_file_and_no_name_becomes_markup() {
+        let hostile = "</script><!--<img>".to_owned();
+        let index = index(vec![("a", &hostile, Ok(true)), (&hostile, "", Err(&hostile))]);
+        assert!(index.contains("1 of 2 scenarios held") && index.contains("\"./a/report.html\""));
+        for page in [html(&format!("{hostile:?}")), index] {
+            for foreign in ["<img", "<!--", "src=", "page.css", "https://"] {
+                assert!(!page.contains(foreign), "{foreign} is in the page");
+            }
         }
-        for foreign in ["<script", "http://", "https://", "<b>", "src="] {
-            assert!(!all.contains(foreign), "{foreign} is in the page");
-        }
-        assert!(all.contains("did not hold") && all.contains("1 &lt; 2"));
-        assert_eq!(all.matches("<svg").count(), all.matches("</svg>").count());
-        let price = html(&Page { plots: vec!["alpha_price".to_owned()], ..page() }, &recording());
-        assert_eq!(price.matches("<svg").count(), 1);
     }
 
     #[test]
@@ -484,11 +465,12 @@ do = { crash = "n0" }
         let text = |name: &str| &tables.iter().find(|table| table.0 == name).expect("it is there").1;
         assert_eq!(
             text("price.csv"),
-            "netuid,subnet,block,price_tao\n1,echo,20,0.020000000\n1,echo,40,0.020000000\n"
+            "netuid,subnet,block,price_tao,emission_tao\n1,echo,20,0.020000000,1.000000000\n\
+             1,echo,40,0.020000000,1.000000000\n"
         );
         assert_eq!(text("epochs.csv").lines().count(), 1 + 2 * 3);
         assert!(text("epochs.csv").contains("\"<b>=1,\"\"x\"\"\""));
-        assert!(text("weights.csv").ends_with("1,40,0,1,1.000000\n"));
+        assert!(text("weights.csv").ends_with("1,40,0,1,1.000000,0.750000\n"));
         assert_eq!(text("bonds.csv").lines().count(), 1 + 2 * 2);
         assert!(text("nodes.csv").ends_with("n0,1.500,40,3\nn0,2.500,44,0\n"));
         let mut hostile = recording();

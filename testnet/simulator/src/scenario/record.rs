@@ -1,22 +1,35 @@
-//! The numbers of a run, for the plots and tables of its report.
+//! The numbers of a run, for the plots and tables of its report. The live page gets epochs and marks in the same form.
 //!
-//! All numbers come from the state after a block; an epoch is recorded in the block in which it ran. Memory is bounded:
-//! a full series drops every second point and from then on keeps every second new one.
+//! Rules:
+//! 1. The numbers of an epoch are those of its explanation. Amounts are in whole TAO and alpha.
+//! 2. Memory is bounded: a full series drops every second point and from then on keeps every second new one.
 
+use super::file::{Action, AlphaAction};
+use crate::{
+    explain::{
+        epoch::{Epoch, Neuron},
+        screen,
+    },
+    harness::Setup,
+};
 use serde::Serialize;
 use std::collections::BTreeMap;
-use taonet_chain::{
-    AccountId,
-    ledger::epochs::{self, Mechanism},
-    query::{self, NeuronInfo, SubnetInfo},
-    state::StateRead,
-};
+use taonet_chain::{AccountId, Event, params::Param, query::SubnetInfo};
 
 /// The largest number of points of a series; plots are some hundred pixels wide.
 pub const MAX_POINTS: usize = 2_000;
 
 /// The largest number of recorded epochs of a subnet; the oldest are dropped.
 pub const MAX_EPOCHS: usize = 500;
+
+/// The largest number of marks; later ones are dropped.
+const MAX_MARKS: usize = 1_000;
+
+/// The bytes of a subnet's explanations, besides those of its last epoch; the oldest are dropped.
+const MAX_EXPLAINED_BYTES: usize = 150_000;
+
+/// Smaller trades, in rao, get no mark: every payment to a miner is one.
+const SMALLEST_TRADE: u64 = 100_000_000;
 
 /// The numbers of a run.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -25,6 +38,43 @@ pub struct Recording {
     pub subnets: BTreeMap<u16, SubnetRecord>,
     /// The nodes by name.
     pub nodes: BTreeMap<String, NodeSeries>,
+    /// The facts that the assertions name, in their order, by block. True is 1, and false is 0.
+    pub facts: Vec<(String, Series)>,
+    /// What happened, in order.
+    pub marks: Vec<Mark>,
+    /// The faults after each change of them.
+    pub faults: Vec<Faults>,
+}
+
+/// Something that happened, for the time axis.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Mark {
+    /// When.
+    pub block: u64,
+    /// The subnet, if it concerns only one.
+    pub netuid: Option<u16>,
+    /// `buy`, `sell` or `event`.
+    pub kind: &'static str,
+    /// What, in a few words.
+    pub text: String,
+}
+
+/// The faults of a network from a block on.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Faults {
+    block: u64,
+    /// The sides of the partition, if there is one.
+    groups: Option<Vec<Vec<String>>>,
+    stopped: Vec<String>,
+}
+
+/// What the chain does not know about a neuron.
+#[derive(Clone, Debug, Serialize)]
+pub struct Participant {
+    /// `validator` or `miner`.
+    pub role: String,
+    /// How a miner answers.
+    pub method: Option<String>,
 }
 
 /// A node over the seconds of a run.
@@ -43,43 +93,61 @@ pub struct SubnetRecord {
     pub name: String,
     /// The price of its alpha by block: TAO.
     pub price: Series,
+    /// The new TAO that it got, by block.
+    pub emission: Series,
+    /// The last block after which it existed.
+    pub last_block: u64,
     /// Its epochs, oldest first.
     pub epochs: Vec<EpochRecord>,
 }
 
-/// A sparse matrix with one row per UID. Each entry holds a target UID and its share of the row's sum.
-pub type Rows = Vec<Vec<(u16, f64)>>;
-
-/// An epoch.
-#[derive(Clone, Debug, Serialize)]
+/// An epoch. Shares are those of its first mechanism, and amounts those of all.
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct EpochRecord {
     /// The block in which it ran.
     pub block: u64,
+    /// Its number, from 1.
+    pub index: u64,
+    /// The block of the epoch before it; 0 if there is none.
+    pub previous: u64,
+    /// The share of the vote that must support a weight.
+    pub kappa: f64,
+    /// The alpha for each kind of recipient.
+    pub paid: Vec<(&'static str, f64)>,
     /// The results of each neuron, by UID.
     pub neurons: Vec<NeuronRecord>,
-    /// The weights of the first mechanism, with one row per UID.
-    pub weights: Rows,
-    /// The bonds of the first mechanism, likewise.
-    pub bonds: Rows,
+    /// The UIDs of a validator and a miner, the weight, the clipped weight, and the share of the miner's bonds.
+    pub cells: Vec<(usize, usize, f32, f32, f32)>,
+    /// The text of `taonet explain epoch`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub explanation: Option<String>,
 }
 
 /// The results of an epoch for a neuron. Amounts are in alpha, all other numbers from 0 to 1.
 #[allow(missing_docs)]
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct NeuronRecord {
-    pub uid: u16,
+    pub uid: usize,
     pub name: String,
+    pub hotkey: String,
     pub stake: f64,
+    pub vote: f64,
     pub permit: bool,
     pub consensus: f64,
+    pub rank: f64,
     pub validator_trust: f64,
     pub incentive: f64,
     pub dividends: f64,
     pub emission: f64,
+    pub mined: f64,
+    pub withheld: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub explanation: Option<String>,
 }
 
 /// Points in ascending order.
 #[derive(Clone, Debug, Default, Serialize)]
+#[serde(transparent)]
 pub struct Series {
     /// Horizontal position and value of each point.
     pub points: Vec<(f64, f64)>,
@@ -112,18 +180,85 @@ impl Series {
 }
 
 impl Recording {
-    /// Records the state after a block.
-    pub fn block(&mut self, height: u64, state: &dyn StateRead, name_of: &dyn Fn(&AccountId) -> String) {
-        for subnet in query::subnets(state).iter().filter(|subnet| subnet.netuid != 0) {
-            let record = self.subnets.entry(subnet.netuid).or_default();
-            record.name.clone_from(&subnet.name);
-            record.price.push(height as f64, subnet.pool.price.rao as f64 / RAO);
-            if subnet.epochs.last_block == height {
-                record.epochs.push(epoch(height, state, subnet, name_of));
-                let surplus = record.epochs.len().saturating_sub(MAX_EPOCHS);
-                record.epochs.drain(..surplus);
+    /// Records a subnet after a block.
+    pub(super) fn subnet(&mut self, height: u64, subnet: &SubnetInfo) {
+        let (record, new) = (self.subnets.entry(subnet.netuid).or_default(), &subnet.last_block);
+        record.name.clone_from(&subnet.name);
+        record.last_block = height;
+        record.price.push(height as f64, whole(subnet.pool.price.rao));
+        record.emission.push(height as f64, whole(new.tao_in.units() + new.bought.units()));
+    }
+
+    /// Records an epoch with its explanations.
+    pub(super) fn epoch(&mut self, epoch: &Epoch) {
+        let mut record = EpochRecord { explanation: Some(screen::epoch(epoch, false)), ..epoch.into() };
+        record.neurons.iter_mut().for_each(|one| one.explanation = screen::neuron(epoch, one.uid, false));
+        let epochs = &mut self.subnets.entry(epoch.netuid).or_default().epochs;
+        epochs.drain(..epochs.len().saturating_sub(MAX_EPOCHS - 1));
+        let mut bytes = 0;
+        for old in epochs.iter_mut().rev() {
+            for text in old.neurons.iter_mut().map(|one| &mut one.explanation).chain([&mut old.explanation]) {
+                bytes += text.as_ref().map_or(0, String::len);
+                text.take_if(|_| bytes > MAX_EXPLAINED_BYTES);
             }
         }
+        epochs.push(record);
+    }
+
+    /// Records the value of a fact after a block.
+    pub(super) fn fact(&mut self, height: u64, fact: String, value: f64) {
+        let index = self.facts.iter().position(|(known, _)| *known == fact).unwrap_or_else(|| {
+            self.facts.push((fact, Series::default()));
+            self.facts.len() - 1
+        });
+        self.facts[index].1.push(height as f64, value);
+    }
+
+    pub(super) fn add_marks(&mut self, marks: impl IntoIterator<Item = Mark>) {
+        self.marks.extend(marks);
+        self.marks.truncate(MAX_MARKS);
+    }
+
+    /// Marks something that is no event of the chain.
+    pub(super) fn note(&mut self, block: u64, text: String) {
+        self.add_marks([Mark { block, netuid: None, kind: "event", text }]);
+    }
+
+    /// Marks the neurons whose policies change their behavior at a block.
+    pub(super) fn policies(&mut self, block: u64, setup: &Setup) {
+        let blocks = [block.saturating_sub(1), block];
+        let presence = |name: &str, [was_offline, is_offline]: [bool; 2]| {
+            let verb = if is_offline { "goes offline" } else { "is back" };
+            (was_offline != is_offline).then(|| format!("{name} {verb}"))
+        };
+        let mut texts = Vec::new();
+        for subnet in &setup.subnets {
+            for validator in &subnet.validators {
+                texts.extend(presence(&validator.name, blocks.map(|at| validator.policy.is_offline(at))));
+            }
+            for miner in &subnet.miners {
+                texts.extend(presence(&miner.name, blocks.map(|at| miner.policy.is_offline(at))));
+                let [old, new] = blocks.map(|at| miner.policy.method_at(at));
+                texts.extend((old != new).then(|| format!("{} changes to {new}", miner.name)));
+            }
+        }
+        texts.into_iter().for_each(|text| self.note(block, text));
+    }
+
+    /// Records an action of the scenario.
+    pub(super) fn action(&mut self, block: u64, action: &Action) {
+        if let Some(text) = describe(action) {
+            self.note(block, text);
+        }
+        let mut faults = Faults { block, ..self.faults.last().cloned().unwrap_or_default() };
+        match action {
+            Action::Partition(groups) => faults.groups = Some(groups.clone()),
+            Action::Heal => faults.groups = None,
+            Action::Crash(node) => faults.stopped.push(node.clone()),
+            Action::Start(node) => faults.stopped.retain(|other| other != node),
+            _ => return,
+        }
+        self.faults.push(faults);
     }
 
     /// Records the height of a node after this many seconds, and how many blocks it is behind the highest node.
@@ -134,57 +269,131 @@ impl Recording {
     }
 }
 
-/// Base units of one TAO or alpha.
-const RAO: f64 = 1e9;
-
-fn epoch(
-    block: u64,
-    state: &dyn StateRead,
-    subnet: &SubnetInfo,
-    name_of: &dyn Fn(&AccountId) -> String,
-) -> EpochRecord {
-    let netuid = subnet.netuid;
-    let neurons = query::metagraph(state, netuid).unwrap_or_default();
-    let index = Mechanism { netuid, number: 0 }.index();
-    let rows = |read: &dyn Fn(u16, u16) -> Vec<(u16, u16)>| {
-        neurons
-            .iter()
-            .map(|neuron| index.map_or(Vec::new(), |index| parts(&read(index, neuron.uid))))
-            .collect()
-    };
-    EpochRecord {
-        block,
-        weights: rows(&|index, uid| epochs::weights(state, index, uid)),
-        bonds: rows(&|index, uid| epochs::bonds(state, index, uid)),
-        neurons: neurons.iter().map(|neuron| record_of(neuron, name_of)).collect(),
-    }
+/// An action in a few words; `None` if an event of the chain marks it.
+fn describe(action: &Action) -> Option<String> {
+    Some(match action {
+        Action::SetParam { .. } | Action::Dissolve(_) => return None,
+        Action::Partition(groups) => {
+            format!(
+                "links are cut: {}",
+                groups.iter().map(|group| group.join(",")).collect::<Vec<_>>().join(" / ")
+            )
+        }
+        Action::Heal => "links are healed".to_owned(),
+        Action::Crash(node) => format!("{node} crashes"),
+        Action::Start(node) => format!("{node} starts"),
+        Action::Link { from, to, .. } => format!("the link from {from} to {to} changes"),
+        Action::Stand(_) => "nodes become candidates".to_owned(),
+        Action::StakeMode => "sudo asks for elections by stake".to_owned(),
+        Action::Claim(all) => format!("root claims: {}", all.join(", ")),
+        Action::LeaveRoot(who) => format!("{who} leaves root"),
+        Action::SetChild { parent, child } => format!("{parent} makes {child} its child"),
+        Action::WaiveTake(who) => format!("{who} waives its take"),
+        Action::Lock(AlphaAction { from, to, alpha }) => {
+            format!("{from} locks {} α for {to}", whole(alpha.units()))
+        }
+        Action::TransferStake(AlphaAction { from, to, alpha }) => {
+            format!("{from} gives {to} {} α", whole(alpha.units()))
+        }
+    })
 }
 
-fn record_of(neuron: &NeuronInfo, name_of: &dyn Fn(&AccountId) -> String) -> NeuronRecord {
-    let part = |value: u16| f64::from(value) / f64::from(u16::MAX);
-    NeuronRecord {
-        uid: neuron.uid,
-        name: name_of(&neuron.hotkey),
-        stake: neuron.stake_weight as f64 / RAO,
-        permit: neuron.validator_permit,
-        consensus: part(neuron.consensus),
-        validator_trust: part(neuron.validator_trust),
-        incentive: part(neuron.incentive),
-        dividends: part(neuron.dividends),
-        emission: neuron.emission.units() as f64 / RAO,
+/// The marks for the events of a block.
+pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> String) -> Vec<Mark> {
+    let mut marks = Vec::new();
+    while let Some(event) = events.split_off_first() {
+        let trade = |who, verb, rao| format!("{} {verb} for {:.2} τ", name_of(who), whole(rao));
+        let (netuid, kind, text) = match (event, events.first()) {
+            // Stake that moves within a subnet does not pass its pool.
+            (
+                Event::StakeRemoved { netuid, tao_out, .. },
+                Some(Event::StakeAdded { netuid: to, tao_in, .. }),
+            ) if (netuid, tao_out) == (to, tao_in) => {
+                events = &events[1..];
+                continue;
+            }
+            (Event::StakeAdded { coldkey, tao_in, netuid, .. }, _) if tao_in.units() >= SMALLEST_TRADE => {
+                (Some(*netuid), "buy", trade(coldkey, "buys", tao_in.units()))
+            }
+            (Event::StakeRemoved { coldkey, tao_out, netuid, .. }, _)
+                if tao_out.units() >= SMALLEST_TRADE =>
+            {
+                (Some(*netuid), "sell", trade(coldkey, "sells", tao_out.units()))
+            }
+            (Event::NeuronRegistered { netuid, hotkey, .. }, _) => {
+                (Some(*netuid), "event", format!("{} registers", name_of(hotkey)))
+            }
+            (Event::ParamSet { netuid, setting }, _) => {
+                let Some(param) = Param::by_id(setting.param) else { continue };
+                (*netuid, "event", format!("{} = {}", param.name, param.show(setting.value)))
+            }
+            (Event::NetworkAdded { netuid, .. }, _) => (None, "event", format!("subnet {netuid} is created")),
+            (Event::NetworkRemoved { netuid }, _) => (None, "event", format!("subnet {netuid} is dissolved")),
+            _ => continue,
+        };
+        marks.push(Mark { block, netuid, kind, text });
     }
+    marks
 }
 
-/// The values of a row divided by their sum.
-fn parts(row: &[(u16, u16)]) -> Vec<(u16, f64)> {
-    let sum: f64 = row.iter().map(|(_, value)| f64::from(*value)).sum();
-    row.iter().filter(|_| sum > 0.0).map(|(uid, value)| (*uid, f64::from(*value) / sum)).collect()
+/// Base units as whole TAO or alpha.
+pub fn whole(units: u64) -> f64 {
+    units as f64 / 1e9
+}
+
+impl From<&Epoch> for EpochRecord {
+    fn from(epoch: &Epoch) -> EpochRecord {
+        let record = |neuron: &Neuron| NeuronRecord {
+            uid: neuron.uid,
+            name: neuron.name.clone(),
+            hotkey: neuron.hotkey.clone(),
+            stake: whole(neuron.stake),
+            vote: neuron.vote,
+            permit: neuron.new_permit,
+            consensus: neuron.consensus,
+            rank: neuron.rank,
+            validator_trust: neuron.validator_trust,
+            incentive: neuron.incentive,
+            dividends: neuron.dividends,
+            emission: whole(neuron.mined + neuron.validated),
+            mined: whole(neuron.mined),
+            withheld: epoch
+                .payments
+                .iter()
+                .any(|paid| paid.uid == Some(neuron.uid) && paid.reason.starts_with("withheld")),
+            explanation: None,
+        };
+        let cells = epoch.neurons.iter().flat_map(|from| {
+            let row = from.weights.iter();
+            row.map(|to| (from.uid, to.uid, to.weight as f32, to.clipped as f32, to.bond as f32))
+        });
+        let sums = &epoch.sums;
+        let usual = [
+            ("Miners", sums.miners),
+            ("Validators’ takes", sums.takes),
+            ("Stakers of alpha", sums.stakers),
+            ("Stakers on root", sums.root),
+            ("Owner", sums.owner),
+        ];
+        let rare = [("Withheld", sums.withheld), ("Earned by nobody", sums.unearned)];
+        let paid = usual.into_iter().chain(rare.into_iter().filter(|(_, units)| *units > 0));
+        EpochRecord {
+            block: epoch.block,
+            index: epoch.index,
+            previous: epoch.since.saturating_sub(1),
+            kappa: epoch.rules.kappa,
+            paid: paid.map(|(name, units)| (name, whole(units))).collect(),
+            neurons: epoch.neurons.iter().map(record).collect(),
+            cells: cells.collect(),
+            explanation: None,
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use taonet_chain::{DevOptions, Genesis, memory::MemoryChain};
+    use crate::scenario::{backend, bundled, read, run};
 
     #[test]
     fn a_full_series_keeps_its_ends_and_every_second_point() {
@@ -196,18 +405,47 @@ mod tests {
         assert!(series.points.is_sorted_by(|a, b| a.0 < b.0));
     }
 
+    fn recorded(name: &str) -> Recording {
+        let checked = read(bundled(name).expect("a bundled scenario")).expect("it is valid");
+        let mut backend = backend::start(&checked).expect("it starts");
+        run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording
+    }
+
     #[test]
-    fn a_run_of_a_development_network_is_recorded_block_by_block_and_epoch_by_epoch() {
-        let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
-        let mut recording = Recording::default();
-        for height in 1..=45 {
-            chain.produce(Vec::new());
-            recording.block(height, &chain.state, &|account| account.to_string());
+    fn an_epoch_is_recorded_with_its_clipped_weights_and_its_explanations() {
+        let recording = recorded("clipping");
+        let epoch = recording.subnets[&1].epochs.last().expect("an epoch");
+        let [friend, crony] =
+            ["friend", "crony"].map(|name| epoch.neurons.iter().find(|one| one.name == name).expect(name));
+        assert!(epoch.cells.contains(&(friend.uid, crony.uid, 1.0, 0.0, 0.0)), "{:?}", epoch.cells);
+        assert!(crony.explanation.as_ref().is_some_and(|text| text.contains("friend")));
+        assert_eq!(recording.facts[0].0, "consensus('crony')");
+    }
+
+    #[test]
+    fn trades_faults_and_changes_of_policy_are_marked() {
+        let table: [(&str, &[&str]); 4] = [
+            ("whale-and-price-impact", &["whale buys for", "whale sells for"]),
+            ("minority-partition", &["links are cut: n0 / n1,n2,n3", "links are healed"]),
+            ("dead-miner", &["mortal goes offline"]),
+            (
+                "repeated-conviction",
+                &["val locks 1000 α", "friend locks", "friend locks", "val gives", "friend"],
+            ),
+        ];
+        for (name, texts) in table {
+            let marks = recorded(name).marks;
+            let fit = marks.iter().zip(texts).all(|(mark, text)| mark.text.starts_with(text));
+            assert!(fit && marks.len() == texts.len(), "{name}: {marks:?}");
         }
-        let subnet = &recording.subnets[&1];
-        assert_eq!((subnet.name.as_str(), subnet.price.points.len()), ("tour", 45));
-        let epochs: Vec<u64> = subnet.epochs.iter().map(|epoch| epoch.block).collect();
-        assert_eq!(epochs.len(), 2, "{epochs:?}");
-        assert_eq!(subnet.epochs[0].neurons.len(), 8);
+    }
+
+    #[test]
+    fn a_long_run_keeps_its_last_epochs_and_fewer_explanations() {
+        let mut recording = Recording::default();
+        (0..=MAX_EPOCHS as u64).for_each(|block| recording.epoch(&Epoch { block, ..Epoch::default() }));
+        let epochs = &recording.subnets[&0].epochs;
+        assert_eq!((epochs.len(), epochs[0].block), (MAX_EPOCHS, 1));
+        assert!(epochs[0].explanation.is_none() && epochs[MAX_EPOCHS - 2].explanation.is_some());
     }
 }

@@ -10,11 +10,11 @@
 
 use super::{
     backend::{Backend, BackendError},
-    expr::Expr,
+    expr::{Expr, Value},
     facts::Now,
     file::{BackendKind, Until, When},
     read::Checked,
-    record::Recording,
+    record::{Recording, marks},
 };
 use serde::Serialize;
 use std::{collections::BTreeSet, fmt};
@@ -121,6 +121,7 @@ pub fn run(
         }
         for scheduled in checked.scenario.actions.iter().filter(|scheduled| scheduled.block == height) {
             backend.apply(&scheduled.action)?;
+            run.recording.action(height, &scheduled.action);
         }
     }
     run.check(backend, |when| when == When::End)?;
@@ -157,7 +158,28 @@ impl<'a> Run<'a> {
 
     fn record(&mut self, backend: &dyn Backend) -> Result<(), BackendError> {
         let view = backend.view()?;
-        self.recording.block(view.height(), view.state(), &|account| view.name_of(account));
+        let (block, recording) = (view.height(), &mut self.recording);
+        for subnet in query::subnets(view.state()).iter().filter(|subnet| subnet.netuid != 0) {
+            recording.subnet(block, subnet);
+            if subnet.epochs.last_block == block {
+                // The verdict of a scenario does not depend on its plots.
+                match backend.epoch(&subnet.name) {
+                    Ok(epoch) => recording.epoch(&epoch),
+                    Err(error) => recording.note(block, format!("an epoch is not recorded: {error}")),
+                }
+            }
+        }
+        recording.add_marks(marks(block, backend.events(), &|account| view.name_of(account)));
+        recording.policies(block, backend.setup());
+        let mut facts = Vec::new();
+        self.checked.expressions.iter().for_each(|one| one.observe(&Now { backend, view }, &mut facts));
+        for (fact, value) in facts {
+            match value {
+                Value::Number(number) => recording.fact(block, fact, number),
+                Value::Truth(holds) => recording.fact(block, fact, holds.into()),
+                Value::Text(_) => {}
+            }
+        }
         let nodes = backend.nodes();
         let highest = nodes.iter().map(|(_, height)| *height).max().unwrap_or(0);
         for (name, height) in nodes {

@@ -1,8 +1,8 @@
 //! The files of scenarios: their descriptions, and the reports and failure data of a run.
 
-use super::{Finished, Job, Run, facts};
+use super::{Finished, Job, Run};
 use crate::{
-    cli::ui::{CliError, EXIT_USAGE},
+    cli::ui::{CliError, EXIT_USAGE, Output},
     screen::program,
 };
 use std::{
@@ -12,7 +12,7 @@ use std::{
 use taonet_simulator::scenario::{
     Checked, LIBRARY, Report, ScenarioError, bundled,
     read::nearest,
-    report::{Page, csv, html},
+    report::{Page, csv, html, index},
 };
 
 /// The text of a scenario, and the name of its file or bundled scenario.
@@ -100,6 +100,15 @@ impl Run {
         report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))
     }
 
+    /// Writes the page that lists the reports, if they are requested.
+    pub(super) fn write_index(&self, all: &[Finished], output: Output) -> Result<(), String> {
+        let Some(folder) = &self.report else { return Ok(()) };
+        let runs = all.iter().map(|one| (&*one.name, &*one.about, one.result.as_ref().map(Report::held)));
+        write(folder, "index.html", &index(runs.collect()))?;
+        output.note(format!("reports: {}", folder.join("index.html").display()));
+        Ok(())
+    }
+
     /// The command that runs a scenario in the same way.
     pub(super) fn again(&self, file: &str, report: &Report) -> String {
         let broken = if self.broken { " --broken" } else { "" };
@@ -118,24 +127,8 @@ fn quoted(word: &str) -> String {
 }
 
 fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
-    let checks = report.findings.iter().map(|finding| {
-        let about = if finding.about.is_empty() { String::new() } else { format!("{} ", finding.about) };
-        let details = format!("{about}({}) {}", finding.found(), facts(finding, ", "));
-        (finding.expr.clone(), finding.held, details)
-    });
-    let page = Page {
-        title: report.scenario.clone(),
-        about: checked.scenario.about.clone(),
-        facts: vec![
-            ("ran on".to_owned(), report.layer.to_string()),
-            ("seed".to_owned(), report.seed.to_string()),
-            ("blocks".to_owned(), report.height.to_string()),
-            ("state root".to_owned(), report.root.to_string()),
-        ],
-        checks: checks.collect(),
-        plots: checked.scenario.report.plots.iter().map(|plot| plot.get_ref().clone()).collect(),
-    };
-    write(folder, "report.html", &html(&page, &report.recording))?;
+    let page = serde_json::to_string(&Page::new(&checked.scenario, report)).unwrap_or_default();
+    write(folder, "report.html", &html(&page))?;
     write(folder, "report.json", &(serde_json::to_string_pretty(report).unwrap_or_default() + "\n"))?;
     csv(&report.recording).iter().try_for_each(|(name, table)| write(folder, name, table))
 }

@@ -1,0 +1,104 @@
+//! Serves a web page and its JSON API to browsers on this computer.
+//!
+//! Rules:
+//! 1. A request must name an IP address or `localhost` as its host, and no origin but that host. So no other page gets
+//!    an answer, not even one from another port of this computer.
+//! 2. The files are the same for every network. Everything else needs the token, which keeps other users out.
+//! 3. The browser is told to run only these files, to turn no text into markup, and to show the page in no frame.
+//! 4. Connections, headers and bodies have the limits of a miner's server.
+
+use crate::{
+    ApiError,
+    roles::protocol::{self, HttpRequest, protect},
+    rpc::Guard,
+};
+use axum::{
+    http::{
+        StatusCode,
+        header::{self, HOST, ORIGIN},
+    },
+    response::{IntoResponse, Response},
+};
+use serde_json::json;
+use std::time::Duration;
+use taonet_chain::Code;
+use tokio::net::TcpListener;
+
+/// How long a request of the live page may take: its longest command, and the time to stop that command.
+const REQUEST_TIME: Duration = Duration::from_secs(120);
+
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; \
+                      base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
+
+const JSON: &str = "application/json";
+
+/// A request with the token.
+#[allow(missing_docs)]
+#[derive(Clone, Debug)]
+pub struct Request {
+    pub method: String,
+    pub path: String,
+    pub query: String,
+    pub body: String,
+}
+
+/// Serves forever. Each file is a path, a content type and a text; `api` answers all other requests with JSON.
+pub async fn serve(
+    listener: &TcpListener,
+    token: &str,
+    files: &[(&str, &str, &str)],
+    api: impl AsyncFn(Request) -> Result<String, ApiError>,
+) {
+    let handle = async |request: HttpRequest| {
+        let file = files.iter().find(|file| request.method() == "GET" && request.uri().path() == file.0);
+        check(&request, file.is_none().then_some(token))?;
+        if let Some((_, kind, text)) = file {
+            return Ok(response(StatusCode::OK, kind, (*text).to_owned()));
+        }
+        let _protected = protect(&request);
+        let answer = api(Request {
+            method: request.method().to_string(),
+            path: request.uri().path().to_owned(),
+            query: request.uri().query().unwrap_or_default().to_owned(),
+            body: String::from_utf8_lossy(request.body()).into_owned(),
+        });
+        Ok(response(StatusCode::OK, JSON, answer.await?))
+    };
+    protocol::serve(listener, REQUEST_TIME, async |request| handle(request).await.unwrap_or_else(refusal))
+        .await;
+}
+
+fn check(request: &HttpRequest, token: Option<&str>) -> Result<(), ApiError> {
+    let remedy = "Open the whole address that `taonet page` prints.";
+    let header = |name| request.headers().get(name).map(header::HeaderValue::as_bytes);
+    let is_own = |origin: &[u8]| origin == [b"http://", header(HOST).unwrap_or_default()].concat();
+    if !header(ORIGIN).is_none_or(is_own) || Guard::new(None, true).check_upgrade(request).is_err() {
+        let sentence = "a page of another site cannot use this network";
+        return Err(ApiError::new(Code::PolicyViolation, "ForeignName", sentence, remedy));
+    }
+    let no_token =
+        |_| ApiError::new(Code::NotAuthorized, "TokenNeeded", "the token is wrong or missing", remedy);
+    Guard::new(token, true).check_upgrade(request).map_err(no_token)
+}
+
+fn refusal(error: ApiError) -> Response {
+    let status = match error.code {
+        Code::InvalidArgument => StatusCode::BAD_REQUEST,
+        Code::NotAuthorized => StatusCode::UNAUTHORIZED,
+        Code::PolicyViolation => StatusCode::FORBIDDEN,
+        Code::NotFound => StatusCode::NOT_FOUND,
+        _ => StatusCode::SERVICE_UNAVAILABLE,
+    };
+    response(status, JSON, json!({ "error": error.to_detail() }).to_string())
+}
+
+fn response(status: StatusCode, kind: &str, body: String) -> Response {
+    let kind = format!("{kind}; charset=utf-8");
+    let headers = [
+        (header::CONTENT_TYPE, kind.as_str()),
+        (header::CONTENT_SECURITY_POLICY, POLICY),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::CACHE_CONTROL, "no-store"),
+    ];
+    (status, headers, body).into_response()
+}

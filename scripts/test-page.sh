@@ -1,0 +1,38 @@
+#!/bin/sh
+# Tests the live page and the reports in a headless Chromium; CHROMIUM may name its file.
+#
+# With `install`, it only installs what is missing: Chromium and Node.js with apt-get, and two packages of npm once for
+# this user. Otherwise it runs the tests, or says why it cannot. The program comes from `make build`.
+set -eu
+cd "$(dirname "$0")/.."
+
+say() { printf 'test-page: %s\n' "$*" >&2; }
+die() { say "$1"; say "what to do: $2"; exit 1; }
+
+cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/page"
+packages="playwright-core@1.48.2 axe-core@4.10.3"
+
+browser() { command -v "${CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome; }
+has_packages() { [ "$(cat "$cache/packages" 2>/dev/null)" = "$packages" ]; }
+
+install() {
+    say "installing with apt-get: $*"
+    root=$([ "$(id -u)" = 0 ] || echo sudo)
+    $root apt-get update -qq >&2 || true
+    $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2 ||
+        die "apt-get could not install: $*" "install them in another way and run this again"
+}
+
+if [ "${1:-}" = install ]; then
+    browser >/dev/null || install chromium fonts-dejavu-core
+    command -v npm >/dev/null || install nodejs npm
+    # shellcheck disable=SC2086 # a list of packages
+    has_packages || npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$cache" $packages ||
+        die "npm did not deliver the packages" "check the network and run this again"
+    printf '%s' "$packages" > "$cache/packages"
+elif CHROMIUM=$(browser) && command -v node >/dev/null && has_packages; then
+    CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
+        node --test-reporter=spec "$@" testnet/tests/browser.js
+else
+    say "SKIPPED: Chromium, Node.js or Playwright is missing; make test-page installs them"
+fi

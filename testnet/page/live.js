@@ -1,0 +1,221 @@
+// The page of a running network: it polls the API, and its buttons run commands.
+//
+// Rules:
+// 1. A hidden page asks nothing. While a warp runs, or the reader looks at the past, it asks only for the network.
+// 2. Every list is bounded.
+// 3. The token is the fragment of the address, which a browser never sends by itself.
+
+const POLL_MS = 500;
+const KEPT = { epochs: 30, prices: 600, marks: 100, blocks: 40 };
+/** How much of the past a new page reads. */
+const FIRST = { epochs: 12, blocks: 240 };
+
+/** The subnet and the branch that the lists in `state` belong to. */
+let loaded = {};
+let parameters = [];
+/** Ends the wait for the next poll. */
+let wake = () => {};
+
+async function api(path, body) {
+  const headers = { authorization: `Bearer ${location.hash.slice(1)}` };
+  const response = await fetch(`api/${path}`, { method: body ? 'POST' : 'GET', headers, body }).catch(() => {
+    throw new Error('The network does not answer. If it still runs, `taonet page` prints its address.');
+  });
+  const answer = await response.json();
+  if (response.ok) return answer;
+  throw Object.assign(new Error(`${answer.error.sentence}. ${answer.error.remedy}`), { status: response.status });
+}
+
+async function run(command) {
+  const { ok, text } = await api('command', command);
+  if (!ok) throw new Error(text);
+  return text;
+}
+
+/** Runs the command of a button, and shows what it prints. */
+async function act(command) {
+  const text = element('span', {}, '…');
+  $('#result').hidden = false;
+  $('#result pre').replaceChildren(`$ taonet ${command}\n`, text);
+  follow();
+  text.textContent = await run(command).catch(error => {
+    text.className = 'failed';
+    return error.message;
+  });
+  loaded.hasParameters = false;
+  wake();
+}
+
+function follow() {
+  closeStory();
+  choose({ cursor: undefined });
+}
+
+/** Forgets the past if it is that of another subnet, or was reverted. */
+function forgetOtherPast() {
+  const key = [state.netuid, shownSubnet()?.registered_at, state.network.branch].join();
+  if (key === loaded.key) return;
+  loaded = { key };
+  Object.assign(state, { epochs: [], prices: [], marks: [], blocks: [] });
+  follow();
+}
+
+async function poll() {
+  const before = state.network;
+  const network = await api('network');
+  const answers = network.nodes.some(node => node.state === 'running');
+  const { height, branch, subnets } = answers ? network : before;
+  state.network = { ...network, height, branch, subnets };
+  if (!shownSubnet()) state.netuid = subnets[0]?.netuid ?? 1;
+  forgetOtherPast();
+  render();
+  const isWarping = before.height > 0 && height - before.height > FIRST.blocks;
+  if (answers && !isWarping && state.cursor === undefined) await readPast(loaded);
+  return network.problem;
+}
+
+/** Reads what is new. The reader may choose another subnet meanwhile; then the answers are dropped. */
+async function readPast(wanted) {
+  const { netuid, network: { height, dev } } = state;
+  const read = (what, query = {}) => api(`${what}?${new URLSearchParams({ netuid, ...query })}`);
+  const keep = (list, items) => {
+    if (wanted === loaded && items.length !== state[list].length) state[list] = items.slice(-KEPT[list]);
+    render();
+  };
+  const known = state.blocks.at(-1)?.height ?? 0;
+  const from = Math.max(known, height - FIRST.blocks) + 1;
+  if (from > known + 1) Object.keys(KEPT).forEach(list => keep(list, []));
+  const last = shownSubnet()?.last_epoch;
+  if (from <= height) {
+    const news = await read('blocks', { from, to: height });
+    Object.keys(news).forEach(list => keep(list, [...state[list], ...news[list]]));
+  }
+  if (dev && last !== undefined && !wanted.hasParameters) {
+    parameters = (await read('parameters')).parameters.filter(parameter => parameter.who !== 'fixed');
+    wanted.hasParameters = true;
+    showParameter();
+  }
+  // Each epoch names the one before. At most two are read in a poll, so that blocks keep coming on a large subnet.
+  for (let block = last, count = 0, reads = 0; block > (wanted.forgotten ?? 0) && count < FIRST.epochs; count++) {
+    let epoch = state.epochs.find(epoch => epoch.block === block);
+    if (!epoch) {
+      if (wanted !== loaded || ++reads > 2) return;
+      epoch = await read('epoch', { block }).then(indexed, error => {
+        if (error.status !== 404) throw error;
+        wanted.forgotten = block;
+      });
+      if (epoch) keep('epochs', [...state.epochs, epoch].sort((a, b) => a.block - b.block));
+    }
+    block = epoch?.previous;
+  }
+}
+
+function showParameter() {
+  const name = $('#parameter').value || 'kappa';
+  const { value, doc, min, max } = parameters.find(parameter => parameter.name === name);
+  setOptions($('#parameter'), parameters.map(parameter => [parameter.name, parameter.name]));
+  $('#parameter').value = name;
+  if (loaded.parameter !== `${name} ${value}`) $('#value').value = value;
+  loaded.parameter = `${name} ${value}`;
+  setText($('#parameter-doc'), `${doc} From ${min} to ${max}; now ${value}.`);
+  render();
+}
+
+/** The label and the command of each button, by the id of its form. A button without a command is disabled. */
+function buttons() {
+  const { netuid, network: { production, nodes, checkpoints, trader } } = state;
+  const [hotkey, amount, parameter, value, saved] =
+    ['hotkey', 'amount', 'parameter', 'value', 'saved'].map(id => $(`#${id}`).value.trim());
+  const trade = verb => {
+    // Only a command of `dev` mines the block that a paused network needs.
+    const start = production === 'manual' ? `dev impersonate ${trader} -- ${verb}-stake` : `stake ${verb} -k ${trader}`;
+    return hotkey && amount && `${start} -H ${hotkey} -u ${netuid} --amount ${amount}`;
+  };
+  const half = nodes.slice(0, nodes.length / 2).map(node => node.name).join();
+  let free = 1;
+  while (checkpoints.includes(`c${free}`)) free++;
+  return {
+    pause: production === 'interval' ? ['Pause', 'dev blocks manual'] : ['Resume', 'dev blocks interval'],
+    mine: ['Mine a block', 'dev mine 1'],
+    warp: ['Next epoch', shownSubnet() && `dev warp --epochs 1 -u ${netuid}`],
+    partition: ['Cut in two', half && `net partition ${half}`],
+    heal: ['Heal links', 'net heal'],
+    buy: ['Buy with τ', trade('add')],
+    sell: ['Sell α', trade('remove')],
+    set: ['Set', value && `dev set-param ${netuid} ${parameter} ${value}`],
+    checkpoint: ['Save', `dev checkpoint c${free}`],
+    revert: ['Go back', saved && `dev revert ${saved}`],
+  };
+}
+
+function showControls() {
+  $('#controls').hidden = !state.network.dev;
+  if (!state.network.dev) return;
+  setOptions($('#saved'), state.network.checkpoints.map(name => [name, name]));
+  setOptions($('#hotkey'), shownEpoch()?.neurons.filter(isValidator).map(({ hotkey, name }) => [hotkey, name]) ?? []);
+  for (const [id, [label, command]] of Object.entries(buttons())) {
+    const [button, code] = $(`#${id}`).children;
+    setText(button, label);
+    button.disabled = !command;
+    setText(code, command ? `taonet ${command}` : '');
+  }
+}
+
+function showStatus() {
+  const [{ height, production, slot_ms: slot, problem }, subnet] = [state.network, shownSubnet()];
+  const left = subnet?.next_epoch ? Math.max(0, subnet.next_epoch - height) : undefined;
+  const seconds = Math.ceil(left * slot / 1000);
+  const time = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
+  const wait = production === 'interval' && !problem ? time : `${left} block${left === 1 ? '' : 's'}`;
+  const question = subnet?.question ? `“${subnet.question}”` : 'questions.';
+  setText($('#about'), `Miners answer ${question} Validators rate them, and each epoch pays in alpha (α).`);
+  setText($('#next-epoch'), left === undefined ? '–' : `in ${wait}`);
+  $('#progress').value = clamp(1 - left / subnet?.tempo, 0, 1) || 0;
+  setAttributes($('#follow'), { 'aria-pressed': state.cursor === undefined });
+}
+
+async function watch() {
+  for (;;) {
+    if (!document.hidden) {
+      const problem = await poll().catch(error => error.message) ?? '';
+      setText($('#problem'), problem.replace(/^./, letter => letter.toUpperCase()));
+    }
+    await new Promise(resolve => {
+      wake = resolve;
+      if (!document.hidden) setTimeout(resolve, POLL_MS);
+    });
+  }
+}
+
+source = {
+  run,
+  async explain(epoch, neuron) {
+    return (neuron ?? epoch).explanation ??= await run(explainCommand(epoch, neuron));
+  },
+  changed() {
+    forgetOtherPast();
+    if (state.cursor === undefined) wake();
+  },
+};
+
+for (const form of document.querySelectorAll('#controls form')) {
+  const code = element('code', { id: `${form.id}-command` });
+  const button = setAttributes(element('button'), { 'aria-describedby': code.id });
+  form.append(button, code);
+  form.onsubmit = async event => {
+    event.preventDefault();
+    if (button.ariaBusy) return;
+    button.ariaBusy = true;
+    await act(buttons()[form.id][1]);
+    button.ariaBusy = null;
+  };
+}
+$('#controls').oninput = render;
+$('#parameter').onchange = showParameter;
+$('#follow').onclick = () => state.cursor === undefined ? choose({ cursor: state.network.height }) : follow();
+$('#result button').onclick = () => $('#result').hidden = true;
+document.onvisibilitychange = () => wake();
+document.body.classList.add('is-live');
+updates.push(showStatus, showControls);
+USUAL_PANELS.forEach(addPanel);
+watch();

@@ -1,0 +1,292 @@
+// What the page shows. `live.js` fills `state` from a running network, and `report.js` from a recorded scenario.
+//
+// Rules:
+// 1. The page computes no result of the chain. Numbers and explanations are those of `taonet explain`.
+// 2. A neuron has the same colour in every plot, and it is shown even if it earns nothing.
+// 3. A panel is updated only if its data has changed.
+
+const state = {
+  /** The answer of /api/network. */
+  network: { height: 0, nodes: [], links: [], subnets: [], participants: {} },
+  /** The chosen subnet, and its past. These lists are replaced, never changed. */
+  netuid: 1, epochs: [], prices: [], marks: [], blocks: [],
+  /** The chosen block; undefined for the newest. */
+  cursor: undefined,
+  /** The first and the last block of a recording. */
+  range: undefined,
+};
+
+/** Where the data comes from: `{changed(), explain(epoch, neuron), run(command)}`. A recording cannot run commands. */
+let source;
+
+const shownBlock = () => state.cursor ?? state.network.height;
+const epochAt = block => state.epochs.findLast(epoch => epoch.block <= block);
+const shownEpoch = () => epochAt(shownBlock());
+const shownSubnet = () => state.network.subnets.find(subnet => subnet.netuid === state.netuid);
+const methodOf = neuron => state.network.participants[neuron.name]?.method ?? '';
+const isValidator = neuron => neuron.rates || state.network.participants[neuron.name]?.role === 'validator';
+const isMiner = neuron => neuron.rated || neuron.mined > 0 || !isValidator(neuron);
+const minersOf = epoch => epoch?.neurons.filter(isMiner).sort((a, b) => b.mined - a.mined) ?? [];
+const validatorsOf = epoch => epoch?.neurons.filter(isValidator).sort((a, b) => b.vote - a.vote) ?? [];
+const isTrade = mark => mark.kind !== 'event';
+
+const NO_CELL = { weight: 0, clipped: 0, bond: 0 };
+const cellOf = (validator, miner) => validator.cells?.[miner.uid] ?? NO_CELL;
+
+/** Moves the cells of an epoch to their validators, and gives each neuron the colour of its UID. */
+function indexed({ cells, ...epoch }) {
+  for (const [from, to, weight, clipped, bond] of cells) {
+    (epoch.neurons[from].cells ??= [])[to] = { weight, clipped, bond };
+    epoch.neurons[from].rates = epoch.neurons[to].rated = true;
+  }
+  epoch.neurons.forEach(neuron => neuron.colour = colourOf(neuron.uid));
+  return epoch;
+}
+
+/** Changes the subnet or the block. */
+function choose(change) {
+  Object.assign(state, change);
+  source.changed();
+  render();
+}
+
+/** Opens the dialog with the text that a command prints. */
+async function showAnswer(title, command, answer = source.run(command)) {
+  const text = new Text('Asking the chain …');
+  setText($('#why h2'), title);
+  setText($('#why code'), source.run ? `taonet ${command}` : '');
+  $('#why pre').replaceChildren(text);
+  $('#why').showModal();
+  text.data = await answer.catch(error => error.message);
+}
+
+const explainCommand = (epoch, neuron) =>
+  `explain epoch --netuid ${state.netuid} --block ${epoch.block}${neuron ? ` --uid ${neuron.uid}` : ''}`;
+
+function explain(epoch, neuron, title = neuron ? `Why ${neuron.name} earns this` : 'How this epoch paid') {
+  if (epoch) showAnswer(title, explainCommand(epoch, neuron), source.explain(epoch, neuron));
+}
+
+const explainEmission = block => showAnswer(`What block ${block} emitted`, `explain emission --block ${block}`);
+
+/** A panel with lines over blocks. A click goes to the block, unless `options` returns another `click`. */
+const overBlocks = (title, hint, series, needs = () => [], options = () => ({})) => ({
+  title, hint, plot: lines,
+  needs: () => [state.cursor, state.marks, ...needs()],
+  data: () => ({
+    series: series(), range: state.range, cursor: state.cursor, click: cursor => choose({ cursor }),
+    marks: state.marks.filter(mark => state.range || !isTrade(mark)), ...options(),
+  }),
+});
+
+/** A panel with one field of some neurons, epoch by epoch. */
+function overEpochs(title, hint, field, isShown) {
+  const series = () => {
+    const byHotkey = new Map();
+    for (const { block, neurons } of state.epochs) {
+      for (const neuron of neurons) {
+        const { hotkey, name, colour } = neuron;
+        if (!byHotkey.has(hotkey)) byHotkey.set(hotkey, { hotkey, name, colour, points: [] });
+        const line = byHotkey.get(hotkey);
+        line.points.push([block, neuron[field]]);
+        line.isShown ||= isShown(neuron);
+      }
+    }
+    return [...byHotkey.values()].filter(line => line.isShown);
+  };
+  const click = (block, line) =>
+    explain(epochAt(block), epochAt(block).neurons.find(neuron => neuron.hotkey === line.hotkey));
+  return overBlocks(title, hint, series, () => [state.epochs], () => ({ fromZero: true, click }));
+}
+
+const ofEpoch = (title, hint, plot, data) =>
+  ({ title, hint, plot, needs: () => [shownEpoch()], data: () => data(shownEpoch()) });
+
+const matrix = (title, hint, values, sentence) => ofEpoch(title, hint, heatMap, epoch => {
+  const describe = (validator, miner) => sentence(validator.name, miner.name, cellOf(validator, miner));
+  return epoch && {
+    rows: epoch.neurons.filter(isValidator),
+    columns: epoch.neurons.filter(isMiner),
+    cell: (validator, miner) => values(cellOf(validator, miner)),
+    describe,
+    click: (validator, miner) => explain(epoch, validator, describe(validator, miner)),
+  };
+});
+
+const neuronRow = (epoch, neuron) =>
+  ({ name: neuron.name, colour: neuron.colour, click: () => explain(epoch, neuron) });
+
+/** The panels by their names in scenario files. `data()` feeds the plot whenever a value of `needs()` has changed. */
+const PANELS = {
+  miners: ofEpoch('Miners', 'What each earned in this epoch. Choose one to see why.', bars, epoch =>
+    minersOf(epoch).map((miner, _, [best]) => ({
+      ...neuronRow(epoch, miner), text: alpha(miner.mined), share: miner.mined / best.mined,
+      note: miner.withheld ? 'withheld: a hotkey of the owner' : methodOf(miner),
+    }))),
+  earnings: overEpochs('Earnings', 'Alpha for each miner, epoch by epoch.', 'mined', isMiner),
+  weights: matrix('Weights', 'How validators rate miners. Orange is clipped: it does not count.',
+    cell => [cell.weight, cell.clipped],
+    (from, to, cell) => `${from} gives ${to} ${cell.weight.toFixed(4)}, of which ${cell.clipped.toFixed(4)} counts`),
+  bonds: matrix('Bonds', 'Each validator’s share in a miner. Dividends follow bonds.',
+    cell => [cell.bond, cell.bond], (from, to, cell) => `${from} has ${percent(cell.bond)} of the bonds with ${to}`),
+  validators: ofEpoch('Validators', 'Trust is the part of their weights that was not clipped.', bars, epoch =>
+    validatorsOf(epoch).map(validator => ({
+      ...neuronRow(epoch, validator), note: `${percent(validator.vote)} of the vote`,
+      text: `trust ${validator.validator_trust.toFixed(4)}`, share: validator.validator_trust,
+    }))),
+  payments: ofEpoch('Payments', 'Where the alpha of this epoch went.', bars, epoch => {
+    const total = sum(epoch?.paid.map(part => part[1]) ?? []);
+    return epoch?.paid.map(([name, amount]) => ({
+      name, note: percent(amount / total || 0), text: alpha(amount), share: amount / total, click: () => explain(epoch),
+    })) ?? [];
+  }),
+  alpha_price: {
+    ...overBlocks('Price', 'TAO for one alpha in the pool. ▲ a purchase, ▼ a sale.',
+      () => [{ name: 'price', colour: 'accent', points: state.prices }], () => [state.prices],
+      () => ({ trades: state.marks.filter(isTrade) })),
+    why: () => showAnswer('How a trade moves the price', `explain price --netuid ${state.netuid} --buy 100`),
+  },
+  subnets: {
+    title: 'Emission by subnet', hint: 'The new TAO of one block. Choose a subnet to show it.', plot: bars,
+    needs: () => [state.network, state.netuid],
+    data() {
+      const most = largest(state.network.subnets.map(subnet => subnet.emission));
+      return state.network.subnets.map(({ netuid, name, price, emission }) => ({
+        name: `${netuid} ${name}`, note: `α costs ${tao(price)}`, text: tao(emission), share: emission / most,
+        isCurrent: netuid === state.netuid, click: () => chooseSubnet(netuid),
+      }));
+    },
+    why: () => explainEmission(state.network.height),
+  },
+  dividends: overEpochs('Dividends', 'Each validator’s share of what validators earn.', 'dividends', isValidator),
+  validator_trust: overEpochs('Validator trust', 'The part of each validator’s weights that was not clipped.',
+    'validator_trust', isValidator),
+  incentive: overEpochs('Incentive', 'Each miner’s share of what miners earn.', 'incentive', isMiner),
+  consensus: overEpochs('Consensus', 'The highest weight that enough stake supports.', 'consensus', isMiner),
+  emission_by_uid: overEpochs('Emission by neuron', 'Alpha in each epoch.', 'emission', () => true),
+};
+
+const USUAL_PANELS = ['miners', 'earnings', 'weights', 'alpha_price', 'payments', 'subnets', 'validators',
+  'validator_trust', 'bonds', 'dividends'];
+
+/** The functions that update the parts of the page. */
+const updates = [showHeader, showNodes, showBlocks, showEvents];
+
+function addPanel(name) {
+  const { title, hint, plot, needs, data, why } = PANELS[name];
+  const section = element('section', { id: `panel-${name}` }, element('h2', {}, title),
+    element('p', { className: 'hint' }, hint));
+  if (why && source.run) {
+    section.append(element('button', { className: 'why', ariaLabel: `${title}: why?`, onclick: why }, 'Why?'));
+  }
+  const show = plot($('#panels').appendChild(section), title);
+  let shown;
+  updates.push(() => {
+    const needed = needs();
+    if (!shown?.every((value, index) => value === needed[index])) show(data());
+    shown = needed;
+  });
+}
+
+/** Milliseconds of a frame after which the remaining updates wait for the next one. */
+const FRAME_BUDGET = 5;
+const dueUpdates = new Set();
+
+function render() {
+  const frame = () => {
+    const end = performance.now() + FRAME_BUDGET;
+    for (const update of dueUpdates) {
+      dueUpdates.delete(update);
+      update();
+      if (dueUpdates.size && performance.now() > end) return requestAnimationFrame(frame);
+    }
+  };
+  if (!dueUpdates.size) requestAnimationFrame(frame);
+  updates.forEach(update => dueUpdates.add(update));
+}
+
+function showHeader() {
+  const [{ id, height, subnets }, subnet, epoch] = [state.network, shownSubnet(), shownEpoch()];
+  setText($('title'), id ? `${id} · taonet` : 'taonet');
+  setText($('#title'), id ?? '');
+  setText($('#height'), number(height));
+  setText($('#price'), subnet ? tao(subnet.price) : '–');
+  setOptions($('#subnet'), subnets.map(({ netuid, name }) => [netuid, `${netuid} ${name}`]));
+  if ($('#subnet').value !== String(state.netuid)) $('#subnet').value = state.netuid;
+  const [min, max] = state.range ?? [state.epochs[0]?.block ?? 0, state.blocks.at(-1)?.height ?? height];
+  setAttributes($('#slider'), { min, max }).value = shownBlock();
+  setText($('#moment'), epoch ? `Epoch ${epoch.index}, paid in block ${number(epoch.block)}` : 'No epoch yet');
+}
+
+function svg(tag, attributes, ...children) {
+  const made = setAttributes(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes);
+  made.append(...children);
+  return made;
+}
+
+/** The nodes on an ellipse, above their links. A node without an open link is dark, like a stopped one. */
+function showNodes() {
+  const { nodes, links, dev } = state.network;
+  $('#network').hidden = !nodes.length;
+  const place = name => {
+    const angle = (nodes.findIndex(node => node.name === name) - .5) / nodes.length * 2 * Math.PI;
+    const radius = nodes.length === 1 ? 0 : nodes.length === 4 ? 84 : 64;
+    return [150 + 1.6 * radius * Math.sin(angle), 90 - radius * Math.cos(angle)];
+  };
+  const ofLink = ({ from, to, state: status, latency_ms: latency }) => ({
+    status, label: `Link ${from} to ${to}: ${status}${latency ? `, ${latency} ms` : ''}`,
+    command: `net link ${from} ${to} ${['cut', 'mute'].includes(status) ? '--open' : '--cut'}`,
+    create() {
+      const [[x1, y1], [x2, y2]] = [place(from), place(to)];
+      return svg('g', {}, svg('line', { x1, y1, x2, y2, class: 'target' }), svg('line', { x1, y1, x2, y2 }));
+    },
+  });
+  const ofNode = ({ name, state: process, height }) => {
+    const hasPeer = !links.length || links.some(link => link.state === 'open' && [link.from, link.to].includes(name));
+    const status = process === 'running' && !hasPeer ? 'alone' : process;
+    return {
+      status, label: `Node ${name}: ${status}`, note: status === 'running' ? number(height) : status,
+      command: `net ${{ running: 'kill', paused: 'resume' }[process] ?? 'restart'} ${name}`,
+      create: () => svg('g', { transform: `translate(${place(name)}) scale(${Math.min(1, 8 / nodes.length)})` },
+        svg('circle', { r: 24 }), svg('text', { y: -1 }, name), svg('text', { y: 11 })),
+    };
+  };
+  const parts = [...links.map(ofLink), ...nodes.map(ofNode)];
+  let hint = dev ? 'Choose a link to cut it, or a node to kill it.' : '';
+  if (dev) parts.forEach(part => part.click = () => act(part.command));
+  setButtons($('#nodes'), parts, part => part.create(), (group, { status, label, note, command }) => {
+    if (dev) label += `. Runs: taonet ${command}`;
+    setAttributes(group, { class: status, role: dev ? 'button' : 'img', 'aria-label': label });
+    if (note) setText(group.lastChild, note);
+    if (group.matches(':hover, :focus-visible')) hint = label;
+  });
+  setText($('#node-hint'), hint);
+}
+
+function showBlocks() {
+  const blocks = state.blocks.map(block =>
+    ({ ...block, click: () => showAnswer(`Block ${block.height}`, `query block ${block.height}`) }));
+  setButtons($('#blocks'), blocks, () => element('button'), (button, { height, transactions, epoch }) => {
+    setAttributes(button, { title: `Block ${height}, transactions: ${transactions}`, class: epoch ? 'epoch' : '' });
+    button.style.height = `${Math.min(100, 30 + 16 * Math.log2(1 + transactions))}%`;
+  });
+}
+
+function showEvents() {
+  const marks = state.range ? state.marks : state.marks.toReversed();
+  $('#timeline').hidden = !marks.length;
+  setButtons($('#events'), marks.map(mark => ({ ...mark, click: () => choose({ cursor: mark.block }) })),
+    () => element('button', {}, element('b'), element('small')), (button, { block, text }) => {
+      setText(button.firstChild, `Block ${number(block)}`);
+      setText(button.lastChild, text);
+    });
+}
+
+function chooseSubnet(netuid) {
+  closeStory();
+  choose({ netuid });
+}
+
+$('#subnet').onchange = event => chooseSubnet(Number(event.target.value));
+$('#slider').oninput = event => choose({ cursor: event.target.valueAsNumber });
+for (const event of ['pointerover', 'focusin']) $('#network').addEventListener(event, render);

@@ -1,0 +1,94 @@
+// The page of a recorded scenario. Its data is in the same file.
+//
+// Rule: the plots of the facts that the assertions name come first, unless the scenario lists its plots.
+
+const { about, plots, participants, report, recording } = JSON.parse($('#recording').textContent);
+
+/** The panels that show a fact for everybody. Any other fact gets a panel of its own. */
+const PANEL_OF_FACT = {
+  incentive: 'incentive', dividends: 'dividends', consensus: 'consensus', validator_trust: 'validator_trust',
+  emission: 'emission_by_uid', price: 'alpha_price', finalized: 'height', finalized_spread: 'lag',
+};
+
+/** Colours by name, in the order of appearance, so that a neuron does not inherit one with its UID. */
+const colours = new Map();
+function colourOfName(name) {
+  if (!colours.has(name)) colours.set(name, colourOf(colours.size));
+  return colours.get(name);
+}
+
+for (const [netuid, subnet] of Object.entries(recording.subnets)) {
+  subnet.netuid = Number(netuid);
+  subnet.epochs = subnet.epochs.map(indexed);
+  subnet.epochs.flatMap(epoch => epoch.neurons).forEach(neuron => neuron.colour = colourOfName(neuron.name));
+}
+const subnets = Object.values(recording.subnets);
+const nodeNames = Object.keys(recording.nodes).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+
+const nodeLines = field => nodeNames.map(name => {
+  const node = recording.nodes[name];
+  const points = node[field].map(([, value], at) => [node.height[at][1] + node.behind[at][1], value]);
+  return { name, colour: colourOfName(name), points };
+});
+const heights = nodeLines('height');
+PANELS.height = overBlocks('Height of each node', 'Its last block, which is final.', () => heights);
+PANELS.lag = overBlocks('Lag of each node', 'Blocks behind the highest node.', () => nodeLines('behind'));
+
+/** The names of the panels for the facts of the assertions. Constants and truths tell least, and come last. */
+function factPanels() {
+  const facts = recording.facts.map(([call, points]) => {
+    const [fact, ...names] = call.match(/[^(),'" ]+/g);
+    return { call, fact, name: names.at(-1) ?? fact, points };
+  });
+  const tells = ({ fact, points }) => fact in PANEL_OF_FACT ||
+    points.some(([, value]) => value !== points[0][1]) && points.some(([, value]) => value !== 0 && value !== 1);
+  return facts.toSorted((a, b) => tells(b) - tells(a)).map(({ fact }) => {
+    if (fact in PANEL_OF_FACT) return PANEL_OF_FACT[fact];
+    const series = facts.filter(line => line.fact === fact);
+    series.forEach(line => line.colour = colourOfName(line.name));
+    const title = fact[0].toUpperCase() + fact.slice(1).replaceAll('_', ' ');
+    PANELS[`fact-${fact}`] = overBlocks(title, series.map(line => line.call).join(', '), () => series);
+    return `fact-${fact}`;
+  });
+}
+
+/** The network after a block, as /api/network would have answered. */
+function networkAt(height) {
+  const { groups, stopped } = recording.faults.findLast(faults => faults.block <= height) ?? { stopped: [] };
+  const link = (from, to) => {
+    const isCut = groups && !groups.some(group => group.includes(from) && group.includes(to));
+    return { from, to, state: isCut ? 'cut' : stopped.includes(from) || stopped.includes(to) ? 'down' : 'open' };
+  };
+  return {
+    id: report.scenario, height, participants,
+    nodes: heights.map(({ name, points }) =>
+      ({ name, height: valueAt(points, height) ?? 0, state: stopped.includes(name) ? 'stopped' : 'running' })),
+    links: nodeNames.flatMap((from, index) => nodeNames.slice(index + 1).map(to => link(from, to))),
+    subnets: subnets.map(({ netuid, name, price, emission, last_block: last }) => {
+      const now = points => height <= last && valueAt(points, height) || 0;
+      return { netuid, name, price: now(price), emission: now(emission) };
+    }),
+  };
+}
+
+source = {
+  async explain(epoch, neuron) {
+    return (neuron ?? epoch).explanation ?? 'This report is long, so it explains only its last epochs.';
+  },
+  changed() {
+    const { epochs = [], price: prices = [] } = recording.subnets[state.netuid] ?? {};
+    const marks = recording.marks.filter(mark => !isTrade(mark) || mark.netuid === state.netuid);
+    Object.assign(state, { epochs, prices, marks, network: networkAt(state.cursor) });
+  },
+};
+
+setText($('#about'), about);
+setText($('#run'), `Ran on ${report.layer} with seed ${report.seed}. State root: ${report.root}`);
+$('#checks').append(...report.findings.map(({ held, expr, about, missed, block, facts }) => element('li', {},
+  element('p', {}, element('b', { className: held ? 'held' : 'failed' }, held ? '✔ Held ' : '✘ Did not hold '), about),
+  element('code', {}, expr),
+  element('small', {}, missed ?? `Block ${block}: ${facts.map(fact => fact.join(' = ')).join(', ')}`))));
+const usual = [...factPanels(), ...subnets.length ? USUAL_PANELS : [], ...nodeNames.length ? ['height', 'lag'] : []];
+new Set(plots.length ? plots : usual).forEach(addPanel);
+$('#panels section')?.classList.add('first');
+choose({ cursor: report.height, range: [0, report.height] });

@@ -1,0 +1,154 @@
+//! `taonet page`: the server of the live page, whose files are in `testnet/page`. `docs/book/page.md` has its API.
+//!
+//! Rules:
+//! 1. The server is a process of its network, and ends with it. It listens on loopback only.
+//! 2. It keeps no history and does nothing between requests. It reads from the nodes for one request at a time.
+//! 3. Its address and token are in a file that only this user can read.
+//!
+//! [`read`] collects the data, [`commands`] runs the commands of buttons, and [`top`] shows both in a terminal.
+
+mod commands;
+mod frame;
+mod read;
+mod top;
+
+pub(super) use top::Top;
+
+use super::{
+    keys::entropy,
+    networks::find,
+    ui::{Outcome, Output, block_on, system},
+};
+use crate::network::{
+    process::{Writers, taonet},
+    record::Record,
+};
+use clap::Args;
+use read::Live;
+use serde::Serialize;
+use serde_json::json;
+use std::{
+    fs::{self, File},
+    io,
+    net::{Ipv4Addr, TcpListener},
+    os::{
+        fd::{AsFd, OwnedFd},
+        unix::process::CommandExt,
+    },
+    process::ExitCode,
+    str::FromStr,
+    sync::Arc,
+};
+use taonet_node::{ApiError, cli::Global, files, page::Request};
+use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE};
+use tokio::{sync::Semaphore, task::spawn_blocking};
+
+/// The server's folder below that of its network.
+const FOLDER: &str = ".page";
+
+/// Commands that run at a time. While one waits for a block, another must be able to heal the network.
+const MAX_COMMANDS: usize = 4;
+
+#[derive(Debug, Args)]
+pub(super) struct Page {
+    /// Be the server; standard input is its listening socket
+    #[arg(long, hide = true)]
+    serve: bool,
+}
+
+impl Page {
+    pub(super) fn run(self, global: &Global) -> Outcome {
+        let record = find(global.network.as_deref())?;
+        if self.serve {
+            return block_on(serve(record));
+        }
+        let url = address(&record)?;
+        Output::from(global).result(&json!({ "url": url }), || url.clone());
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// The address of a network's page, with its token. Starts the server unless it runs.
+pub(super) fn address(record: &Record) -> Result<String, ApiError> {
+    let (folder, token) = (record.dir.join(FOLDER), hex::encode(&entropy()?[..16]));
+    let start = || {
+        fs::create_dir_all(&folder)?;
+        files::check_own_folder(&folder)?;
+        // Two commands at once must not start two servers.
+        let lock = File::open(&folder)?;
+        lock.lock()?;
+        let (log, file) = (folder.join("log"), folder.join("url"));
+        if log.exists() && !Writers::below(&folder).others().is_empty() {
+            return files::read_own(&file);
+        }
+        // The socket listens before the server starts, so nobody has to wait for it.
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+        let url = format!("http://{}/#{token}", listener.local_addr()?);
+        files::replace(&file, url.as_bytes())?;
+        let (mut server, log) = (taonet(record)?, files::append(&log)?);
+        commands::for_network(&mut server, record).args(["page", "--serve"]).process_group(0);
+        server.stdin(OwnedFd::from(listener)).stdout(log.try_clone()?).stderr(log).spawn()?;
+        Ok(url)
+    };
+    start().map_err(|error| system("cannot start the server of the page", &error))
+}
+
+async fn serve(record: Record) -> Outcome {
+    let open = || {
+        let url = files::read_own(&record.dir.join(FOLDER).join("url"))?;
+        let (_, token) = url.split_once('#').ok_or(io::ErrorKind::InvalidData)?;
+        let listener = TcpListener::from(io::stdin().as_fd().try_clone_to_owned()?);
+        listener.local_addr()?;
+        listener.set_nonblocking(true)?;
+        Ok((tokio::net::TcpListener::from_std(listener)?, token.to_owned()))
+    };
+    let (listener, token) = open().map_err(|error| system("cannot serve the page", &error))?;
+    let live = Arc::new(Live::new(record)?);
+    let script = [SCRIPT, include_str!("../../page/live.js")].concat();
+    let files = [
+        ("/", "text/html", HTML),
+        ("/page.css", "text/css", STYLE),
+        ("/page.js", "text/javascript", &script),
+    ];
+    let (reads, commands) = (Arc::new(Semaphore::new(1)), Arc::new(Semaphore::new(MAX_COMMANDS)));
+    let api = async |request: Request| {
+        let queue = Arc::clone(if request.method == "GET" { &reads } else { &commands });
+        let (permit, live) = (queue.acquire_owned().await, Arc::clone(&live));
+        // The work goes on if the client leaves, and keeps its permit.
+        let work = spawn_blocking(move || {
+            let _permit = permit;
+            answer(&live, &request)
+        });
+        work.await.map_err(|error| system("the request failed", &error.into()))?
+    };
+    taonet_node::page::serve(&listener, &token, &files, api).await;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
+    let (netuid, block) = (number(request, "netuid"), |name| number(request, name));
+    Ok(match (request.method.as_str(), request.path.as_str()) {
+        ("GET", "/api/network") => encoded(&live.network()),
+        ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),
+        ("GET", "/api/epoch") => encoded(&live.epoch(netuid?, block("block")?)?),
+        ("GET", "/api/parameters") => encoded(&live.parameters(netuid?)?),
+        ("POST", "/api/command") => encoded(&commands::run(live, &request.body)?),
+        _ => {
+            let remedy =
+                "Use GET /api/network, /api/blocks, /api/epoch or /api/parameters, or POST /api/command.";
+            return Err(ApiError::not_found("unknown path", remedy));
+        }
+    })
+}
+
+fn encoded(value: &impl Serialize) -> String {
+    serde_json::to_string(value).unwrap_or_default()
+}
+
+fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {
+    let value =
+        request.query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')?.parse().ok());
+    value.ok_or_else(|| {
+        ApiError::invalid(format!("`{name}` is missing or invalid"), "Add it to the query as a number.")
+    })
+}

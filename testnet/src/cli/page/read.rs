@@ -1,0 +1,291 @@
+//! What the page and `taonet top` show, read through the public API of the nodes.
+//!
+//! Rules:
+//! 1. The chain is read from the node with the highest block.
+//! 2. The work for one answer is bounded, whatever the request says.
+//! 3. Amounts are in whole TAO and alpha, as in reports.
+
+use crate::{
+    cli::{explain::execute, networks::names, ui::system},
+    network::{
+        links::Quorum,
+        node::NodeState,
+        record::{NeuronRecord, NodeRecord, Record},
+        time::word,
+    },
+};
+use serde::Serialize;
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
+    sync::{Mutex, OnceLock, PoisonError},
+    time::Duration,
+};
+use taonet_chain::{Code, Event, ledger::subnets, query::Price};
+use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, config::load_genesis, proto};
+use taonet_p2p::{LinkStatus, NodeFaults};
+use taonet_simulator::{
+    explain::{Names, epoch::epoch},
+    scenario::record::{EpochRecord, Mark, Participant, marks, whole},
+};
+use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
+use tokio::time::timeout;
+
+/// A node that does not answer in this time is shown as silent.
+const ANSWER_TIME: Duration = Duration::from_secs(2);
+/// The blocks of one answer.
+pub(super) const MAX_BLOCKS: u64 = 240;
+/// The marks of one answer; the last are kept.
+const MAX_MARKS: usize = 20;
+/// The price is read after every block with a multiple of this height, and around marks.
+const PRICE_STEP: u64 = 20;
+
+/// A running network of this computer.
+pub(super) struct Live {
+    record: Mutex<Record>,
+    is_dev: OnceLock<bool>,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Network {
+    pub(super) id: String,
+    pub(super) dev: bool,
+    pub(super) height: u64,
+    pub(super) branch: u32,
+    pub(super) slot_ms: u64,
+    pub(super) production: &'static str,
+    /// Why no blocks can be made.
+    pub(super) problem: Option<String>,
+    pub(super) checkpoints: Vec<String>,
+    pub(super) nodes: Vec<Node>,
+    pub(super) links: Vec<Link>,
+    pub(super) subnets: Vec<Subnet>,
+    pub(super) participants: BTreeMap<String, Participant>,
+    /// The key of a funded account.
+    pub(super) trader: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Node {
+    pub(super) name: String,
+    pub(super) state: &'static str,
+    pub(super) height: u64,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Link {
+    pub(super) from: String,
+    pub(super) to: String,
+    pub(super) state: &'static str,
+    latency_ms: u128,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Subnet {
+    pub(super) netuid: u16,
+    pub(super) name: String,
+    /// What the miners of a built-in subnet answer.
+    pub(super) question: Option<&'static str>,
+    pub(super) registered_at: u64,
+    pub(super) price: f64,
+    pub(super) emission: f64,
+    pub(super) tempo: u32,
+    pub(super) last_epoch: u64,
+    pub(super) next_epoch: Option<u64>,
+}
+
+/// Some blocks, with the prices and marks of one subnet.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Blocks {
+    blocks: Vec<Block>,
+    pub(super) prices: Vec<(u64, f64)>,
+    pub(super) marks: Vec<Mark>,
+}
+
+#[derive(Debug, Serialize)]
+struct Block {
+    height: u64,
+    transactions: usize,
+    epoch: bool,
+}
+
+/// A node that answers.
+struct Reached {
+    client: BlockingClient,
+    status: proto::Status,
+    faults: NodeFaults,
+}
+
+impl Live {
+    pub(super) fn new(mut record: Record) -> Result<Live, ApiError> {
+        // After a new build, the system no longer tells the path of this program.
+        record.binary =
+            std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
+        Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new() })
+    }
+
+    /// The record, with the processes that run now.
+    pub(super) fn record(&self) -> Record {
+        let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
+        record.find_restarted();
+        record.clone()
+    }
+
+    pub(super) fn is_dev(&self) -> bool {
+        let genesis = || load_genesis(&self.record().dir.join("genesis.toml"));
+        *self.is_dev.get_or_init(|| genesis().is_ok_and(|genesis| genesis.dev))
+    }
+
+    pub(super) fn network(&self) -> Network {
+        let record = self.record();
+        let reached: Vec<_> = record.nodes.iter().map(reach).collect();
+        let node = |(node, reached): (&NodeRecord, &Option<Reached>)| Node {
+            name: node.name.clone(),
+            state: match NodeState::of(node.process) {
+                NodeState::Running if reached.is_none() => "silent",
+                state => state.name(),
+            },
+            height: reached.as_ref().map_or(0, |one| one.status.height),
+        };
+        let participant = |neuron: &NeuronRecord| {
+            let method = neuron.program.as_ref().map(|_| "own program".to_owned()).or(neuron.method.clone());
+            (neuron.name.clone(), Participant { role: neuron.role.clone(), method })
+        };
+        let pairs = (0..reached.len()).flat_map(|from| (from + 1..reached.len()).map(move |to| (from, to)));
+        let mut network = Network {
+            id: record.id.clone(),
+            dev: self.is_dev(),
+            slot_ms: record.slot_ms,
+            production: word(proto::Production::Interval),
+            nodes: record.nodes.iter().zip(&reached).map(node).collect(),
+            links: pairs.map(|(from, to)| link(&record.nodes, &reached, from, to)).collect(),
+            participants: record.neurons.iter().map(participant).collect(),
+            trader: record.accounts.first().map(|account| account.uri.clone()).unwrap_or_default(),
+            ..Network::default()
+        };
+        if network.links.iter().any(|link| link.state != "open") {
+            let statuses: Vec<_> = reached.iter().map(|one| Some(one.as_ref()?.status.clone())).collect();
+            let quorum = Quorum::of(&record, &statuses);
+            network.problem = (!quorum.suffices()).then(|| format!("no quorum, so no blocks: {quorum}"));
+        }
+        if let Err(error) = highest(reached).and_then(|client| read_chain(&client, &mut network)) {
+            network.problem = Some(error.sentence);
+        }
+        network
+    }
+
+    fn names(&self) -> Names {
+        names(&Global { network: Some(self.record().id), ..Global::default() })
+    }
+
+    fn client(&self) -> Result<BlockingClient, ApiError> {
+        highest(self.record().nodes.iter().map(reach).collect())
+    }
+
+    /// The blocks from `from` to `to`, without those that the node no longer has.
+    pub(super) fn blocks(&self, netuid: u16, from: u64, to: u64) -> Result<Blocks, ApiError> {
+        if to.checked_sub(from).is_none_or(|more| more >= MAX_BLOCKS) {
+            let remedy = format!("Ask for 1 to {MAX_BLOCKS} blocks.");
+            return Err(ApiError::invalid(format!("cannot read the blocks {from} to {to}"), &remedy));
+        }
+        let (client, names) = (self.client()?, LazyCell::new(|| self.names()));
+        let mut all = Blocks::default();
+        for height in from.max(1)..=to {
+            let raw = match client.raw_block(height) {
+                Err(error) if error.code == Code::NotFound => continue,
+                raw => raw?,
+            };
+            let epoch = raw
+                .events
+                .iter()
+                .any(|one| matches!(one, Event::EpochRan { netuid: of, .. } if *of == netuid));
+            all.blocks.push(Block { height, transactions: raw.receipts.len(), epoch });
+            all.marks.extend(marks(height, &raw.events, &|account| names.of(account)));
+            all.marks.retain(|mark| mark.netuid.is_none_or(|of| of == netuid));
+            all.marks.drain(..all.marks.len().saturating_sub(MAX_MARKS));
+        }
+        let regular = (from..=to).filter(|height| height % PRICE_STEP == 0).chain([to]);
+        let marked = all.marks.iter().flat_map(|mark| [mark.block - 1, mark.block]);
+        let price = |height| {
+            let pool = subnets::state_of(&client.state_after(height), netuid)?.pool;
+            Some((height, whole(Price::from(pool.price()).rao)))
+        };
+        all.prices = regular.chain(marked).collect::<BTreeSet<_>>().into_iter().filter_map(price).collect();
+        Ok(all)
+    }
+
+    /// The epoch of a block, as `taonet explain epoch` finds it.
+    pub(super) fn epoch(&self, netuid: u16, block: u64) -> Result<EpochRecord, ApiError> {
+        let client = self.client()?;
+        let (before, trace) = execute(&client, block).map_err(|error| error.error)?;
+        let explained = epoch(&trace, &before, netuid, 0, &self.names());
+        before.finish()?;
+        let remedy = "Ask for the block of an epoch: `last_epoch` of a subnet, or `previous` of an epoch.";
+        Ok((&explained.map_err(|error| ApiError::not_found(error, remedy))?).into())
+    }
+
+    pub(super) fn parameters(&self, netuid: u16) -> Result<proto::Parameters, ApiError> {
+        self.client()?.ask(|client| client.parameters(Some(netuid)))
+    }
+}
+
+fn reach(node: &NodeRecord) -> Option<Reached> {
+    if NodeState::of(node.process) != NodeState::Running {
+        return None;
+    }
+    let (address, access) = node.api_access();
+    let client = BlockingClient::connect(&address, &access).ok()?;
+    let ask = async |client: &Client| {
+        timeout(ANSWER_TIME, async { tokio::join!(client.status(), client.links()) }).await
+    };
+    let (status, faults) = client.ask(ask).ok()?;
+    // Only the nodes of development networks have faults.
+    Some(Reached { client, status: status.ok()?, faults: faults.unwrap_or_default() })
+}
+
+fn highest(reached: Vec<Option<Reached>>) -> Result<BlockingClient, ApiError> {
+    let best = reached.into_iter().flatten().max_by_key(|one| one.status.height);
+    let remedy = "Start them with `taonet net restart all`.";
+    Ok(best.ok_or_else(|| ApiError::new(Code::Unknown, "NetworkDown", "no node answers", remedy))?.client)
+}
+
+/// A link is open if both ends answer, are connected, and let bytes pass.
+fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usize) -> Link {
+    let ends = [(from, to), (to, from)].map(|(own, other)| {
+        let (own, peer) = (reached[own].as_ref()?, &nodes[other].authority);
+        Some((own.faults.link(&peer.parse().ok()?), own.status.connected.contains(peer)))
+    });
+    let has = |status| ends.iter().flatten().any(|(faults, _)| faults.passage == status);
+    let state = match ends {
+        _ if has(LinkStatus::Cut) => "cut",
+        _ if has(LinkStatus::Mute) => "mute",
+        [Some((_, true)), Some((_, true))] => "open",
+        _ => "down",
+    };
+    let latency_ms = ends.iter().flatten().map(|(faults, _)| faults.latency.as_millis()).max().unwrap_or(0);
+    Link { from: nodes[from].name.clone(), to: nodes[to].name.clone(), state, latency_ms }
+}
+
+fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiError> {
+    if network.dev {
+        let control = client.ask(Client::control)?;
+        (network.branch, network.production) = (control.branch, word(control.production()));
+        network.checkpoints = client.ask(Client::checkpoints)?.into_iter().map(|one| one.name).collect();
+    }
+    let subnet = |subnet: proto::Subnet| {
+        Some(Subnet {
+            netuid: subnet.netuid.try_into().ok().filter(|netuid| *netuid != subnets::ROOT)?,
+            question: BuiltIn::named(&subnet.name).map(|known| known.question),
+            name: subnet.name,
+            registered_at: subnet.registered_at,
+            price: whole(subnet.pool?.price),
+            emission: subnet.last_block.map_or(0.0, |new| whole(new.tao_in.saturating_add(new.bought))),
+            tempo: subnet.tempo,
+            last_epoch: subnet.last_epoch_block,
+            next_epoch: subnet.next_epoch_block,
+        })
+    };
+    let all = client.ask(Client::subnets)?;
+    (network.height, network.subnets) = (all.height, all.subnets.into_iter().filter_map(subnet).collect());
+    Ok(())
+}

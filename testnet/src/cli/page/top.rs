@@ -1,0 +1,279 @@
+//! `taonet top`: the live page in a terminal.
+//!
+//! Rules:
+//! 1. Keys, polls and commands have their own threads, so a node that hangs never blocks the keyboard.
+//! 2. A key that destroys something or needs a value writes its command into the prompt; Enter runs it.
+//! 3. Without a terminal, or with `--json`, it prints what it sees once.
+
+use super::{
+    commands,
+    frame::{HELP, Snapshot, TABS, View},
+    read::{Live, MAX_BLOCKS},
+};
+use crate::cli::{
+    networks::find,
+    ui::{CliError, Outcome, Output, block_on, system},
+    up::Signals,
+};
+use clap::Args;
+use std::{
+    env,
+    io::{self, IsTerminal, Write},
+    process::ExitCode,
+    sync::{
+        Arc,
+        mpsc::{Receiver, RecvTimeoutError, SyncSender, channel, sync_channel},
+    },
+    thread,
+    time::Duration,
+};
+use taonet_chain::Code;
+use taonet_node::{ApiError, cli::Global};
+use termion::{
+    cursor::HideCursor, event::Key, input::TermRead, raw::IntoRawMode, screen::IntoAlternateScreen,
+};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const KEPT_EPOCHS: usize = 12;
+const KEPT_PRICES: usize = 60;
+const KEPT_MARKS: usize = 2;
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Top {
+    /// The subnet to show first [default: the one with the lowest number]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+}
+
+enum Message {
+    Key(Key),
+    Polled(Box<Snapshot>),
+    /// A command, and what it printed.
+    Printed(String, String),
+    End,
+}
+
+/// What a key asks for, besides changing the view.
+#[derive(Debug, PartialEq, Eq)]
+enum Effect {
+    Run(String),
+    Show(u16),
+    Quit,
+}
+
+impl Top {
+    pub(in crate::cli) fn run(self, global: &Global) -> Outcome {
+        let live = Live::new(find(global.network.as_deref())?)?;
+        let mut view = View::default();
+        view.seen.netuid = self.netuid.unwrap_or_default();
+        poll(&live, &mut view.seen)?;
+        if let Some(netuid) = self.netuid.filter(|netuid| *netuid != view.seen.netuid) {
+            return Err(CliError::new(
+                format!("there is no subnet {netuid}"),
+                "`taonet subnets list` shows them.",
+            ));
+        }
+        if global.json || !io::stdin().is_terminal() || !io::stdout().is_terminal() {
+            Output::from(global).result(&view.seen, || view.text());
+        } else {
+            interact(&Arc::new(live), view).map_err(|error| system("cannot use the terminal", &error))?;
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// Adds what is new, and forgets what is old or was reverted.
+fn poll(live: &Live, seen: &mut Snapshot) -> Result<(), ApiError> {
+    let before = std::mem::replace(&mut seen.network, live.network());
+    let Some(subnet) = seen.subnet().or(seen.network.subnets.first()).cloned() else { return Ok(()) };
+    let (netuid, height) = (subnet.netuid, seen.network.height);
+    let is_far = height.abs_diff(before.height) > MAX_BLOCKS;
+    if is_far || netuid != seen.netuid || before.branch != seen.network.branch {
+        *seen = Snapshot { netuid, network: seen.network.clone(), ..Snapshot::default() };
+    }
+    if is_far && before.height > 0 {
+        // Reading would slow the warp that is running.
+        return Ok(());
+    }
+    let from = seen.prices.last().map_or(0, |(block, _)| *block).max(height.saturating_sub(MAX_BLOCKS)) + 1;
+    if from <= height {
+        let new = live.blocks(netuid, from, height)?;
+        append(&mut seen.prices, new.prices, KEPT_PRICES);
+        append(&mut seen.marks, new.marks, KEPT_MARKS);
+    }
+    let (mut block, mut new) = (subnet.last_epoch, Vec::new());
+    while block > seen.epochs.last().map_or(0, |epoch| epoch.block) && new.len() < KEPT_EPOCHS {
+        match live.epoch(netuid, block) {
+            Err(error) if error.code == Code::NotFound => break,
+            epoch => new.insert(0, epoch?),
+        }
+        block = new[0].previous;
+    }
+    append(&mut seen.epochs, new, KEPT_EPOCHS);
+    Ok(())
+}
+
+fn append<T>(list: &mut Vec<T>, new: Vec<T>, kept: usize) {
+    list.extend(new);
+    list.drain(..list.len().saturating_sub(kept));
+}
+
+fn keep_polling(live: &Live, mut seen: Snapshot, chosen: &Receiver<u16>, messages: &SyncSender<Message>) {
+    while messages.send(Message::Polled(Box::new(seen.clone()))).is_ok() {
+        match chosen.recv_timeout(POLL_INTERVAL) {
+            Ok(netuid) => {
+                seen = Snapshot { netuid: chosen.try_iter().last().unwrap_or(netuid), ..Snapshot::default() }
+            }
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => return,
+        }
+        if let Err(error) = poll(live, &mut seen) {
+            seen.network.problem = Some(error.sentence);
+        }
+    }
+}
+
+fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
+    let ((sender, messages), (choose, chosen)) = (sync_channel(16), channel());
+    let mut terminal = HideCursor::from(io::stdout().into_raw_mode()?.into_alternate_screen()?);
+    let (keys, signals, polls) = (sender.clone(), sender.clone(), sender.clone());
+    thread::spawn(move || {
+        let pressed = io::stdin().keys().map_while(Result::ok).map(Message::Key);
+        pressed.chain([Message::End]).all(|message| keys.send(message).is_ok())
+    });
+    thread::spawn(move || {
+        block_on(async { Ok(Signals::listen()?.next().await) }).map(|_| signals.send(Message::End))
+    });
+    let (polled, seen) = (Arc::clone(live), view.seen.clone());
+    thread::spawn(move || keep_polling(&polled, seen, &chosen, &polls));
+    let has_colors = env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
+    let mut running = Vec::new();
+    for message in messages {
+        match message {
+            Message::End => break,
+            Message::Polled(seen) => view.seen = *seen,
+            Message::Printed(command, text) => {
+                running.retain(|other| *other != command);
+                view.show_result(&command, &text);
+            }
+            Message::Key(key) => match press(&mut view, key) {
+                Some(Effect::Quit) => break,
+                Some(Effect::Show(netuid)) => drop(choose.send(netuid)),
+                // A key that is held down starts its command once.
+                Some(Effect::Run(command)) if !running.contains(&command) => {
+                    view.show_result(&command, "…");
+                    running.push(command.clone());
+                    let (live, sender) = (Arc::clone(live), sender.clone());
+                    thread::spawn(move || {
+                        let text = commands::run(&live, &command)
+                            .map_or_else(|error| error.sentence, |done| done.text);
+                        sender.send(Message::Printed(command, text))
+                    });
+                }
+                _ => {}
+            },
+        }
+        let (width, height) = termion::terminal_size().ok().filter(|size| size.0 > 0).unwrap_or((80, 24));
+        (view.width, view.height) = (width.into(), height.into());
+        terminal.write_all(view.screen(has_colors).as_bytes())?;
+        terminal.flush()?;
+    }
+    Ok(())
+}
+
+fn press(view: &mut View, key: Key) -> Option<Effect> {
+    match (key, &mut view.prompt) {
+        (Key::Ctrl('c'), _) => return Some(Effect::Quit),
+        (Key::Char('\n'), Some(_)) => {
+            return view.prompt.take().map(|line| Effect::Run(line.trim().to_owned()));
+        }
+        (Key::Char(letter), Some(line)) => line.push(letter),
+        (Key::Backspace, Some(line)) => drop(line.pop()),
+        (Key::Esc, Some(_)) => view.prompt = None,
+        (Key::Up, _) => view.scroll(0, -1),
+        (Key::Down, _) => view.scroll(0, 1),
+        (Key::PageUp, _) => view.scroll(0, -10),
+        (Key::PageDown, _) => view.scroll(0, 10),
+        (Key::Left, _) => view.scroll(-1, 0),
+        (Key::Right, _) => view.scroll(1, 0),
+        _ if view.pager.take().is_some() => {}
+        (Key::Char('q'), _) => return Some(Effect::Quit),
+        (Key::Char('?'), _) => view.pager = Some((HELP.to_owned(), (0, 0))),
+        (Key::Char('\t'), _) => (view.tab, view.cursor) = ((view.tab + 1) % TABS.len(), (0, 0)),
+        (Key::Char(digit @ '1'..='5'), _) => {
+            (view.tab, view.cursor) = (digit as usize - '1' as usize, (0, 0));
+        }
+        (Key::Char(letter @ ('[' | ']')), _) => {
+            let subnets = &view.seen.network.subnets;
+            let shown = subnets.iter().position(|subnet| subnet.netuid == view.seen.netuid)?;
+            let step = if letter == ']' { 1 } else { subnets.len() - 1 };
+            return Some(Effect::Show(subnets[(shown + step) % subnets.len()].netuid));
+        }
+        (Key::Char(letter), _) => {
+            let command = if letter == '\n' { view.chosen_command()? } else { command(&view.seen, letter)? };
+            if " nechx".contains(letter) || command.starts_with("explain") {
+                return Some(Effect::Run(command));
+            }
+            view.prompt = Some(command);
+        }
+        _ => {}
+    }
+    None
+}
+
+fn command(seen: &Snapshot, key: char) -> Option<String> {
+    let Snapshot { network, netuid, .. } = seen;
+    Some(match key {
+        'x' => seen.explain_command()?,
+        ' ' if network.production == "interval" => "dev blocks manual".to_owned(),
+        ' ' => "dev blocks interval".to_owned(),
+        'n' => "dev mine 1".to_owned(),
+        'e' => format!("dev warp --epochs 1 -u {netuid}"),
+        'c' => {
+            let mut names = (1..).map(|number| format!("c{number}"));
+            format!("dev checkpoint {}", names.find(|name| !network.checkpoints.contains(name))?)
+        }
+        'b' => format!("dev revert {}", network.checkpoints.last().map_or("", String::as_str)),
+        'p' => {
+            let half = network.nodes.iter().take(network.nodes.len() / 2).map(|node| node.name.as_str());
+            format!("net partition {}", half.collect::<Vec<_>>().join(","))
+        }
+        'h' => "net heal".to_owned(),
+        's' => format!("dev set-param {netuid} kappa 40000"),
+        't' | 'T' => {
+            let (verb, hotkey) =
+                (if key == 't' { "add" } else { "remove" }, &seen.validators().first()?.hotkey);
+            let (trader, order) = (&network.trader, format!("-H {hotkey} -u {netuid} --amount 100"));
+            match network.production {
+                "manual" => format!("dev impersonate {trader} -- {verb}-stake {order}"),
+                _ => format!("stake {verb} -k {trader} {order}"),
+            }
+        }
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::frame::tests::view, *};
+
+    #[test]
+    fn keys_explain_the_chosen_row_and_ask_before_they_destroy() {
+        let mut view = view();
+        let run = |command: &str| vec![Effect::Run(command.to_owned())];
+        let mut keys = |text: &str| -> Vec<Effect> {
+            let key = |letter| match letter {
+                '↓' => Key::Down,
+                '⎋' => Key::Esc,
+                letter => Key::Char(letter),
+            };
+            text.chars().filter_map(|letter| press(&mut view, key(letter))).collect()
+        };
+        assert_eq!(keys("↓\n"), run("explain epoch --netuid 1 --block 20 --uid 254"));
+        assert_eq!(keys("n"), run("dev mine 1"));
+        assert_eq!(keys("5\n⎋"), []);
+        assert_eq!(keys("↓↓\n\n"), run("net kill n0"));
+        assert_eq!(keys("bq1\n"), run("dev revert q1"));
+        assert_eq!(keys("?qq"), [Effect::Quit]);
+    }
+}

@@ -1,0 +1,107 @@
+//! The server of the live page, and `taonet top`, from outside. `tests/browser.js` tests the page itself.
+
+use crate::home::{Home, number, text};
+use serde_json::Value;
+use std::{
+    io::{Read, Write},
+    net::TcpStream,
+};
+
+struct Server {
+    address: String,
+    token: String,
+}
+
+impl Server {
+    fn of(home: &Home) -> Server {
+        let page = home.json(&["page", "--json"]);
+        let (address, token) = text(&page, "url")["http://".len()..].split_once("/#").expect("a token");
+        Server { address: address.to_owned(), token: token.to_owned() }
+    }
+
+    fn headers(&self) -> String {
+        format!("Host: {}\r\nAuthorization: Bearer {}", self.address, self.token)
+    }
+
+    /// The status and the body of the answer.
+    fn send(&self, line: &str, headers: &str, body: &str) -> (u16, String) {
+        let (mut stream, mut answer) =
+            (TcpStream::connect(&self.address).expect("it listens"), String::new());
+        let request = format!("{line} HTTP/1.1\r\n{headers}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        stream.write_all(request.as_bytes()).expect("sent");
+        stream.read_to_string(&mut answer).expect("an answer");
+        (
+            answer[9..12].parse().expect("a status"),
+            answer.split_once("\r\n\r\n").expect("a body").1.to_owned(),
+        )
+    }
+
+    fn json(&self, line: &str, body: &str) -> Value {
+        let (status, answer) = self.send(line, &self.headers(), body);
+        assert_eq!(status, 200, "{line}: {answer}");
+        serde_json::from_str(&answer).expect("JSON")
+    }
+}
+
+fn assert_documented(value: &Value) {
+    value.as_array().into_iter().flatten().for_each(assert_documented);
+    for (field, value) in value.as_object().into_iter().flatten() {
+        assert!(include_str!("../../../docs/book/page.md").contains(&format!("`{field}`")), "{field}");
+        assert_documented(value);
+    }
+}
+
+#[test]
+fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
+    let home = Home::new();
+    home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
+    let server = Server::of(&home);
+    let own = server.headers();
+    assert_eq!(Server::of(&home).headers(), own, "one server");
+    let files =
+        ["GET /", "GET /page.css", "GET /page.js"].map(|line| server.send(line, "Host: localhost", ""));
+    assert!(files.iter().all(|(status, text)| *status == 200 && !text.contains(&server.token)));
+    assert!(files.iter().map(|(_, text)| text.len()).sum::<usize>() < 300_000);
+
+    let height = number(&server.json("GET /api/network", ""), "height");
+    for (headers, status) in [
+        ("Host: localhost".to_owned(), 401),
+        (own.replace("Bearer ", "Bearer 0"), 401),
+        (own.replace("127.0.0.1", "rebound.example"), 403),
+        (format!("{own}\r\nOrigin: http://127.0.0.1:1"), 403),
+        (format!("{own}\r\nOrigin: https://other.example"), 403),
+        (format!("{own}\r\nOrigin: null"), 403),
+    ] {
+        assert_eq!(server.send("POST /api/command", &headers, "dev mine 1").0, status, "{headers}");
+        assert_eq!(server.send("GET /api/network", &headers, "").0, status, "{headers}");
+    }
+    for (line, body, status) in [
+        ("POST /api/command", "down", 403),
+        ("GET /api/command", "dev mine 1", 404),
+        ("GET /../network.json", "", 404),
+        ("GET /api/blocks?netuid=1&from=0&to=18446744073709551615", "", 400),
+        ("GET /api/blocks?netuid=1&from=2&to=1", "", 400),
+        ("GET /api/epoch?netuid=65536&block=1", "", 400),
+        ("GET /api/epoch?netuid=1&block=1", "", 404),
+    ] {
+        assert_eq!(server.send(line, &own, body).0, status, "{line}");
+    }
+    assert_eq!(server.json("GET /api/network", "")["height"], height);
+
+    assert_eq!(server.json("POST /api/command", "dev warp --epochs 1 -u 1")["ok"], true);
+    let (top, chain) = (home.json(&["top", "--json"]), home.json(&["query", "metagraph", "1", "--json"]));
+    let block = number(&chain["subnet"], "last_epoch_block");
+    let epoch = server.json(&format!("GET /api/epoch?netuid=1&block={block}"), "");
+    assert_eq!(top["epochs"].as_array().and_then(|all| all.last()), Some(&epoch));
+    assert_eq!(epoch["neurons"][0]["emission"], number(&chain["neurons"][0], "emission") as f64 / 1e9);
+    let blocks = server.json("GET /api/blocks?netuid=1&from=1&to=20", "");
+    [&top["network"], &epoch, &blocks].into_iter().for_each(assert_documented);
+
+    assert_eq!(server.json("POST /api/command", "net kill n0")["ok"], true);
+    assert_eq!(server.json("GET /api/network", "")["problem"], "no node answers");
+    assert_eq!(server.json("POST /api/command", "net restart n0")["ok"], true);
+    assert_eq!(server.json("GET /api/network", "")["nodes"][0]["state"], "running");
+    let folder = home.0.path().canonicalize().expect("it exists");
+    home.json(&["down", "--keep", "--json"]);
+    assert_eq!(taonet_testnet::network::process::Writers::below(&folder).others(), []);
+}
