@@ -1,7 +1,8 @@
 //! Events: everything that can be observed in a block (events-errors.md section 1).
 //!
 //! Rules:
-//! 1. Names and fields are the public network's, so that its tools and vectors can be used.
+//! 1. Names and fields are the public network's, so that its tools and vectors can be used. Prices, removals and the
+//!    amounts of claims are additions.
 //! 2. Events are in order: first those of the block step, then those of each transaction.
 //! 3. The number of an event never changes: headers commit to it and nodes store it.
 
@@ -102,11 +103,18 @@ pub enum Event {
     SubnetIdentityRemoved { netuid: u16 } = 35,
     /// A subnet got another owner hotkey.
     SubnetOwnerHotkeySet { netuid: u16, hotkey: AccountId } = 36,
+    /// The subnet with the lowest moving price makes room for a new one, which the coldkey `by` creates.
+    NetworkPruned { netuid: u16, name: String, moving_price: Tao, by: AccountId } = 37,
 
     /// A hotkey got a UID. Subnet 0 is root.
     NeuronRegistered { netuid: u16, uid: u16, hotkey: AccountId } = 40,
     /// A signer without enough TAO paid the fee of a transaction out of its stake. The author got `tao` for it.
     TransactionFeePaidWithAlpha { who: AccountId, netuid: u16, alpha: Alpha, tao: Tao } = 41,
+    /// A hotkey lost its UID, to another one or by a trim. Its score was its last emission, or on root its stake.
+    NeuronRemoved { netuid: u16, uid: u16, hotkey: AccountId, score: Alpha, replaced_by: Option<AccountId> } =
+        42,
+    /// The price of a registration, a subnet or a key swap was paid, in addition to the fee.
+    PricePaid { who: AccountId, amount: Tao } = 43,
     /// A hotkey published its axon.
     AxonServed { netuid: u16, hotkey: AccountId } = 50,
     /// A hotkey published the address of its Prometheus metrics.
@@ -149,8 +157,9 @@ pub enum Event {
     /// A current or former authority was jailed.
     AuthorityJailed(AuthorityJailed) = 82,
 
-    /// The root dividends of a coldkey were claimed, by itself or automatically.
-    RootClaimed { coldkey: AccountId } = 90,
+    /// The root dividends of a coldkey were claimed, by itself or automatically. Those that were sold added `tao` to
+    /// its root stake; `alpha` is the sum of those that were kept.
+    RootClaimed { coldkey: AccountId, tao: Tao, alpha: Alpha } = 90,
     /// A coldkey chose what happens to its root dividends.
     RootClaimTypeSet {
         coldkey: AccountId,

@@ -15,7 +15,8 @@ pub use keys::{
     AccountInfo, ColdkeyInfo, HotkeyInfo, HotkeySubnetInfo, LockInfo, StakeInfo, account, coldkey, hotkey,
 };
 pub use network::{
-    AuthoritiesInfo, NetworkInfo, ParamInfo, StandingInfo, authorities, lock_cost, network, parameters,
+    AuthoritiesInfo, NetworkInfo, ParamInfo, StandingInfo, at_next_halving, authorities, lock_cost, network,
+    parameters,
 };
 pub use preview::{Change, Preview, preview};
 pub use subnets::{

@@ -233,8 +233,8 @@ fn claim_automatically(
         let claimed = claims::claim(state, &coldkey, None, &mut room);
         left = left.saturating_add(room);
         if let Ok(paid) = claimed {
+            events.push(claims::Claimed::event(coldkey, &paid));
             observer.note(StepEvent::Claimed { coldkey, paid });
-            events.push(Event::RootClaimed { coldkey });
         }
         if is_fair {
             claims::leave_without_stake(state, &coldkey);

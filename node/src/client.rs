@@ -23,7 +23,7 @@ use crate::{
         development_client::DevelopmentClient, get_block_request::Block as BlockId,
         links_client::LinksClient, mine_request::Until,
     },
-    rpc::MAX_ANSWER_BYTES,
+    rpc::{HEIGHT_HEADER, MAX_ANSWER_BYTES},
 };
 use access::Connection;
 use std::fmt;
@@ -38,6 +38,8 @@ use tonic::Streaming;
 pub struct Client {
     connection: Connection,
     address: String,
+    /// The block that questions about the state mean; `None` for the last one.
+    height: Option<u64>,
 }
 
 /// Declares methods that send one request each: `name(arguments) -> answer = service.method(request);`
@@ -50,7 +52,7 @@ macro_rules! requests {
             $(
                 $(#[$doc])*
                 pub async fn $name(&self, $($argument: $type),*) -> Result<$answer, ApiError> {
-                    Ok(self.$service().$method($request).await?.into_inner())
+                    Ok(self.$service().$method(self.request($request)).await?.into_inner())
                 }
             )*
         }
@@ -170,6 +172,19 @@ impl Client {
         Access::default().connect(address).await
     }
 
+    /// A client whose questions about accounts, subnets and parameters mean the state after a block.
+    pub fn at(&self, height: u64) -> Client {
+        Client { height: Some(height), ..self.clone() }
+    }
+
+    fn request<T>(&self, message: T) -> tonic::Request<T> {
+        let mut request = tonic::Request::new(message);
+        if let Some(height) = self.height {
+            request.metadata_mut().insert(HEIGHT_HEADER, height.into());
+        }
+        request
+    }
+
     fn chain(&self) -> ChainClient<Connection> {
         ChainClient::new(self.connection.clone()).max_decoding_message_size(MAX_ANSWER_BYTES)
     }
@@ -204,6 +219,23 @@ impl Client {
         let raw = self.chain().get_raw_block(request).await?.into_inner();
         let (committed, receipts) = (decoded(&raw.block)?, decoded(&raw.receipts)?);
         Ok(RawBlock { committed, receipts, events: decoded(&raw.events)? })
+    }
+
+    /// The first block that the node keeps, and from there up to block `last` the events with these numbers, each with
+    /// its height.
+    pub async fn past_events(&self, last: u64, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
+        let (mut last_height, mut events) = (last, Vec::new());
+        while last_height > 0 {
+            let request = proto::ListRawEventsRequest { last_height, numbers: numbers.to_vec() };
+            let page = self.chain().list_raw_events(request).await?.into_inner();
+            if page.first_height > last_height {
+                break;
+            }
+            events.extend(decoded::<Vec<(u64, Event)>>(&page.events)?);
+            last_height = page.first_height.saturating_sub(1);
+        }
+        events.reverse();
+        Ok((last_height.saturating_add(1), events))
     }
 
     /// The checkpoints of the node, by name.

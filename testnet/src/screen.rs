@@ -5,7 +5,7 @@
 use std::{
     env,
     fmt::Display,
-    io::{IsTerminal, Write, stderr},
+    io::{IsTerminal, Write, stderr, stdout},
     path::PathBuf,
     time::Instant,
 };
@@ -25,6 +25,19 @@ pub fn program() -> String {
     below.unwrap_or(here).display().to_string()
 }
 
+fn wants_color() -> bool {
+    env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
+}
+
+/// A table for stdout in which the states of processes have colors.
+pub fn with_colored_states(table: &str) -> String {
+    let colors = [("running", 32), ("paused", 33), ("silent", 33), ("stopped", 31)];
+    let colors = colors.into_iter().filter(|_| stdout().is_terminal() && wants_color());
+    colors.fold(table.to_owned(), |table, (state, code)| {
+        table.replace(&format!(" {state} "), &format!(" \x1b[{code}m{state}\x1b[0m "))
+    })
+}
+
 /// The progress of a command.
 pub struct Screen {
     started: Instant,
@@ -33,14 +46,16 @@ pub struct Screen {
     color: bool,
     /// Whether the status line is shown.
     status: bool,
+    /// The second from which [`Screen::long_progress`] prints its next line.
+    next_line: f64,
 }
 
 impl Screen {
     /// Progress on stderr; nothing is printed when `quiet`.
     pub fn new(quiet: bool) -> Screen {
         let terminal = stderr().is_terminal();
-        let color = terminal && env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
-        Screen { started: Instant::now(), quiet, terminal, color, status: false }
+        let color = terminal && wants_color();
+        Screen { started: Instant::now(), quiet, terminal, color, status: false, next_line: 2.0 }
     }
 
     /// Seconds since the command started.
@@ -76,6 +91,14 @@ impl Screen {
     /// Rewrites the status line; without a terminal it prints a line.
     pub fn progress(&mut self, text: &str) {
         if self.terminal { self.status(text) } else { self.line(text) }
+    }
+
+    /// Rewrites the status line; without a terminal it prints a line after two seconds, and then every ten.
+    pub fn long_progress(&mut self, text: &str) {
+        if self.terminal || self.seconds() >= self.next_line {
+            self.next_line = self.seconds() + 10.0;
+            self.progress(text);
+        }
     }
 
     /// Text in bold, if colors are on.

@@ -16,6 +16,7 @@ use super::{dissolve, keys, owner, prelude::*};
 use crate::{
     ledger::{identities::SubnetIdentity, registration, subnets::Creation},
     params::SubnetParams,
+    query::Price,
     transaction::Body,
 };
 use std::collections::BTreeSet;
@@ -78,7 +79,11 @@ pub(super) fn register_network(
     let (netuid, mut events) = match number {
         Number::Free(netuid) => (netuid, Vec::new()),
         Number::Of(netuid) => {
-            let events = dissolve::dissolve(state, netuid);
+            let price = subnets::state_of(state, netuid).unwrap_or_default().moving_price;
+            let moving_price = Tao::new(Price::from(price.convert::<U64F64>()).rao);
+            let name = identities::subnet_name(state, netuid);
+            let mut events = vec![Event::NetworkPruned { netuid, name, moving_price, by: *origin }];
+            events.extend(dissolve::dissolve(state, netuid));
             // A subnet that is dissolved over several blocks keeps its netuid until the end.
             let free = if subnets::exists(state, netuid) { free_number(state) } else { Some(netuid) };
             (free.ok_or(CallError::SubnetLimitReached)?, events)
@@ -87,6 +92,7 @@ pub(super) fn register_network(
     // The new subnet does not count for the median.
     let median = median_price(dissolve::live(state).into_iter().map(|(_, subnet)| subnet.pool.price()));
     accounts::transfer(state, origin, &accounts::subnet_account(netuid), cost)?;
+    events.push(Event::PricePaid { who: *origin, amount: cost });
     subnets::set_creation(state, &Creation { last_block: now, last_lock: cost });
     stakes::own(state, hotkey, origin);
     let subnet = Subnet {

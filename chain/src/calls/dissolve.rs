@@ -66,13 +66,17 @@ pub(super) fn live(state: &dyn StateRead) -> Vec<(u16, SubnetState)> {
 
 /// The subnet that has to make room for a new one in block `now`, if one is old enough.
 pub(super) fn weakest_subnet(state: &dyn StateRead, now: u64) -> Option<u16> {
+    subnet_to_prune(&subnet_slots(state), now, params::network(state).network_immunity_period)
+}
+
+/// The data that decides which subnet makes room for a new one.
+pub fn subnet_slots(state: &dyn StateRead) -> Vec<SubnetSlot> {
     let standing = |(netuid, subnet): (u16, SubnetState)| SubnetSlot {
         netuid,
         moving_price: subnet.moving_price,
         registered: subnets::subnet(state, netuid).map_or(0, |subnet| subnet.registered_at),
     };
-    let all: Vec<SubnetSlot> = live(state).into_iter().map(standing).collect();
-    subnet_to_prune(&all, now, params::network(state).network_immunity_period)
+    live(state).into_iter().map(standing).collect()
 }
 
 /// Adds the work of dissolving a subnet in this block to `bill`.

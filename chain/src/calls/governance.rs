@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The maximum number of neurons of a subnet over all its mechanisms, which bounds the work of an epoch.
-const MAX_UIDS: u16 = 256;
+pub const MAX_UIDS: u16 = 256;
 
 /// The lowest bond rate of liquid alpha: 0.025, in 65,535ths.
 const MIN_ALPHA: u16 = 1_638;

@@ -68,8 +68,8 @@ pub(super) fn claim_root(state: &mut Overlay<'_>, origin: &AccountId, subnets: &
     ensure((1..=MAX_CLAIMED_SUBNETS).contains(&subnets.len()), CallError::InvalidSubnetNumber)?;
     claims::enter_by_call(state, origin);
     let mut room = usize::MAX;
-    claims::claim(state, origin, Some(subnets), &mut room)?;
-    Ok(vec![Event::RootClaimed { coldkey: *origin }])
+    let paid = claims::claim(state, origin, Some(subnets), &mut room)?;
+    Ok(vec![claims::Claimed::event(*origin, &paid)])
 }
 
 /// Sets what happens to the root dividends of `origin`.

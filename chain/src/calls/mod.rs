@@ -29,13 +29,15 @@ pub(crate) use create::{check_price_signed, create_subnet, free_symbol, lock_cos
 pub use dispatch::dispatch;
 pub(crate) use dispatch::{check_development, try_call};
 pub(crate) use dissolve::continue_dissolution;
+pub use dissolve::subnet_slots;
 pub use entries::count_entries;
 pub(crate) use entries::{can_have_entries, can_have_many_entries};
+pub use governance::MAX_UIDS;
 pub(crate) use proposals::{enact, end_phases};
 pub(crate) use protection::check_restrictions;
 pub use protection::max_fee;
 pub use stake::least_stake;
-pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES};
+pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES, check_revealed};
 pub(crate) use weights::{Submission, set_checked_weights};
 
 /// The names that every file of calls needs.

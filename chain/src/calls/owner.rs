@@ -122,14 +122,17 @@ pub(super) fn trim(
     let mut values = params::subnet(state, netuid);
     let allowed = values.min_allowed_uids..=values.max_allowed_uids;
     ensure(allowed.contains(&max_n), CallError::InvalidValue)?;
+    let mut events = Vec::new();
     if neurons::count(state, netuid) > usize::from(max_n) {
         let kept = survivors(state, netuid, now, usize::from(max_n))?;
+        events = registration::removals(state, netuid, |uid| kept.binary_search(&uid).is_err(), None);
         registration::keep(state, netuid, &kept);
     }
     values.max_allowed_uids = max_n;
     params::put_subnet(state, netuid, &values);
     let setting = Setting { param: ParamId::max_allowed_uids, value: i128::from(max_n) };
-    Ok(vec![Event::ParamSet { netuid: Some(netuid), setting }])
+    events.push(Event::ParamSet { netuid: Some(netuid), setting });
+    Ok(events)
 }
 
 /// The UIDs that stay after a trim, ascending.

@@ -57,7 +57,7 @@ pub(super) fn burned_register(
     ensure(!paid.is_zero(), CallError::InsufficientBalance)?;
     accounts::transfer(state, origin, &accounts::subnet_account(netuid), paid)?;
     let trade = pools::buy(state, netuid, paid, DEFAULT_BUY_LIMIT, rules.fee_rate)?;
-    let uid = take_slot(state, netuid, hotkey, place, now);
+    let mut events = take_slot(state, netuid, hotkey, place, now);
     subnets::update(state, netuid, |subnet| {
         subnet.recycle(trade.paid_out);
         let counts = &mut subnet.registrations;
@@ -70,7 +70,8 @@ pub(super) fn burned_register(
         subnet.totals.registrations_paid = subnet.totals.registrations_paid.saturating_add(burn);
     });
     subnets::add_user_flow(state, netuid, paid);
-    Ok(vec![Event::NeuronRegistered { netuid, uid, hotkey: *hotkey }])
+    events.push(Event::PricePaid { who: *origin, amount: paid });
+    Ok(events)
 }
 
 /// The state and the parameters of a subnet other than root.
@@ -101,12 +102,12 @@ pub(super) fn register_by_work(
     ensure(stakes::is_new_or_owned(state, origin, coldkey), CallError::NonAssociatedColdKey)?;
     registration::use_up(state, work.number, &work.seal);
     stakes::own(state, origin, coldkey);
-    let uid = registration::register_neuron(state, netuid, origin, now)?;
+    let events = registration::register_neuron(state, netuid, origin, now)?;
     subnets::update(state, netuid, |subnet| {
         subnet.registrations.count();
         subnet.registrations.works = subnet.registrations.works.saturating_add(1);
     });
-    Ok(vec![Event::NeuronRegistered { netuid, uid, hotkey: *origin }])
+    Ok(events)
 }
 
 /// Makes a hotkey a member of root. Any account can do it; a hotkey without owner becomes the caller's.
@@ -126,10 +127,10 @@ pub(super) fn root_register(
         children::set_lends_to_new_subnets(state, hotkey, false);
     }
     stakes::own(state, hotkey, origin);
-    let uid = take_slot(state, ROOT, hotkey, place, now);
+    let events = take_slot(state, ROOT, hotkey, place, now);
     stakes::become_delegate(state, hotkey);
     subnets::update(state, ROOT, |root| root.registrations.count());
-    Ok(vec![Event::NeuronRegistered { netuid: ROOT, uid, hotkey: *hotkey }])
+    Ok(events)
 }
 
 /// A free slot on root, or that of the member with the least root stake, if the newcomer has more.

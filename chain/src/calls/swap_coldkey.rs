@@ -45,6 +45,7 @@ pub(super) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMete
 /// Announces that the coldkey with this hash will replace `origin`.
 pub(super) fn announce(state: &mut Overlay<'_>, now: u64, origin: &AccountId, hash: Hash) -> CallResult {
     let network = params::network(state);
+    let mut events = Vec::new();
     match swaps::announcement(state, origin) {
         Some(pending) => check_replaceable(state, &pending, now)?,
         None => {
@@ -52,13 +53,14 @@ pub(super) fn announce(state: &mut Overlay<'_>, now: u64, origin: &AccountId, ha
             count(state, origin, &mut meter);
             ensure(meter.total().is_some(), CallError::TooMuchForABlock)?;
             let cost = Tao::new(network.key_swap_cost);
-            pay(state, origin, cost, CallError::NotEnoughBalanceToPaySwapColdKey)?;
+            events.push(pay(state, origin, cost, CallError::NotEnoughBalanceToPaySwapColdKey)?);
         }
     }
     let executable_at = now.saturating_add(network.coldkey_swap_delay);
     let announced = Announcement { new_coldkey_hash: hash, executable_at, disputed: false };
     swaps::set_announcement(state, origin, Some(&announced));
-    Ok(vec![Event::ColdkeySwapAnnounced { who: *origin, new_coldkey_hash: hash }])
+    events.push(Event::ColdkeySwapAnnounced { who: *origin, new_coldkey_hash: hash });
+    Ok(events)
 }
 
 /// Checks that an announcement is old enough to be replaced or withdrawn.

@@ -126,7 +126,7 @@ pub(super) fn swap_hotkey(
     let network = params::network(state);
     let (coldkey, old_hotkey, new_hotkey) = (*origin, *swap.old, *swap.new);
     let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
-    pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
+    let paid = pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
     swaps::set_clock(state, origin, now);
     if let Some(netuid) = swap.netuid {
         let last = swaps::subnet_clock(state, netuid, origin);
@@ -135,7 +135,7 @@ pub(super) fn swap_hotkey(
         stakes::own(state, swap.new, origin);
         swap_on(state, netuid, swap, now)?;
         swaps::set_subnet_clock(state, netuid, origin, now);
-        return Ok(vec![Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid }]);
+        return Ok(vec![paid, Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid }]);
     }
     for netuid in subnets::netuids(state) {
         swap_on(state, netuid, swap, now)?;
@@ -145,7 +145,7 @@ pub(super) fn swap_hotkey(
     } else {
         stakes::rename(state, origin, swap.old, swap.new);
     }
-    Ok(vec![Event::HotkeySwapped { coldkey, old_hotkey, new_hotkey }])
+    Ok(vec![paid, Event::HotkeySwapped { coldkey, old_hotkey, new_hotkey }])
 }
 
 /// Takes the price of a swap and destroys it. Fails with `error` if the coldkey has less.
@@ -154,10 +154,10 @@ pub(super) fn pay(
     coldkey: &AccountId,
     cost: Tao,
     error: CallError,
-) -> Result<(), CallError> {
+) -> Result<Event, CallError> {
     accounts::withdraw(state, coldkey, cost).map_err(|_| error)?;
     issuance::destroy(state, cost);
-    Ok(())
+    Ok(Event::PricePaid { who: *coldkey, amount: cost })
 }
 
 /// Whether more than `interval` blocks have passed since the last swap. Elsewhere `interval` blocks are enough.

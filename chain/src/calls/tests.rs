@@ -57,6 +57,11 @@ fn with_network(state: &mut Overlay<'_>, change: impl FnOnce(&mut NetworkParams)
     params::put_network(state, &values);
 }
 
+/// The event for a price in TAO.
+fn price_paid(uri: &str, amount: &str) -> Event {
+    Event::PricePaid { who: account(uri), amount: amount.parse().expect("an amount") }
+}
+
 /// One call of each kind. Zero bytes after the call's number decode to empty lists, empty strings and keyless accounts.
 fn one_of_each() -> Vec<Call> {
     let sample = |number: u8| {

@@ -75,6 +75,20 @@ pub(crate) fn set_checked_weights(
     Ok(vec![Event::WeightsSet { netuid, mechanism: number, uid }])
 }
 
+/// Checks whether weights would be accepted if they were revealed in block `now`.
+///
+/// # Errors
+/// The error of the reveal.
+pub fn check_revealed(
+    state: &dyn StateRead,
+    now: u64,
+    hotkey: &AccountId,
+    mechanism: Mechanism,
+    reveal: &Reveal,
+) -> Result<(), CallError> {
+    check(state, now, hotkey, mechanism, submission(reveal)).map(drop)
+}
+
 /// The checks of weights; returns the mechanism's index and the neuron's UID.
 fn check(
     state: &dyn StateRead,

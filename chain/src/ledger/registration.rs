@@ -13,11 +13,12 @@ use super::{accounts, blocks, epochs, neurons, params, stakes, subnets, subnets:
 use crate::{
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
+    event::Event,
     params::SubnetParams,
     state::{Overlay, StateRead, table::tables},
 };
 use taonet_subnets::{
-    amount::Tao,
+    amount::{Alpha, Tao},
     fixed::U64F64,
     registration::{BurnRule, NeuronSlot, PruneRule, immortal_uids, neuron_to_prune},
 };
@@ -80,7 +81,7 @@ pub(crate) fn choose_slot(state: &dyn StateRead, netuid: u16, now: u64) -> Resul
 }
 
 /// The data that decides which neuron is replaced, by UID, and the UIDs of the owner that are never replaced.
-pub(crate) fn pruning_scores(state: &dyn StateRead, netuid: u16) -> (Vec<NeuronSlot>, Vec<u16>) {
+pub fn pruning_scores(state: &dyn StateRead, netuid: u16) -> (Vec<NeuronSlot>, Vec<u16>) {
     let all = neurons::neurons(state, netuid);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
     let emission = epochs::emission(state, netuid);
@@ -107,30 +108,52 @@ pub(crate) fn register_neuron(
     netuid: u16,
     hotkey: &AccountId,
     block: u64,
-) -> Result<u16, CallError> {
+) -> Result<Vec<Event>, CallError> {
     let place = choose_slot(state, netuid, block)?;
     Ok(take_slot(state, netuid, hotkey, place, block))
 }
 
-/// Gives the place to the hotkey, unless it is that of the subnet's owner hotkey; returns its UID.
+/// Gives the place to the hotkey, unless it is that of the subnet's owner hotkey.
 pub(crate) fn take_slot(
     state: &mut Overlay<'_>,
     netuid: u16,
     hotkey: &AccountId,
     place: SlotChoice,
     block: u64,
-) -> u16 {
-    match place {
+) -> Vec<Event> {
+    let mut events = Vec::new();
+    let uid = match place {
         SlotChoice::Free => append(state, netuid, hotkey, block),
         SlotChoice::Of(uid) => {
             let owner_hotkey = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey);
             let holder = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.hotkey);
             if holder.is_none() || holder != owner_hotkey {
+                events = removals(state, netuid, |other| other == uid, Some(*hotkey));
                 replace(state, netuid, uid, hotkey, block);
             }
             uid
         }
-    }
+    };
+    events.push(Event::NeuronRegistered { netuid, uid, hotkey: *hotkey });
+    events
+}
+
+/// The events for the neurons that are about to lose their UIDs.
+pub(crate) fn removals(
+    state: &dyn StateRead,
+    netuid: u16,
+    is_removed: impl Fn(u16) -> bool,
+    replaced_by: Option<AccountId>,
+) -> Vec<Event> {
+    let emission = epochs::emission(state, netuid);
+    let event = |(uid, neurons::Neuron { hotkey, .. }): (u16, _)| {
+        let score = match netuid {
+            subnets::ROOT => stakes::root_stake(state, &hotkey).units(),
+            _ => emission.get(usize::from(uid)).copied().unwrap_or(0),
+        };
+        Event::NeuronRemoved { netuid, uid, hotkey, score: Alpha::new(score), replaced_by }
+    };
+    (0..).zip(neurons::neurons(state, netuid)).filter(|(uid, _)| is_removed(*uid)).map(event).collect()
 }
 
 /// The hash of a block on which work for block `now` can be done.

@@ -9,7 +9,7 @@ use crate::{
         claims,
         guards::{self, Guard},
         identities::{self, Commitment},
-        locks, neurons, stakes, subnets,
+        locks, neurons, params, stakes, subnets,
         swaps::{self, Announcement},
     },
     state::StateRead,
@@ -18,6 +18,7 @@ use serde::Serialize;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::U64F64,
+    pool::DEFAULT_SELL_LIMIT,
 };
 
 /// An account.
@@ -52,6 +53,8 @@ pub struct StakeInfo {
     pub alpha: Alpha,
     /// Its value at the current price.
     pub worth: Tao,
+    /// What a sale of all of it would bring now, after its price impact and the pool's fee.
+    pub proceeds: Tao,
     /// The root dividends of this subnet that the account can claim for its root stake with this hotkey.
     pub claimable: Alpha,
 }
@@ -78,10 +81,14 @@ pub fn account(state: &dyn StateRead, account: &AccountId) -> AccountInfo {
 fn stake(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Option<StakeInfo> {
     let alpha = stakes::stake(state, netuid, hotkey, coldkey);
     let claimable = claims::owed(state, netuid, hotkey, coldkey);
-    let price = subnets::state_of(state, netuid)?.pool.price();
-    let worth = Tao::new(price.mul(U64F64::from_int(alpha.units())).to_u64());
-    let info = StakeInfo { netuid, hotkey: *hotkey, alpha, worth, claimable };
-    (!alpha.is_zero() || !claimable.is_zero()).then_some(info)
+    if alpha.is_zero() && claimable.is_zero() {
+        return None;
+    }
+    let pool = subnets::state_of(state, netuid)?.pool;
+    let worth = Tao::new(pool.price().mul(U64F64::from_int(alpha.units())).to_u64());
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, params::subnet(state, netuid).fee_rate);
+    let proceeds = sale.map_or(Tao::ZERO, |sale| sale.paid_out);
+    Some(StakeInfo { netuid, hotkey: *hotkey, alpha, worth, proceeds, claimable })
 }
 
 /// The settings of a coldkey.

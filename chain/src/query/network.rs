@@ -11,14 +11,17 @@ use crate::{
         subnets::{self, ROOT},
     },
     params::{Param, Rate, Scope, Unit, Who, Window},
-    state::StateRead,
+    state::{Overlay, StateRead},
 };
 use serde::Serialize;
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::{
+    amount::{MAX_SUPPLY, Tao},
+    halving::halvings,
+};
 
 /// The totals and settings of the network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -61,6 +64,14 @@ pub fn network(state: &dyn StateRead, height: u64) -> NetworkInfo {
 /// The cost of a new subnet in the block `number` (registration.md section 8).
 pub fn lock_cost(state: &dyn StateRead, number: u64) -> Tao {
     calls::lock_cost(state, number)
+}
+
+/// A copy of the state in which the issuance has reached the next halving. No account has the added TAO.
+pub fn at_next_halving(state: &dyn StateRead) -> Overlay<'_> {
+    let (issued, mut later) = (issuance::issuance(state).total, Overlay::new(state));
+    let rest = MAX_SUPPLY.checked_shr(halvings(issued.units()).saturating_add(1)).unwrap_or(0);
+    issuance::mint(&mut later, Tao::new(MAX_SUPPLY.saturating_sub(rest)).saturating_sub(issued));
+    later
 }
 
 /// The authorities and everyone who could become one.

@@ -135,8 +135,7 @@ pub(super) fn change_owner(
     }
     let mut events = Vec::new();
     if neurons::uid(state, netuid, &hotkey).is_none() {
-        let uid = register_neuron(state, netuid, &hotkey, block).ok()?;
-        events.push(Event::NeuronRegistered { netuid, uid, hotkey });
+        events = register_neuron(state, netuid, &hotkey, block).ok()?;
     }
     locks::swap_roles(state, netuid, &old_hotkey, &hotkey, block);
     let subnet = Subnet { owner: Some(coldkey), owner_hotkey: Some(hotkey), ..subnet };

@@ -34,6 +34,8 @@ pub enum StepEvent {
     Destroyed(Tao),
     /// An epoch took the alpha that was set aside.
     Took { netuid: u16, pending: Pending },
+    /// A child key shared its dividend with the hotkeys that lend it stake.
+    Shared { netuid: u16, child: AccountId, parents: Vec<(AccountId, Alpha)>, kept: Alpha, recycled: Alpha },
     /// The dividend of a hotkey after sharing with its parents, the stake that earned it, and its payment by kind of
     /// stake.
     Earned { netuid: u16, hotkey: AccountId, earned: Earned, dividends: Dividends },

@@ -52,7 +52,7 @@ pub(super) fn run(
 ) -> Vec<Event> {
     observer.note(StepEvent::Took { netuid, pending });
     let earnings = epoch(state, netuid, block, pending.for_epoch());
-    let Shared { by_hotkey, recycled } = share(state, netuid, &earnings);
+    let Shared { by_hotkey, recycled } = share(state, netuid, &earnings, observer);
     subnets::update(state, netuid, |subnet| {
         subnet.recycle(recycled);
         subnet.totals.recycled_and_paid = subnet.totals.recycled_and_paid.saturating_add(recycled);
@@ -94,12 +94,17 @@ impl Shared {
 }
 
 /// Shares the dividends of an epoch with parents.
-pub(super) fn share(state: &dyn StateRead, netuid: u16, earnings: &[Earnings]) -> Shared {
+pub(super) fn share(
+    state: &dyn StateRead,
+    netuid: u16,
+    earnings: &[Earnings],
+    observer: &mut dyn StepObserver,
+) -> Shared {
     let mut shared = Shared::default();
     for earned in earnings {
         let parents = children::parents(state, netuid, &earned.hotkey);
         if earned.dividend > 0 && !parents.is_empty() {
-            share_one(state, netuid, earned, &parents, &mut shared);
+            observer.note(share_one(state, netuid, earned, &parents, &mut shared));
             continue;
         }
         // Here every parent's share is 0, whatever the stakes.
@@ -109,7 +114,13 @@ pub(super) fn share(state: &dyn StateRead, netuid: u16, earnings: &[Earnings]) -
     shared
 }
 
-fn share_one(state: &dyn StateRead, netuid: u16, earned: &Earnings, links: &[Link], shared: &mut Shared) {
+fn share_one(
+    state: &dyn StateRead,
+    netuid: u16,
+    earned: &Earnings,
+    links: &[Link],
+    shared: &mut Shared,
+) -> StepEvent {
     let Earnings { hotkey, dividend, .. } = earned;
     let network = params::network(state);
     let tao_weight = tao_weight(network.tao_weight);
@@ -129,11 +140,13 @@ fn share_one(state: &dyn StateRead, netuid: u16, earned: &Earnings, links: &[Lin
     let take = children::take(state, netuid, hotkey);
     let terms = ChildTerms { take, burn: network.ck_burn, tao_weight };
     let payout = share_with_parents(*dividend, own, &parents, &terms);
-    for ((_, parent), paid) in links.iter().zip(payout.parents) {
+    let parents: Vec<_> = links.iter().map(|(_, parent)| *parent).zip(payout.parents).collect();
+    for (parent, paid) in &parents {
         shared.pay(*parent, paid.units());
     }
     shared.pay(*hotkey, payout.own.units());
     shared.recycled = shared.recycled.saturating_add(payout.recycled);
+    StepEvent::Shared { netuid, child: *hotkey, parents, kept: payout.own, recycled: payout.recycled }
 }
 
 /// The payments of each hotkey for its dividend.

@@ -105,7 +105,11 @@ impl Access {
             Ok::<_, ApiError>(header)
         };
         let header = self.token.as_ref().map(header).transpose()?;
-        Ok(Client { connection: InterceptedService::new(channel, TokenHeader(header)), address })
+        Ok(Client {
+            connection: InterceptedService::new(channel, TokenHeader(header)),
+            address,
+            height: None,
+        })
     }
 
     fn endpoint(&self, address: &str) -> Result<(Endpoint, String), ApiError> {

@@ -124,6 +124,9 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
         tokio::select! {
             head = follower.next() => match chain.subnet(server.netuid).await {
                 Ok(new) => {
+                    if new.next_epoch != subnet.next_epoch {
+                        log_incentive(&new, server);
+                    }
                     subnet = new;
                     // Five honest rounds take one tempo, and at most 250 blocks.
                     if renewed_at.is_none_or(|at| subnet.height.abs_diff(at) >= subnet.tempo.min(250))
@@ -151,6 +154,24 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
         }
         let next = due.drain(..due.len().min(MAX_COLLECTIONS - collecting.len()));
         collecting.extend(next.map(|payer| collect(chain, server, payer, subnet.alpha_price)));
+    }
+}
+
+/// Logs the result of the last epoch.
+fn log_incentive(subnet: &Subnet, server: &Server) {
+    let netuid = server.netuid;
+    match subnet.neuron(&server.key.account()) {
+        Some(me) if me.incentive == 0 => {
+            let (height, uid) = (subnet.height, me.uid);
+            tracing::info!(
+                "block {height}: no pay in the last epoch; see `taonet explain neuron {uid} -u {netuid}`"
+            );
+        }
+        Some(me) => {
+            let percent = f64::from(me.incentive) * 100.0 / f64::from(u16::MAX);
+            tracing::info!("block {}: UID {} earns {percent:.1} % of the miners' pay", subnet.height, me.uid);
+        }
+        None => tracing::warn!("the hotkey has no UID: run `taonet subnets register -u {netuid} -H HOTKEY`"),
     }
 }
 

@@ -30,7 +30,7 @@ mod tests;
 pub use customer::{BuyerArgs, Market, Purchase};
 pub use gateway::Gateway;
 pub use miner::MinerArgs;
-pub use validator::ValidatorArgs;
+pub use validator::{MinerScore, ValidatorArgs, read_scores};
 
 use crate::{
     ApiError,
@@ -52,11 +52,11 @@ pub struct RoleArgs {
     /// answers is used.
     #[arg(long, env = "TAONET_RPC", value_name = "URL", value_delimiter = ',', required = true)]
     pub rpc: Vec<String>,
-    /// A file with the hotkey's secret seed: 64 hex digits, readable by its owner only (mode 0600).
-    #[arg(long, env = "TAONET_KEY_FILE", value_name = "FILE")]
+    /// The hotkey: a name, a //URI, or a file with its secret seed, readable by its owner only (mode 0600).
+    #[arg(long = "key", short, alias = "key-file", env = "TAONET_KEY_FILE", value_name = "KEY")]
     pub key_file: PathBuf,
     /// The subnet.
-    #[arg(long, env = "TAONET_NETUID", value_name = "NETUID")]
+    #[arg(long, short = 'u', env = "TAONET_NETUID", value_name = "NETUID")]
     pub netuid: u16,
 }
 
@@ -106,7 +106,10 @@ fn run_until_stopped(role: impl Future<Output = Result<(), Error>>) -> Result<()
 
 /// The key and the chain that the arguments name. The node may start later.
 fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Error> {
-    let key = load_key(&args.key_file)?;
+    let key = match args.key_file.to_str().filter(|text| text.starts_with("//") && !args.key_file.is_file()) {
+        Some(uri) => Keypair::from_uri(uri).map_err(|error| invalid(error, "Use a URI such as //Alice."))?,
+        None => load_key(&args.key_file)?,
+    };
     let clients: Result<_, _> = args.rpc.iter().map(|address| access.lazy(address)).collect();
     let chain = GrpcChain::new(clients.map_err(Error::Access)?, &key);
     Ok((key, chain))

@@ -8,6 +8,7 @@ mod ask;
 mod scores;
 
 pub(super) use ask::{Query, may_connect};
+pub use scores::{MinerScore, read_scores};
 
 use super::{
     RoleArgs,

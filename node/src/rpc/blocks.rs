@@ -13,10 +13,13 @@ use crate::{
 };
 use futures::{Stream, stream};
 use serde_json::Value;
-use std::{pin::Pin, sync::Arc};
+use std::{collections::BTreeSet, pin::Pin, sync::Arc};
 use taonet_chain::{CommittedBlock, Event, Hash};
 use tokio::sync::watch;
 use tonic::Status;
+
+/// Blocks, receipts and events that are read for one page of past events; the block that exceeds them is the last.
+const MAX_SEARCHED: usize = 10_000;
 
 /// A block and its results.
 pub(crate) struct StoredBlock {
@@ -152,6 +155,23 @@ pub(super) fn raw_block(
         receipts: encoded(&results.receipts),
         events: encoded(&results.events),
     })
+}
+
+/// A page of past events.
+pub(super) fn raw_events(
+    view: &View<'_>,
+    request: &proto::ListRawEventsRequest,
+) -> Result<proto::RawEvents, ApiError> {
+    let numbers: BTreeSet<&u8> = request.numbers.iter().collect();
+    let is_wanted = |event: &Event| encoded(event).first().is_some_and(|number| numbers.contains(number));
+    let (mut height, mut searched, mut events) = (request.last_height, 0, Vec::new());
+    while height > 0 && searched < MAX_SEARCHED {
+        let Some(results) = view.results(height)? else { break };
+        searched += 1 + results.receipts.len() + results.events.len();
+        events.extend(results.events.into_iter().rev().filter(is_wanted).map(|event| (height, event)));
+        height -= 1;
+    }
+    Ok(proto::RawEvents { first_height: height.saturating_add(1), events: encoded(&events) })
 }
 
 /// Reads a transaction with its receipt; `None` if no stored block has it.

@@ -37,30 +37,28 @@ grpc_service! {
 
     read get_block(GetBlockRequest) -> Block = blocks::block;
     read get_raw_block(GetBlockRequest) -> RawBlock = blocks::raw_block;
-    read get_account(GetAccountRequest) -> Account = state::account;
-    read get_coldkey(GetColdkeyRequest) -> Coldkey = state::coldkey;
-    read get_hotkey(GetHotkeyRequest) -> Hotkey = state::hotkey;
-    read list_subnets(ListSubnetsRequest) -> Subnets = state::subnets;
-    read get_subnet(GetSubnetRequest) -> Subnet = state::subnet;
-    read get_economy(GetEconomyRequest) -> Economy = state::economy;
-    read get_authorities(GetAuthoritiesRequest) -> Authorities = state::authorities;
-    read get_governance(GetGovernanceRequest) -> Governance = governance::governance;
-    read get_proposal(GetProposalRequest) -> Proposal = governance::proposal;
-    read get_metagraph(GetMetagraphRequest) -> Metagraph = state::metagraph;
-    read get_weights(GetWeightsRequest) -> Weights = state::weights;
-    read get_commits(GetCommitsRequest) -> Commits = state::commits;
-    read get_locks(GetLocksRequest) -> Locks = state::locks;
-    read list_parameters(ListParametersRequest) -> Parameters = state::parameters;
+    read list_raw_events(ListRawEventsRequest) -> RawEvents = blocks::raw_events;
     read list_turns(ListTurnsRequest) -> Turns = history::authority_set_changes;
+
+    past get_account(GetAccountRequest) -> Account = state::account;
+    past get_coldkey(GetColdkeyRequest) -> Coldkey = state::coldkey;
+    past get_hotkey(GetHotkeyRequest) -> Hotkey = state::hotkey;
+    past list_subnets(ListSubnetsRequest) -> Subnets = state::subnets;
+    past get_subnet(GetSubnetRequest) -> Subnet = state::subnet;
+    past get_economy(GetEconomyRequest) -> Economy = state::economy;
+    past get_authorities(GetAuthoritiesRequest) -> Authorities = state::authorities;
+    past get_governance(GetGovernanceRequest) -> Governance = governance::governance;
+    past get_proposal(GetProposalRequest) -> Proposal = governance::proposal;
+    past get_metagraph(GetMetagraphRequest) -> Metagraph = state::metagraph;
+    past get_weights(GetWeightsRequest) -> Weights = state::weights;
+    past get_commits(GetCommitsRequest) -> Commits = state::commits;
+    past get_locks(GetLocksRequest) -> Locks = state::locks;
+    past list_parameters(ListParametersRequest) -> Parameters = state::parameters;
+    past get_channel(GetChannelRequest) -> Channel = state::channel, branch;
 
     async fn get_status(service, _: GetStatusRequest) -> proto::Status {
         let context = Arc::clone(&service.context);
         service.reader.read(move |view| status(view, &context)).await
-    }
-
-    async fn get_channel(service, request: GetChannelRequest) -> proto::Channel {
-        let branch = service.context.network.branch;
-        service.reader.read(move |view| state::channel(view, branch, &request)).await
     }
 
     async fn get_genesis(service, _: GetGenesisRequest) -> proto::Genesis {

@@ -1,5 +1,6 @@
 //! Converts between the chain's types and the messages of the API. Text of clients is parsed only here.
 
+use super::HEIGHT_HEADER;
 use crate::api_error::{ApiError, quoted};
 use serde_json::{Map, Value, json};
 use taonet_chain::{
@@ -10,6 +11,7 @@ use taonet_chain::{
     params::{Param, ParamId},
 };
 use taonet_subnets::amount::{Alpha, Tao};
+use tonic::metadata::MetadataMap;
 
 /// Parses an SS58 address.
 pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
@@ -21,6 +23,15 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
 pub(super) fn hash(text: &str) -> Result<Hash, ApiError> {
     let error = || ApiError::invalid(format!("invalid hash `{}`", quoted(text)), "Send 64 hex digits.");
     Hash::from_hex(text).ok_or_else(error)
+}
+
+/// The block that a request names in its metadata.
+pub(super) fn height(metadata: &MetadataMap) -> Result<Option<u64>, ApiError> {
+    let Some(value) = metadata.get(HEIGHT_HEADER) else { return Ok(None) };
+    let height = value.to_str().ok().and_then(|text| text.parse().ok());
+    height
+        .map(Some)
+        .ok_or_else(|| ApiError::invalid(format!("invalid {HEIGHT_HEADER}"), "Send a decimal number."))
 }
 
 pub(super) fn netuid(number: u32) -> Result<u16, ApiError> {

@@ -173,7 +173,8 @@ impl DevelopmentService {
     }
 }
 
-const USE_DEVELOPMENT: &str = "Start a development network with `taonet up` and try it there.";
+const USE_DEVELOPMENT: &str = "Start a development network with `taonet up`. For the public network's limits with \
+    control of time, write `preset = \"mainnet\"` in a file for `taonet up --setup`.";
 
 fn cannot_mine(reason: MiningError) -> ApiError {
     let remedy = match reason {

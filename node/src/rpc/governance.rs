@@ -1,7 +1,10 @@
 //! Answers about governance, proposals, safe mode and guards.
 
-use super::convert::{ToProto, arguments, message, to_proto};
-use crate::{api_error::ApiError, proto, store::View};
+use super::{
+    convert::{ToProto, arguments, message, to_proto},
+    history::StateAt,
+};
+use crate::{api_error::ApiError, proto};
 use std::cmp::Reverse;
 use taonet_chain::{
     CallError, Inner,
@@ -40,10 +43,10 @@ pub(super) fn safe_mode_until(state: &dyn StateRead, height: u64) -> Option<u64>
 }
 
 pub(super) fn governance(
-    view: &View<'_>,
+    view: &StateAt<'_>,
     _: &proto::GetGovernanceRequest,
 ) -> Result<proto::Governance, ApiError> {
-    let height = view.head()?.height;
+    let height = view.height;
     let (now, info, agenda) =
         (height.saturating_add(1), governance::governance(view), proposals::agenda(view));
     let (guardian, guardian_until) = info.guardian.filter(|(_, until)| now < *until).unzip();
@@ -80,10 +83,10 @@ fn summary(state: &dyn StateRead, number: u32, info: &Proposal) -> proto::Propos
 }
 
 pub(super) fn proposal(
-    view: &View<'_>,
+    view: &StateAt<'_>,
     request: &proto::GetProposalRequest,
 ) -> Result<proto::Proposal, ApiError> {
-    let (height, number) = (view.head()?.height, request.number);
+    let (height, number) = (view.height, request.number);
     let mut info = proposals::proposal(view, number).ok_or_else(|| {
         let remedy = "The chain keeps the open proposals and the last ended ones: `taonet governance list`.";
         ApiError::not_found(format!("there is no proposal {number}"), remedy)

@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. A past state is the current one with the undo records of the later blocks applied.
 //! 2. A client that explains a block reads many pages of one past state. So the undo records are merged only once, and
-//!    the merged ones are extended when the chain grows. Few are kept, and none reaches back further than [`MAX_BACK`].
+//!    the merged ones are extended when the chain grows. Few are kept. Only on a development network does one reach
+//!    back further than [`MAX_BACK`].
 //! 3. A page is bounded in entries and in bytes, regardless of the request.
 //! 4. A proof belongs to a certified header. Clients check both ([`taonet_chain::light`]).
 
@@ -17,6 +18,7 @@ use crate::{
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use taonet_chain::{
     AuthoritySetChange,
+    ledger::params,
     state::{Changes, StateRead},
 };
 
@@ -46,6 +48,7 @@ pub(crate) struct History(Mutex<Vec<PastState>>);
 
 /// The state after a block: the current one with the differences on top.
 pub(crate) struct StateAt<'v> {
+    pub(super) height: u64,
     current: &'v dyn StateRead,
     changes: Arc<Changes>,
 }
@@ -86,13 +89,16 @@ impl History {
         let known = self.take(height, last);
         let mut past = known.unwrap_or(PastState { height, merged: height, changes: Arc::default() });
         let changes = Arc::make_mut(&mut past.changes);
+        for block in (height.saturating_add(1)..=past.height).rev() {
+            changes.extend(view.undo(block)?.ok_or_else(|| not_kept(height))?);
+        }
         for block in past.merged.saturating_add(1)..=last {
             for (key, value) in view.undo(block)?.ok_or_else(|| not_kept(height))? {
                 // The oldest record of a key has the value at `height`.
                 changes.entry(key).or_insert(value);
             }
         }
-        past.merged = last;
+        (past.height, past.merged) = (height, last);
         let changes = Arc::clone(&past.changes);
         let mut kept = self.lock();
         kept.retain(|other| other.height != height);
@@ -102,10 +108,12 @@ impl History {
         Ok(changes)
     }
 
+    /// The kept state at `height`, or a copy of the next later one: a series goes back epoch by epoch.
     fn take(&self, height: u64, last: u64) -> Option<PastState> {
         let mut kept = self.lock();
-        let index = kept.iter().position(|past| past.height == height && past.merged <= last)?;
-        Some(kept.remove(index))
+        let usable = kept.iter().enumerate().filter(|(_, past)| past.height >= height && past.merged <= last);
+        let (index, past) = usable.min_by_key(|(_, past)| past.height)?;
+        Some(if past.height == height { kept.remove(index) } else { past.clone() })
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<PastState>> {
@@ -115,9 +123,12 @@ impl History {
     /// The state after the block at `height`.
     pub(crate) fn state<'v>(&self, view: &'v View<'_>, height: u64) -> Result<StateAt<'v>, ApiError> {
         let last = view.head()?.height;
-        require_kept(height, last)?;
+        // A developer's archive answers about all its blocks.
+        if height >= last || !params::settings(view).dev {
+            require_kept(height, last)?;
+        }
         let changes = if height == last { Arc::default() } else { self.changes(view, height, last)? };
-        Ok(StateAt { current: view, changes })
+        Ok(StateAt { height, current: view, changes })
     }
 
     /// One page of the state after a block.
@@ -173,7 +184,8 @@ impl History {
 
 fn not_kept(height: u64) -> ApiError {
     let sentence = format!("the state after block {height} is no longer kept");
-    let remedy = "Ask for one of the last 1,000 blocks, or ask a node that was not restored lately.";
+    let remedy =
+        "Ask for one of the last 1,000 blocks. A development network keeps all with `taonet up --archive`.";
     ApiError::not_found(sentence, remedy)
 }
 

@@ -65,6 +65,9 @@ const CONCURRENT_READS: usize = 2;
 /// Open streams; each reads its next answer when the client has taken the last one.
 const MAX_STREAMS: usize = 256;
 
+/// The metadata with the block that a request about the state means.
+pub(crate) const HEIGHT_HEADER: &str = "taonet-height";
+
 /// The content type of `/metrics`.
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -100,13 +103,15 @@ impl Context {
     }
 }
 
-/// Implements a gRPC service. A `read` method is answered by a function of a [`View`] and the request. The other
+/// Implements a gRPC service. A `read` method is answered by a function of a [`View`] and the request. A `past`
+/// method gets the state after the requested block instead, and may name a field of the [`Network`]. The other
 /// methods get the service and the request, and return their answer or an [`ApiError`].
 macro_rules! grpc_service {
     (
         impl $trait:ident for $type:ty;
         $(type $stream:ident = $item:ty;)*
         $(read $read:ident($ReadRequest:ident) -> $ReadReply:ident = $answer:path;)*
+        $(past $past:ident($PastRequest:ident) -> $PastReply:ident = $of_state:path $(, $field:ident)?;)*
         $(async fn $method:ident($service:ident, $request:tt: $Request:ident) -> $Reply:ty { $($body:tt)* })*
     ) => {
         #[tonic::async_trait]
@@ -119,6 +124,20 @@ macro_rules! grpc_service {
             ) -> Result<tonic::Response<proto::$ReadReply>, tonic::Status> {
                 let request = request.into_inner();
                 Ok(tonic::Response::new(self.reader.read(move |view| $answer(view, &request)).await?))
+            })*
+
+            $(async fn $past(
+                &self,
+                request: tonic::Request<proto::$PastRequest>,
+            ) -> Result<tonic::Response<proto::$PastReply>, tonic::Status> {
+                let (height, history) = (convert::height(request.metadata())?, Arc::clone(&self.history));
+                let request = request.into_inner();
+                $(let $field = self.context.network.$field;)?
+                let answer = self.reader.read(move |view| {
+                    let state = history.state(view, height.unwrap_or(view.head()?.height))?;
+                    $of_state(&state, &request $(, $field)?)
+                });
+                Ok(tonic::Response::new(answer.await?))
             })*
 
             $(async fn $method(

@@ -1,6 +1,9 @@
 //! Answers about the state: accounts, subnets, keys and parameters, as [`taonet_chain::query`] finds them.
 
-use super::convert::{self, ToProto, message, to_proto};
+use super::{
+    convert::{self, ToProto, message, to_proto},
+    history::StateAt,
+};
 use crate::{api_error::ApiError, proto, store::View};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use taonet_chain::{
@@ -9,7 +12,12 @@ use taonet_chain::{
     calls::max_fee,
     dispatch, fees,
     ledger::{
-        accounts, authorities::JailTerm, channels::Channel, children, epochs::Mechanism, params, subnets,
+        accounts,
+        authorities::JailTerm,
+        channels::Channel,
+        children,
+        epochs::{self, Mechanism},
+        params, subnets,
         swaps::Announcement,
     },
     query,
@@ -24,7 +32,7 @@ use taonet_chain::{
 type Answer<T> = Result<T, ApiError>;
 
 to_proto! {
-    StakeInfo => proto::Stake: |info| message!(Stake from info: hotkey, netuid, alpha, worth, claimable);
+    StakeInfo => proto::Stake: |info| message!(Stake from info: hotkey, netuid, alpha, worth, proceeds, claimable);
     (u16, u16) => proto::Registration: |pair| proto::Registration { netuid: pair.0.into(), uid: pair.1.into() };
     (u16, AccountId) => proto::AutoStake: |pair| proto::AutoStake { netuid: pair.0.into(), hotkey: pair.1.to_string() };
     (u64, AccountId) => proto::Link: |pair| proto::Link { hotkey: pair.1.to_string(), proportion: pair.0 };
@@ -48,7 +56,7 @@ to_proto! {
     NeuronInfo => proto::Neuron: |info| message!(
         Neuron from info: uid, hotkey, coldkey, alpha_stake, tao_stake, validator_permit, active, validator_trust,
             consensus, incentive, dividends, emission, last_update, registered_at, axon;
-        stake = info.stake_weight
+        stake = info.stake_weight, mechanism_incentives = Vec::new()
     );
     AxonInfo => proto::Axon: |info| message!(
         Axon from info: port, version, protocol;
@@ -104,40 +112,43 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction) -> Answer<pro
     Ok(proto::Forecast { fee, error, events: events.to_proto(), preview })
 }
 
-pub(super) fn account(view: &View<'_>, request: &proto::GetAccountRequest) -> Answer<proto::Account> {
-    let info = query::account(view, &convert::account(&request.account)?);
-    let height = view.head()?.height;
+pub(super) fn account(state: &StateAt<'_>, request: &proto::GetAccountRequest) -> Answer<proto::Account> {
+    let info = query::account(state, &convert::account(&request.account)?);
+    let height = state.height;
     Ok(
         message!(Account from info: account, balance, nonce, stakes, owner, hotkeys, registrations; height = height),
     )
 }
 
-pub(super) fn economy(view: &View<'_>, _: &proto::GetEconomyRequest) -> Answer<proto::Economy> {
-    let height = view.head()?.height;
-    let info = query::network(view, height);
+pub(super) fn economy(state: &StateAt<'_>, _: &proto::GetEconomyRequest) -> Answer<proto::Economy> {
+    let height = state.height;
+    let info = query::network(state, height);
     Ok(message!(
         Economy from info: issuance, staked, block_emission, lock_cost, subnets, sudo, fee_per_cost;
         height = height
     ))
 }
 
-pub(super) fn authorities(view: &View<'_>, _: &proto::GetAuthoritiesRequest) -> Answer<proto::Authorities> {
-    let (height, info) = (view.head()?.height, query::authorities(view));
+pub(super) fn authorities(
+    state: &StateAt<'_>,
+    _: &proto::GetAuthoritiesRequest,
+) -> Answer<proto::Authorities> {
+    let (height, info) = (state.height, query::authorities(state));
     Ok(
         message!(Authorities from info: mode, next_mode, era, first_block, last_block, accounts; height = height),
     )
 }
 
-pub(super) fn subnets(view: &View<'_>, _: &proto::ListSubnetsRequest) -> Answer<proto::Subnets> {
-    let height = view.head()?.height;
+pub(super) fn subnets(state: &StateAt<'_>, _: &proto::ListSubnetsRequest) -> Answer<proto::Subnets> {
+    let height = state.height;
     // With the identities of all owners the list would be too long; GetSubnet has them.
     let brief = |info| subnet_message(height, &SubnetInfo { identity: None, ..info });
-    Ok(proto::Subnets { height, subnets: query::subnets(view).into_iter().map(brief).collect() })
+    Ok(proto::Subnets { height, subnets: query::subnets(state).into_iter().map(brief).collect() })
 }
 
-pub(super) fn subnet(view: &View<'_>, request: &proto::GetSubnetRequest) -> Answer<proto::Subnet> {
-    let info = query::subnet(view, convert::netuid(request.netuid)?).ok_or(CallError::SubnetNotExists)?;
-    Ok(subnet_message(view.head()?.height, &info))
+pub(super) fn subnet(state: &StateAt<'_>, request: &proto::GetSubnetRequest) -> Answer<proto::Subnet> {
+    let info = query::subnet(state, convert::netuid(request.netuid)?).ok_or(CallError::SubnetNotExists)?;
+    Ok(subnet_message(state.height, &info))
 }
 
 fn subnet_message(height: u64, info: &SubnetInfo) -> proto::Subnet {
@@ -158,18 +169,28 @@ fn subnet_message(height: u64, info: &SubnetInfo) -> proto::Subnet {
     )
 }
 
-pub(super) fn metagraph(view: &View<'_>, request: &proto::GetMetagraphRequest) -> Answer<proto::Metagraph> {
-    let neurons =
-        query::metagraph(view, convert::netuid(request.netuid)?).ok_or(CallError::SubnetNotExists)?;
-    let subnet = subnet(view, &proto::GetSubnetRequest { netuid: request.netuid })?;
-    Ok(proto::Metagraph { subnet: Some(subnet), neurons: neurons.to_proto() })
+pub(super) fn metagraph(
+    state: &StateAt<'_>,
+    request: &proto::GetMetagraphRequest,
+) -> Answer<proto::Metagraph> {
+    let netuid = convert::netuid(request.netuid)?;
+    let mut neurons: Vec<proto::Neuron> =
+        query::metagraph(state, netuid).ok_or(CallError::SubnetNotExists)?.to_proto();
+    let subnet = subnet(state, &proto::GetSubnetRequest { netuid: request.netuid })?;
+    if subnet.mechanism_split.len() > 1 {
+        for index in epochs::indices(state, netuid) {
+            let pairs = neurons.iter_mut().zip(epochs::incentive(state, index));
+            pairs.for_each(|(neuron, incentive)| neuron.mechanism_incentives.push(incentive.into()));
+        }
+    }
+    Ok(proto::Metagraph { subnet: Some(subnet), neurons })
 }
 
 /// The rows of all validators that set weights in a mechanism, or the row of one neuron.
-pub(super) fn weights(view: &View<'_>, request: &proto::GetWeightsRequest) -> Answer<proto::Weights> {
+pub(super) fn weights(state: &StateAt<'_>, request: &proto::GetWeightsRequest) -> Answer<proto::Weights> {
     let mechanism = convert::mechanism(request.netuid, request.mechanism)?;
     let uid = request.uid.map(convert::uid).transpose()?;
-    let rows = query::mechanism_weights(view, mechanism).ok_or_else(|| no_mechanism(view, mechanism))?;
+    let rows = query::mechanism_weights(state, mechanism).ok_or_else(|| no_mechanism(state, mechanism))?;
     let requested = (0u16..).zip(rows).filter(|(number, row)| match uid {
         Some(uid) => *number == uid,
         None => !row.is_empty(),
@@ -178,24 +199,24 @@ pub(super) fn weights(view: &View<'_>, request: &proto::GetWeightsRequest) -> An
         let (uids, values) = row.into_iter().map(|(uid, value)| (u32::from(uid), u32::from(value))).unzip();
         proto::WeightsRow { uid: number.into(), uids, values }
     });
-    Ok(proto::Weights { height: view.head()?.height, netuid: request.netuid, rows: rows.collect() })
+    Ok(proto::Weights { height: state.height, netuid: request.netuid, rows: rows.collect() })
 }
 
-fn no_mechanism(view: &View<'_>, mechanism: Mechanism) -> CallError {
-    match subnets::exists(view, mechanism.netuid) {
+fn no_mechanism(state: &StateAt<'_>, mechanism: Mechanism) -> CallError {
+    match subnets::exists(state, mechanism.netuid) {
         true => CallError::MechanismDoesNotExist,
         false => CallError::SubnetNotExists,
     }
 }
 
 pub(super) fn parameters(
-    view: &View<'_>,
+    state: &StateAt<'_>,
     request: &proto::ListParametersRequest,
 ) -> Answer<proto::Parameters> {
     let netuid = request.netuid.map(convert::netuid).transpose()?;
-    let parameters = query::parameters(view, netuid).ok_or(CallError::SubnetNotExists)?;
+    let parameters = query::parameters(state, netuid).ok_or(CallError::SubnetNotExists)?;
     let parameters = parameters.into_iter().map(parameter).collect();
-    Ok(proto::Parameters { height: view.head()?.height, parameters })
+    Ok(proto::Parameters { height: state.height, parameters })
 }
 
 fn parameter(info: ParamInfo) -> proto::Parameter {
@@ -212,9 +233,9 @@ fn parameter(info: ParamInfo) -> proto::Parameter {
     )
 }
 
-pub(super) fn coldkey(view: &View<'_>, request: &proto::GetColdkeyRequest) -> Answer<proto::Coldkey> {
-    let height = view.head()?.height;
-    let info = query::coldkey(view, &convert::account(&request.coldkey)?, height);
+pub(super) fn coldkey(state: &StateAt<'_>, request: &proto::GetColdkeyRequest) -> Answer<proto::Coldkey> {
+    let height = state.height;
+    let info = query::coldkey(state, &convert::account(&request.coldkey)?, height);
     let (claim_type, keep_netuids) = match &info.root_claim_type {
         RootClaimType::Swap => ("swap", Vec::new()),
         RootClaimType::Keep => ("keep", Vec::new()),
@@ -229,43 +250,43 @@ pub(super) fn coldkey(view: &View<'_>, request: &proto::GetColdkeyRequest) -> An
     ))
 }
 
-pub(super) fn hotkey(view: &View<'_>, request: &proto::GetHotkeyRequest) -> Answer<proto::Hotkey> {
+pub(super) fn hotkey(state: &StateAt<'_>, request: &proto::GetHotkeyRequest) -> Answer<proto::Hotkey> {
     let netuid = request.netuid.map(convert::netuid).transpose()?;
-    let info = query::hotkey(view, &convert::account(&request.hotkey)?, netuid);
-    let height = view.head()?.height;
+    let info = query::hotkey(state, &convert::account(&request.hotkey)?, netuid);
+    let height = state.height;
     Ok(message!(
         Hotkey from info: hotkey, owner, take, take_set_at, lends_to_new_subnets, subnets;
         height = height
     ))
 }
 
-pub(super) fn commits(view: &View<'_>, request: &proto::GetCommitsRequest) -> Answer<proto::Commits> {
-    let height = view.head()?.height;
+pub(super) fn commits(state: &StateAt<'_>, request: &proto::GetCommitsRequest) -> Answer<proto::Commits> {
+    let height = state.height;
     let mechanism = convert::mechanism(request.netuid, request.mechanism)?;
     let only = request.hotkey.as_deref().map(convert::account).transpose()?;
-    let info = query::open_commits(view, mechanism, only.as_ref(), height);
-    let info = info.ok_or_else(|| no_mechanism(view, mechanism))?;
+    let info = query::open_commits(state, mechanism, only.as_ref(), height);
+    let info = info.ok_or_else(|| no_mechanism(state, mechanism))?;
     Ok(message!(
         Commits from info: epoch, reveal_period, by_hash, timelocked;
         height = height, netuid = request.netuid, mechanism = request.mechanism
     ))
 }
 
-pub(super) fn locks(view: &View<'_>, request: &proto::GetLocksRequest) -> Answer<proto::Locks> {
-    let height = view.head()?.height;
-    let info = query::subnet_locks(view, convert::netuid(request.netuid)?, height);
+pub(super) fn locks(state: &StateAt<'_>, request: &proto::GetLocksRequest) -> Answer<proto::Locks> {
+    let height = state.height;
+    let info = query::subnet_locks(state, convert::netuid(request.netuid)?, height);
     let info = info.ok_or(CallError::SubnetNotExists)?;
     Ok(message!(Locks from info: convictions, locks; height = height, netuid = request.netuid))
 }
 
 pub(super) fn channel(
-    view: &View<'_>,
-    branch: u32,
+    state: &StateAt<'_>,
     request: &proto::GetChannelRequest,
+    branch: u32,
 ) -> Answer<proto::Channel> {
     let (payer, payee) = (convert::account(&request.payer)?, convert::account(&request.payee)?);
     let channel = Channel { payer, payee, netuid: convert::netuid(request.netuid)? };
-    let (info, account) = (ChannelView::read(view, view.head()?.height, branch, channel), channel.account());
+    let (info, account) = (ChannelView::read(state, state.height, branch, channel), channel.account());
     Ok(message!(
         Channel from info: height, genesis, branch, balance, collected, closes_at, fee; account = account.to_string()
     ))

@@ -19,8 +19,6 @@ pub mod sim;
 mod book {
     #[doc = include_str!("../../../docs/book/agreement.md")]
     struct Agreement;
-    #[doc = include_str!("../../../docs/book/tutorial-understand-an-epoch.md")]
-    struct UnderstandAnEpoch;
     #[doc = include_str!("../../../docs/book/tutorial-test-your-subnet.md")]
     struct TestYourSubnet;
 }

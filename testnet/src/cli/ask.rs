@@ -150,6 +150,11 @@ impl Ask {
             }
             if self.wait {
                 output.note("waiting until the miners collect, which they do before each epoch");
+                if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
+                    output.warn(
+                        "blocks are made on request: run `taonet dev blocks interval` in another window",
+                    );
+                }
             }
             for (netuid, name) in subnets {
                 let mut effect = Effect { netuid, name, ..Effect::default() };

@@ -5,10 +5,11 @@
 //!    transactions in `transactions/`, keys in `keys.rs`.
 //! 2. `taonet query` and `taonet tx` hold all queries and transactions. Most are in another group too: `stake add`.
 //! 3. Every name is also accepted with `_` instead of `-`.
+//! 4. Every query about the state takes `--block`.
 
 use super::{
-    keys, queries,
-    session::{Plan, Session, Signing},
+    keys, names, queries,
+    session::{Past, Plan, Session, Signing},
     transactions,
     ui::Output,
 };
@@ -48,6 +49,8 @@ pub(super) struct ChainCommand {
     about: &'static str,
     arguments: fn(Command) -> Command,
     pub(super) action: Action,
+    /// Whether it takes `--block`.
+    pub(super) reads_state: bool,
 }
 
 /// The result of an action that waits for a node.
@@ -81,12 +84,23 @@ impl ChainCommand {
             }
         };
         let name = if name.contains(' ') { name.to_owned() } else { format!("{group} {name}") };
-        ChainCommand { names: vec![name], about: "", arguments, action }
+        ChainCommand {
+            names: vec![name],
+            about: "",
+            arguments,
+            reads_state: matches!(action, Action::Query(_)),
+            action,
+        }
     }
 
     /// Sets the help text.
     pub(super) fn about(self, about: &'static str) -> ChainCommand {
         ChainCommand { about, ..self }
+    }
+
+    /// Marks a query that is not about the state, or that names blocks in its own way.
+    pub(super) fn without_block(self) -> ChainCommand {
+        ChainCommand { reads_state: false, ..self }
     }
 
     /// Adds names in other groups, separated by commas.
@@ -172,10 +186,11 @@ pub(super) fn add_to(mut line: Command, commands: &[ChainCommand]) -> Command {
         line = insert(line, name, &group);
     }
     for command in commands {
-        let arguments = (command.arguments)(Command::new("")).about(command.about).long_about(None::<&str>);
+        let empty = if command.reads_state { Past::augment_args(Command::new("")) } else { Command::new("") };
+        let arguments = (command.arguments)(empty).about(command.about).long_about(None::<&str>);
         line = command.names.iter().fold(line, |line, name| insert(line, name, &arguments));
     }
-    line
+    names::for_subnets(line)
 }
 
 /// Adds a command below its group under all its names.

@@ -195,10 +195,12 @@ async fn mine(
     let work = async {
         let goal = Goal::new(&until, may_mint, time_control, screen).await?;
         let started = Instant::now();
-        let show = |mined: &Mined| screen.status(&goal.progress(mined, started.elapsed().as_secs_f64()));
+        let show =
+            |mined: &Mined| screen.long_progress(&goal.progress(mined, started.elapsed().as_secs_f64()));
         let mined = time_control.mine(until, show).await?;
         let mined_s = started.elapsed().as_secs_f64();
-        let show = |last: u64| screen.status(&format!(" block {}: the last node is at {last}", mined.height));
+        let show =
+            |last: u64| screen.long_progress(&format!(" block {}: the last node is at {last}", mined.height));
         time_control.gather(mined.height, TimeControl::time_limit(mined.blocks), show).await?;
         Ok((mined, goal.minted, mined_s, started.elapsed().as_secs_f64()))
     };
@@ -321,7 +323,7 @@ impl Goal {
                     mint(time_control, minted).await?;
                     let whole = minted / RAO_PER_TAO;
                     screen.line(format!(
-                        "the next halving is {blocks} blocks away, which takes hours:\n\
+                        "the next halving is {blocks} blocks away, but depends only on how much TAO exists:\n\
                          minted {whole} τ for {HOLDER}, {LAST} blocks are left (not with --no-mint)"
                     ));
                     return Ok(Goal { blocks: LAST, minted });

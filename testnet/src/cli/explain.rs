@@ -3,26 +3,24 @@
 //! The data comes from a node's public API; [`taonet_simulator::explain`] works out the explanation.
 
 use super::{
+    keys, names,
     networks::address,
+    screens,
     ui::{CliError, Outcome, Output},
 };
 use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{fmt::Display, process::ExitCode};
-use taonet_chain::{Network, ledger::subnets};
+use taonet_chain::{AccountId, Event, Genesis, Network, memory::MemoryChain, query, state::StateRead};
 use taonet_node::{
     Client,
     cli::Global,
     client::{BlockingClient, PastState},
+    proto,
+    roles::{MinerScore, read_scores},
 };
-use taonet_simulator::{
-    explain,
-    explain::{
-        BlockTrace, ExplainError, Record,
-        epoch::{Epoch, epoch},
-        price::Order,
-        screen,
-    },
+use taonet_simulator::explain::{
+    self, BlockTrace, ExplainError, Record, epoch::epoch, price::Order, removal, screen, stake,
 };
 use taonet_subnets::amount::Tao;
 
@@ -30,14 +28,46 @@ use taonet_subnets::amount::Tao;
 pub(super) struct Explain {
     #[command(subcommand)]
     what: Topic,
+    /// Explain as of this block, one of the last 1,000 [default: the last one]
+    #[arg(long, global = true, value_name = "HEIGHT")]
+    block: Option<u64>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Topic {
-    /// The payments of an epoch: stake, weights, consensus, bonds, dividends
-    Epoch(OneEpoch),
+    /// Why a miner or a validator earned what it did in the last epoch, and what the validators saw
+    #[command(visible_aliases = ["miner", "validator"])]
+    Neuron {
+        /// Its name or UID
+        neuron: String,
+        #[command(flatten)]
+        epoch: OneEpoch,
+    },
+    /// The payments of the last epoch: stake, weights, consensus, bonds, dividends
+    Epoch {
+        /// Only this neuron, by its name or UID
+        #[arg(long, value_name = "NEURON")]
+        uid: Option<String>,
+        #[command(flatten)]
+        epoch: OneEpoch,
+    },
+    /// How the built-in validators of this computer score the miners, and why
+    Scores(Neurons),
+    /// What a stake cost, what a sale would bring, and what changed it
+    Stake {
+        /// The coldkey; a hotkey stands for its coldkey [default: the neuron that runs this program, or //Alice]
+        account: Option<String>,
+    },
+    /// Which neuron and which subnet are removed next, and why others were
+    Removal(Neurons),
     /// The TAO and alpha that a block emitted, subnet by subnet
-    Emission(OneBlock),
+    Emission {
+        /// Show the formulas too
+        #[arg(long)]
+        formulas: bool,
+    },
+    /// When the next halving comes, and what it changes
+    Halving,
     /// What a trade would do to a pool
     Price(OneTrade),
     /// An error: its meaning, what to do, and which calls raise it
@@ -49,31 +79,24 @@ enum Topic {
 
 #[derive(Debug, Args)]
 struct OneEpoch {
-    /// The subnet
-    #[arg(long, short = 'u', default_value_t = 1)]
-    netuid: u16,
-    /// Only this neuron, with the details of each result
-    #[arg(long)]
-    uid: Option<u16>,
+    /// The subnet [default: that of the neuron, or 1]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
     /// The mechanism of the subnet
     #[arg(long, default_value_t = 0)]
     mechanism: usize,
-    /// The block in which the epoch ran [default: that of the last one]
-    #[arg(long)]
-    block: Option<u64>,
     /// Show the formulas too
     #[arg(long)]
     formulas: bool,
 }
 
 #[derive(Debug, Args)]
-struct OneBlock {
-    /// The block [default: the last one]
-    #[arg(long)]
-    block: Option<u64>,
-    /// Show the formulas too
-    #[arg(long)]
-    formulas: bool,
+struct Neurons {
+    /// The name or UID of a neuron [default: all]
+    neuron: Option<String>,
+    /// The subnet [default: that of the neuron, or 1]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
 }
 
 #[derive(Debug, Args)]
@@ -96,11 +119,17 @@ struct OneTrade {
 impl Explain {
     /// The exit code is 1 if there is nothing to explain, or if the explanation disagrees with the chain.
     pub(super) fn run(self, global: &Global) -> Outcome {
+        let node = || Node::connect(global, self.block);
         match self.what {
             Topic::Error { word } => error(&word, global.into())?,
-            Topic::Epoch(wanted) => wanted.explain(global)?,
-            Topic::Emission(wanted) => wanted.explain(global)?,
-            Topic::Price(wanted) => wanted.explain(global)?,
+            Topic::Neuron { neuron, epoch } => node()?.epoch(&epoch, Some(&neuron))?,
+            Topic::Epoch { uid, epoch } => node()?.epoch(&epoch, uid.as_deref())?,
+            Topic::Scores(of) => node()?.scores(&of)?,
+            Topic::Stake { account } => node()?.stake(account)?,
+            Topic::Removal(of) => node()?.removal(&of)?,
+            Topic::Emission { formulas } => node()?.emission(formulas)?,
+            Topic::Halving => node()?.halving()?,
+            Topic::Price(trade) => node()?.price(&trade)?,
         }
         Ok(ExitCode::SUCCESS)
     }
@@ -123,17 +152,6 @@ fn disagreement(what: impl Display) -> CliError {
     CliError::new(what, hint)
 }
 
-/// Connects to a node and returns its height. Warns if the node has another version.
-fn connect(global: &Global) -> Result<(BlockingClient, u64), CliError> {
-    let client = BlockingClient::connect(&address(global)?, &global.access)?;
-    let (status, own) = (client.ask(Client::status)?, env!("CARGO_PKG_VERSION"));
-    if status.version != own {
-        let versions = format!("the node has version {}, this program {own}", status.version);
-        Output::from(global).note(format!("warning: {versions}; explanations may fail"));
-    }
-    Ok((client, status.height))
-}
-
 /// Executes a block again on the state before it.
 pub(super) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<'_>, BlockTrace), CliError> {
     let raw = client.raw_block(block)?;
@@ -147,94 +165,224 @@ pub(super) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<
     Ok((before, trace.map_err(disagreement)?))
 }
 
-impl OneEpoch {
-    fn explain(&self, global: &Global) -> Result<(), CliError> {
-        let (client, _) = connect(global)?;
-        let subnet = client.ask(|client| client.subnet(self.netuid))?;
-        let last = subnet.last_epoch_block;
-        let Some(block) = self.block.or((last > 0).then_some(last)) else {
-            let next = subnet
-                .next_epoch_block
-                .map_or("none is scheduled".into(), |next| format!("the next is in block {next}"));
-            let message = format!("subnet {} has had no epoch yet; {next}", self.netuid);
-            return Err(CliError::new(message, "Wait for it: taonet query block HEIGHT --wait"));
-        };
-        let (before, trace) = execute(&client, block)?;
-        let explained = epoch(&trace, &before, self.netuid, self.mechanism, &super::networks::names(global));
-        let explained = explained.map_err(|error| self.no_epoch(error, &before, last))?;
-        before.finish()?;
-        self.print(&explained, global.into())
-    }
-
-    fn no_epoch(&self, error: ExplainError, before: &PastState<'_>, last: u64) -> CliError {
-        match error {
-            ExplainError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism for the first one."),
-            ExplainError::NoEpoch(..) => {
-                let earlier =
-                    subnets::state_of(before, self.netuid).map(|subnet| subnet.clock.last_step_block);
-                let earlier = earlier.filter(|block| *block > 0);
-                let earlier =
-                    earlier.map_or(String::new(), |block| format!("The one before ran in block {block}. "));
-                let hint = format!("{earlier}The last one ran in block {last}. Name one with --block.");
-                CliError::new(error, &hint)
-            }
-            _ => disagreement(error),
-        }
-    }
-
-    fn print(&self, explained: &Epoch, output: Output) -> Result<(), CliError> {
-        let Some(uid) = self.uid else {
-            output.result(explained, || screen::epoch(explained, self.formulas).trim_end().to_owned());
-            return Ok(());
-        };
-        let text = screen::neuron(explained, uid.into(), self.formulas);
-        let (Some(text), Some(neuron)) = (text, explained.neurons.get(usize::from(uid))) else {
-            let hint = format!("Use a UID below {}.", explained.neurons.len());
-            return Err(CliError::new(format!("subnet {} has no UID {uid}", self.netuid), &hint));
-        };
-        let payments: Vec<_> =
-            explained.payments.iter().filter(|paid| paid.uid == Some(uid.into())).collect();
-        let value = json!({
-            "block": explained.block, "netuid": explained.netuid, "index": explained.index,
-            "rules": explained.rules, "neuron": neuron, "payments": payments,
-        });
-        output.result(&value, || text.trim_end().to_owned());
-        Ok(())
-    }
+/// A node, and the block that is explained.
+struct Node<'g> {
+    global: &'g Global,
+    output: Output,
+    client: BlockingClient,
+    height: u64,
+    /// Whether the user named the block.
+    is_past: bool,
 }
 
-impl OneBlock {
-    fn explain(&self, global: &Global) -> Result<(), CliError> {
-        let (client, height) = connect(global)?;
-        let block = self.block.unwrap_or(height);
-        if block == 0 {
+/// What to do until the next epoch of a subnet.
+fn wait_for_epoch(subnet: &proto::Subnet) -> String {
+    let Some(next) = subnet.next_epoch_block else {
+        return "None is scheduled: choose another subnet.".into();
+    };
+    format!(
+        "Wait for it: `taonet query block {next} --wait`, or `taonet dev warp --epochs 1 -u {}`.",
+        subnet.netuid
+    )
+}
+
+impl Node<'_> {
+    /// Warns if the node has another version.
+    fn connect(global: &Global, block: Option<u64>) -> Result<Node<'_>, CliError> {
+        let (client, output) =
+            (BlockingClient::connect(&address(global)?, &global.access)?, Output::from(global));
+        let (status, own) = (client.ask(Client::status)?, env!("CARGO_PKG_VERSION"));
+        if status.version != own {
+            let versions = format!("the node has version {}, this program {own}", status.version);
+            output.note(format!("warning: {versions}; explanations may fail"));
+        }
+        Ok(Node { global, output, client, height: block.unwrap_or(status.height), is_past: block.is_some() })
+    }
+
+    /// Reads the state after the block.
+    fn read<T>(&self, read: impl FnOnce(&dyn StateRead) -> T) -> Result<T, CliError> {
+        let state = self.client.state_after(self.height);
+        let value = read(&state);
+        Ok(state.finish().map(|()| value)?)
+    }
+
+    /// The subnet and the hotkey that the arguments mean.
+    fn find(
+        &self,
+        netuid: Option<u16>,
+        neuron: Option<&str>,
+    ) -> Result<(Option<u16>, Option<AccountId>), CliError> {
+        let Some(text) = neuron else { return Ok((netuid, None)) };
+        let (netuid, hotkey) =
+            self.client.ask(async |client| names::neuron(&client.at(self.height), netuid, text).await)?;
+        Ok((netuid, Some(hotkey)))
+    }
+
+    fn past_events(&self, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), CliError> {
+        let mut screen = self.output.screen();
+        screen.status(" reading past blocks");
+        let events = self.client.ask(|client| client.past_events(self.height, numbers));
+        screen.end_status();
+        Ok(events?)
+    }
+
+    fn epoch(&self, wanted: &OneEpoch, neuron: Option<&str>) -> Result<(), CliError> {
+        let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
+        let netuid = netuid.unwrap_or(1);
+        let subnet = self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?;
+        if subnet.last_epoch_block <= subnet.registered_at {
+            let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
+            return Err(CliError::new(message, &wait_for_epoch(&subnet)));
+        }
+        let (before, trace) = execute(&self.client, subnet.last_epoch_block)?;
+        let explained = epoch(&trace, &before, netuid, wanted.mechanism, &names::all(self.global));
+        before.finish()?;
+        let explained = explained.map_err(|error| match error {
+            ExplainError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism for the first one."),
+            _ => disagreement(error),
+        })?;
+        let Some(address) = hotkey.map(|hotkey| hotkey.to_string()) else {
+            self.output.result(&explained, || screen::epoch(&explained, wanted.formulas));
+            return Ok(());
+        };
+        let is_registered =
+            self.client.ask(async |client| names::uid(&client.at(self.height), netuid, &address).await);
+        let Some(neuron) = explained.neurons.iter().find(|neuron| neuron.hotkey == address) else {
+            is_registered?;
+            let message = format!(
+                "{} registered after the last epoch, so only the next one can pay it",
+                names::of(&address)
+            );
+            return Err(CliError::new(message, &wait_for_epoch(&subnet)));
+        };
+        if is_registered.is_err() {
+            self.output.note(format!(
+                "it has lost its UID since this epoch: taonet explain removal {}",
+                names::of(&address)
+            ));
+        }
+        let payments: Vec<_> =
+            explained.payments.iter().filter(|paid| paid.uid == Some(neuron.uid)).collect();
+        let ignored = explained.neurons.iter().flat_map(|voter| {
+            let own = voter.ignored.iter().filter(|one| one.uid == neuron.uid);
+            own.map(|one| json!({ "validator": voter.name, "weight": one.weight, "because": one.because }))
+        });
+        let scores = if self.is_past { Vec::new() } else { self.ask_validators(netuid, hotkey) };
+        let value = json!({
+            "block": explained.block, "netuid": netuid, "index": explained.index, "rules": explained.rules,
+            "neuron": neuron, "payments": payments, "ignored": ignored.collect::<Vec<_>>(),
+            "scores": scores_json(&scores),
+        });
+        self.output.result(&value, || {
+            let text = screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default();
+            let heading =
+                format!("What the validators see now (all miners: taonet explain scores -u {netuid})");
+            if scores.is_empty() { text } else { format!("{text}\n{heading}\n{}", screens::scores(&scores)) }
+        });
+        Ok(())
+    }
+
+    /// The scores of one miner or of all, each with the name of its validator.
+    fn ask_validators(&self, netuid: u16, only: Option<AccountId>) -> Vec<(String, MinerScore)> {
+        let mut all = Vec::new();
+        for validator in names::record(self.global).into_iter().flat_map(|record| record.neurons) {
+            let Some(url) = validator.scores.filter(|_| validator.netuid == netuid) else { continue };
+            match self.client.ask(|_| read_scores(&url)) {
+                Ok(scores) => all.extend(scores.into_iter().map(|score| (validator.name.clone(), score))),
+                Err(error) => {
+                    self.output.note(format!("{} does not show its scores: {error}", validator.name));
+                }
+            }
+        }
+        all.retain(|(_, score)| only.is_none() || score.hotkey == only);
+        all.sort_by_key(|(_, score)| score.uid);
+        all
+    }
+
+    fn scores(&self, of: &Neurons) -> Result<(), CliError> {
+        if self.is_past {
+            let hint = "See the weights of that block: taonet weights show --block HEIGHT";
+            return Err(CliError::new("validators keep only their current scores", hint));
+        }
+        let (netuid, hotkey) = self.find(of.netuid, of.neuron.as_deref())?;
+        let scores = self.ask_validators(netuid.unwrap_or(1), hotkey);
+        if scores.is_empty() {
+            let hint = "They ask only miners that have published an address. `taonet status` shows who runs.";
+            return Err(CliError::new("no built-in validator on this computer has such scores yet", hint));
+        }
+        self.output.result(&scores_json(&scores), || screens::scores(&scores));
+        Ok(())
+    }
+
+    fn stake(&self, account: Option<String>) -> Result<(), CliError> {
+        let account = keys::account(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
+        let (first, events) = self.past_events(&stake::EVENTS)?;
+        let mut genesis = None;
+        if first == 1 {
+            let file = Genesis::from_toml(&self.client.ask(Client::genesis)?.toml);
+            genesis = Some(file.and_then(|file| MemoryChain::new(&file)).map_err(disagreement)?.state);
+        }
+        let explained = self.read(|state| {
+            let info = query::account(state, &account);
+            let coldkey = info.owner.filter(|_| info.stakes.is_empty()).unwrap_or(account);
+            let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
+            stake::stake(state, genesis, &events, &coldkey, &names::all(self.global))
+        })?;
+        self.output.result(&explained, || screen::stake(&explained, (first, self.height)));
+        Ok(())
+    }
+
+    fn removal(&self, of: &Neurons) -> Result<(), CliError> {
+        let (netuid, of) = self.find(of.netuid, of.neuron.as_deref())?;
+        let (first, events) = self.past_events(&removal::EVENTS)?;
+        let left = events.iter().rev().find_map(|(_, event)| match event {
+            Event::NeuronRemoved { netuid, hotkey, .. } if Some(*hotkey) == of => Some(*netuid),
+            _ => None,
+        });
+        let (netuid, names) = (netuid.or(left).unwrap_or(1), names::all(self.global));
+        let explained = self.read(|state| removal::removal(state, self.height, netuid, &events, &names))?;
+        let name = of.map(|hotkey| names.of(&hotkey));
+        self.output.result(&explained, || {
+            screen::removal(&explained, (first, self.height), of.zip(name.as_deref()))
+        });
+        Ok(())
+    }
+
+    fn emission(&self, formulas: bool) -> Result<(), CliError> {
+        if self.height == 0 {
             let message = "block 0 is the genesis, which has no emission";
             return Err(CliError::new(message, "Use one of the last 1,000 blocks."));
         }
-        let (before, trace) = execute(&client, block)?;
+        let (before, trace) = execute(&self.client, self.height)?;
         let explained = explain::emission::emission(&trace, &before);
         before.finish()?;
-        let explained = explained.map_err(disagreement)?;
-        let text = || screen::emission(&explained, self.formulas).trim_end().to_owned();
-        Output::from(global).result(&explained, text);
+        let explained = explained.map_err(disagreement)?.named(&names::all(self.global));
+        self.output.result(&explained, || screen::emission(&explained, formulas));
+        Ok(())
+    }
+
+    fn halving(&self) -> Result<(), CliError> {
+        let explained =
+            self.read(|state| explain::emission::halving(state, self.height))?.map_err(disagreement)?;
+        self.output.result(&explained, || screen::halving(&explained));
+        Ok(())
+    }
+
+    fn price(&self, trade: &OneTrade) -> Result<(), CliError> {
+        let order = match (trade.buy, trade.sell) {
+            (Some(tao), _) => Order::Buy(tao.units()),
+            (None, alpha) => Order::Sell(alpha.map_or(0, Tao::units)),
+        };
+        let (netuid, limit) = (trade.netuid, trade.limit.map(Tao::units));
+        let explained = self.read(|state| explain::price::price(state, self.height, netuid, order, limit))?;
+        let explained = explained.ok_or_else(|| {
+            CliError::new(format!("there is no subnet {netuid}"), "`taonet subnets list` shows them.")
+        })?;
+        self.output.result(&explained, || screen::price(&explained));
         Ok(())
     }
 }
 
-impl OneTrade {
-    fn explain(&self, global: &Global) -> Result<(), CliError> {
-        let (client, height) = connect(global)?;
-        let state = client.state_after(height);
-        let order = match (self.buy, self.sell) {
-            (Some(tao), _) => Order::Buy(tao.units()),
-            (None, alpha) => Order::Sell(alpha.map_or(0, Tao::units)),
-        };
-        let explained = explain::price::price(&state, height, self.netuid, order, self.limit.map(Tao::units));
-        state.finish()?;
-        let explained = explained.ok_or_else(|| {
-            CliError::new(format!("there is no subnet {}", self.netuid), "`taonet subnets list` shows them.")
-        })?;
-        Output::from(global).result(&explained, || screen::price(&explained).trim_end().to_owned());
-        Ok(())
-    }
+fn scores_json(scores: &[(String, MinerScore)]) -> serde_json::Value {
+    scores.iter().map(|(validator, score)| json!({ "validator": validator, "miner": score })).collect()
 }

@@ -1,11 +1,12 @@
 //! Keys and accounts by the names that people give them, and the keys kept in `~/.taonet/keys`.
 //!
 //! A key is one of: a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file that holds one, the name
-//! of a key made with `taonet wallet create`, or the name of a development account (`alice`). An account is any of
-//! these, or an SS58 address.
+//! of a key made with `taonet wallet create`, a name that screens show (`m5`), or that of a development account
+//! (`alice`). An account is any of these, or an SS58 address.
 
 use super::{
     commands::{ChainCommand, local},
+    names,
     ui::{Output, Table, system},
 };
 use crate::network::record::Home;
@@ -28,8 +29,10 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             let keys = list()?;
             let kind = |key: &NamedKey| if key.file.is_some() { "yours" } else { "development" };
             output.result(&keys, || {
-                let table =
-                    Table::new(&keys).text("KEY", |key| &key.name).address("ACCOUNT", |key| &key.account);
+                let table = Table::new(&keys)
+                    .uncut()
+                    .text("KEY", |key| &key.name)
+                    .text("ACCOUNT", |key| &key.account);
                 table.text("KIND", kind).to_string()
             });
             Ok(())
@@ -60,9 +63,9 @@ struct NewKey {
 
 /// A key as it is listed.
 #[derive(Serialize)]
-struct NamedKey {
-    name: String,
-    account: String,
+pub(super) struct NamedKey {
+    pub(super) name: String,
+    pub(super) account: String,
     file: Option<String>,
 }
 
@@ -85,21 +88,26 @@ pub(super) fn key(text: &str) -> Result<Keypair, ApiError> {
         return Keypair::from_uri(text)
             .map_err(|error| ApiError::invalid(invalid(error), "Example: //Alice"));
     }
+    let place = locate(text)?;
+    if place.starts_with("//") { key(&place) } else { read(Path::new(&place)) }
+}
+
+/// The file or the URI of the key with a name.
+pub(super) fn locate(text: &str) -> Result<String, ApiError> {
     let own = folder().join(text);
     if is_name(text) && own.exists() {
-        return read(&own);
+        return Ok(own.display().to_string());
     }
-    if Path::new(text).exists() {
-        return read(Path::new(text));
+    if Path::new(text).exists() && !Path::new(text).is_dir() {
+        return Ok(text.to_owned());
     }
-    match DEV_ACCOUNTS.iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(text)) {
-        Some(uri) => key(uri),
-        None => {
-            let hint =
-                "Use a name from `taonet wallet list`, a file, a URI such as //Alice, or 64 hex digits.";
-            Err(ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint))
-        }
-    }
+    let named = names::find(text).and_then(|named| named.uri.as_deref()).filter(|uri| uri.starts_with("//"));
+    let dev = || DEV_ACCOUNTS.into_iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(text));
+    named.or_else(dev).map(str::to_owned).ok_or_else(|| {
+        let hint =
+            "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
+        ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
+    })
 }
 
 /// The account that `text` names.
@@ -111,7 +119,10 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
             format!("invalid account {}: {error}", quoted(text)),
             "Copy the address again.",
         )),
-        Err(_) => Ok(key(text)?.account()),
+        // The key of a neuron that uses the official SDK is not available, but its account is.
+        Err(_) => {
+            key(text).map(|key| key.account()).or_else(|error| Ok(names::find(text).ok_or(error)?.account))
+        }
     }
 }
 
@@ -151,7 +162,7 @@ fn create(name: &str, from: Option<Keypair>) -> Result<NamedKey, ApiError> {
 }
 
 /// The user's keys by name, then the development accounts.
-fn list() -> Result<Vec<NamedKey>, ApiError> {
+pub(super) fn list() -> Result<Vec<NamedKey>, ApiError> {
     let mut files: Vec<PathBuf> = match fs::read_dir(folder()) {
         Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
@@ -165,7 +176,7 @@ fn list() -> Result<Vec<NamedKey>, ApiError> {
         }
     }
     for uri in DEV_ACCOUNTS {
-        keys.push(NamedKey::new(uri, account(uri)?, None));
+        keys.push(NamedKey::new(uri, key(uri)?.account(), None));
     }
     Ok(keys)
 }
@@ -180,7 +191,7 @@ fn is_seed(text: &str) -> bool {
     text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-fn is_name(text: &str) -> bool {
+pub(super) fn is_name(text: &str) -> bool {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_';
     !text.is_empty() && text.len() <= 64 && text.bytes().all(plain)
 }

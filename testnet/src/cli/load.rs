@@ -18,7 +18,7 @@ use clap::Args;
 use serde_json::json;
 use std::process::ExitCode;
 use taonet_consensus::mempool::MAX_PER_ACCOUNT;
-use taonet_node::{ApiError, cli::Global};
+use taonet_node::{ApiError, cli::Global, proto::Production};
 
 /// Blocks in which queues fill before the measurement.
 const WARM_UP: usize = 8;
@@ -82,6 +82,11 @@ impl Load {
     }
 
     async fn send(&self, target: Target, screen: &mut Screen) -> load::Outcome<Round> {
+        if let Some((address, access)) = target.nodes.first()
+            && access.lazy(address)?.control().await.is_ok_and(|now| now.production() == Production::Manual)
+        {
+            screen.line("blocks are made manually: run `taonet dev blocks interval` in another window");
+        }
         let checks = load::verifications(ROUNDS).median;
         let payers = if self.from.is_empty() { Engine::development_payers() } else { self.from.clone() };
         let nodes = target.nodes.len();

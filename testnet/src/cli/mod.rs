@@ -11,8 +11,10 @@ mod dev;
 mod exit_code;
 mod explain;
 mod fork;
+mod history;
 mod keys;
 mod load;
+mod names;
 mod net;
 mod networks;
 mod offline;
@@ -76,7 +78,7 @@ enum Command {
     /// Control a development network: mine, warp, revert; mint, set parameters, impersonate
     #[command(subcommand)]
     Dev(dev::Dev),
-    /// Explain an epoch, an emission, a price or an error with the chain's own numbers
+    /// Explain a miner's pay, a stake, a removal, an epoch, the halving, a price or an error
     #[command(visible_alias = "x")]
     Explain(explain::Explain),
     /// Create a crate for your own subnet: task, miner, validator, and a test on a whole chain
@@ -92,8 +94,10 @@ enum Command {
     /// Run a directory of golden vectors
     Conformance(offline::Conformance),
     /// Run a miner with a built-in method or with your own model
+    #[command(mut_arg("rpc", |rpc| rpc.required(false)))]
     Miner(MinerArgs),
     /// Run a validator with built-in questions or with your own
+    #[command(mut_arg("rpc", |rpc| rpc.required(false)))]
     Validator(ValidatorArgs),
     /// Run a program that ends with its network
     #[command(hide = true)]
@@ -108,8 +112,10 @@ enum Command {
 /// Parses the command line and runs the command.
 pub fn run() -> ExitCode {
     let commands = commands::all();
-    let matches = commands::add_to(Taonet::command(), &commands).get_matches();
+    let parse = || commands::add_to(Taonet::command(), &commands).get_matches();
+    let matches = parse();
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let matches = if names::use_network(&global) { parse() } else { matches };
     let outcome = match commands::typed(&commands, &matches) {
         Some((command, arguments)) => {
             let makes_blocks = matches.subcommand_name() == Some("dev");
@@ -144,8 +150,11 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Load(load) => load.run(global),
         Command::Scenario(scenario) => scenario.run(output),
         Command::Conformance(conformance) => conformance.run(output),
-        Command::Miner(miner) => Ok(run_miner(miner, &global.access, None)),
-        Command::Validator(validator) => Ok(run_validator(validator, &global.access, None)),
+        Command::Miner(mut miner) => {
+            names::for_role(&mut miner.role, global).map(|()| run_miner(miner, &global.access, None))
+        }
+        Command::Validator(mut validator) => names::for_role(&mut validator.role, global)
+            .map(|()| run_validator(validator, &global.access, None)),
         Command::Keep { command } => Ok(keep(&command)),
         Command::Node(node) => Ok(node.run()),
     }
@@ -188,6 +197,22 @@ mod tests {
         let mut line = line(&commands::all());
         line.build();
         check(&mut line);
+    }
+
+    #[test]
+    fn every_command_about_a_subnet_takes_it_in_the_same_way() {
+        fn check(command: &clap::Command) {
+            let means_subnet = |arg: &&clap::Arg| {
+                let is_plain = arg.get_long().is_none_or(|long| long == "netuid");
+                is_plain && arg.get_value_names().is_some_and(|names| names == ["SUBNET"])
+            };
+            let all: Vec<_> = command.get_arguments().filter(means_subnet).collect();
+            let has_option = all.iter().any(|arg| arg.get_short() == Some('u') && !arg.is_hide_set());
+            // `ask` joins several subnets in one word.
+            assert!(all.is_empty() || has_option || command.get_name() == "ask", "{}", command.get_name());
+            command.get_subcommands().for_each(check);
+        }
+        check(&line(&commands::all()));
     }
 
     #[test]

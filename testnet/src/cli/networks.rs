@@ -1,5 +1,7 @@
 //! The networks on this computer: which one a command means, and `taonet ls`, `status`, `logs`, `accounts` and `down`.
 
+pub(super) use super::names::all as names;
+
 use super::ui::{CliError, Outcome, Output, Table, block_on, grouped, prefix, reader_gone};
 use crate::network::{
     links::Quorum,
@@ -21,7 +23,6 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global, proto, telemetry::last_lines};
-use taonet_simulator::explain::Names;
 use tokio::{
     signal::ctrl_c,
     time::{sleep, timeout},
@@ -32,6 +33,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// A node that does not answer in this time is shown as silent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// On a terminal, `taonet down` asks before it deletes an older network.
+const WORTH_KEEPING: Duration = Duration::from_secs(600);
 
 /// How often `taonet logs --follow` reads the files.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
@@ -108,15 +112,6 @@ pub(super) fn address(global: &Global) -> Result<String, ApiError> {
     }
 }
 
-/// The names of the neurons, if the network runs on this computer.
-pub(super) fn names(global: &Global) -> Names {
-    let mut names = Names::dev();
-    for neuron in find(global.network.as_deref()).iter().flat_map(|record| &record.neurons) {
-        names.add(neuron.hotkey.parse().ok(), &neuron.name);
-    }
-    names
-}
-
 fn address_in(record: &Record) -> Result<String, ApiError> {
     // The system accepts connections for a paused node, which answers none.
     let is_paused = |node: &&NodeRecord| NodeState::of(node.process) == NodeState::Paused;
@@ -186,6 +181,15 @@ impl Down {
     /// Stops the processes of the network and removes its folder.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let mut record = find_only(self.id.as_deref().or(global.network.as_deref()))?;
+        let age = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
+        let is_old = age.is_ok_and(|made| made.elapsed().is_ok_and(|age| age > WORTH_KEEPING));
+        let question = format!("Delete {} with all its blocks?", record.id);
+        if is_old && !self.keep && !global.yes && super::session::ask(&question) == Some(false) {
+            return Err(CliError::new(
+                "the network was not stopped",
+                "Stop it and keep its blocks with --keep.",
+            ));
+        }
         let stopped = record.processes().iter().filter(|process| process.is_running()).count();
         if let Some(supervisor) = record.supervisor {
             // It stops what it started. Anything else is stopped below.
@@ -294,7 +298,8 @@ impl Status {
             let (id, genesis) = (&record.id, prefix(&record.genesis));
             let standstill = standstill(Some(reach), &productions);
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
-            format!("network {id}   genesis {genesis}…{sdk}\n{nodes}{neurons}{standstill}")
+            let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
+            format!("network {id}   genesis {genesis}…{sdk}\n{tables}{standstill}")
         });
         Ok(ExitCode::from(u8::from(!well)))
     }

@@ -2,7 +2,7 @@
 
 use super::{
     commands::{ChainCommand, query, query_part, stream},
-    keys, screens,
+    history, keys, names, screens,
     session::Session,
     ui::exact,
 };
@@ -33,21 +33,25 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 fn about_the_chain() -> Vec<ChainCommand> {
     vec![
         query("status", screens::status, async |client, ()| client.status().await)
-            .about("The node, its network and its height"),
+            .about("The node, its network and its height")
+            .without_block(),
         query(
             "genesis",
             |genesis: &proto::Genesis| genesis.toml.clone(),
             async |client, ()| client.genesis().await,
         )
-        .about("The genesis file"),
-        query("block", screens::block, block).about("A block with its transactions and events"),
+        .about("The genesis file")
+        .without_block(),
+        stream("block", block).about("A block with its transactions and events").without_block(),
         query("transaction|tx", screens::executed, async |client, wanted: TransactionId| {
             client.transaction(&wanted.id).await
         })
-        .about("An executed transaction"),
-        stream("events", events).about("Events, block by block, until Ctrl-C"),
+        .about("An executed transaction")
+        .without_block(),
+        stream("events", events).about("Events, block by block, until Ctrl-C").without_block(),
         stream("proof", prove)
-            .about("A value of the state, verified against the signatures of the authorities"),
+            .about("A value of the state, verified against the signatures of the authorities")
+            .without_block(),
         query("economy", screens::economy, async |client, ()| client.economy().await)
             .about("The economy: issuance, emission, the cost of a new subnet"),
         query("authorities", screens::authorities, async |client, ()| client.authorities().await)
@@ -122,24 +126,27 @@ fn about_subnets() -> Vec<ChainCommand> {
         query("subnets", screens::subnets, async |client, ()| client.subnets().await)
             .about("All subnets")
             .also("subnets list"),
-        query("subnet", screens::subnet, async |client, of: Subnet| client.metagraph(of.netuid()).await)
-            .about("A subnet: its pool, settings and neurons")
-            .also("subnets show"),
-        query("metagraph", screens::metagraph, async |client, of: Subnet| {
+        query_part("subnet", screens::subnet, metagraph_json, async |client, of: Subnet| {
+            client.metagraph(of.netuid()).await
+        })
+        .about("A subnet: its pool, settings and neurons")
+        .also("subnets show"),
+        query_part("metagraph", screens::metagraph, metagraph_json, async |client, of: Subnet| {
             client.metagraph(of.netuid()).await
         })
         .about("The neurons of a subnet")
         .also("subnets metagraph"),
+        stream("history", history::show)
+            .about("A subnet or a neuron epoch by epoch, as a table or as CSV")
+            .also("history, subnets history"),
         query_part("alpha-price", screens::price, price_json, async |client, of: Subnet| {
             client.subnet(of.netuid()).await
         })
         .about("The price of a subnet's alpha")
         .also("subnets price"),
-        query("weights", screens::weights, async |client, of: Weights| {
-            client.weights(of.subnet.netuid(), of.mechanism, of.uid).await
-        })
-        .about("The weights of a subnet")
-        .also("weights show"),
+        query_part("weights", screens::weights, |(weights, _)| json!(weights), weights)
+            .about("The weights of a subnet")
+            .also("weights show"),
         query("commits", screens::commits, async |client, of: Commits| {
             let hotkey = of.hotkey.as_deref().map(keys::account).transpose()?;
             client.commits(of.subnet.netuid(), of.mechanism, hotkey.as_ref()).await
@@ -187,18 +194,22 @@ struct Block {
     wait: bool,
 }
 
-async fn block(client: &Client, wanted: Block) -> Result<proto::Block, ApiError> {
-    let Some(text) = wanted.block else { return client.last_block().await };
-    match (text.parse(), Hash::from_hex(&text)) {
+async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
+    let (client, text) = (&session.client, wanted.block.unwrap_or_default());
+    let block = match (text.parse(), Hash::from_hex(&text)) {
+        _ if text.is_empty() => client.last_block().await,
         (Ok(height), _) => {
             if wanted.wait {
+                session.warn_if_no_block_comes(height).await;
                 client.wait_for_height(height).await?;
             }
             client.block_at(height).await
         }
         (_, Some(hash)) => client.block_with_hash(&hash).await,
         _ => Err(ApiError::invalid(format!("invalid block `{text}`"), "Use a height, or 64 hex digits.")),
-    }
+    }?;
+    session.output.result(&block, || screens::block(&block));
+    Ok(())
 }
 
 #[derive(Args)]
@@ -216,7 +227,7 @@ struct Events {
     /// Stop after this height
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
-    /// Only events with this name; can be repeated
+    /// Only events with this name; can be repeated [default: all; as text, all but claims of nothing]
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
     /// Only events of this subnet
@@ -234,13 +245,15 @@ struct EventAt {
 
 async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
     let is_wanted = |event: &proto::Event| {
-        (wanted.names.is_empty() || wanted.names.contains(&event.name))
+        let is_notable = session.output.json || !screens::is_empty_claim(event);
+        (wanted.names.is_empty() && is_notable || wanted.names.contains(&event.name))
             && (wanted.netuid.is_none() || wanted.netuid.map(u32::from) == event.netuid)
     };
     let last = wanted.to.unwrap_or(u64::MAX);
     if wanted.from.is_some_and(|first| first > last) {
         return Ok(());
     }
+    session.warn_if_no_block_comes(last).await;
     // This follows blocks: the event stream skips blocks without events, so it could miss the last height.
     let mut blocks = session.client.blocks(wanted.from).await?;
     while let Some(block) = blocks.message().await?.filter(|block| block.height <= last) {
@@ -314,6 +327,14 @@ fn claims_json((account, coldkey): &(proto::Account, proto::Coldkey)) -> Value {
         "keep_netuids": coldkey.keep_netuids, "claims": claims })
 }
 
+fn metagraph_json(metagraph: &proto::Metagraph) -> Value {
+    let mut value = json!(metagraph);
+    for (uid, neuron) in metagraph.neurons.iter().enumerate() {
+        value["neurons"][uid]["name"] = names::get(&neuron.hotkey).into();
+    }
+    value
+}
+
 fn mechanisms_json(subnet: &proto::Subnet) -> Value {
     let split = &subnet.mechanism_split;
     json!({ "height": subnet.height, "netuid": subnet.netuid, "count": split.len(), "split": split })
@@ -336,11 +357,11 @@ fn price_json(subnet: &proto::Subnet) -> Value {
 
 #[derive(Args)]
 struct Subnet {
-    /// The subnet
-    #[arg(value_name = "NETUID", default_value_t = 1)]
+    /// Short for --netuid
+    #[arg(value_name = "NETUID", default_value_t = 1, hide = true)]
     positional: u16,
-    /// The same as an option
-    #[arg(long = "netuid", short = 'u', value_name = "NETUID", hide = true)]
+    /// The subnet [default: 1]
+    #[arg(long = "netuid", short = 'u')]
     named: Option<u16>,
 }
 
@@ -357,9 +378,21 @@ struct Weights {
     /// The mechanism, if the subnet has several
     #[arg(long, visible_alias = "mechid", alias = "mecid", default_value_t = 0)]
     mechanism: u8,
-    /// Only the weights of this validator
-    #[arg(long)]
-    uid: Option<u16>,
+    /// Only the weights of this validator, by its name or UID
+    #[arg(long, value_name = "NEURON")]
+    uid: Option<String>,
+}
+
+/// The weights, and the neurons that have their UIDs.
+async fn weights(client: &Client, of: Weights) -> Result<(proto::Weights, Vec<proto::Neuron>), ApiError> {
+    let netuid = of.subnet.netuid();
+    let uid = match &of.uid {
+        Some(text) => Some(names::uid(client, netuid, text).await?),
+        None => None,
+    };
+    let weights = client.weights(netuid, of.mechanism, uid).await?;
+    let neurons = client.at(weights.height).metagraph(netuid).await?.neurons;
+    Ok((weights, neurons))
 }
 
 #[derive(Args)]
@@ -376,10 +409,10 @@ struct Commits {
 
 #[derive(Args)]
 struct Parameters {
-    /// The subnet [default: the parameters of the whole network]
-    #[arg(value_name = "NETUID")]
+    /// Short for --netuid
+    #[arg(value_name = "NETUID", hide = true)]
     positional: Option<u16>,
-    /// The same as an option
+    /// The subnet [default: the parameters of the whole network]
     #[arg(long = "netuid", short = 'u', value_name = "NETUID", conflicts_with = "positional")]
     named: Option<u16>,
 }
@@ -421,7 +454,7 @@ pub(super) struct Proof {
     #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
     account: Option<String>,
     /// The value after this block; one of the last 1,000 [default: the last one]
-    #[arg(long)]
+    #[arg(long = "block", alias = "height")]
     height: Option<u64>,
     /// The trusted genesis file [default: the genesis that the node sends, whose hash is printed]
     #[arg(long, value_name = "FILE")]
@@ -492,7 +525,7 @@ pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiErr
 
 fn text(report: &Report) -> String {
     let value = match (&report.balance, &report.value) {
-        (Some(balance), _) => format!("balance     {} TAO", exact(*balance)),
+        (Some(balance), _) => format!("balance     {} τ", exact(*balance)),
         (None, Some(value)) => format!("value       {value}"),
         (None, None) => "value       none: the proof shows that the key has no value".into(),
     };

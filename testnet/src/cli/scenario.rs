@@ -245,7 +245,7 @@ impl Run {
         let (mark, word) = match (report.held(), self.broken) {
             (true, false) => ('✔', "held"),
             (true, true) => ('✘', "held"),
-            (false, true) => ('✔', "failed"),
+            (false, true) => ('✔', "fails, as it must"),
             (false, false) => ('✘', "FAILED"),
         };
         let (layer, height) = (report.layer.to_string(), report.height);

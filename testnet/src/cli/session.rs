@@ -1,10 +1,15 @@
 //! Running commands that talk to a node: connecting, signing, submitting and waiting.
+//!
+//! Rules:
+//! 1. A transaction is tried before it is sent. Its price, and a large price impact, are shown first.
+//! 2. The error of a call is completed with the numbers of the state: the blocks to wait, the limits of a value.
+//! 3. A command that waits for a block says so if none will come by itself.
 
 use super::{
     commands::{Action, ChainCommand},
-    keys, networks, screens,
+    keys, names, networks, screens,
     transactions::Secret,
-    ui::{EXIT_INTERRUPTED, Outcome, Output, block_on, reader_gone},
+    ui::{EXIT_INTERRUPTED, Outcome, Output, amount, block_on, reader_gone, wrap},
 };
 use clap::{ArgMatches, Args};
 use std::{
@@ -15,27 +20,42 @@ use std::{
     process::ExitCode,
     rc::Rc,
 };
-use taonet_chain::{AccountId, Call, Code, Hash, Keypair, ledger::subnets::ROOT};
+use taonet_chain::{
+    AccountId, Call, CallError, Code, Hash, Keypair, ledger::subnets::ROOT, state::StateRead,
+};
 use taonet_node::{
     ApiError, Client, Signer,
     cli::Global,
-    client::Submitted,
-    proto::{ExecutedTransaction, Production, Status, SubmitTransactionReply},
+    client::{Access, BlockingClient, Submitted},
+    proto::{Event, ExecutedTransaction, Production, Status, SubmitTransactionReply},
 };
+use taonet_simulator::explain::limits;
 
 /// The account that signs on development networks if no key is given.
 const DEFAULT_KEY: &str = "//Alice";
+
+/// A trade that loses more than this part to its price impact and the pool's fee needs a warning.
+const NOTABLE_LOSS: f64 = 0.03;
 
 /// A connection to a node, and how the command prints and signs.
 pub(super) struct Session {
     pub(super) client: Client,
     pub(super) output: Output,
+    access: Access,
     /// Sign without asking.
     yes: bool,
     /// Make the next block where blocks are made manually.
     makes_blocks: bool,
     /// The transaction that the command waits for.
     submitted: Rc<OnceCell<Hash>>,
+}
+
+/// The block that a query means.
+#[derive(Args)]
+pub(super) struct Past {
+    /// Show the state after this block, one of the last 1,000 [default: the last one]
+    #[arg(long = "block", value_name = "HEIGHT")]
+    after_block: Option<u64>,
 }
 
 /// How a transaction is signed and sent.
@@ -93,9 +113,21 @@ pub(super) fn run(
         if let Action::Local(run) = &command.action {
             return run(output, matches);
         }
-        let client = global.access.connect(&networks::address(global)?).await?;
+        let mut client = global.access.connect(&networks::address(global)?).await?;
+        if command.reads_state
+            && let Some(height) = super::commands::read::<Past>(matches)?.after_block
+        {
+            client = client.at(height);
+        }
         let submitted = Rc::clone(&submitted);
-        let session = Session { client, output, yes: global.yes, makes_blocks, submitted };
+        let session = Session {
+            client,
+            output,
+            access: global.access.clone(),
+            yes: global.yes,
+            makes_blocks,
+            submitted,
+        };
         match &command.action {
             Action::Query(run) => run(&session, matches).await,
             _ => session.sign(command, matches).await,
@@ -147,17 +179,25 @@ pub(super) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
     if yes || status.dev {
         return Ok(());
     }
-    let not_confirmed = |sentence| {
-        let hint = "Use --yes to sign without confirmation.";
-        ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, hint)
-    };
-    if !io::stdin().is_terminal() {
-        return Err(not_confirmed("not a development network, and no terminal to ask for confirmation"));
+    match ask(&format!("{what}\nSign this on the network {}?", status.network)) {
+        Some(true) => Ok(()),
+        Some(false) => Err(not_confirmed("not signed")),
+        None => Err(not_confirmed("not a development network, and no terminal to ask for confirmation")),
     }
-    let _ = write!(io::stderr(), "{what}\nSign this on the network {}? [y/N] ", status.network);
-    let mut answer = String::new();
-    let _ = io::stdin().read_line(&mut answer);
-    if matches!(answer.trim(), "y" | "Y" | "yes") { Ok(()) } else { Err(not_confirmed("not signed")) }
+}
+
+fn not_confirmed(sentence: &str) -> ApiError {
+    ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, "Use --yes to sign without confirmation.")
+}
+
+/// Whether the user answers yes; `None` without a terminal.
+pub(super) fn ask(question: &str) -> Option<bool> {
+    (io::stdin().is_terminal() && io::stderr().is_terminal()).then(|| {
+        let _ = write!(io::stderr(), "{question} [y/N] ");
+        let mut answer = String::new();
+        let _ = io::stdin().read_line(&mut answer);
+        matches!(answer.trim(), "y" | "Y" | "yes")
+    })
 }
 
 impl Session {
@@ -182,13 +222,90 @@ impl Session {
         let signing: Signing = super::commands::read(matches)?;
         let status = self.client.status().await?;
         let key = signing_key(signing.key.clone(), &status, self.output)?;
-        let Plan { call, secret, revealed } = self.plan(command, matches, key.account()).await?;
-        self.warn_of_lost_dividends(&key.account(), &call).await?;
-        let signer = self.client.signer(key);
-        if signing.dry_run {
-            return self.dry_run(&signer, call).await;
+        let origin = key.account();
+        let plan = self.plan(command, matches, origin).await?;
+        let call = plan.call.clone();
+        match self.send(&self.client.signer(key), plan, &signing, &status).await {
+            Err(error) => Err(self.with_advice(error, origin, call).await),
+            done => done,
         }
-        confirm(self.yes, &format!("{} by {}", call.name(), signer.account()), &status)?;
+    }
+
+    /// Runs a function of the chain on the node's last state, with its height.
+    pub(super) async fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn StateRead, u64) -> T + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let (address, access) = (self.client.address().to_owned(), self.access.clone());
+        let done = tokio::task::spawn_blocking(move || {
+            let client = BlockingClient::connect(&address, &access)?;
+            let height = client.ask(Client::status)?.height;
+            let state = client.state_after(height);
+            let value = read(&state, height);
+            state.finish().map(|()| value)
+        });
+        done.await.map_err(|_| ApiError::stopping())?
+    }
+
+    /// The error of a call with the numbers that the user needs, if the node still answers.
+    pub(super) async fn with_advice(&self, error: ApiError, origin: AccountId, call: Call) -> ApiError {
+        let Some(known) = u16::try_from(error.number).ok().and_then(CallError::from_number) else {
+            return error;
+        };
+        let advice =
+            self.read(move |state, height| limits::advice(state, height, &origin, &call, known)).await;
+        ApiError { remedy: advice.unwrap_or(error.remedy), ..error }
+    }
+
+    /// Shows what a transaction will do, and submits it unless that is all the user wants.
+    async fn send(
+        &self,
+        signer: &Signer,
+        plan: Plan,
+        signing: &Signing,
+        status: &Status,
+    ) -> Result<(), ApiError> {
+        let call = &plan.call;
+        self.warn_of_lost_dividends(&signer.account(), call).await?;
+        let forecast = self.client.dry_run(&signer.sign(call.clone()).await?).await;
+        let forecast = forecast
+            .and_then(|forecast| forecast.error.clone().map_or(Ok(forecast), |error| Err(error.into())));
+        // A call that fails now may succeed after the transactions that wait.
+        let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
+        if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
+            let hint = "Name the hotkey with -H; `taonet stake list ACCOUNT` shows the stakes.";
+            return Err(ApiError::not_found(
+                "the signer has no stake with this hotkey that can be sold",
+                hint,
+            ));
+        }
+        let loses_much = self.warn_of_price_impact(events.unwrap_or_default()).await?;
+        if signing.dry_run {
+            let forecast = forecast?;
+            self.output.result(&forecast, || screens::forecast(call.name(), &forecast));
+            return Ok(());
+        }
+        if let Some(price) = screens::price_paid(events.unwrap_or_default()) {
+            self.output.note(format!("this costs about {} τ in addition to the fee", amount(price)));
+        }
+        if loses_much && status.dev && !self.yes && ask("Trade anyway?") == Some(false) {
+            return Err(not_confirmed("not signed"));
+        }
+        confirm(self.yes, &format!("{} by {}", call.name(), signer.account()), status)?;
+        if status.dev {
+            names::remember();
+        }
+        self.submit(signer, plan, signing, status).await
+    }
+
+    async fn submit(
+        &self,
+        signer: &Signer,
+        plan: Plan,
+        signing: &Signing,
+        status: &Status,
+    ) -> Result<(), ApiError> {
+        let Plan { call, secret, revealed } = plan;
         let stored = secret.as_ref().map(Secret::store).transpose()?.flatten();
         // A leftover file does no harm, because no commit has its name.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
@@ -207,24 +324,63 @@ impl Session {
                 .result(&reply, || format!("submitted; see the result with\n  taonet query tx {}", reply.id));
             return Ok(());
         }
-        let executed = self.wait(submitted, &status).await?.into_result();
+        let executed = self.wait(submitted, status).await?.into_result();
         let executed = executed.inspect_err(|_| remove())?;
         for file in revealed {
             // What was revealed is public, so a leftover file does no harm.
             let _ = fs::remove_file(file);
         }
         self.output.result(&executed, || screens::executed(&executed));
+        if executed.fee > 0
+            && status.authorities.iter().any(|one| one.account == executed.signer)
+            && self
+                .client
+                .block_at(executed.height)
+                .await
+                .is_ok_and(|block| block.proposer == executed.signer)
+        {
+            self.output
+                .note(format!("{} made this block, so its fees came back", names::of(&executed.signer)));
+        }
         Ok(())
     }
 
-    async fn dry_run(&self, signer: &Signer, call: Call) -> Result<(), ApiError> {
-        let transaction = signer.sign(call).await?;
-        let forecast = self.client.dry_run(&transaction).await?;
-        if let Some(error) = forecast.error.clone() {
-            return Err(error.into());
+    /// Warns if the trades among these events lose much, compared with the current prices; returns whether they do.
+    async fn warn_of_price_impact(&self, events: &[Event]) -> Result<bool, ApiError> {
+        let (mut lost, mut spent, mut sold) = (0.0, 0.0, 0.0);
+        for event in events {
+            let netuid = event.netuid.and_then(|netuid| u16::try_from(netuid).ok());
+            let Some(((tao, alpha), netuid)) = screens::traded(&screens::fields(event)).zip(netuid) else {
+                continue;
+            };
+            let price = self.client.subnet(netuid).await?.pool.unwrap_or_default().price;
+            let (tao, worth) = (tao as f64 / 1e9, alpha as f64 / 1e9 * price as f64 / 1e9);
+            lost += (tao - worth).abs();
+            if event.name == "StakeAdded" { spent += tao } else { sold += worth }
         }
-        self.output.result(&forecast, || screens::forecast(transaction.body.call.name(), &forecast));
-        Ok(())
+        // A move sells and buys, and its value counts once.
+        let whole = f64::max(spent, sold);
+        let loses_much = lost > whole * NOTABLE_LOSS;
+        if loses_much {
+            let text = format!(
+                "this trade moves the price against itself, and so loses {:.1} % ({lost:.4} τ) compared with the \
+                 current price. A smaller amount loses less.",
+                lost / whole * 100.0
+            );
+            self.output.warn(wrap("warning: ", 9, &text).trim_end());
+        }
+        Ok(loses_much)
+    }
+
+    /// Warns if the block at `height` comes only on request.
+    pub(super) async fn warn_if_no_block_comes(&self, height: u64) {
+        let Ok(now) = self.client.control().await else { return };
+        if now.production() != Production::Interval && now.horizon.max(now.height) < height {
+            let missing = if height == u64::MAX { 1 } else { height - now.height };
+            self.output.warn(format!(
+                "blocks are made on request: run `taonet dev mine {missing}` in another window"
+            ));
+        }
     }
 
     /// Waits until a transaction is executed. Where blocks are made manually, it makes one or tells the user to.

@@ -9,7 +9,7 @@
 
 pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome};
 pub(super) use taonet_node::error::wrap;
-pub(super) use taonet_simulator::explain::screen::grouped;
+pub(super) use taonet_simulator::explain::screen::{amount, grouped};
 
 use crate::screen::{Screen, WIDTH};
 use serde::Serialize;
@@ -162,7 +162,7 @@ fn unfold(value: Value) -> Value {
 enum Kind {
     /// To the left; cut at the end.
     Text,
-    /// To the right; cut at the end.
+    /// To the right; never cut.
     Number,
     /// To the left; cut in the middle, so that both ends can be compared.
     Address,
@@ -174,8 +174,15 @@ struct Column {
     cells: Vec<String>,
 }
 
+impl Column {
+    /// The least width of a column of addresses: eight characters of each, and all of a name.
+    fn least(&self) -> usize {
+        self.cells.iter().map(|cell| length(cell)).filter(|length| *length < 40).fold(8, usize::max)
+    }
+}
+
 /// A table with a row for each value. If it is too wide, the widest address is shortened first, and when those are
-/// short, the widest column.
+/// short, the widest text. Names and numbers stay whole.
 pub(super) struct Table<'r, T> {
     rows: &'r [T],
     columns: Vec<Column>,
@@ -185,8 +192,6 @@ pub(super) struct Table<'r, T> {
 impl<'r, T> Table<'r, T> {
     /// No column is narrower.
     const MIN_COLUMN: usize = 5;
-    /// Addresses are cut to this before anything else is.
-    const SHORT_ADDRESS: usize = 8;
 
     pub(super) fn new(rows: &'r [T]) -> Table<'r, T> {
         Table { rows, columns: Vec::new(), max_width: WIDTH }
@@ -207,9 +212,9 @@ impl<'r, T> Table<'r, T> {
         self.column(Kind::Number, title, cell)
     }
 
-    /// Adds a column with addresses or hashes.
+    /// Adds a column with addresses or hashes. An account that has a name is shown by it.
     pub(super) fn address<C: ToString>(self, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
-        self.column(Kind::Address, title, cell)
+        self.column(Kind::Address, title, |row| super::names::of(&cell(row).to_string()).to_owned())
     }
 
     fn column<C: ToString>(mut self, kind: Kind, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
@@ -224,9 +229,10 @@ impl<'r, T> Table<'r, T> {
         let gaps = widths.len().saturating_sub(1);
         while widths.iter().sum::<usize>() + gaps > self.max_width {
             let is_address = |index: &usize| self.columns[*index].kind == Kind::Address;
-            let addresses =
-                (0..widths.len()).filter(|index| is_address(index) && widths[*index] > Self::SHORT_ADDRESS);
-            let all = (0..widths.len()).filter(|index| widths[*index] > Self::MIN_COLUMN);
+            let addresses = (0..widths.len())
+                .filter(|index| is_address(index) && widths[*index] > self.columns[*index].least());
+            let all = (0..widths.len())
+                .filter(|index| self.columns[*index].kind == Kind::Text && widths[*index] > Self::MIN_COLUMN);
             let widest = addresses.max_by_key(|index| widths[*index]);
             match widest.or_else(|| all.max_by_key(|index| widths[*index])) {
                 Some(index) => widths[index] -= 1,
@@ -286,14 +292,6 @@ pub(super) fn exact(units: u64) -> String {
     let decimals = format!("{:09}", units % 1_000_000_000);
     let shown = decimals.trim_end_matches('0').len().max(DECIMALS);
     format!("{}.{decimals:.shown$}", grouped(units / 1_000_000_000))
-}
-
-/// An amount rounded to [`DECIMALS`]: `1,234.5000`.
-pub(super) fn amount(units: u64) -> String {
-    let step = 10u64.pow(9 - DECIMALS as u32);
-    let rounded = units / step + u64::from(units % step >= step / 2);
-    let scale = 10u64.pow(DECIMALS as u32);
-    format!("{}.{:0DECIMALS$}", grouped(rounded / scale), rounded % scale)
 }
 
 /// An amount in at most eight characters: `1,234.57`, `123.46k`, `1.23M`.

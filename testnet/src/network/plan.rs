@@ -209,10 +209,29 @@ pub(super) fn make(home: &Home, id: &str, options: &Options) -> io::Result<Recor
     let neurons = options.neurons().map_err(invalid)?;
     let genesis = genesis(id, options, &neurons)?;
     let dir = home.create(id)?;
-    write(&dir, id, &genesis, neurons, options).inspect_err(|_| {
+    let record = write(&dir, id, &genesis, neurons, options);
+    record.and_then(|record| record.add_names(names(options)).map(|()| record)).inspect_err(|_| {
         // An incomplete folder is of no use.
         let _ = fs::remove_dir_all(&dir);
     })
+}
+
+/// The names and URIs of the keys in the genesis, also of neurons that are not started.
+fn names(options: &Options) -> Vec<(String, String)> {
+    let mut names = Vec::new();
+    for neuron in (Options { bare: false, ..options.clone() }).neurons().unwrap_or_default() {
+        if neuron.coldkey_uri.strip_prefix("//") == Some(&neuron.name) {
+            names.push((format!("{}.cold", neuron.name), neuron.coldkey_uri));
+        }
+        names.push((neuron.name, neuron.uri));
+    }
+    for name in options.setup.iter().flat_map(Setup::participants) {
+        names.extend([
+            (name.to_owned(), format!("//{name}")),
+            (format!("{name}.hot"), format!("//{name}//hot")),
+        ]);
+    }
+    names
 }
 
 fn write(

@@ -31,6 +31,9 @@ pub const SCHEMA: u32 = 1;
 
 const FILE: &str = "network.json";
 
+/// The names of accounts: on each line a name, a space, and the URI of its key.
+const NAMES: &str = "names";
+
 /// A network on this computer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Record {
@@ -209,6 +212,27 @@ impl Record {
     /// If it cannot be written.
     pub fn write(&self) -> io::Result<()> {
         files::replace(&self.dir.join(FILE), &serde_json::to_vec_pretty(self)?)
+    }
+
+    /// The names of its accounts, each with the URI of its key.
+    pub fn names(&self) -> Vec<(String, String)> {
+        let text = files::read_own(&self.dir.join(NAMES)).unwrap_or_default();
+        let pairs = text
+            .lines()
+            .filter(|line| !line.contains(char::is_control))
+            .filter_map(|line| line.split_once(' '));
+        pairs.map(|(name, uri)| (name.to_owned(), uri.to_owned())).collect()
+    }
+
+    /// Stores the names that are new.
+    ///
+    /// # Errors
+    /// If they cannot be written.
+    pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
+        let known = self.names();
+        names.retain(|name| !known.contains(name));
+        let text: String = known.iter().chain(&names).map(|(name, uri)| format!("{name} {uri}\n")).collect();
+        if names.is_empty() { Ok(()) } else { files::replace(&self.dir.join(NAMES), text.as_bytes()) }
     }
 
     /// Finds the processes that write to the network's files.

@@ -219,10 +219,7 @@ fn explanations_of_a_running_network_are_exact() {
     let price = ask(&["explain", "price", "--netuid", "1", "--buy", "10"]);
     assert!(number(&price["trade"], "paid_out") > 0);
 
-    let missing = home.taonet(&["explain", "epoch", "--block", "41", "--rpc", &rpc]);
-    assert_eq!(missing.status.code(), Some(1));
-    let talk = String::from_utf8_lossy(&missing.stderr).into_owned();
-    assert!(talk.contains("no epoch of subnet 1 ran in block 41") && talk.contains("block 40"), "{talk}");
+    assert_eq!(ask(&["explain", "epoch", "--block", "41"]), epoch, "the last epoch up to that block");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Everything that is tested from outside: style, dependencies, whole processes.
 
+mod answers;
 mod commands;
 mod dependencies;
 mod faults;

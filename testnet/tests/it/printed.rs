@@ -5,7 +5,7 @@
 //!    be added without being run.
 //! 2. The commands of a page share one home and one folder, which looks like the root of the repository. Each must end
 //!    with exit code 0, or with another one where the line says `# refused`. A command that runs until Ctrl-C is
-//!    interrupted after it has printed something.
+//!    interrupted after it has printed something, or at the end of the page if it is `# in a second window`.
 //! 3. Build commands ([`BUILDERS`]) are skipped, because they ran before this test.
 //! 4. A `text` block directly below is the expected output. Its lines must appear in order, possibly with others in
 //!    between. Numbers, hashes and the name of the network differ from run to run, and so does the width of a column.
@@ -14,13 +14,14 @@
 use crate::home::{Home, TAONET, has_python, interrupt};
 use rustix::process::Signal;
 use std::{
+    cell::RefCell,
     env,
     ffi::OsString,
     fs,
     io::{BufRead, BufReader},
     os::unix::{fs::symlink, process::ExitStatusExt},
     path::Path,
-    process::{Command, Stdio},
+    process::{Child, Command, Stdio},
 };
 use tempfile::TempDir;
 
@@ -77,7 +78,10 @@ fn is_endless(line: &str) -> bool {
     let has = |option: &str| line.split(' ').any(|word| word == option);
     let up = line.starts_with("taonet up") && !has("-d") && !has("--until-epoch") && !has("--help");
     let events = line.starts_with("taonet query events") && !has("--to") && !has("|");
-    up || events || line == "taonet gateway" || line.starts_with("taonet logs") && has("-f")
+    up || events
+        || line == "taonet gateway"
+        || line.starts_with("taonet miner")
+        || line.starts_with("taonet logs") && has("-f")
 }
 
 /// A line without what differs from run to run.
@@ -152,6 +156,16 @@ struct Reader {
     home: Home,
     here: TempDir,
     path: OsString,
+    /// The commands in a second window.
+    others: RefCell<Vec<Child>>,
+}
+
+impl Drop for Reader {
+    fn drop(&mut self) {
+        for mut other in self.others.take() {
+            let _ = other.kill().and_then(|()| other.wait());
+        }
+    }
 }
 
 impl Reader {
@@ -163,7 +177,7 @@ impl Reader {
         for entry in fs::read_dir(root()).expect("the repository").flatten() {
             symlink(entry.path(), here.path().join(entry.file_name())).expect("a link");
         }
-        Reader { home: Home::new(), here, path }
+        Reader { home: Home::new(), here, path, others: RefCell::default() }
     }
 
     /// Runs a line and merges its stdout and stderr.
@@ -206,7 +220,7 @@ impl Reader {
         let mut printed = String::new();
         // A network is up when it prints its block production mode.
         let is_up = |printed: &str| !line.starts_with("taonet up") || printed.contains("\n Blocks ");
-        for more in BufReader::new(running.stdout.take().expect("piped")).lines() {
+        for more in BufReader::new(running.stdout.as_mut().expect("piped")).lines() {
             printed.push_str(&more.expect("text"));
             printed.push('\n');
             expected.sees(as_on_the_page(&printed).lines().last().unwrap_or_default());
@@ -215,6 +229,10 @@ impl Reader {
             }
         }
         assert!(expected.1.is_none() && is_up(&printed), "{line}: {:?} did not come:\n{printed}", expected.1);
+        if line.ends_with("# in a second window") {
+            return self.others.borrow_mut().push(running);
+        }
+        drop(running.stdout.take());
         interrupt(&running);
         let ended = running.wait().expect("it ends");
         // A read-only command may be stopped before it handles Ctrl-C.
@@ -256,6 +274,16 @@ fn the_commands_of_the_readme_work() {
 #[test]
 fn the_commands_of_the_network_tutorial_work() {
     Reader::new().reads("docs/book/tutorial-run-a-network.md");
+}
+
+#[test]
+fn the_commands_of_the_miner_tutorial_work() {
+    Reader::new().reads("docs/book/tutorial-become-a-miner.md");
+}
+
+#[test]
+fn the_commands_of_the_questions_work() {
+    Reader::new().reads("docs/book/questions.md");
 }
 
 #[test]

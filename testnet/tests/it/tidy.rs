@@ -168,6 +168,19 @@ fn the_readme_has_its_figures() {
 }
 
 #[test]
+fn tutorials_have_no_lines_that_only_mdbook_hides() {
+    let mut hidden = Vec::new();
+    for path in files(&root().join("docs/book"), "md") {
+        let text = fs::read_to_string(&path).expect("a document is readable");
+        let mut examples = text.split("```").filter(|block| block.starts_with("rust"));
+        if path.to_string_lossy().contains("/tutorial-") && examples.any(|code| code.contains("\n# ")) {
+            hidden.push(path.display().to_string());
+        }
+    }
+    nothing("GitHub shows the hidden lines of these", &hidden);
+}
+
+#[test]
 fn links_in_documents_lead_somewhere() {
     let root = root();
     let mut broken = Vec::new();

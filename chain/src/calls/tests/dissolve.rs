@@ -151,8 +151,14 @@ fn at_the_limit_the_cheapest_old_subnet_makes_room() {
     assert_eq!(young, Err(CallError::SubnetLimitReached));
     subnets::update(&mut state, 1, |subnet| subnet.moving_price = I96F32::from_bits(7));
     // Subnet 2 is cheaper, but too young.
+    let (who, amount) = (account("//Dave"), crate::query::lock_cost(&state, 59));
     let events = call(&mut state, 59, "//Dave", &create("//new-3")).expect("works");
-    let expected = [Event::NetworkRemoved { netuid: 1 }, Event::NetworkAdded { netuid: 1, mechanism: 1 }];
+    let expected = [
+        Event::NetworkPruned { netuid: 1, name: "tour".into(), moving_price: Tao::new(1), by: who },
+        Event::NetworkRemoved { netuid: 1 },
+        Event::PricePaid { who, amount },
+        Event::NetworkAdded { netuid: 1, mechanism: 1 },
+    ];
     assert_eq!(events, expected);
     assert_eq!((subnets::creations(&state, 1), subnets::creations(&state, 2)), (2, 1));
     assert_eq!(subnets::subnet(&state, 1).expect("the new one").owner, Some(account("//Dave")));
@@ -258,7 +264,7 @@ fn a_subnet_with_too_many_holders_is_dissolved_over_many_blocks() {
     });
     let create = Call::RegisterNetwork { hotkey: account("//new") };
     let events = call(&mut state, 60, "//Eve", &create).expect("works");
-    assert_eq!(events, [Event::NetworkAdded { netuid: 2, mechanism: 1 }], "the number is still taken");
+    assert_eq!(events[2..], [Event::NetworkAdded { netuid: 2, mechanism: 1 }], "the number is still taken");
     let stake = Call::AddStake { hotkey: account("//val-b"), netuid: 1, amount: Tao::whole(1) };
     assert_eq!(call(&mut state, 60, "//Eve", &stake), Err(CallError::SubtokenDisabled));
     let (hotkey, amount) = (account("//val-b"), Alpha::new(1_000_000));
@@ -381,7 +387,11 @@ fn identities_are_stored_unchanged() {
     let hotkey = account("//new");
     let call_of = Call::RegisterNetworkWithIdentity { hotkey, identity: Some(identity.clone().into()) };
     let events = call(&mut state, 5, "//Eve", &call_of).expect("works");
-    let expected = [Event::SubnetIdentitySet { netuid: 2 }, Event::NetworkAdded { netuid: 2, mechanism: 1 }];
+    let expected = [
+        price_paid("//Eve", "100"),
+        Event::SubnetIdentitySet { netuid: 2 },
+        Event::NetworkAdded { netuid: 2, mechanism: 1 },
+    ];
     assert_eq!(events, expected);
     assert_eq!(identities::subnet_identity(&state, 2), Some(identity));
 }

@@ -178,11 +178,11 @@ fn swapped_dividends_become_root_stake() {
     let held = |state: &dyn StateRead, netuid| accounts::balance(state, &accounts::subnet_account(netuid));
     let held_before = held(&state, ROOT);
     let events = call(&mut state, 1, "//Alice", &claim([1]));
-    assert_eq!(events, Ok(vec![Event::RootClaimed { coldkey: account("//Alice") }]));
 
     let (after, root) =
         (subnets::state_of(&state, 1).expect("it exists"), subnets::state_of(&state, ROOT).expect("root"));
     let tao = before.pool.tao.saturating_sub(after.pool.tao);
+    assert_eq!(events, Ok(vec![Event::RootClaimed { coldkey: account("//Alice"), tao, alpha: Alpha::ZERO }]));
     // Ten alpha minus the rounding of the rate, at a price of 1.25 that hardly falls.
     assert!((12_400_000_000..12_500_000_000).contains(&tao.units()), "{tao}");
     assert_eq!(after.alpha_out.units(), before.alpha_out.units() - owed);
@@ -286,7 +286,7 @@ fn claims_enter_the_list_and_only_an_empty_root_stake_leaves_it() {
 fn claimed_for(state: &mut Overlay<'_>, parent: u8) -> BTreeSet<AccountId> {
     let events = step(state, &BlockContext { parent_hash: Hash([parent; 32]), ..block(1) });
     let coldkey = |event| match event {
-        Event::RootClaimed { coldkey } => Some(coldkey),
+        Event::RootClaimed { coldkey, .. } => Some(coldkey),
         _ => None,
     };
     events.into_iter().filter_map(coldkey).collect()

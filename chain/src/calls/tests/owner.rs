@@ -104,7 +104,7 @@ fn a_subnet_from_its_lock_to_its_first_stake() {
     assert_eq!(cost, Tao::whole(100));
     let before = accounts::balance(&state, &account("//Eve"));
     let events = call(&mut state, 10, "//Eve", &create("//new")).expect("works");
-    assert_eq!(events, [Event::NetworkAdded { netuid: 2, mechanism: 1 }]);
+    assert_eq!(events, [price_paid("//Eve", "100"), Event::NetworkAdded { netuid: 2, mechanism: 1 }]);
     assert_eq!(accounts::balance(&state, &account("//Eve")), before.saturating_sub(cost));
     assert_eq!(neurons::uid(&state, 2, &account("//new")), Some(0));
     let info = query::subnet(&state, 2).expect("the new subnet");

@@ -69,7 +69,10 @@ fn a_registration_costs_the_price_and_raises_it() {
     let (before, balance) =
         (subnets::state_of(&state, 1).expect("subnet 1"), accounts::balance(&state, &account("//Eve")));
     let events = call(&mut state, 5, "//Eve", &register(1, "//new")).expect("works");
-    assert_eq!(events, [Event::NeuronRegistered { netuid: 1, uid: 8, hotkey: account("//new") }]);
+    assert_eq!(
+        events,
+        [Event::NeuronRegistered { netuid: 1, uid: 8, hotkey: account("//new") }, price_paid("//Eve", "1")]
+    );
     let after = subnets::state_of(&state, 1).expect("subnet 1");
     assert_eq!(accounts::balance(&state, &account("//Eve")), balance.saturating_sub(before.burn));
     assert_eq!((before.burn, after.burn), (Tao::whole(1), Tao::new(1_260_000_000)));
@@ -80,6 +83,14 @@ fn a_registration_costs_the_price_and_raises_it() {
     assert_eq!(epochs::last_update(&state, 1).last(), Some(&5));
     assert_eq!(stakes::owner(&state, &account("//new")), Some(account("//Eve")));
     assert_eq!(violations(&state), []);
+}
+
+/// The events of a hotkey that takes UID 1 from one with the score 0.
+fn replaced(netuid: u16, old: &str, new: &str) -> [Event; 2] {
+    let (uid, score, hotkey) = (1, Alpha::ZERO, account(new));
+    let removed =
+        Event::NeuronRemoved { netuid, uid, hotkey: account(old), score, replaced_by: Some(hotkey) };
+    [removed, Event::NeuronRegistered { netuid, uid, hotkey }]
 }
 
 #[test]
@@ -94,7 +105,7 @@ fn in_a_full_subnet_the_least_earning_neuron_makes_room() {
     // lowest UID.
     epochs::set_weights(&mut state, 1, 2, &vec![(1, 9), (3, 7)]);
     let events = call(&mut state, 5, "//Eve", &register(1, "//new")).expect("works");
-    assert_eq!(events, [Event::NeuronRegistered { netuid: 1, uid: 1, hotkey: account("//new") }]);
+    assert_eq!(events[..2], replaced(1, "//val-b", "//new"));
     assert_eq!(neurons::uid(&state, 1, &account("//val-b")), None);
     assert_eq!(neurons::uid(&state, 1, &account("//new")), Some(1));
     assert_eq!(neurons::count(&state, 1), 8);
@@ -124,7 +135,7 @@ fn root_takes_members_by_stake_once_it_is_full() {
     assert_eq!(call(&mut state, 1, "//Eve", &system), Err(CallError::CannotUseSystemAccount));
     assert_eq!(call(&mut state, 1, "//Eve", &join("//m2")), Err(CallError::StakeTooLowForRoot));
     let events = call(&mut state, 1, "//Eve", &join("//val-b")).expect("has stake");
-    assert_eq!(events, [Event::NeuronRegistered { netuid: ROOT, uid: 1, hotkey: account("//val-b") }]);
+    assert_eq!(events, replaced(ROOT, "//m1", "//val-b"));
     // The limits are three per interval and one per block.
     let third = call(&mut state, 1, "//Eve", &join("//val-c"));
     assert_eq!(third, Err(CallError::TooManyRegistrationsThisInterval));

@@ -116,7 +116,7 @@ fn a_swap_on_one_subnet_moves_everything_there() {
     let events = call(&mut state, 50, "//Alice", &hotkey("//val-a", "//new", Some(1))).expect("works");
     let expected =
         Event::HotkeySwappedOnSubnet { coldkey: alice, old_hotkey: old, new_hotkey: new, netuid: 1 };
-    assert_eq!(events, [expected]);
+    assert_eq!(events, [price_paid("//Alice", "0.001"), expected]);
     assert_eq!((neurons::uid(&state, 1, &old), neurons::uid(&state, 1, &new)), (None, Some(0)));
     assert_eq!(subnets::subnet(&state, 1).expect("subnet 1").owner_hotkey, Some(new));
     assert_eq!(
@@ -145,7 +145,13 @@ fn a_swap_on_all_subnets_moves_stake_and_claims() {
     let (owed, stake) = (claims::owed(&state, 1, &old, &alice), stakes::stake(&state, ROOT, &old, &alice));
     assert!(owed > Alpha::ZERO && stake > Alpha::ZERO);
     let events = call(&mut state, 50, "//Alice", &hotkey("//val-a", "//new", None)).expect("works");
-    assert_eq!(events, [Event::HotkeySwapped { coldkey: alice, old_hotkey: old, new_hotkey: new }]);
+    assert_eq!(
+        events,
+        [
+            price_paid("//Alice", "0.1"),
+            Event::HotkeySwapped { coldkey: alice, old_hotkey: old, new_hotkey: new }
+        ]
+    );
     assert_eq!(
         (claims::owed(&state, 1, &old, &alice), claims::owed(&state, 1, &new, &alice)),
         (Alpha::ZERO, owed)
@@ -273,7 +279,10 @@ fn everything_of_a_coldkey_moves() {
 
     let events = call(&mut state, 1, "//Alice", &announce("//fresh")).expect("works");
     let new_coldkey_hash = coldkey_hash(&fresh);
-    assert_eq!(events, [Event::ColdkeySwapAnnounced { who: alice, new_coldkey_hash }]);
+    assert_eq!(
+        events,
+        [price_paid("//Alice", "0.1"), Event::ColdkeySwapAnnounced { who: alice, new_coldkey_hash }]
+    );
     let balance = accounts::balance(&state, &alice);
     let events = call(&mut state, 36_001, "//Alice", &swap_to("//fresh")).expect("works");
     assert_eq!(events, [Event::ColdkeySwapped { old_coldkey: alice, new_coldkey: fresh }]);

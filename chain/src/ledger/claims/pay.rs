@@ -17,6 +17,7 @@ use super::{ROOT_CLAIMED, RootClaimType, claim_type, claimed, rates};
 use crate::{
     crypto::AccountId,
     error::CallError,
+    event::Event,
     ledger::{
         accounts::{self, subnet_account},
         params, pools,
@@ -44,6 +45,16 @@ pub struct Claimed {
     pub amount: Alpha,
     /// The root stake for which they were sold; `None` if they were kept.
     pub sold_for: Option<Tao>,
+}
+
+impl Claimed {
+    /// The event of a claim with these payments.
+    pub(crate) fn event(coldkey: AccountId, paid: &[Claimed]) -> Event {
+        let tao = paid.iter().filter_map(|one| one.sold_for).fold(Tao::ZERO, Tao::saturating_add);
+        let kept = paid.iter().filter(|one| one.sold_for.is_none());
+        let alpha = kept.map(|one| one.amount).fold(Alpha::ZERO, Alpha::saturating_add);
+        Event::RootClaimed { coldkey, tao, alpha }
+    }
 }
 
 /// Claims the dividends of a coldkey, from all subnets or only from some. `room` is the number of entries that may be

@@ -340,7 +340,7 @@ fn shared(owner: &str, change: impl FnOnce(&mut Overlay<'_>)) -> (u64, u64, u64)
     children::set(&mut state, NETUID, &account("//parent"), vec![(u64::MAX, account("//child"))]);
     change(&mut state);
     let earned = Earnings { hotkey: account("//child"), incentive: Alpha::ZERO, dividend: 4_000 };
-    let Shared { by_hotkey, recycled } = share(&state, NETUID, &[earned]);
+    let Shared { by_hotkey, recycled } = share(&state, NETUID, &[earned], &mut ());
     let of = |hotkey: &str| by_hotkey.get(&account(hotkey)).copied().unwrap_or_default();
     (of("//parent"), of("//child"), recycled.units())
 }
@@ -378,6 +378,6 @@ fn parents_of_a_child_without_dividends_are_listed_with_zero() {
     let mut state = Overlay::new(&base);
     children::set(&mut state, NETUID, &account("//parent"), vec![(u64::MAX, account("//child"))]);
     let earned = Earnings { hotkey: account("//child"), incentive: Alpha::ZERO, dividend: 0 };
-    let shared = share(&state, NETUID, &[earned]);
+    let shared = share(&state, NETUID, &[earned], &mut ());
     assert_eq!(shared.by_hotkey.into_values().collect::<Vec<_>>(), [0, 0]);
 }

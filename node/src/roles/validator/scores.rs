@@ -1,10 +1,14 @@
 //! The scores of all miners and their reasons: `GET /scores`, one JSON object.
 
 use super::super::{chain::Subnet, protocol};
-use crate::api_error::escaped;
-use axum::{http::header::CONTENT_TYPE, response::IntoResponse};
-use serde::Serialize;
-use std::collections::BTreeMap;
+use crate::{api_error::escaped, rpc::MAX_ANSWER_BYTES};
+use axum::{
+    body::Body,
+    http::{Request, header::CONTENT_TYPE},
+    response::IntoResponse,
+};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, time::Duration};
 use taonet_chain::AccountId;
 use taonet_subnets::neurons::registry::{AnyJudge, Json};
 use taonet_subnets::neurons::task::Score;
@@ -54,24 +58,41 @@ struct Page {
     height: u64,
     rounds: u64,
     /// By ascending uid.
-    miners: Vec<Row>,
+    miners: Vec<MinerScore>,
 }
 
-#[derive(Serialize)]
-struct Row {
-    uid: Uid,
-    hotkey: Option<AccountId>,
+/// What a validator saw of a miner.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct MinerScore {
+    /// The miner's number.
+    pub uid: Uid,
+    /// Its hotkey.
+    pub hotkey: Option<AccountId>,
     /// How the miner finds its answers, as reported by the miner.
-    method: String,
+    pub method: String,
     /// The average score, 0 to 1.
-    score: f64,
+    pub score: f64,
     /// The score of the last round, 0 to 1.
-    last_score: f64,
+    pub last_score: f64,
     /// The reason for the last score.
-    why: String,
-    /// Rounds in which the miner was asked, and in which its score was above 0.
-    asked: u64,
-    earned: u64,
+    pub why: String,
+    /// Rounds in which the miner was asked.
+    pub asked: u64,
+    /// Rounds in which its score was above 0.
+    pub earned: u64,
+}
+
+/// Reads the page of a running validator.
+///
+/// # Errors
+/// Why there is no such page at the URL.
+pub async fn read_scores(url: &str) -> Result<Vec<MinerScore>, String> {
+    let time = Duration::from_secs(2);
+    let response = protocol::exchange(Request::get(url), Body::empty(), time, MAX_ANSWER_BYTES).await?;
+    let page: serde_json::Value =
+        serde_json::from_slice(response.body()).map_err(|error| error.to_string())?;
+    // The page is empty until the first round.
+    page.get("miners").map_or(Ok(Vec::new()), Vec::deserialize).map_err(|error| error.to_string())
 }
 
 /// The page as JSON.
@@ -82,7 +103,7 @@ pub(super) fn page(
     hotkey: &AccountId,
     notes: &Notes,
 ) -> String {
-    let row = |(uid, standing): (Uid, &Standing)| Row {
+    let row = |(uid, standing): (Uid, &Standing)| MinerScore {
         uid,
         hotkey: subnet.neurons.iter().find(|neuron| neuron.uid == uid).map(|neuron| neuron.hotkey),
         method: notes.method(uid).to_owned(),

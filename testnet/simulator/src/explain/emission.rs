@@ -7,14 +7,15 @@
 //! 3. Root dividends that the block claims automatically were set aside earlier, so they are not part of the emission.
 //!    They are listed because the same step claims them.
 
-use super::{BlockTrace, ExplainError, long_decimal, trace::adds_up, wide_decimal};
+use super::{BlockTrace, ExplainError, Names, long_decimal, short, trace::adds_up, wide_decimal};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
-    AccountId,
-    ledger::{claims::Claimed, identities},
-    state::StateRead,
-    step::StepEvent,
+    AccountId, BlockContext, Hash,
+    ledger::{claims::Claimed, epochs, identities, issuance::issuance},
+    query,
+    state::{Overlay, StateRead},
+    step::{StepEvent, step_observed},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -53,11 +54,23 @@ pub struct Emission {
     pub entries_checked: usize,
 }
 
+impl Emission {
+    /// Replaces shortened addresses by names.
+    pub fn named(mut self, names: &Names) -> Emission {
+        for claim in &mut self.claims {
+            claim.name = names.of(&claim.coldkey.parse().unwrap_or_default());
+        }
+        self
+    }
+}
+
 /// Root dividends that the step claimed for a coldkey.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct AutomaticClaim {
     /// The address of the coldkey.
     pub coldkey: String,
+    /// The name of the coldkey.
+    pub name: String,
     /// The root stake that the sales added, in rao.
     pub sold_for: u64,
     /// The dividends; empty if none was large enough to claim.
@@ -180,6 +193,39 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, E
     Ok(emission)
 }
 
+/// The next halving.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Halving {
+    /// All TAO that exists, in rao.
+    pub issuance: u64,
+    /// The issuance at which it comes.
+    pub threshold: u64,
+    /// The blocks until then, if no TAO is destroyed.
+    pub blocks: u64,
+    /// The emission of the next block.
+    pub now: Emission,
+    /// The same if the halving had come.
+    pub after: Emission,
+}
+
+/// Explains the next halving, by running the step of the block after `height` with and without it.
+///
+/// # Errors
+/// The parts of an emission do not add up.
+pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, ExplainError> {
+    let block = BlockContext { number: height.saturating_add(1), author: None, parent_hash: Hash::ZERO };
+    let step = |mut copy: Overlay<'_>| {
+        let issued = issuance(&copy).total.units();
+        let mut trace = BlockTrace { block: block.number, ..BlockTrace::default() };
+        step_observed(&mut copy, &block, &epochs::run, &mut trace.step_events);
+        emission(&trace, state).map(|emission| (issued, emission))
+    };
+    let ((issuance, now), (threshold, after)) =
+        (step(Overlay::new(state))?, step(query::at_next_halving(state))?);
+    let blocks = threshold.saturating_sub(issuance).div_ceil(now.minted.max(1));
+    Ok(Halving { issuance, threshold, blocks, now, after })
+}
+
 /// Adds one action of the block step.
 fn add(note: &StepEvent, emission: &mut Emission, subnets: &mut BTreeMap<u16, SubnetEmission>) {
     match note {
@@ -231,7 +277,7 @@ fn claim(coldkey: &AccountId, paid: &[Claimed]) -> AutomaticClaim {
     };
     let paid: Vec<ClaimedDividend> = paid.iter().map(dividend).collect();
     let sold_for = paid.iter().filter_map(|dividend| dividend.sold_for).sum();
-    AutomaticClaim { coldkey: coldkey.to_string(), sold_for, paid }
+    AutomaticClaim { coldkey: coldkey.to_string(), name: short(&coldkey.to_string()), sold_for, paid }
 }
 
 fn price_of(moving_price: I96F32) -> f64 {

@@ -8,6 +8,7 @@
 
 use super::{
     BlockTrace, ExplainError, Names, decimal, ratio,
+    reasons::{self, Ignored},
     trace::{EpochRun, adds_up},
     wide_decimal,
 };
@@ -15,7 +16,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
-    ledger::identities,
+    ledger::{identities, stakes},
     state::StateRead,
     step::{Payment, StepEvent},
 };
@@ -50,6 +51,10 @@ pub struct Epoch {
     pub rules: Rules,
     /// The neurons, by UID.
     pub neurons: Vec<Neuron>,
+    /// The share of the voting stake without a weight that counted.
+    pub silent_stake: f64,
+    /// How child keys shared their dividends.
+    pub shared: Vec<Shared>,
     /// The earnings of each hotkey from validating, after sharing with hotkeys that lent it stake.
     pub earned: Vec<EarnedBy>,
     /// The payments, in order.
@@ -147,6 +152,44 @@ pub struct Neuron {
     pub mined: u64,
     /// Its earnings as a validator, by which dividends are shared.
     pub validated: u64,
+    /// The parts of `mined`, by mechanism.
+    pub mined_by_mechanism: Vec<u64>,
+    /// The name of its coldkey, which gets the incentive and the takes as stake.
+    pub owner: String,
+    /// The block in which it registered.
+    pub registered_at: u64,
+    /// Its stored weights that did not count.
+    pub ignored: Vec<Ignored>,
+    /// Why the epoch saw no weights of it, or not the newest ones.
+    pub notes: Vec<String>,
+    /// What it earned, and the main reason.
+    pub summary: String,
+}
+
+impl Neuron {
+    /// Its weight for a neuron; all zeros if it has none.
+    pub fn weight_for(&self, uid: usize) -> Weight {
+        self.weights.iter().find(|weight| weight.uid == uid).copied().unwrap_or_default()
+    }
+
+    pub(super) fn rates_anybody(&self) -> bool {
+        self.weights.iter().any(|weight| weight.weight > 0.0)
+    }
+}
+
+/// The dividends of a child key.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Shared {
+    /// Its number.
+    pub uid: Option<usize>,
+    /// Its name.
+    pub name: String,
+    /// The names of the hotkeys that lend it stake, with their parts.
+    pub parents: Vec<(String, u64)>,
+    /// The part for its own stake and its childkey take.
+    pub kept: u64,
+    /// The part that `ck_burn` recycled.
+    pub recycled: u64,
 }
 
 /// A validator's weight for a neuron, and its bond with the neuron.
@@ -276,6 +319,15 @@ pub fn epoch(
     }
     trace.step_events.iter().for_each(|note| add(note, &mut epoch, ran, names));
     balance(&mut epoch, idle)?;
+    for (ballots, part) in ran.ballots.iter().zip(&epoch.mechanisms) {
+        let mined = yuma::epoch(&ran.subnet, ballots, ran.block, *part).server_emission;
+        epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
+    }
+    for (neuron, earned) in epoch.neurons.iter_mut().zip(&ran.earnings) {
+        neuron.owner =
+            stakes::owner(before, &earned.hotkey).map(|owner| names.of(&owner)).unwrap_or_default();
+    }
+    reasons::add(&mut epoch, ran, trace, before);
     Ok(epoch)
 }
 
@@ -329,6 +381,11 @@ fn add(note: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &Names) {
                 for_alpha: wide_decimal(dividends.alpha),
                 for_root: wide_decimal(dividends.root),
             });
+        }
+        StepEvent::Shared { netuid, child, parents, kept, recycled } if *netuid == epoch.netuid => {
+            let parents = parents.iter().map(|(parent, part)| (names.of(parent), part.units())).collect();
+            let (kept, recycled) = (kept.units(), recycled.units());
+            epoch.shared.push(Shared { uid: uid(child), name: names.of(child), parents, kept, recycled });
         }
         StepEvent::Recycled { netuid, amount } if *netuid == epoch.netuid => {
             epoch.sums.recycled_beside += amount.units();
@@ -392,7 +449,7 @@ fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, n
             stake_share: steps.of(Step::Stake, uid),
             vote: vote(uid),
             active: at(&output.active, uid),
-            permit: neuron.validator_permit,
+            permit: neuron.validator_permit || ran.subnet.owner_uid.map(usize::from) == Some(uid),
             new_permit: at(&output.validator_permit, uid),
             last_update: ballots.get(uid).map_or(0, |ballot| ballot.last_update),
             weights: weights(steps, uid),
@@ -404,6 +461,8 @@ fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, n
             dividends: steps.of(Step::Dividends, uid),
             mined: earned.map_or(0, |earned| earned.incentive.units()),
             validated: earned.map_or(0, |earned| earned.dividend),
+            registered_at: neuron.registered_at,
+            ..Neuron::default()
         }
     };
     ran.subnet.neurons.iter().enumerate().map(neuron).collect()

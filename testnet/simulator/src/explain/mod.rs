@@ -9,13 +9,17 @@
 //! 4. Amounts are integers of base units in the data. Ratios are decimals for reading.
 //!
 //! Reading order: [`trace`] executes again, [`emission`], [`epoch`] and [`price`] collect what happened, [`screen`]
-//! formats it as text; [`error`] explains errors.
+//! formats it as text; [`stake`] and [`removal`] read past events; [`error`] and [`limits`] explain errors.
 
 pub mod emission;
 pub mod epoch;
 pub mod error;
+pub mod limits;
 pub mod price;
+pub mod reasons;
+pub mod removal;
 pub mod screen;
+pub mod stake;
 pub mod trace;
 
 pub use trace::{BlockTrace, ExplainError, Record, trace};
@@ -408,7 +412,7 @@ mod tests {
         let val_b = first.earned.iter().find(|earned| earned.name == "val-b").expect("it lends stake");
         assert!(val_b.dividend > val_b.before_sharing, "{val_b:?}");
         let text = screen::epoch(&first, true);
-        assert!(text.contains("mechanism 0 of 2") && text.contains("after sharing with"), "{text}");
+        assert!(text.contains("mechanism 0 of 2") && text.contains("α to val-b"), "{text}");
         fits(&text);
     }
 

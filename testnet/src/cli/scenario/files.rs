@@ -46,6 +46,9 @@ pub(super) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
             (_, path) if path.is_dir() => found.extend(folder(path)?),
             (_, path) if path.is_file() => found.push(Source::read(path)?),
             (Some(text), _) => found.push(Source { name: name.clone(), text: text.to_owned() }),
+            (None, path) if path.with_extension("toml").is_file() => {
+                found.push(Source::read(&path.with_extension("toml"))?);
+            }
             (None, _) => {
                 let hint = format!("Use a file, a folder, or a name from `{} scenario list`.", program());
                 let hint = match nearest(name, LIBRARY.iter().map(|(name, _)| *name)) {

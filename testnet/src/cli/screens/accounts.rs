@@ -1,7 +1,10 @@
 //! Accounts: balances and stakes, the settings of coldkeys and hotkeys, locks, claims and commits.
 
 use super::Facts;
-use crate::cli::ui::{Table, amount, exact, grouped, ratio, share};
+use crate::cli::{
+    names,
+    ui::{Table, amount, exact, grouped, ratio, share},
+};
 use serde_json::Value;
 use taonet_chain::ledger::stakes::DEFAULT_TAKE;
 use taonet_node::proto;
@@ -22,12 +25,12 @@ pub(in crate::cli) fn stakes(stakes: &[proto::Stake]) -> String {
     if stakes.is_empty() {
         return "no stake\n".into();
     }
-    Table::new(stakes)
+    let table = Table::new(stakes)
         .number("NETUID", |stake| stake.netuid)
         .address("HOTKEY", |stake| &stake.hotkey)
         .number("STAKE(α)", |stake| amount(stake.alpha))
-        .number("VALUE(τ)", |stake| amount(stake.worth))
-        .to_string()
+        .number("IF SOLD NOW(τ)", |stake| amount(stake.proceeds));
+    format!("{table}What was paid, and what changed it: taonet explain stake ACCOUNT\n")
 }
 
 pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
@@ -35,7 +38,8 @@ pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
         .add("coldkey", &coldkey.coldkey)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
     for stake in &coldkey.auto_stakes {
-        facts = facts.add("miners stake", format_args!("to {} on subnet {}", stake.hotkey, stake.netuid));
+        facts = facts
+            .add("miners stake", format_args!("to {} on subnet {}", names::of(&stake.hotkey), stake.netuid));
     }
     if coldkey.accepts_locked_alpha {
         facts = facts.add("locked alpha", "accepted from others");
@@ -67,15 +71,25 @@ fn claim_type(claim_type: &str, keep: &[u32]) -> String {
 pub(in crate::cli) fn hotkey(hotkey: &proto::Hotkey) -> String {
     let owner = if hotkey.owner.is_empty() { "nobody" } else { &hotkey.owner };
     let take = match hotkey.take {
-        Some(take) => format!("{} of dividends", share(take)),
-        None => format!("{} of dividends (default; not a delegate)", share(DEFAULT_TAKE.into())),
+        Some(take) => format!("its owner keeps {} of its dividends", share(take)),
+        None => format!("its owner keeps {} of its dividends (the default)", share(DEFAULT_TAKE.into())),
     };
-    let new = if hotkey.lends_to_new_subnets { "delegates to their owners" } else { "delegates nothing" };
-    let facts = Facts::default()
+    let new = if hotkey.lends_to_new_subnets {
+        "if it is on root, it lends its stake weight to their owners"
+    } else {
+        "it lends nothing to their owners"
+    };
+    let mut facts = Facts::default()
         .add("hotkey", &hotkey.hotkey)
         .add("owned by", owner)
         .add("take", take)
         .add("new subnets", new);
+    if !hotkey.owner.is_empty() && hotkey.subnets.iter().all(|subnet| subnet.uid.is_none()) {
+        facts = facts.add_wrapped(
+            "no UID",
+            &format!("if it had one: taonet explain removal {}", names::of(&hotkey.hotkey)),
+        );
+    }
     hotkey.subnets.iter().fold(facts.0, |text, subnet| format!("{text}\n{}", on_subnet(subnet)))
 }
 
@@ -86,17 +100,17 @@ fn on_subnet(subnet: &proto::HotkeyOnSubnet) -> String {
         .add("subnet", format_args!("{}, {uid}, {} α staked", subnet.netuid, amount(subnet.stake)))
         .add("childkey take", share(subnet.childkey_take));
     for child in &subnet.children {
-        facts = facts.add("child", format_args!("{} to {}", part(child), child.hotkey));
+        facts = facts.add("child", format_args!("{} to {}", part(child), names::of(&child.hotkey)));
     }
     for parent in &subnet.parents {
-        facts = facts.add("parent", format_args!("{} from {}", part(parent), parent.hotkey));
+        facts = facts.add("parent", format_args!("{} from {}", part(parent), names::of(&parent.hotkey)));
     }
     if let Some(pending) = &subnet.pending {
         let none = if pending.children.is_empty() { "none, " } else { "" };
         let after = grouped(pending.cool_down);
         facts = facts.add("new children", format_args!("{none}from the first epoch after block {after}"));
         for child in &pending.children {
-            facts = facts.add("", format_args!("{} to {}", part(child), child.hotkey));
+            facts = facts.add("", format_args!("{} to {}", part(child), names::of(&child.hotkey)));
         }
     }
     if let Some(commitment) = &subnet.commitment_json {

@@ -1,7 +1,10 @@
 //! Governance, proposals, safe mode and guards.
 
 use super::{Facts, event, events, printable};
-use crate::cli::ui::{Table, amount, exact, grouped, wrap};
+use crate::cli::{
+    names,
+    ui::{Table, amount, exact, grouped, wrap},
+};
 use serde_json::Value;
 use taonet_node::proto;
 
@@ -38,7 +41,8 @@ pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
 
 fn with_governance(facts: Facts, answer: &proto::Governance) -> Facts {
     let guardian = answer.guardian.as_ref().zip(answer.guardian_until);
-    let guardian = guardian.map(|(guardian, until)| format!("{guardian} until block {}", grouped(until)));
+    let guardian =
+        guardian.map(|(guardian, until)| format!("{} until block {}", names::of(guardian), grouped(until)));
     facts
         .add("governance", if answer.holders_govern { "the holders" } else { &answer.account })
         .add("guardian", guardian.as_deref().unwrap_or("none"))

@@ -1,18 +1,27 @@
 //! Answers of nodes as text. `--json` prints the answers themselves.
 
 mod accounts;
+mod events;
 mod governance;
 mod subnets;
 
 pub(super) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakes};
+pub(super) use events::{event, fields, is_empty_claim, traded};
 pub(super) use governance::{governance, guard, proposal, safe_mode};
 pub(super) use subnets::{
-    lock_cost, mechanisms, metagraph, parameters, price, subnet, subnet_identity, subnets, weights,
+    incentive, lock_cost, mechanisms, metagraph, parameters, price, scores, subnet, subnet_identity, subnets,
+    weights,
 };
 
-use super::ui::{Table, amount, exact, grouped, shorten, wrap};
+use super::{
+    names,
+    ui::{Table, amount, exact, grouped, shorten, wrap},
+};
 use serde_json::{Map, Value};
-use std::fmt::{Display, Write};
+use std::{
+    fmt::{Display, Write},
+    time::{Duration, UNIX_EPOCH},
+};
 use taonet_node::proto;
 
 /// Lines of names and values.
@@ -20,10 +29,16 @@ use taonet_node::proto;
 struct Facts(String);
 
 impl Facts {
+    /// Adds a line. A value that is an address gets its name.
     fn add(mut self, name: &str, value: impl Display) -> Facts {
         // Writing to a string cannot fail.
-        let _ = writeln!(self.0, "{name:<14}{value}");
+        let _ = writeln!(self.0, "{name:<14}{}", names::with_address(&value.to_string()));
         self
+    }
+
+    /// Adds a text that may need several lines.
+    fn add_wrapped(self, name: &str, text: &str) -> Facts {
+        Facts(self.0 + &wrap(&format!("{name:<14}"), 14, text))
     }
 
     /// Adds the fields of a JSON object that are not empty.
@@ -49,7 +64,7 @@ pub(super) fn status(status: &proto::Status) -> String {
     let proto::Status { network, era, consensus_mode, .. } = status;
     let kind = if status.dev { "development" } else { "network" };
     let authorities: Vec<String> =
-        status.authorities.iter().map(|authority| shorten(&authority.account, 13, true)).collect();
+        status.authorities.iter().map(|authority| shorten(names::of(&authority.account), 13, true)).collect();
     let last_block = grouped(status.era_last_block);
     Facts::default()
         .add("node", format_args!("{} (taonet {})", status.name, status.version))
@@ -68,12 +83,18 @@ pub(super) fn status(status: &proto::Status) -> String {
         .0
 }
 
+fn date(timestamp_ms: u64) -> String {
+    /// The last second of the year 9999: the format has no later one.
+    const LAST: u64 = 253_402_300_799;
+    httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs((timestamp_ms / 1_000).min(LAST)))
+}
+
 pub(super) fn block(block: &proto::Block) -> String {
     let mut text = Facts::default()
         .add("block", grouped(block.height))
         .add("hash", &block.hash)
         .add("parent", &block.parent)
-        .add("time", format_args!("{} ms since 1970", block.timestamp_ms))
+        .add("time", date(block.timestamp_ms))
         .add("proposer", &block.proposer)
         .add("round", block.round)
         .add("state root", &block.state_root)
@@ -88,18 +109,22 @@ pub(super) fn block(block: &proto::Block) -> String {
             .text("RESULT", |transaction| transaction.error.as_ref().map_or("ok", |error| &error.name));
         let _ = write!(text, "\n{table}");
     }
-    if !block.events.is_empty() {
+    let notable: Vec<_> = block.events.iter().filter(|event| !is_empty_claim(event)).cloned().collect();
+    if !notable.is_empty() {
         text.push_str("\nEvents\n");
     }
-    text + &events(&block.events)
+    text + &events(&notable)
 }
 
 pub(super) fn executed(executed: &proto::ExecutedTransaction) -> String {
     let facts = Facts::default()
-        .add("call", format_args!("{} by {}", executed.call, executed.signer))
+        .add("call", format_args!("{} by {}", executed.call, names::of(&executed.signer)))
         .add("transaction", &executed.id)
         .add("block", format_args!("{} (position {})", grouped(executed.height), executed.position))
         .add("fee", format_args!("{} τ", exact(executed.fee)));
+    let facts = price_paid(&executed.events)
+        .iter()
+        .fold(facts, |facts, price| facts.add("price", format_args!("{} τ", exact(*price))));
     let facts = match &executed.error {
         None => facts.add("result", "ok"),
         Some(error) => facts
@@ -111,7 +136,8 @@ pub(super) fn executed(executed: &proto::ExecutedTransaction) -> String {
 }
 
 pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {
-    format!("{call} would succeed now, for a fee of {} τ\n", exact(forecast.fee))
+    let price = price_paid(&forecast.events).map(|price| format!("a price of {} τ and ", exact(price)));
+    format!("{call} would succeed now, for {}a fee of {} τ\n", price.unwrap_or_default(), exact(forecast.fee))
         + &events(&forecast.events)
         + &forecast.preview.as_ref().map(governance::preview).unwrap_or_default()
 }
@@ -120,14 +146,10 @@ fn events(events: &[proto::Event]) -> String {
     events.iter().map(|one| event("", one)).collect()
 }
 
-/// An event with its fields behind a label. Amounts are in base units.
-pub(super) fn event(label: &str, event: &proto::Event) -> String {
-    let fields: Map<String, Value> = serde_json::from_str(&event.fields_json).unwrap_or_default();
-    let fields = fields.iter().map(|(name, value)| match value {
-        Value::String(text) => format!("{name}={text}"),
-        value => format!("{name}={value}"),
-    });
-    wrap(&format!("{label}  {} ", event.name), 6, &fields.collect::<Vec<_>>().join(" "))
+/// What the events of a transaction cost in addition to its fee.
+pub(super) fn price_paid(events: &[proto::Event]) -> Option<u64> {
+    let paid = events.iter().filter(|event| event.name == "PricePaid");
+    paid.filter_map(|event| fields(event).get("amount")?.as_u64()).reduce(u64::saturating_add)
 }
 
 pub(super) fn economy(economy: &proto::Economy) -> String {

@@ -1,29 +1,42 @@
 //! Subnets: their pools, neurons, weights and parameters.
 
-use super::Facts;
-use crate::cli::ui::{Table, amount, compact, exact, grouped, share};
-use taonet_node::proto;
+use super::{Facts, printable};
+use crate::cli::{
+    names,
+    ui::{Table, amount, compact, exact, grouped, ratio, share, wrap},
+};
+use taonet_node::{proto, roles::MinerScore};
+use taonet_simulator::explain::screen::SLOW_MOVING_PRICE;
 
 pub(in crate::cli) fn subnets(answer: &proto::Subnets) -> String {
     // Root has members, but no emission of its own.
     let emission = |subnet: &proto::Subnet| match (subnet.netuid, subnet.emits, subnet.emission_enabled) {
         (0, ..) => "",
+        _ if gets_little_tao(subnet) => "little TAO",
         (_, true, true) => "on",
         (_, true, false) => "alpha only",
         (_, false, _) => "off",
     };
-    Table::new(&answer.subnets)
+    let table = Table::new(&answer.subnets)
         .number("NETUID", |subnet| subnet.netuid)
         .text("NAME", name)
         .number("PRICE(τ)", |subnet| amount(pool(subnet).price))
-        .number("TAO POOL", |subnet| compact(pool(subnet).tao))
-        .number("ALPHA POOL", |subnet| compact(pool(subnet).alpha))
-        .number("ALPHA OUT", |subnet| compact(pool(subnet).alpha_out))
+        .number("MOVING(τ)", |subnet| amount(pool(subnet).moving_price))
+        .number("POOL(τ)", |subnet| compact(pool(subnet).tao))
+        .number("POOL(α)", |subnet| compact(pool(subnet).alpha))
         .number("NEURONS", |subnet| format!("{}/{}", subnet.neurons, subnet.max_neurons))
+        .number("REGISTER(τ)", |subnet| amount(if subnet.netuid == 0 { 0 } else { subnet.burn }))
         .number("TEMPO", |subnet| subnet.tempo)
-        .number("EPOCHS", |subnet| subnet.epochs)
-        .text("EMISSION", emission)
-        .to_string()
+        .text("EMISSION", emission);
+    let note =
+        answer.subnets.iter().any(gets_little_tao).then(|| wrap("little TAO: ", 12, SLOW_MOVING_PRICE));
+    format!("{table}{}", note.unwrap_or_default())
+}
+
+/// Whether a subnet's moving price is far below its price. The moving price follows a price only up to 1.
+fn gets_little_tao(subnet: &proto::Subnet) -> bool {
+    let pool = pool(subnet);
+    subnet.emits && subnet.emission_enabled && pool.moving_price < pool.price.min(1_000_000_000) / 2
 }
 
 fn name(subnet: &proto::Subnet) -> String {
@@ -47,13 +60,20 @@ pub(in crate::cli) fn subnet(metagraph: &proto::Metagraph) -> String {
         .add("owner", owner)
         .add("price", format_args!("{price} τ   (moving {moving_price} τ)"))
         .add("pool", format_args!("{} τ, {} α", amount(pool.tao), amount(pool.alpha)))
-        .add("outside", format_args!("{} α", amount(pool.alpha_out)))
-        .add("last block", format_args!("+{tao_in} τ, +{alpha_in} α into the pool"))
-        .add("", format_args!("{bought} τ bought alpha, {alpha_out} α set aside"))
+        .add("alpha out", format_args!("{} α are outside the pool, mostly as stake", amount(pool.alpha_out)))
+        .add(
+            "last block",
+            format_args!(
+                "the chain added {tao_in} τ and {alpha_in} α to the pool, bought alpha for {bought} τ,"
+            ),
+        )
+        .add("", format_args!("and emitted {alpha_out} α for miners, validators and the owner"))
         .add("epochs", epochs(subnet))
         .add("registration", format_args!("{} τ", exact(subnet.burn)))
         .add("neurons", format_args!("{} of {}", subnet.neurons, subnet.max_neurons));
     let facts = why_no_emission(subnet).iter().fold(facts, |facts, reason| facts.add("no emission", reason));
+    let facts =
+        if gets_little_tao(subnet) { facts.add_wrapped("little TAO", SLOW_MOVING_PRICE) } else { facts };
     format!("{}\n{}", facts.0, self::metagraph(metagraph))
 }
 
@@ -67,7 +87,7 @@ fn epochs(subnet: &proto::Subnet) -> String {
         }
         None => "none scheduled".into(),
     };
-    format!("{} run, tempo {}, {next}, {pending} α pending", subnet.epochs, subnet.tempo)
+    format!("{} run, tempo {}, {next}, which has {pending} α to pay so far", subnet.epochs, subnet.tempo)
 }
 
 /// Everything that keeps a subnet from emitting, and the command that changes it.
@@ -75,7 +95,7 @@ fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
     let netuid = subnet.netuid;
     let sudo = |name| format!("sudo can run `taonet hparams set {name} true --netuid {netuid}`");
     let checks = [
-        (subnet.started, format!("not started: its owner can run `taonet subnets start {netuid}`")),
+        (subnet.started, format!("not started: its owner can run `taonet subnets start -u {netuid}`")),
         (subnet.emission_enabled, format!("no share of TAO: {}", sudo("emission_enabled"))),
         (subnet.emits || !subnet.started, format!("registration is off: {}", sudo("registration_allowed"))),
     ];
@@ -90,32 +110,73 @@ pub(in crate::cli) fn metagraph(metagraph: &proto::Metagraph) -> String {
         "127.0.0.1" => format!(":{}", axon.port),
         ip => format!("{ip}:{}", axon.port),
     };
-    Table::new(&metagraph.neurons)
+    let split = metagraph.subnet.as_ref().map_or(&[][..], |subnet| &subnet.mechanism_split);
+    let table = Table::new(&metagraph.neurons)
         .number("UID", |neuron| neuron.uid)
         .address("HOTKEY", |neuron| &neuron.hotkey)
         .address("COLDKEY", |neuron| &neuron.coldkey)
         .number("STAKE(α)", |neuron| compact(neuron.stake))
-        .text("VPERMIT", |neuron| if neuron.validator_permit { "*" } else { "" })
+        .text("VAL", |neuron| if neuron.validator_permit { "*" } else { "" })
         .number("VTRUST", |neuron| share(neuron.validator_trust))
         .number("CONSENSUS", |neuron| share(neuron.consensus))
-        .number("INCENTIVE", |neuron| share(neuron.incentive))
+        .number("INCENTIVE", |neuron| share(incentive(neuron, split)))
         .number("DIVIDENDS", |neuron| share(neuron.dividends))
-        .number("EMISSION", |neuron| compact(neuron.emission))
+        .number("EMISSION(α)", |neuron| compact(neuron.emission))
         .number("UPDATED", |neuron| height.saturating_sub(neuron.last_update))
-        .text("AXON", |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default())
-        .to_string()
+        .address("AXON", |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default());
+    let note = "INCENTIVE is their weighted mean. EMISSION is less than what was paid: as on the public network, each \
+                mechanism's pay is scaled by its share a second time. `taonet explain epoch` shows the pay.";
+    let note = (split.len() > 1).then(|| wrap(&format!("{} mechanisms: ", split.len()), 14, note));
+    format!("{table}{}", note.unwrap_or_default())
 }
 
-pub(in crate::cli) fn weights(weights: &proto::Weights) -> String {
-    let shares = |row: &proto::WeightsRow| {
-        let total: u64 = row.values.iter().map(|&value| u64::from(value)).sum();
-        let part = |(uid, value): (&u32, &u32)| {
-            let part = u32::try_from(u64::from(*value) * 65_535 / total.max(1)).unwrap_or(u32::MAX);
-            format!("{uid}:{}", share(part))
-        };
-        row.uids.iter().zip(&row.values).map(part).collect::<Vec<_>>().join(" ")
+/// A neuron's share of the miners' pay in all mechanisms, in 65,535ths.
+pub(in crate::cli) fn incentive(neuron: &proto::Neuron, split: &[u32]) -> u32 {
+    let parts = neuron.mechanism_incentives.iter().zip(split);
+    let parts = parts.map(|(incentive, part)| incentive.saturating_mul(*part)).reduce(u32::saturating_add);
+    parts.map_or(neuron.incentive, |sum| sum / u32::from(u16::MAX))
+}
+
+pub(in crate::cli) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>)) -> String {
+    let name = |uid: u32| {
+        let name = neurons.get(uid as usize).and_then(|neuron| names::get(&neuron.hotkey));
+        name.map_or_else(|| uid.to_string(), str::to_owned)
     };
-    Table::new(&weights.rows).number("UID", |row| row.uid).text("WEIGHTS (UID:SHARE)", shares).to_string()
+    let line = |row: &proto::WeightsRow| {
+        let total: u64 = row.values.iter().map(|&value| u64::from(value)).sum();
+        let part = |(uid, value): (&u32, &u32)| format!("{}:{} ", name(*uid), ratio((*value).into(), total));
+        wrap(
+            &format!("{} → ", name(row.uid)),
+            8,
+            &row.uids.iter().zip(&row.values).map(part).collect::<String>(),
+        )
+    };
+    match weights.rows.is_empty() {
+        true => "no weights; `taonet weights commits` shows those that are still hidden".into(),
+        false => weights.rows.iter().map(line).collect(),
+    }
+}
+
+/// What validators, by their names, saw of miners.
+pub(in crate::cli) fn scores(scores: &[(String, MinerScore)]) -> String {
+    let name = |miner: &MinerScore| miner.hotkey.and_then(|hotkey| names::get(&hotkey.to_string()));
+    let table = Table::new(scores)
+        .uncut()
+        .text("MINER", |(_, miner)| name(miner).map_or_else(|| miner.uid.to_string(), str::to_owned))
+        .text("METHOD", |(_, miner)| printable(&miner.method))
+        .text("VALIDATOR", |(validator, _)| validator)
+        .number("ROUNDS", |(_, miner)| miner.asked)
+        .number("SCORE", |(_, miner)| format!("{:.4}", miner.score))
+        .text("LAST ANSWER", |(_, miner)| printable(&miner.why));
+    let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains("baseline"));
+    let baseline = if has_baseline {
+        "An answer scores only if its loss is below that of the simplest method, the baseline."
+    } else {
+        ""
+    };
+    format!(
+        "{table}SCORE is an average over the rounds; an honest validator's weights follow it.\n{baseline}"
+    )
 }
 
 pub(in crate::cli) fn parameters(answer: &proto::Parameters) -> String {

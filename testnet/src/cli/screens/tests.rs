@@ -74,16 +74,16 @@ fn a_subnet_with_its_metagraph() {
     owner         5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
     price         0.0213 τ   (moving 0.0210 τ)
     pool          1,000.0000 τ, 47,000.0000 α
-    outside       12,345,678.0000 α
-    last block    +0.0000 τ, +0.0000 α into the pool
-                  0.0000 τ bought alpha, 0.0000 α set aside
-    epochs        7 run, tempo 20, next at block 160 (in 17), 0.0000 α pending
+    alpha out     12,345,678.0000 α are outside the pool, mostly as stake
+    last block    the chain added 0.0000 τ and 0.0000 α to the pool, bought alpha for 0.0000 τ,
+                  and emitted 0.0000 α for miners, validators and the owner
+    epochs        7 run, tempo 20, next at block 160 (in 17), which has 0.0000 α to pay so far
     registration  0.1000 τ
     neurons       2 of 256
 
-    UID HOTKEY    COLDKEY  STAKE(α) VPERMIT VTRUST CONSENSUS INCENTIVE DIVIDENDS EMISSION UPDATED AXON
-      0 5FA9…TTpu 5GoN…N3E 6,000.00 *       1.0000    0.0000    0.0000    0.6667     5.46       4
-      1 5GoN…gN3E 5FA9…Tpu     0.00         0.0000    0.5000    1.0000    0.0000     8.20     143 :41233
+    UID HOTKEY    COLDKEY   STAKE(α) VAL VTRUST CONSENSUS INCENTIVE DIVIDENDS EMISSION(α) UPDATED AXON
+      0 5FA9…TTpu 5GoN…gN3E 6,000.00 *   1.0000    0.0000    0.0000    0.6667        5.46       4
+      1 5GoN…gN3E 5FA9…TTpu     0.00     0.0000    0.5000    1.0000    0.0000        8.20     143 :41233
     ");
 }
 
@@ -94,7 +94,7 @@ fn a_subnet_that_does_not_emit_shows_why_and_what_to_do() {
     (one.started, one.emits, one.emission_enabled) = (false, false, false);
     let text = subnet(&example);
     narrow(&text);
-    assert!(text.contains("not started: its owner can run `taonet subnets start 1`"), "{text}");
+    assert!(text.contains("not started: its owner can run `taonet subnets start -u 1`"), "{text}");
     assert!(text.contains("taonet hparams set emission_enabled true --netuid 1"), "{text}");
 }
 
@@ -103,8 +103,8 @@ fn the_list_of_subnets() {
     let text = subnets(&proto::Subnets { height: 143, subnets: example().subnet.into_iter().collect() });
     narrow(&text);
     insta::assert_snapshot!(text, @r"
-    NETUID NAME   PRICE(τ) TAO POOL ALPHA POOL ALPHA OUT NEURONS TEMPO EPOCHS EMISSION
-         1 tour α   0.0213 1,000.00     47.00k    12.34M   2/256    20      7 on
+    NETUID NAME   PRICE(τ) MOVING(τ)  POOL(τ) POOL(α) NEURONS REGISTER(τ) TEMPO EMISSION
+         1 tour α   0.0213    0.0210 1,000.00  47.00k   2/256      0.1000    20 on
     ");
 }
 
@@ -139,6 +139,7 @@ fn an_account_with_stakes() {
         netuid: 1,
         alpha: 5_000_000_000,
         worth: 106_000_000,
+        proceeds: 105_000_000,
         claimable: 0,
     };
     let text = account(&proto::Account {
@@ -154,8 +155,9 @@ fn an_account_with_stakes() {
     balance       1,000,000.0000 τ
     nonce         3
 
-    NETUID HOTKEY                                           STAKE(α) VALUE(τ)
-         1 5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E   5.0000   0.1060
+    NETUID HOTKEY                                           STAKE(α) IF SOLD NOW(τ)
+         1 5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E   5.0000         0.1050
+    What was paid, and what changed it: taonet explain stake ACCOUNT
     ");
 }
 
@@ -292,8 +294,8 @@ fn a_hotkey_with_children_and_parents() {
     insta::assert_snapshot!(text, @r#"
     hotkey        5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E
     owned by      5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
-    take          0.1800 of dividends
-    new subnets   delegates to their owners
+    take          its owner keeps 0.1800 of its dividends
+    new subnets   if it is on root, it lends its stake weight to their owners
 
     subnet        1, UID 3, 1,500.0000 α staked
     childkey take 0.0900
@@ -308,7 +310,7 @@ fn a_hotkey_with_children_and_parents() {
 #[test]
 fn an_unused_hotkey() {
     let text = hotkey(&proto::Hotkey { hotkey: BOB.into(), ..proto::Hotkey::default() });
-    assert!(text.contains("owned by      nobody") && text.contains("not a delegate"), "{text}");
+    assert!(text.contains("owned by      nobody") && text.contains("the default"), "{text}");
 }
 
 #[test]

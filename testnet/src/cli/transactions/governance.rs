@@ -4,6 +4,7 @@ use super::Hotkey;
 use crate::cli::{
     commands::{self, ChainCommand, plan_tx, tx, typed},
     keys::account,
+    names,
     session::{Plan, Session},
 };
 use clap::{Args, parser::ValueSource};
@@ -87,11 +88,11 @@ fn set_param(name: &str, value: &str, netuid: Option<u16>) -> Result<Call, ApiEr
     })?;
     match (param.scope, netuid) {
         (Scope::Network, Some(_)) => {
-            let hint = "Remove --netuid, or write `network` instead of a subnet.";
+            let hint = "Leave out the subnet.";
             Err(ApiError::invalid(format!("`{name}` belongs to the whole network"), hint))
         }
         (Scope::Subnet | Scope::UserSubnet, None) => {
-            let hint = "Add --netuid, or write the subnet's number instead of `network`.";
+            let hint = "Name the subnet with --netuid.";
             Err(ApiError::invalid(format!("`{name}` belongs to a subnet"), hint))
         }
         _ => {
@@ -148,23 +149,22 @@ struct Fund {
 
 #[derive(Args)]
 struct DevSetParam {
-    /// The subnet, or `network` for a parameter of the whole network
-    #[arg(value_name = "NETUID")]
-    scope: String,
-    /// Its name, as in `taonet hparams list`
-    name: String,
-    /// Its new value
-    #[arg(allow_hyphen_values = true)]
-    value: String,
+    #[command(flatten)]
+    setting: SetParam,
+    /// The value in the short form, which begins with the subnet or with `network`
+    #[arg(hide = true, allow_negative_numbers = true, conflicts_with = "netuid")]
+    third: Option<String>,
 }
 
-fn dev_set_param(DevSetParam { scope, name, value }: DevSetParam, _: AccountId) -> Result<Call, ApiError> {
-    let netuid = match scope.as_str() {
-        WHOLE_NETWORK => None,
-        netuid => Some(netuid.parse().map_err(|_| {
-            let hint = "Use its number, or `network` for a parameter of the whole network.";
-            ApiError::invalid(format!("invalid subnet `{netuid}`"), hint)
-        })?),
+fn dev_set_param(DevSetParam { setting, third }: DevSetParam, _: AccountId) -> Result<Call, ApiError> {
+    let SetParam { name, value, netuid } = match third {
+        None => setting,
+        Some(value) => {
+            let netuid = (setting.name != WHOLE_NETWORK).then(|| names::subnet(&setting.name)).transpose();
+            let invalid =
+                |hint: String| ApiError::invalid(format!("invalid subnet `{}`", setting.name), &hint);
+            SetParam { netuid: netuid.map_err(invalid)?, name: setting.value, value }
+        }
     };
     match set_param(&name, &value, netuid)? {
         Call::SetParam { netuid, param, value } => Ok(Call::DevSetParam { netuid, param, value }),

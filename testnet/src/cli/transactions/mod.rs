@@ -88,13 +88,12 @@ struct TransferAll {
 
 /// A subnet, as a positional argument or as an option.
 #[derive(Clone, Debug, Args)]
-#[group(required = true, multiple = false)]
 struct Subnet {
-    /// The subnet
-    #[arg(value_name = "NETUID")]
+    /// Short for --netuid
+    #[arg(value_name = "NETUID", hide = true, conflicts_with = "named")]
     positional: Option<u16>,
     /// The subnet
-    #[arg(long = "netuid", short = 'u', value_name = "N", hide = true)]
+    #[arg(long = "netuid", short = 'u', required = true)]
     named: Option<u16>,
 }
 

@@ -7,7 +7,7 @@ use crate::cli::{
 };
 use clap::{Args, ValueEnum};
 use taonet_chain::Call;
-use taonet_subnets::amount::{Alpha, Tao};
+use taonet_subnets::amount::{Alpha, RAO_PER_TAO, Tao};
 
 /// Stake into and out of subnets.
 pub(super) fn commands() -> Vec<ChainCommand> {
@@ -23,18 +23,18 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         })
         .about("Stake TAO to a hotkey on a subnet")
         .also("stake add"),
-        tx(
-            "remove-stake|remove-stake-limit",
-            |RemoveStake { stake: Stake { netuid, hotkey, amount }, limit }, signer| {
-                let hotkey = hotkey.or(signer)?;
-                Ok(match limit.price() {
-                    None => Call::RemoveStake { hotkey, netuid, amount },
-                    Some((limit, allow_partial)) => {
-                        Call::RemoveStakeLimit { hotkey, netuid, amount, limit, allow_partial }
-                    }
-                })
-            },
-        )
+        tx("remove-stake|remove-stake-limit", |RemoveStake { netuid, hotkey, amount, limit, .. }, signer| {
+            let hotkey = hotkey.or(signer)?;
+            let Some(amount) = amount else {
+                return Ok(Call::RemoveStakeFullLimit { hotkey, netuid, limit: limit.price.map(Tao::units) });
+            };
+            Ok(match limit.price() {
+                None => Call::RemoveStake { hotkey, netuid, amount },
+                Some((limit, allow_partial)) => {
+                    Call::RemoveStakeLimit { hotkey, netuid, amount, limit, allow_partial }
+                }
+            })
+        })
         .about("Unstake alpha from a subnet and receive TAO")
         .also("stake remove"),
         tx(
@@ -69,7 +69,7 @@ pub(super) fn moves() -> Vec<ChainCommand> {
                 origin_netuid: to.route.origin_netuid,
                 destination_netuid: to.route.destination_netuid(),
                 amount: to.route.amount,
-                min_received: to.route.min_received,
+                min_received: to.route.min_received(),
             })
         })
         .about("Move stake to another hotkey, another subnet, or both")
@@ -81,7 +81,7 @@ pub(super) fn moves() -> Vec<ChainCommand> {
                 origin_netuid: to.route.origin_netuid,
                 destination_netuid: to.route.destination_netuid(),
                 amount: to.route.amount,
-                min_received: to.route.min_received,
+                min_received: to.route.min_received(),
             })
         })
         .about("Transfer stake to another coldkey")
@@ -168,8 +168,17 @@ struct Stake {
 
 #[derive(Args)]
 struct RemoveStake {
+    /// The subnet; 0 is root
+    #[arg(long, short = 'u')]
+    netuid: u16,
     #[command(flatten)]
-    stake: Stake,
+    hotkey: Hotkey,
+    /// The amount, in alpha of the subnet
+    #[arg(long, value_name = "ALPHA", required_unless_present = "all")]
+    amount: Option<Alpha>,
+    /// Sell the whole stake
+    #[arg(long, conflicts_with_all = ["amount", "allow_partial"])]
+    all: bool,
     #[command(flatten)]
     limit: Limit,
 }
@@ -213,7 +222,7 @@ struct AddStakeBurn {
 #[derive(Args)]
 struct Route {
     /// The subnet that the stake leaves
-    #[arg(long, alias = "from", value_name = "N")]
+    #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
     /// The subnet that receives it [default: the same]
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
@@ -224,9 +233,19 @@ struct Route {
     /// Move nothing if it yields less alpha of the destination
     #[arg(long, value_name = "ALPHA", default_value = "0", hide_default_value = true)]
     min_received: Alpha,
+    /// The lowest average price of the origin's alpha, in alpha of the destination, fee included
+    #[arg(long = "limit-price", alias = "limit", value_name = "RATIO", conflicts_with = "min_received")]
+    limit: Option<Tao>,
 }
 
 impl Route {
+    fn min_received(&self) -> Alpha {
+        let Some(limit) = self.limit else { return self.min_received };
+        let least =
+            (u128::from(self.amount.units()) * u128::from(limit.units())).div_ceil(RAO_PER_TAO.into());
+        Alpha::new(u64::try_from(least).unwrap_or(u64::MAX))
+    }
+
     fn destination_netuid(&self) -> u16 {
         self.destination_netuid.unwrap_or(self.origin_netuid)
     }
@@ -260,7 +279,7 @@ struct SwapStake {
     #[command(flatten)]
     hotkey: Hotkey,
     /// The subnet that the stake leaves
-    #[arg(long, alias = "from", value_name = "N")]
+    #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
     /// The subnet that receives it
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]

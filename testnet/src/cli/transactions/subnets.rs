@@ -228,7 +228,6 @@ async fn register(session: &Session, on: Register, signer: AccountId) -> Result<
     let mut price = Tao::ZERO;
     if on.limit.is_none() && netuid != ROOT {
         price = Tao::new(session.client.subnet(netuid).await?.burn);
-        session.output.note(format!("the price is {price} TAO, which is also the limit"));
     }
     on.at(signer, price).map(Plan::from)
 }

@@ -4,7 +4,7 @@ use super::{
     delegation::change_take,
     governance::inner_line,
     subnets::{Register, RegisterPow},
-    weights::{Commit, RevealArgs, Secret, Timelocked, due, score},
+    weights::{Commit, RevealArgs, Secret, Timelocked, Weights, due, score},
     *,
 };
 use crate::cli::{
@@ -44,6 +44,9 @@ fn arguments<T: Args>(words: &str) -> T {
 
 /// The call of a transaction that needs no node.
 fn call(words: &str) -> Result<Call, ApiError> {
+    if words.starts_with("set-weights") {
+        return arguments::<Weights>(words).into_call();
+    }
     let (commands, matches) = (commands::all(), matches(words));
     let (command, matches) = typed(&commands, &matches).expect("a transaction");
     let Action::Call(call) = &command.action else { panic!("{words} needs a node") };
@@ -95,6 +98,7 @@ fn tao_and_stake() {
             "remove-stake-full -u 1 -H //val-a --limit-price 1",
             Call::RemoveStakeFullLimit { hotkey, netuid, limit: Some(1_000_000_000) },
         ),
+        ("remove-stake -u 1 -H //val-a --all", Call::RemoveStakeFullLimit { hotkey, netuid, limit: None }),
         ("unstake-all -H //val-a", Call::UnstakeAll { hotkey, min_received: Tao::ZERO }),
         ("unstake-all-alpha --min-received 1.5", Call::UnstakeAllAlpha { hotkey: me, min_received: some }),
         (
@@ -111,14 +115,15 @@ fn moves() {
     let (hotkey, amount) = (account("//val-a"), alpha("2.5"));
     become_calls([
         (
-            "move-stake --origin-hotkey //val-a --dest-hotkey //val-b --origin-netuid 1 --dest-netuid 2 --amount 2.5",
+            "move-stake --origin-hotkey //val-a --dest-hotkey //val-b --origin-netuid 1 --dest-netuid 2 --amount 2.5 \
+             --limit-price 0.9",
             Call::MoveStake {
                 origin_hotkey: hotkey,
                 destination_hotkey: account("//val-b"),
                 origin_netuid: 1,
                 destination_netuid: 2,
                 amount,
-                min_received: Alpha::ZERO,
+                min_received: alpha("2.25"),
             },
         ),
         (
@@ -315,6 +320,7 @@ fn development_calls() {
     let Ok(Call::DevSetParam { netuid: Some(1), value: 20, .. }) = call("dev-set-param 1 tempo 20") else {
         panic!("a parameter of a subnet")
     };
+    assert_eq!(call("dev-set-param tempo 20 -u 1"), call("dev-set-param 1 tempo 20"));
     let Ok(Call::DevSetParam { netuid: None, .. }) = call("dev-set-param network tx-rate-limit 3") else {
         panic!("a parameter of the network")
     };
@@ -349,7 +355,7 @@ fn invalid_arguments_are_errors() {
         ("set-param tempo 20", "`tempo` belongs to a subnet"),
         ("set-param tempo often -u 1", "invalid value `often` for `tempo` (u16)"),
         ("set-param no-such 1 -u 1", "unknown parameter `no_such`"),
-        ("dev-set-param one tempo 20", "invalid subnet `one`"),
+        ("dev-set-param 70000 tempo 20", "invalid subnet `70000`"),
         ("dev-set-param network tempo 20", "`tempo` belongs to a subnet"),
     ] {
         assert_eq!(call(words).expect_err(words).sentence, error);
@@ -453,7 +459,7 @@ fn only_commits_of_the_current_epoch_are_due() {
     assert_eq!(due(&at(7, by_hash.clone())), Ok(vec![Hash([2; 32]), Hash([3; 32])]));
     let early = due(&at(4, by_hash.clone())).expect_err("too early");
     assert_eq!(early.sentence, "the next commit can be revealed in epoch 5; the current epoch is 4");
-    assert_eq!(due(&at(90, by_hash)).expect_err("all are expired").name, "NoWeightsCommitFound");
+    assert_eq!(due(&at(90, by_hash)).expect_err("all are expired").name, "ExpiredWeightCommit");
 }
 
 #[test]

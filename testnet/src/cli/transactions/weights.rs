@@ -4,12 +4,17 @@
 //! 1. They are stored before the commit is submitted, so they cannot be lost, and removed if the commit fails.
 //! 2. The name of their file is the committed hash, by which the node lists open commits.
 //! 3. Only the user can read the file.
+//!
+//! The chain checks hidden weights only when they are revealed, which is too late to correct them. So:
+//! 4. Weights are checked before they are committed.
+//! 5. A reveal opens the newest commit that is due and valid, which ends the older ones. Invalid ones are skipped.
+//! 6. Where weights must be hidden, `weights set` commits them with a time lock, as the official SDK does.
 
 use super::Subnet;
 use crate::{
     cli::{
-        commands::{ChainCommand, plan_tx, tx},
-        keys,
+        commands::{ChainCommand, plan_tx},
+        keys, names,
         session::{Plan, Session},
         ui::system,
     },
@@ -26,7 +31,8 @@ use std::{
 use taonet_chain::{
     AccountId, Call, CallError, Code, Hash, Reveal,
     beacon::{round_key, seal},
-    calls::COMMIT_REVEAL_VERSION,
+    calls::{COMMIT_REVEAL_VERSION, check_revealed},
+    ledger::{epochs::Mechanism, subnets::ROOT},
 };
 use taonet_node::{ApiError, proto};
 use taonet_subnets::yuma::{
@@ -40,21 +46,14 @@ const SALT_NUMBERS: usize = 8;
 /// All of them.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
-        tx("set-weights|set-mechanism-weights", |weights: Weights, _| {
-            let (netuid, values) = (weights.subnet.netuid(), weights.values()?);
-            let Weights { uids, version_key, mechanism, .. } = weights;
-            Ok(match mechanism {
-                None => Call::SetWeights { netuid, uids, values, version_key },
-                Some(mechanism) => Call::SetMechanismWeights { netuid, mechanism, uids, values, version_key },
-            })
-        })
-        .about("Set a validator's weights; its hotkey signs")
-        .also("weights set"),
+        plan_tx("set-weights|set-mechanism-weights", set)
+            .about("Set a validator's weights, time-locked where the subnet hides them; its hotkey signs")
+            .also("weights set"),
         plan_tx("commit-weights|commit-mechanism-weights", commit)
             .about("Commit weights by their hash and reveal them later; the hotkey signs")
             .also("weights commit"),
         plan_tx("reveal-weights|reveal-mechanism-weights", reveal)
-            .about("Reveal committed weights; the hotkey signs")
+            .about("Reveal the newest commit that is due; the hotkey signs")
             .also("weights reveal"),
         plan_tx("reveal-batch|batch-reveal-weights", reveal_all)
             .about("Reveal all commits that are due in one transaction; the hotkey signs")
@@ -75,9 +74,9 @@ pub(super) struct Weights {
     /// The mechanism, if the subnet has several
     #[arg(long, visible_alias = "mechid", alias = "mecid")]
     mechanism: Option<u8>,
-    /// The scored UIDs, separated by commas
-    #[arg(long, value_delimiter = ',', required = true, value_name = "UID")]
-    uids: Vec<u16>,
+    /// The scored neurons by their names or UIDs, separated by commas
+    #[arg(long, value_delimiter = ',', required = true, value_name = "NEURON")]
+    uids: Vec<String>,
     /// A score for each UID; only their proportions count
     #[arg(long, value_delimiter = ',', required = true, value_name = "W", value_parser = score)]
     weights: Vec<f64>,
@@ -86,7 +85,67 @@ pub(super) struct Weights {
     version_key: u64,
 }
 
+/// Replaces the names of neurons by their UIDs.
+async fn find_uids(session: &Session, netuid: u16, neurons: &mut [String]) -> Result<(), ApiError> {
+    for neuron in neurons {
+        *neuron = names::uid(&session.client, netuid, neuron).await?.to_string();
+    }
+    Ok(())
+}
+
+async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Result<Plan, ApiError> {
+    let netuid = weights.subnet.netuid();
+    if netuid != ROOT && is_hidden(session, netuid).await? {
+        return commit_timelocked(session, Timelocked { weights, round: None }, signer).await;
+    }
+    weights.prepare(session).await?;
+    Ok(weights.into_call()?.into())
+}
+
 impl Weights {
+    /// Finds the UIDs, and warns of weights that mean nothing.
+    async fn prepare(&mut self, session: &Session) -> Result<(), ApiError> {
+        if self.weights.iter().all(|weight| *weight == 0.0) {
+            session.output.warn("warning: all weights are 0, so this validator's stake supports no miner");
+        }
+        find_uids(session, self.subnet.netuid(), &mut self.uids).await
+    }
+
+    /// The same for a commit, which is refused if it could not be revealed.
+    async fn prepare_commit(&mut self, session: &Session, signer: AccountId) -> Result<(), ApiError> {
+        check_enabled(session, self.subnet.netuid()).await?;
+        self.prepare(session).await?;
+        // These can change before the reveal.
+        let may_pass = [
+            CallError::UidVecContainInvalidOne,
+            CallError::NeuronNoValidatorPermit,
+            CallError::NotEnoughStakeToSetWeights,
+        ];
+        match Secret::new(self, signer, Vec::new())?.refusal(session, signer).await? {
+            Some(error) if may_pass.iter().any(|one| one.name() == error.name) => {
+                session.output.warn(format!("warning: {error} Unless that changes, the reveal will fail."));
+                Ok(())
+            }
+            refusal => refusal.map_or(Ok(()), Err),
+        }
+    }
+
+    pub(super) fn into_call(self) -> Result<Call, ApiError> {
+        let (netuid, uids, values, version_key) =
+            (self.subnet.netuid(), self.uids()?, self.values()?, self.version_key);
+        Ok(match self.mechanism {
+            None => Call::SetWeights { netuid, uids, values, version_key },
+            Some(mechanism) => Call::SetMechanismWeights { netuid, mechanism, uids, values, version_key },
+        })
+    }
+
+    fn uids(&self) -> Result<Vec<u16>, ApiError> {
+        self.uids
+            .iter()
+            .map(|uid| uid.parse().map_err(|_| CallError::UidVecContainInvalidOne.into()))
+            .collect()
+    }
+
     /// The scores as parts of the best one, which gets 65,535.
     fn values(&self) -> Result<Vec<u16>, ApiError> {
         let (uids, weights) = (self.uids.len(), self.weights.len());
@@ -127,7 +186,7 @@ impl Secret {
             let hint = "See them with `taonet subnets mechanisms show NETUID`.";
             ApiError::invalid(format!("subnet {netuid} cannot have a mechanism {mechanism}"), hint)
         })?;
-        let (uids, values, version_key) = (weights.uids.clone(), weights.values()?, weights.version_key);
+        let (uids, values, version_key) = (weights.uids()?, weights.values()?, weights.version_key);
         let commitment = Commitment {
             hotkey: &signer.0,
             storage_index,
@@ -170,6 +229,16 @@ impl Secret {
         Ok(Some((secret, file)))
     }
 
+    /// Why the chain would refuse these weights now.
+    async fn refusal(&self, session: &Session, signer: AccountId) -> Result<Option<ApiError>, ApiError> {
+        let (mechanism, reveal) =
+            (Mechanism { netuid: self.netuid, number: self.mechanism }, self.clone().into_reveal());
+        let checked =
+            session.read(move |state, height| check_revealed(state, height + 1, &signer, mechanism, &reveal));
+        let Err(error) = checked.await? else { return Ok(None) };
+        Ok(Some(session.with_advice(error.into(), signer, self.clone().into_call()).await))
+    }
+
     pub(super) fn into_reveal(self) -> Reveal {
         Reveal { uids: self.uids, values: self.values, salt: self.salt, version_key: self.version_key }
     }
@@ -200,20 +269,24 @@ impl Commit {
     }
 }
 
+async fn is_hidden(session: &Session, netuid: u16) -> Result<bool, ApiError> {
+    Ok(session.parameter(Some(netuid), "commit_reveal_enabled").await? == "true")
+}
+
 /// Rejects commits on a subnet where weights are set openly.
 async fn check_enabled(session: &Session, netuid: u16) -> Result<(), ApiError> {
-    if session.parameter(Some(netuid), "commit_reveal_enabled").await? == "true" {
+    if is_hidden(session, netuid).await? {
         return Ok(());
     }
     let remedy = format!(
         "Let the subnet's owner run `taonet hparams set commit_reveal_enabled true --netuid {netuid}`, or set the \
-         weights openly with `taonet weights set {netuid}`."
+         weights openly with `taonet weights set -u {netuid}`."
     );
     Err(ApiError { remedy, ..CallError::CommitRevealDisabled.into() })
 }
 
-async fn commit(session: &Session, commit: Commit, signer: AccountId) -> Result<Plan, ApiError> {
-    check_enabled(session, commit.weights.subnet.netuid()).await?;
+async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Result<Plan, ApiError> {
+    commit.weights.prepare_commit(session, signer).await?;
     let secret = commit.secret(signer, &keys::entropy()?)?;
     let salt: Vec<String> = secret.salt.iter().map(u16::to_string).collect();
     session.output.note(format!("salt {}", salt.join(",")));
@@ -230,7 +303,7 @@ pub(super) struct RevealArgs {
     mechanism: u8,
     /// The scored UIDs, if the commit was made elsewhere [default: those of the commit that is due]
     #[arg(long, value_delimiter = ',', requires_all = ["weights", "salt"])]
-    uids: Vec<u16>,
+    uids: Vec<String>,
     /// A score for each UID, as committed
     #[arg(long, value_delimiter = ',', requires = "uids", value_parser = score)]
     weights: Vec<f64>,
@@ -252,22 +325,51 @@ impl RevealArgs {
     }
 }
 
-async fn reveal(session: &Session, args: RevealArgs, signer: AccountId) -> Result<Plan, ApiError> {
+async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> Result<Plan, ApiError> {
     let (netuid, mechanism) = (args.subnet.netuid(), args.mechanism);
+    find_uids(session, netuid, &mut args.uids).await?;
     if let Some(secret) = args.secret(signer) {
         return Ok(secret?.into_call().into());
     }
     let commits = session.client.commits(netuid, mechanism, Some(&signer)).await?;
-    let (secret, file) = stored(&commits)?.swap_remove(0);
-    Ok(Plan { revealed: vec![file], ..secret.into_call().into() })
+    let all = stored(&commits)?;
+    let (secret, file) = valid(session, &all, signer).await?.pop().ok_or(CallError::NoWeightsCommitFound)?;
+    let mut revealed: Vec<PathBuf> =
+        all.into_iter().map(|(_, file)| file).take_while(|older| *older != file).collect();
+    if !revealed.is_empty() {
+        session
+            .output
+            .note(format!("revealing the newest valid commit, which replaces {} older", revealed.len()));
+    }
+    revealed.push(file);
+    Ok(Plan { revealed, ..secret.into_call().into() })
 }
 
 async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Result<Plan, ApiError> {
     let netuid = subnet.netuid();
-    let (secrets, revealed): (Vec<Secret>, _) =
-        stored(&session.client.commits(netuid, 0, Some(&signer)).await?)?.into_iter().unzip();
+    let all = stored(&session.client.commits(netuid, 0, Some(&signer)).await?)?;
+    let (secrets, revealed): (Vec<Secret>, _) = valid(session, &all, signer).await?.into_iter().unzip();
     let reveals = secrets.into_iter().map(Secret::into_reveal).collect();
     Ok(Plan { revealed, ..Call::BatchRevealWeights { netuid, reveals }.into() })
+}
+
+/// The secrets whose weights the chain accepts. If there is none, the error of the newest one.
+async fn valid(
+    session: &Session,
+    all: &[(Secret, PathBuf)],
+    signer: AccountId,
+) -> Result<Vec<(Secret, PathBuf)>, ApiError> {
+    let mut valid = Vec::new();
+    for (number, one) in (1..).zip(all) {
+        match one.0.refusal(session, signer).await? {
+            None => valid.push(one.clone()),
+            Some(error) if number == all.len() && valid.is_empty() => return Err(error),
+            Some(error) => {
+                session.output.warn(format!("warning: commit {number} of {} is skipped: {error}", all.len()));
+            }
+        }
+    }
+    Ok(valid)
 }
 
 /// The stored secrets of all commits that can be revealed now, oldest first; at least one.
@@ -299,6 +401,18 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
             let hint = "Wait for that epoch: `taonet subnets show NETUID` shows when the next one starts.";
             ApiError::new(Code::TooEarly, "RevealTooEarly", sentence, hint)
         }
+        None if !commits.timelocked.is_empty() => {
+            let (sentence, hint) =
+                ("the hotkey's open commits are time-locked", "Nothing to do: the chain reveals them.");
+            ApiError::new(Code::NotFound, "NoWeightsCommitFound", sentence, hint)
+        }
+        None if !commits.by_hash.is_empty() => {
+            let (last, now) = (commits.by_hash.iter().map(reveal_epoch).max().unwrap_or(0), commits.epoch);
+            let sentence =
+                format!("the last commit could be revealed only in epoch {last}; the current epoch is {now}");
+            let remedy = "Commit again, or use `taonet weights set`, which needs no reveal.".into();
+            ApiError { sentence, remedy, ..CallError::ExpiredWeightCommit.into() }
+        }
         None => {
             let hint = "Commit first: `taonet weights commit`.";
             ApiError::new(Code::NotFound, "NoWeightsCommitFound", "the hotkey has no open commit", hint)
@@ -325,8 +439,9 @@ impl Timelocked {
         round: u64,
         entropy: &[u8; 32],
     ) -> Result<Call, ApiError> {
-        let (values, round) = (self.weights.values()?, self.round.unwrap_or(round));
-        let Weights { subnet, mechanism, uids, version_key, .. } = self.weights;
+        let (uids, values, round) =
+            (self.weights.uids()?, self.weights.values()?, self.round.unwrap_or(round));
+        let Weights { subnet, mechanism, version_key, .. } = self.weights;
         let payload = WeightsPayload { hotkey: Some(signer.0), uids, values, version_key }.encode();
         Ok(Call::CommitTimelockedWeights {
             netuid: subnet.netuid(),
@@ -338,13 +453,21 @@ impl Timelocked {
     }
 }
 
-async fn commit_timelocked(session: &Session, args: Timelocked, signer: AccountId) -> Result<Plan, ApiError> {
+async fn commit_timelocked(
+    session: &Session,
+    mut args: Timelocked,
+    signer: AccountId,
+) -> Result<Plan, ApiError> {
     let (client, netuid) = (&session.client, args.weights.subnet.netuid());
-    check_enabled(session, netuid).await?;
+    args.weights.prepare_commit(session, signer).await?;
     let genesis = Hash::from_hex(&client.status().await?.genesis).unwrap_or_default();
     let subnet = client.subnet(netuid).await?;
     let period: u64 = session.parameter(Some(netuid), "reveal_period").await?.parse().unwrap_or(1);
     let next = subnet.next_epoch_block.unwrap_or(subnet.height);
     let round = next.saturating_add(u64::from(subnet.tempo).saturating_mul(period.saturating_sub(1)));
+    let opens = args.round.unwrap_or(0).max(round);
+    session
+        .output
+        .note(format!("subnet {netuid} hides weights: the chain will reveal these in block {opens}"));
     Ok(args.encrypt(signer, &genesis, round, &keys::entropy()?)?.into())
 }

@@ -1,11 +1,17 @@
 //! The text about an epoch in eight steps from stake to payment, and the text about one of its neurons.
 
-use super::{Page, exact, grouped, percent, share};
-use crate::explain::epoch::{Epoch, Neuron, Weight};
+use super::{MAX_ENTRIES, Page, exact, grouped, percent, share};
+use crate::explain::{
+    epoch::{Epoch, Neuron, Shared, Weight},
+    reasons::no_vote,
+};
 use std::cmp::Reverse;
 
 /// Smaller weights are left out.
 const VISIBLE: f64 = 0.000_05;
+
+/// Voters with a smaller share of the stake are listed for a neuron only if they have weights.
+const NOTABLE: f64 = 0.01;
 
 /// The most lines of the table of payments.
 const MAX_PAYMENTS: usize = 40;
@@ -16,6 +22,7 @@ pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
     head(&mut page, epoch);
     stake(&mut page, epoch);
     rows(&mut page, " 2 weights", epoch, |weight| weight.weight);
+    not_counted(&mut page, epoch, epoch.neurons.iter(), None);
     page.formula("each validator's row without itself and without replaced neurons, as shares of 1");
     consensus(&mut page, epoch);
     incentive(&mut page, epoch);
@@ -34,7 +41,7 @@ fn head(page: &mut Page, epoch: &Epoch) {
         let (count, part) =
             (mechanisms.len(), exact(mechanisms.get(*mechanism).copied().unwrap_or_default()));
         page.line(&format!(
-            "Steps 1 to 7 are those of mechanism {mechanism} of {count} (--mechanism), which distributes {part} α of it"
+            "Weights and shares are those of mechanism {mechanism} of {count} (--mechanism), which pays {part} α"
         ));
     }
 }
@@ -48,7 +55,7 @@ fn foot(page: &mut Page, epoch: &Epoch) {
     ));
     let nobodys = if epoch.sums.unearned > 0 { " + nobody's" } else { "" };
     page.line(&format!(
-        "  paid + withheld{nobodys} + dust = {} α = what was set aside. More: --uid UID, --formulas, --json",
+        "  paid + withheld{nobodys} + dust = {} α = all set aside. More: --uid NAME, --formulas, --json",
         exact(epoch.pending.total())
     ));
 }
@@ -70,10 +77,19 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     let silent = epoch.neurons.iter().filter(|neuron| neuron.vote == 0.0);
     // `sum` of an empty iterator is a negative zero.
     let silent = silent.fold(0.0, |sum, neuron| sum + neuron.stake_share);
-    let voters = voters(epoch).count();
-    step!(page, "", "{voters} vote; {} of the stake is inactive or has no permit", percent(silent));
-    if silent > 0.5 {
-        page.step("", "← most of the stake sets no weights, so the others may have too little support");
+    let voters = voters(epoch).filter(|voter| voter.rates_anybody()).count();
+    step!(
+        page,
+        "",
+        "validators whose weights count: {voters}; {} of the voting stake rates nobody",
+        percent(epoch.silent_stake)
+    );
+    if epoch.silent_stake > 1.0 - epoch.rules.kappa {
+        let kappa = percent(epoch.rules.kappa);
+        step!(page, "", "← so no miner can earn: a weight needs κ = {kappa} of the voting stake behind it");
+    }
+    if silent >= VISIBLE {
+        step!(page, "", "{} of all stake is inactive or has no permit, and does not count", percent(silent));
     }
     let rules = &epoch.rules;
     page.formula(&format!("stake = α + {:.4} × τ on root, over the sum of all", rules.tao_weight));
@@ -89,21 +105,93 @@ fn rows(page: &mut Page, label: &str, epoch: &Epoch, value: impl Fn(&Weight) -> 
         cells.sort_by_key(|(uid, _)| *uid);
         let name = |uid: usize| epoch.neurons.get(uid).map_or("nobody", |neuron| neuron.name.as_str());
         let shown = cells.iter().take(8).map(|(uid, value)| format!("{} {}", name(*uid), share(*value)));
-        let shown = if cells.is_empty() { "nobody".into() } else { shown.collect::<Vec<_>>().join("  ") };
+        let shown =
+            if cells.is_empty() { "all below 0.0001".into() } else { shown.collect::<Vec<_>>().join("  ") };
         let more = cells.len().saturating_sub(8);
         let more = if more > 0 { format!(" … {more} more") } else { String::new() };
         format!("{} → {shown}{more}", voter.name)
     };
-    let mut lines: Vec<String> = voters(epoch).take(12).map(row).collect();
-    let more = voters(epoch).count().saturating_sub(12);
+    let voters = || voters(epoch).filter(|voter| voter.weights.iter().any(|one| value(one) > 0.0));
+    let mut lines: Vec<String> = voters().take(12).map(row).collect();
+    let more = voters().count().saturating_sub(12);
     if more > 0 {
         lines.push(format!("… {more} more validators (--json has all)"));
     }
     if lines.is_empty() {
-        lines.push("nobody votes".into());
+        lines.push("none".into());
     }
     for (index, line) in lines.iter().enumerate() {
         page.step(if index == 0 { label } else { "" }, line);
+    }
+}
+
+/// Some names, and how many more there are.
+fn some(names: &[&str]) -> String {
+    match names.split_at_checked(8).filter(|(_, more)| !more.is_empty()) {
+        Some((first, more)) => format!("{} and {} more", first.join(", "), more.len()),
+        None => names.join(", "),
+    }
+}
+
+/// The names for each reason, in the order in which the reasons come.
+fn by_reason<'e>(pairs: impl Iterator<Item = (&'e String, &'e String)>) -> Vec<(String, &'e String)> {
+    let mut groups: Vec<(Vec<&str>, &String)> = Vec::new();
+    for (name, reason) in pairs {
+        match groups.iter_mut().find(|(_, other)| *other == reason) {
+            Some((names, _)) => names.push(name),
+            None => groups.push((vec![name], reason)),
+        }
+    }
+    groups.into_iter().map(|(names, reason)| (some(&names), reason)).collect()
+}
+
+/// Why weights of these validators did not count: those for all neurons, or for one.
+fn not_counted<'e>(
+    page: &mut Page,
+    epoch: &'e Epoch,
+    voters: impl Iterator<Item = &'e Neuron>,
+    only: Option<usize>,
+) {
+    let mut voters: Vec<&Neuron> = voters.collect();
+    voters.sort_by_key(|voter| Reverse(voter.stake));
+    let mut lines = Vec::new();
+    for voter in &voters {
+        let ignored = voter.ignored.iter().filter(|one| only.is_none_or(|uid| one.uid == uid));
+        let groups =
+            by_reason(ignored.filter_map(|one| Some((&epoch.neurons.get(one.uid)?.name, &one.because))));
+        lines.extend(
+            groups.iter().map(|(rated, reason)| format!("{} → {rated} left out: {reason}", voter.name)),
+        );
+    }
+    let notes = by_reason(voters.iter().flat_map(|voter| voter.notes.iter().map(|note| (&voter.name, note))));
+    lines.extend(notes.iter().map(|(names, note)| format!("{names}: {note}")));
+    lines.iter().take(MAX_ENTRIES).for_each(|line| step!(page, "", "← {line}"));
+    if lines.len() > MAX_ENTRIES {
+        step!(page, "", "… {} more (--json has all)", lines.len() - MAX_ENTRIES);
+    }
+}
+
+/// Where the dividends of a child key went.
+fn shared(shared: &Shared) -> String {
+    let parents: Vec<String> =
+        shared.parents.iter().map(|(name, part)| format!("{} α to {name}", exact(*part))).collect();
+    let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", exact(shared.recycled)));
+    let (name, kept, recycled) = (&shared.name, exact(shared.kept), recycled.unwrap_or_default());
+    format!(
+        "{name} votes with lent stake, so it passes dividends of {}; it keeps {kept} α for its own stake and its \
+         childkey take{recycled}",
+        parents.join(", ")
+    )
+}
+
+/// The mined alpha of some neurons in each mechanism, if there are several.
+fn by_mechanism(page: &mut Page, epoch: &Epoch, neurons: &[Neuron]) {
+    for mechanism in (0..epoch.mechanisms.len()).filter(|_| epoch.mechanisms.len() > 1) {
+        let mined =
+            neurons.iter().filter_map(|one| Some((&one.name, *one.mined_by_mechanism.get(mechanism)?)));
+        let entries =
+            mined.filter(|(_, mined)| *mined > 0).map(|(name, mined)| format!("{name} {} α", exact(mined)));
+        page.list_or(&format!("  mechanism {mechanism}"), entries, "nothing mined");
     }
 }
 
@@ -146,7 +234,11 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
     page.formula(&format!("bond = rate × weight (clipped by {penalty}) + (1 − rate) × old bond"));
     let earning = epoch.neurons.iter().filter(|neuron| neuron.dividends > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.dividends));
-    page.list_or(" 7 dividends", entries, "nobody has a bond in a neuron that earned");
+    page.list_or(
+        " 7 dividends",
+        entries,
+        "nobody has a bond in a neuron that earned, so validators are paid by stake",
+    );
     page.formula(match rules.bond_formula {
         2 => "Σ bond × incentive, times the validator's stake, over the sum of all",
         _ => "Σ bond × incentive, over the sum of all",
@@ -170,14 +262,16 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     for unearned in &epoch.unearned {
         step!(page, "", "nobody got {} α: {}", exact(unearned.amount), unearned.because);
     }
-    for earned in epoch.earned.iter().filter(|one| one.before_sharing != one.dividend).take(8) {
-        let (name, own, shared) = (&earned.name, exact(earned.before_sharing), exact(earned.dividend));
+    by_mechanism(page, epoch, &epoch.neurons);
+    for paid in epoch.payments.iter().filter(|paid| paid.reason.starts_with("withheld") && paid.amount > 0) {
+        let (name, amount, reason) = (&paid.name, exact(paid.amount), paid.reason);
         step!(
             page,
             "",
-            "← {name} earned {own} by its own votes; after sharing with keys that lend stake it counts with {shared}"
+            "← {name} belongs to the subnet's owner, so its incentive of {amount} α was {reason}"
         );
     }
+    epoch.shared.iter().take(MAX_ENTRIES).for_each(|one| step!(page, "", "← {}", shared(one)));
     if sums.recycled_beside > 0 {
         step!(page, "", "beside that {} α were recycled by sharing", exact(sums.recycled_beside));
     }
@@ -234,17 +328,32 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     head(&mut page, epoch);
     page.line(&format!("UID {uid}: {} ({})", neuron.name, neuron.hotkey));
     page.line("");
+    page.line(&neuron.summary);
+    page.line("");
     stake_of(&mut page, epoch, neuron);
     as_miner(&mut page, epoch, neuron);
+    // The missing weights of tiny stakes, such as those of other miners, explain nothing.
+    let others = epoch
+        .neurons
+        .iter()
+        .filter(|other| other.uid != uid && (other.vote >= NOTABLE || !other.ignored.is_empty()));
+    not_counted(&mut page, epoch, others, Some(uid));
     as_validator(&mut page, epoch, neuron);
     let own = || epoch.payments.iter().filter(|paid| paid.uid == Some(uid) && paid.amount > 0);
     let rows: Vec<_> = own().map(|paid| [paid.reason.to_owned(), exact(paid.amount)]).collect();
     if rows.is_empty() {
-        page.step(" 5 paid", "nothing");
+        page.step(" 4 paid", "nothing");
     } else {
-        step!(page, " 5 paid", "{} α in all:", exact(own().map(|paid| paid.amount).sum()));
+        step!(page, " 4 paid", "{} α in all:", exact(own().map(|paid| paid.amount).sum()));
         page.table(14, ["FOR", "ALPHA"], &rows);
     }
+    if own().any(|paid| ["incentive", "take"].contains(&paid.reason)) {
+        step!(page, "", "its coldkey {} gets incentive and takes as stake", neuron.owner);
+    }
+    by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
+    let takes_part =
+        |one: &&Shared| one.uid == Some(uid) || one.parents.iter().any(|(name, _)| *name == neuron.name);
+    epoch.shared.iter().filter(takes_part).for_each(|one| step!(page, "", "← {}", shared(one)));
     foot(&mut page, epoch);
     Some(page.finish())
 }
@@ -254,16 +363,8 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let (stake, part) = (exact(neuron.stake), percent(neuron.stake_share));
     step!(page, " 1 stake", "{alpha} α here and {tao} τ on root weigh {stake} α: {part} of all");
     page.formula(&format!("{:.4} × τ on root is added to the α", epoch.rules.tao_weight));
-    let votes = match (neuron.permit, neuron.active, neuron.vote > 0.0) {
-        (_, _, true) => format!("it votes with {} of the voting stake", percent(neuron.vote)),
-        (false, ..) => "it has no validator permit, so it does not vote".into(),
-        (_, false, _) => format!(
-            "it is inactive: its last weights are from block {}, and the limit is {} blocks",
-            grouped(neuron.last_update),
-            epoch.rules.activity_cutoff
-        ),
-        _ => "it has no stake to vote with".into(),
-    };
+    let votes = no_vote(epoch, neuron)
+        .unwrap_or_else(|| format!("it has {} of the voting stake", percent(neuron.vote)));
     let next = match (neuron.permit, neuron.new_permit) {
         (true, false) => "; it loses its permit now",
         (false, true) => "; it gets a permit from now on",
@@ -274,13 +375,12 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
 
 /// The weights for a neuron, highest first, with the stake that supports each: how its consensus follows from them.
 fn as_miner(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
-    let weight = |voter: &Neuron| {
-        voter.weights.iter().find(|weight| weight.uid == neuron.uid).copied().unwrap_or_default()
-    };
-    let mut voters: Vec<(&Neuron, Weight)> = voters(epoch).map(|voter| (voter, weight(voter))).collect();
+    let voters = voters(epoch).filter(|voter| voter.vote >= NOTABLE || voter.rates_anybody());
+    let mut voters: Vec<(&Neuron, Weight)> =
+        voters.map(|voter| (voter, voter.weight_for(neuron.uid))).collect();
     voters.sort_by(|(_, a), (_, b)| b.weight.total_cmp(&a.weight));
     if voters.iter().all(|(_, weight)| weight.weight == 0.0) {
-        page.step(" 2 as miner", "no voter rates it, so it earns nothing by mining");
+        page.step(" 2 as miner", "it has no weight that counts, so its incentive is 0");
         return;
     }
     page.step(" 2 as miner", "the weights that it received, the highest first:");
@@ -314,7 +414,9 @@ fn as_miner(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
 
 /// The weights and bonds of a validator, and what they earn.
 fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
-    if neuron.weights.is_empty() {
+    if neuron.weights.is_empty() || neuron.vote == 0.0 {
+        page.step(" 3 as voter", "it set no weights that count");
+        not_counted(page, epoch, [neuron].into_iter(), None);
         return;
     }
     page.step(" 3 as voter", "the weights that it set, and what they earn:");
@@ -340,6 +442,7 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     if weights.len() > 24 {
         step!(page, "", "… {} more (--json has all)", weights.len() - 24);
     }
+    not_counted(page, epoch, [neuron].into_iter(), None);
     step!(page, "", "vtrust {}: what the consensus leaves of its row", share(neuron.validator_trust));
     let earned = share(weights.iter().map(|weight| weight.bond * incentive(weight)).sum());
     let stake = if epoch.rules.bond_formula == 2 { " × its stake" } else { "" };

@@ -8,7 +8,6 @@ use super::{
     emission::{Emission, SubnetEmission},
     error::Explained,
     price::{Price, Trade},
-    short,
 };
 
 /// Adds a step to a page: a label, and a text as for `format!`.
@@ -19,8 +18,10 @@ macro_rules! step {
 }
 
 mod epoch;
+mod risks;
 
 pub use epoch::{epoch, neuron};
+pub use risks::{halving, removal, stake};
 
 /// The most columns of a line.
 pub const WIDTH: usize = 100;
@@ -76,6 +77,9 @@ impl Page {
     fn paragraph(&mut self, label: &str, indent: usize, text: &str) {
         let mut line = format!("{label:<indent$}");
         let mut is_empty = true;
+        // A number stays on one line with its unit.
+        let text = text.replace(" τ", "\u{a0}τ").replace(" α", "\u{a0}α").replace(" %", "\u{a0}%");
+        let text = text.replace("block ", "block\u{a0}");
         for word in text.split(' ') {
             if !is_empty && length(&line) + 1 + length(word) > WIDTH {
                 self.push(&line);
@@ -126,13 +130,23 @@ fn exact(units: u64) -> String {
     format!("{}.{:09}", grouped(units / 1_000_000_000), units % 1_000_000_000)
 }
 
+/// An amount rounded to four decimals: `1,234.5000`.
+pub fn amount(units: u64) -> String {
+    let rounded = units / 100_000 + u64::from(units % 100_000 >= 50_000);
+    format!("{}.{:04}", grouped(rounded / 10_000), rounded % 10_000)
+}
+
+/// Why a young subnet gets little TAO, and what to do about it.
+pub const SLOW_MOVING_PRICE: &str = "TAO is shared by the moving price, which starts at 0 and follows the price over \
+    weeks. To speed that up: taonet dev set-param subnet_moving_alpha 0.1";
+
 /// A share between 0 and 1: `0.5000`.
 fn share(value: f64) -> String {
     format!("{value:.4}")
 }
 
 /// A share in percent: `12.34 %`.
-fn percent(value: f64) -> String {
+pub(super) fn percent(value: f64) -> String {
     format!("{:.2} %", value * 100.0)
 }
 
@@ -166,13 +180,16 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     }
     let destroyed = exact(emission.destroyed);
     step!(page, "", "{destroyed} τ destroyed: what rounding left over and nobody could take");
-    let verdict =
-        if emission.root_sells { "above 1: root's part is kept" } else { "not above 1: it is recycled" };
+    let verdict = if emission.root_sells {
+        "above 1, so stakers on root get dividends"
+    } else {
+        "not above 1, so stakers on root get no dividends"
+    };
     step!(page, " root", "the moving prices sum to {:.6}, {verdict}", emission.price_sum);
     page.line("");
     page.line(&format!("1 Shares of the TAO: {}", emission.share_rule));
     if emission.share_rule.starts_with("moving price, less") {
-        page.formula("share = price × (1 − withheld), over the sum of all; offer = share × minted");
+        page.formula("share = price × (1 − withheld), over the sum of all; it gets share × minted");
     }
     let row = |subnet: &SubnetEmission| {
         [
@@ -181,11 +198,17 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
             percent(subnet.price_share),
             percent(subnet.miner_burned),
             percent(subnet.share),
-            if subnet.enabled { format!("{:.3}", subnet.offered) } else { "switched off".into() },
+            if subnet.enabled { format!("{:.9}", subnet.offered / 1e9) } else { "switched off".into() },
         ]
     };
     let rows: Vec<_> = emission.subnets.iter().map(row).collect();
-    page.table(2, ["SUBNET", "MOVING PRICE(τ)", "OF ALL", "WITHHELD", "SHARE", "OFFER(rao)"], &rows);
+    page.table(2, ["SUBNET", "MOVING PRICE(τ)", "OF ALL", "WITHHELD", "SHARE", "GETS(τ)"], &rows);
+    let lags = |subnet: &&SubnetEmission| subnet.moving_price < subnet.price.min(1.0) / 2.0;
+    let lagging: Vec<String> =
+        emission.subnets.iter().filter(lags).map(|one| one.netuid.to_string()).collect();
+    if !lagging.is_empty() && emission.share_rule.starts_with("moving price") {
+        step!(page, "", "← subnet {}: {SLOW_MOVING_PRICE}", lagging.join(", "));
+    }
     emission.subnets.iter().for_each(|subnet| of_subnet(&mut page, subnet, emission.injection_rule));
     claims(&mut page, emission);
     page.line("");
@@ -206,11 +229,11 @@ fn claims(page: &mut Page, emission: &Emission) {
             Some(tao) => format!("{} τ of root stake", exact(tao)),
             None => "stake on the subnet".to_owned(),
         };
-        rows.push([short(&claim.coldkey), dividend.netuid.to_string(), exact(dividend.alpha), became]);
+        rows.push([claim.name.clone(), dividend.netuid.to_string(), exact(dividend.alpha), became]);
     }
     if !rows.is_empty() {
         page.line("");
-        page.line("Root dividends claimed for coldkeys that the hash of the block before drew");
+        page.line("Root dividends claimed automatically, for randomly drawn coldkeys");
         page.table(2, ["COLDKEY", "SUBNET", "ALPHA", "BECAME"], &rows);
     }
 }
@@ -226,18 +249,22 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str) {
     step!(
         page,
         " 2 liquidity",
-        "at a price of {:.6} τ the offer wants {:.9} α beside it; {:.9} α is the limit{}",
+        "to keep the price at {:.6} τ, this TAO needs {:.9} α beside it in the pool. The chain may add {:.9} α{}",
         subnet.price,
         subnet.wanted_alpha / 1e9,
         subnet.alpha_allowed / 1e9,
-        if is_capped { ", and the rest of the TAO buys" } else { ": nothing is left to buy with" },
+        if is_capped {
+            ", and buys alpha with the remaining TAO"
+        } else {
+            ", so all the TAO becomes liquidity"
+        },
     );
     step!(page, "", "({rule}; root's part is {})", percent(subnet.root_proportion));
-    page.formula("alpha = offer / price, up to the limit; τ = alpha × price");
+    page.formula("alpha = its TAO / price, up to the limit; τ = alpha × price");
     step!(page, "", "{} τ and {} α into the pool", exact(subnet.tao_in), exact(subnet.alpha_in));
     step!(page, " 3 bought", "{} α for {} τ, kept by the chain", exact(subnet.bought), exact(subnet.spent));
     let alpha_out = exact(subnet.alpha_out);
-    step!(page, " 4 alpha", "{alpha_out} α for its participants, to wait for the next epoch:");
+    step!(page, " 4 alpha", "{alpha_out} α for its participants, which the next epoch pays:");
     page.formula("owner's cut first; half of the rest to miners; root's part out of the other half");
     let aside = subnet.set_aside;
     let parts = [
@@ -310,7 +337,8 @@ fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str)
     let change = if price.price > 0.0 { (trade.price_after / price.price - 1.0) * 100.0 } else { 0.0 };
     let reserves = format!("{} τ and {} α", exact(trade.tao_after), exact(trade.alpha_after));
     step!(page, " 7 after", "price {:.9} τ ({change:+.4} %), reserves {reserves}", trade.price_after);
-    step!(page, " 8 you pay", "{:.9} τ for 1 α on average, fee included", trade.average);
+    let label = if price.side == "buy" { " 8 you pay" } else { " 8 you get" };
+    step!(page, label, "{:.9} τ for 1 α on average, fee included", trade.average);
     if trade.left > 0 {
         let left = exact(trade.left);
         step!(page, " 9 left", "{left} {give} are not taken: the price reaches the limit first");

@@ -1,0 +1,195 @@
+//! Which neuron and which subnet are removed next, and why others were (registration.md sections 4, 6 and 9).
+//!
+//! Rule: the order comes from the chain's own choice, which is repeated without those that it has chosen. Newcomers
+//! and later epochs change it, so only the first place is certain.
+
+use super::Names;
+use serde::Serialize;
+use taonet_chain::{
+    AccountId, Event,
+    calls::subnet_slots,
+    ledger::{
+        identities, neurons, params, registration, stakes,
+        subnets::{self, ROOT},
+    },
+    query::Price,
+    state::StateRead,
+};
+use taonet_subnets::{
+    fixed::U64F64,
+    registration::{NeuronSlot, PruneRule, SubnetSlot, neuron_to_prune, subnet_to_prune},
+};
+
+/// The numbers of the events that [`removal`] reads.
+pub const EVENTS: [u8; 3] = [32, 37, 42];
+
+/// The coming and the past removals.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Removal {
+    /// The subnet of `neurons`.
+    pub netuid: u16,
+    /// Its parameter `min_non_immune_uids`.
+    pub min_non_immune: u16,
+    /// Its neurons; `None` if it does not exist.
+    pub neurons: Option<Order>,
+    /// All subnets.
+    pub subnets: Order,
+    /// The removed neurons of the subnet and the removed subnets, oldest first.
+    pub removed: Vec<Removed>,
+}
+
+/// Neurons or subnets in the order of their removal.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Order {
+    /// The number of slots. Nobody is removed while one is free.
+    pub slots: usize,
+    /// Those that can be removed, then the others by their score.
+    pub candidates: Vec<Candidate>,
+}
+
+/// A neuron or a subnet.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Candidate {
+    /// Its UID or netuid.
+    pub number: u16,
+    /// Its name.
+    pub name: String,
+    /// The hotkey of a neuron.
+    pub hotkey: Option<AccountId>,
+    /// The last emission of a neuron, the stake of a member of root, or the moving price of a subnet.
+    pub score: u64,
+    /// The block of its registration.
+    pub registered_at: u64,
+    /// The number of coming blocks in which it is immune.
+    pub immunity_left: u64,
+    /// Why it cannot be removed now.
+    pub protected_by: Option<&'static str>,
+}
+
+/// A neuron or a subnet that was removed.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Removed {
+    /// The block of its removal.
+    pub block: u64,
+    /// Its UID or netuid.
+    pub number: u16,
+    /// Its name; empty for a subnet that governance dissolved.
+    pub name: String,
+    /// The hotkey of a neuron.
+    pub hotkey: Option<AccountId>,
+    /// Its score at that time.
+    pub score: u64,
+    /// The name of the new neuron, or of the new subnet's owner; `None` after a trim or a call of governance.
+    pub replaced_by: Option<String>,
+}
+
+/// Explains the removals in the block after `height`, and those among `events`.
+pub fn removal(
+    state: &dyn StateRead,
+    height: u64,
+    netuid: u16,
+    events: &[(u64, Event)],
+    names: &Names,
+) -> Removal {
+    let now = height.saturating_add(1);
+    Removal {
+        netuid,
+        min_non_immune: params::subnet(state, netuid).min_non_immune_uids,
+        neurons: subnets::exists(state, netuid).then(|| order_of_neurons(state, now, netuid, names)),
+        subnets: order_of_subnets(state, now),
+        removed: removed(netuid, events, names),
+    }
+}
+
+/// The slots in the order in which `choose` takes them, then the rest; each with whether it was taken.
+fn in_order<T>(mut rest: Vec<T>, choose: impl Fn(&[T]) -> Option<usize>) -> impl Iterator<Item = (T, bool)> {
+    let mut chosen = Vec::new();
+    while let Some(index) = choose(&rest) {
+        chosen.push((rest.remove(index), true));
+    }
+    chosen.into_iter().chain(rest.into_iter().map(|slot| (slot, false)))
+}
+
+fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names) -> Order {
+    let (rules, all) = (params::subnet(state, netuid), neurons::neurons(state, netuid));
+    let (mut slots, immortal) = registration::pruning_scores(state, netuid);
+    let mut rule = PruneRule {
+        immunity_period: rules.immunity_period.into(),
+        min_non_immune: rules.min_non_immune_uids.into(),
+    };
+    if all.len() < rules.max_allowed_uids.into() {
+        // Nobody knows how many neurons will be immune once the subnet is full.
+        rule.min_non_immune = 0;
+    }
+    if netuid == ROOT {
+        // Root compares stake and UID only.
+        rule = PruneRule { immunity_period: 0, min_non_immune: 0 };
+        for (slot, neuron) in slots.iter_mut().zip(&all) {
+            (slot.emission, slot.registered) = (stakes::root_stake(state, &neuron.hotkey).units(), 0);
+        }
+    }
+    slots.sort_by_key(|slot| (slot.emission, slot.registered));
+    let choose = |rest: &[NeuronSlot]| {
+        let uid = neuron_to_prune(rest, &immortal, now, rule)?;
+        rest.iter().position(|slot| slot.uid == uid)
+    };
+    let candidate = |(slot, is_chosen): (NeuronSlot, bool)| {
+        let neurons::Neuron { hotkey, registered_at } = all[usize::from(slot.uid)];
+        let protection =
+            if immortal.contains(&slot.uid) { "the subnet's owner" } else { "min_non_immune_uids" };
+        Candidate {
+            number: slot.uid,
+            name: names.of(&hotkey),
+            hotkey: Some(hotkey),
+            score: slot.emission,
+            registered_at,
+            immunity_left: registered_at.saturating_add(rule.immunity_period).saturating_sub(now),
+            protected_by: (!is_chosen).then_some(protection),
+        }
+    };
+    Order {
+        slots: rules.max_allowed_uids.into(),
+        candidates: in_order(slots, choose).map(candidate).collect(),
+    }
+}
+
+fn order_of_subnets(state: &dyn StateRead, now: u64) -> Order {
+    let (network, mut slots) = (params::network(state), subnet_slots(state));
+    slots.sort_by_key(|slot| (slot.moving_price, slot.registered));
+    let choose = |rest: &[SubnetSlot]| {
+        let netuid = subnet_to_prune(rest, now, network.network_immunity_period)?;
+        rest.iter().position(|slot| slot.netuid == netuid)
+    };
+    let candidate = |(slot, is_chosen): (SubnetSlot, bool)| Candidate {
+        number: slot.netuid,
+        name: identities::subnet_name(state, slot.netuid),
+        hotkey: None,
+        score: Price::from(slot.moving_price.convert::<U64F64>()).rao,
+        registered_at: slot.registered,
+        immunity_left: slot.registered.saturating_add(network.network_immunity_period).saturating_sub(now),
+        protected_by: (!is_chosen).then_some("immunity"),
+    };
+    Order { slots: network.subnet_limit.into(), candidates: in_order(slots, choose).map(candidate).collect() }
+}
+
+fn removed(of: u16, events: &[(u64, Event)], names: &Names) -> Vec<Removed> {
+    // A pruned subnet has a second event when its dissolution ends.
+    let mut pruned = std::collections::BTreeSet::new();
+    let one = |(block, event): &(u64, Event)| {
+        let (number, name, hotkey, score, by) = match event.clone() {
+            Event::NeuronRemoved { netuid, uid, hotkey, score, replaced_by } if netuid == of => {
+                (uid, names.of(&hotkey), Some(hotkey), score.units(), replaced_by)
+            }
+            Event::NetworkPruned { netuid, name, moving_price, by } => {
+                pruned.insert(netuid);
+                (netuid, name, None, moving_price.units(), Some(by))
+            }
+            Event::NetworkRemoved { netuid } if !pruned.remove(&netuid) => {
+                (netuid, String::new(), None, 0, None)
+            }
+            _ => return None,
+        };
+        Some(Removed { block: *block, number, name, hotkey, score, replaced_by: by.map(|by| names.of(&by)) })
+    };
+    events.iter().filter_map(one).collect()
+}

@@ -1,0 +1,253 @@
+//! The texts about what can be lost: the value of a stake, a slot, and emission at a halving.
+
+use super::{MAX_ENTRIES, Page, amount, exact, grouped};
+use crate::explain::{
+    emission::{Emission, Halving, SubnetEmission},
+    removal::{Candidate, Order, Removal, Removed},
+    stake::{Kind, Position, Stake, Trade},
+};
+use taonet_chain::{AccountId, ledger::subnets::ROOT};
+
+/// The most own trades and past removals that are listed.
+const MAX_PAST: usize = 8;
+
+/// The text about a stake. `blocks` are the first and the last one whose events are known.
+pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
+    let (mut page, name) = (Page::new(false), &stake.name);
+    page.line(&format!("Stake of {name} after block {}", grouped(blocks.1)));
+    if stake.subnets.is_empty() {
+        page.step(
+            " holds",
+            "nothing. `taonet stake add` buys a subnet's alpha with TAO; its price can fall.",
+        );
+    }
+    for one in &stake.subnets {
+        page.line("");
+        position(&mut page, one, (!stake.complete).then_some(blocks.0));
+    }
+    for (netuid, block) in &stake.dissolved {
+        let block = grouped(*block);
+        step!(
+            page,
+            " dissolved",
+            "subnet {netuid} in block {block}: those who held alpha got their part of its pool"
+        );
+    }
+    page.finish()
+}
+
+fn signed(units: i64) -> String {
+    let number = amount(units.unsigned_abs());
+    format!("{}{number}", if units < 0 && number != amount(0) { '-' } else { '+' })
+}
+
+fn trade(trade: &Trade) -> String {
+    let (alpha, tao) = (amount(trade.alpha), amount(trade.tao));
+    let price = trade.tao as f64 / trade.alpha.max(1) as f64;
+    let what = match trade.kind {
+        Kind::Bought => format!("bought {alpha} α for {tao} τ, at {price:.4} τ"),
+        Kind::Sold => format!("sold {alpha} α for {tao} τ, at {price:.4} τ"),
+        Kind::Received => format!("received {alpha} α, then worth {tao} τ"),
+        Kind::Gave => format!("gave away {alpha} α, then worth {tao} τ"),
+        Kind::Destroyed => format!("destroyed {alpha} α"),
+    };
+    format!("block {}: {} {what}", grouped(trade.block), trade.name)
+}
+
+/// `known_from` is the first known block, if there were earlier ones.
+fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
+    page.line(&format!("Subnet {} {}", one.netuid, one.name));
+    let unit = if one.netuid == ROOT { "τ" } else { "α" };
+    let hotkeys = one.hotkeys.iter().map(|(name, alpha)| format!("{} {unit} with {name}", amount(*alpha)));
+    page.list_or(" holds", hotkeys, "nothing");
+    let back =
+        if one.received > 0 { format!(", and got {} τ back", amount(one.received)) } else { String::new() };
+    let since =
+        known_from.map(|block| format!(" since block {}; the node keeps no older ones", grouped(block)));
+    step!(page, " paid", "{} τ{back}{}", amount(one.paid), since.unwrap_or_default());
+    let older = if known_from.is_some() { ", and all older stake" } else { "" };
+    if one.netuid == ROOT {
+        step!(page, " result", "{} τ from claimed root dividends{older}", signed(one.gain));
+        page.step(" risk", "none from prices: stake on root stays TAO");
+        return;
+    }
+    let hidden = one.trades.len().saturating_sub(MAX_PAST);
+    if hidden > 0 {
+        step!(page, "", "… {hidden} earlier trades (--json has all)");
+    }
+    one.trades.iter().skip(hidden).for_each(|one| page.step("", &trade(one)));
+    step!(page, " if sold now", "{} τ, after price impact and the pool's fee", amount(one.sale));
+    let at_most = if known_from.is_some() { "at most " } else { "" };
+    let has_percent = one.paid > one.gain.unsigned_abs() / 10 && known_from.is_none();
+    let percent = has_percent.then(|| format!(" ({:+.2} %)", one.gain as f64 * 100.0 / one.paid as f64));
+    step!(
+        page,
+        " result",
+        "{at_most}{} τ{}, which is the sum of",
+        signed(one.gain),
+        percent.unwrap_or_default()
+    );
+    let parts = [
+        (one.from_rewards, format!("rewards{older}: {} α", signed(one.rewards_alpha))),
+        (one.from_price, format!("the price, which is {} τ now", amount(one.price))),
+        (one.from_destroyed, "burned and recycled alpha".to_owned()),
+        (one.from_selling, "the sale itself, which lowers the price and pays a fee".to_owned()),
+    ];
+    let width = parts.iter().map(|(gain, _)| signed(*gain).len()).max().unwrap_or(0);
+    for (gain, cause) in parts.iter().filter(|(gain, _)| signed(*gain) != signed(0)) {
+        step!(page, "", "{:>width$} τ from {cause}", signed(*gain));
+    }
+    if !one.trades.is_empty() {
+        let (bought, sold) = (amount(one.others_bought), amount(one.others_sold));
+        page.step(" price", "purchases raise it, also one's own and the chain's; sales lower it");
+        step!(page, "", "since the first trade, others bought for {bought} τ and sold for {sold} τ");
+        one.largest.iter().for_each(|one| page.step("", &trade(one)));
+    }
+    if !one.hotkeys.is_empty() {
+        let last = amount(one.sale_as_last);
+        step!(
+            page,
+            " risk",
+            "alpha can lose its value: if all other stakers sold first, it would bring {last} τ"
+        );
+    }
+}
+
+/// The text about removals, which begins with the answer for one neuron if it has a hotkey and its name. `blocks` are
+/// the first and the last one whose events are known.
+pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &str)>) -> String {
+    let (mut page, netuid) = (Page::new(false), removal.netuid);
+    if let Some((hotkey, name)) = of {
+        page.line(&fate(removal, hotkey, name));
+        page.line("");
+    }
+    let (neurons, subnets): (Vec<_>, Vec<_>) = removal.removed.iter().partition(|one| one.hotkey.is_some());
+    let past = |page: &mut Page, all: Vec<&Removed>| {
+        if all.is_empty() {
+            step!(page, " removed", "none since block {}", grouped(blocks.0));
+        }
+        for (index, one) in all.iter().rev().take(MAX_PAST).enumerate() {
+            page.step(if index == 0 { " removed" } else { "" }, &removed(one, netuid));
+        }
+    };
+    if let Some(all) = &removal.neurons {
+        page.line(&format!("Neurons of subnet {netuid} after block {}", grouped(blocks.1)));
+        let rule = format!(
+            "the lowest emission in the last epoch goes first, then the oldest. If at most {} neurons are not immune \
+             (min_non_immune_uids), they stay and an immune one goes.",
+            removal.min_non_immune
+        );
+        match netuid {
+            ROOT => {
+                order(&mut page, all, ["UID", "STAKE(τ)"], "the lowest stake goes, if the newcomer has more");
+            }
+            _ => order(&mut page, all, ["UID", "EMISSION(α)"], &rule),
+        }
+        past(&mut page, neurons);
+    } else {
+        page.line(&format!("Subnet {netuid} does not exist."));
+    }
+    page.line("");
+    page.line("Subnets");
+    let rule = "of those that are not immune, the lowest moving price goes first, then the oldest";
+    order(&mut page, &removal.subnets, ["NETUID", "MOVING PRICE(τ)"], rule);
+    past(&mut page, subnets);
+    page.finish()
+}
+
+fn fate(removal: &Removal, hotkey: AccountId, name: &str) -> String {
+    let all = removal.neurons.iter().flat_map(|order| &order.candidates);
+    let free = removal.neurons.as_ref().map_or(0, |order| order.slots.saturating_sub(order.candidates.len()));
+    let Some((place, one)) = (1..).zip(all).find(|(_, one)| one.hotkey == Some(hotkey)) else {
+        return match removal.removed.iter().rfind(|one| one.hotkey == Some(hotkey)) {
+            Some(one) => {
+                format!("{}. It keeps its stake, and can register again.", removed(one, removal.netuid))
+            }
+            None => format!("{name} has no UID on subnet {}, and no kept block replaced it.", removal.netuid),
+        };
+    };
+    let (score, immunity) = (exact(one.score), grouped(one.immunity_left));
+    let standing = match one.protected_by {
+        Some(protection) => format!("cannot be removed now: {protection} protects it"),
+        None => format!("is number {place} in the order of removal, and {free} slots are free"),
+    };
+    format!("{name} {standing}. Its score is {score}, with {immunity} blocks of immunity left.")
+}
+
+fn removed(one: &Removed, netuid: u16) -> String {
+    let (Removed { number, name, .. }, block, score) = (one, grouped(one.block), exact(one.score));
+    let own = if netuid == ROOT { format!("stake of {score} τ") } else { format!("emission of {score} α") };
+    match (one.hotkey, &one.replaced_by) {
+        (Some(_), Some(by)) => format!(
+            "{name} lost UID {number} to {by} in block {block}: the subnet was full, and its {own} was the lowest of \
+             those that could go"
+        ),
+        (Some(_), None) => format!("{name} lost UID {number} by a trim in block {block}, with an {own}"),
+        (None, Some(by)) => format!(
+            "subnet {number} ({name}) made room for one of {by} in block {block}: its moving price of {score} τ was \
+             the lowest of those that could go"
+        ),
+        (None, None) => format!("subnet {number} was dissolved by governance in block {block}"),
+    }
+}
+
+fn order(page: &mut Page, order: &Order, [number, score]: [&str; 2], rule: &str) {
+    let (taken, slots) = (order.candidates.len(), order.slots);
+    let next = match order.candidates.first().filter(|first| first.protected_by.is_none()) {
+        _ if taken < slots => {
+            format!("none: only {taken} of {slots} slots are taken. By the current scores:")
+        }
+        Some(first) => format!("{}, with the next registration: all {slots} slots are taken", first.name),
+        None => format!("none: all {slots} slots are taken and protected, so a registration fails"),
+    };
+    page.step(" rule", rule);
+    page.step(" next", &next);
+    let row = |(place, one): (u64, &Candidate)| {
+        [
+            one.name.clone(),
+            if one.protected_by.is_none() { place.to_string() } else { "–".into() },
+            one.number.to_string(),
+            exact(one.score),
+            grouped(one.registered_at),
+            format!("{} blocks", grouped(one.immunity_left)),
+            one.protected_by.unwrap_or_default().to_owned(),
+        ]
+    };
+    let rows: Vec<_> = (1..).zip(&order.candidates).take(MAX_ENTRIES).map(row).collect();
+    page.table(2, ["NAME", "ORDER", number, score, "SINCE", "IMMUNE FOR", "PROTECTED BY"], &rows);
+    if taken > MAX_ENTRIES {
+        page.line(&format!("  … {} more (--json has all)", taken - MAX_ENTRIES));
+    }
+}
+
+/// The text about the next halving.
+pub fn halving(halving: &Halving) -> String {
+    let mut page = Page::new(false);
+    let Halving { issuance, threshold, blocks, now, after } = halving;
+    page.line("The next halving: a block mints half as much TAO");
+    let (issuance, threshold, blocks) = (amount(*issuance), amount(*threshold), grouped(*blocks));
+    step!(page, " when", "once {threshold} τ exist, in about {blocks} blocks; now {issuance} τ do");
+    page.step(" effect", "the next block, executed as it is and as if the halving had come:");
+    let alpha =
+        |emission: &Emission, part: fn(&SubnetEmission) -> u64| emission.subnets.iter().map(part).sum();
+    let row = |name: &str, value: &dyn Fn(&Emission) -> u64| {
+        [name.into(), amount(value(now)), amount(value(after))]
+    };
+    let rows = [
+        row("τ minted", &|emission| emission.minted),
+        row("τ added to pools as liquidity", &|emission| emission.tao_in),
+        row("τ with which the chain buys alpha", &|emission| emission.spent),
+        row("α for miners", &|emission| alpha(emission, |one| one.set_aside.miners)),
+        row("α for validators and stakers", &|emission| {
+            alpha(emission, |one| one.set_aside.validators + one.set_aside.root)
+        }),
+        row("α for owners", &|emission| alpha(emission, |one| one.set_aside.owner)),
+    ];
+    page.table(14, ["ALL SUBNETS", "NOW", "AFTER"], &rows);
+    page.step(
+        " so",
+        "everybody is paid as much alpha as before: each subnet's alpha has halvings of its own. Balances and prices \
+         do not jump, but less new TAO enters the pools, so sales lower the prices more over time.",
+    );
+    page.finish()
+}

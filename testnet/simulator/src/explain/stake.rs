@@ -1,0 +1,286 @@
+//! Explains the stake of a coldkey: what it paid, what a sale would bring, and what made the difference.
+//!
+//! Rules:
+//! 1. The chain does not store what was paid, so it comes from the events that the node keeps. Stake from the genesis
+//!    counts at the price of the genesis.
+//! 2. All stake on one subnet is sold together, by the pool's own code.
+//! 3. The parts add up to the gain: rewards + price − destroyed − selling = sale + received − paid.
+
+use super::Names;
+use serde::Serialize;
+use std::{cmp::Reverse, collections::BTreeSet};
+use taonet_chain::{
+    AccountId, Event,
+    ledger::{identities, params, stakes, subnets},
+    query::{self, Price, StakeInfo},
+    state::StateRead,
+};
+use taonet_subnets::{
+    amount::Alpha,
+    pool::{DEFAULT_SELL_LIMIT, Pool},
+};
+
+/// The numbers of the events that [`stake`] reads.
+pub const EVENTS: [u8; 9] = [10, 11, 12, 13, 15, 16, 32, 124, 135];
+
+/// The largest trades of others that are named.
+const NAMED_TRADES: usize = 3;
+
+/// The stake of a coldkey. Amounts are in base units.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Stake {
+    /// The name of the coldkey.
+    pub name: String,
+    /// Whether all its trades are known. Otherwise older stake is among the rewards.
+    pub complete: bool,
+    /// The subnets on which it has or had stake.
+    pub subnets: Vec<Position>,
+    /// The subnets in which it traded and that were dissolved: netuid and block.
+    pub dissolved: Vec<(u16, u64)>,
+}
+
+/// The stake of a coldkey on one subnet.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct Position {
+    /// The subnet.
+    pub netuid: u16,
+    /// The name of the subnet.
+    pub name: String,
+    /// The alpha with each hotkey.
+    pub hotkeys: Vec<(String, u64)>,
+    /// Its own trades, oldest first. Stake from the genesis is a purchase in block 0.
+    pub trades: Vec<Trade>,
+    /// The TAO of all purchases.
+    pub paid: u64,
+    /// The TAO of all sales.
+    pub received: u64,
+    /// The current price, in rao for one alpha.
+    pub price: u64,
+    /// What a sale of everything would bring now.
+    pub sale: u64,
+    /// The same if all other stakers sold first.
+    pub sale_as_last: u64,
+    /// `sale + received - paid`.
+    pub gain: i64,
+    /// Alpha that it did not buy: emission, and payments of customers.
+    pub rewards_alpha: i64,
+    /// The gain from this alpha, at the current price.
+    pub from_rewards: i64,
+    /// The gain from the difference between the prices of its trades and the current one.
+    pub from_price: i64,
+    /// The loss from alpha that it burned or recycled.
+    pub from_destroyed: i64,
+    /// The loss from the price impact and the fee of the sale.
+    pub from_selling: i64,
+    /// The TAO for which others bought since its first trade.
+    pub others_bought: u64,
+    /// The TAO for which others sold since then.
+    pub others_sold: u64,
+    /// The largest of these trades.
+    pub largest: Vec<Trade>,
+}
+
+/// A change of a stake.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Trade {
+    /// Its block.
+    pub block: u64,
+    /// The subnet.
+    pub netuid: u16,
+    /// The coldkey.
+    pub coldkey: AccountId,
+    /// The name of the coldkey.
+    pub name: String,
+    /// Its kind.
+    pub kind: Kind,
+    /// The alpha, fee included.
+    pub alpha: u64,
+    /// The TAO, fee included. For alpha that was not traded, its value at that time.
+    pub tao: u64,
+}
+
+/// The kind of a change. Alpha is received and given by transfers and in the genesis.
+#[allow(missing_docs)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Kind {
+    Bought,
+    Sold,
+    Received,
+    Gave,
+    Destroyed,
+}
+
+/// Explains the stake of a coldkey in `state`. `genesis` is the state before `events`, if they begin with block 1.
+pub fn stake(
+    state: &dyn StateRead,
+    genesis: Option<&dyn StateRead>,
+    events: &[(u64, Event)],
+    coldkey: &AccountId,
+    names: &Names,
+) -> Stake {
+    let original = events.iter().rev().fold(*coldkey, |key, (_, event)| match event {
+        Event::ColdkeySwapped { old_coldkey, new_coldkey } if *new_coldkey == key => *old_coldkey,
+        _ => key,
+    });
+    let first = genesis.map(|genesis| query::account(genesis, &original).stakes).unwrap_or_default();
+    let received =
+        |one: &StakeInfo| trade(0, one.netuid, original, Kind::Received, one.alpha, one.worth.units());
+    let (mut trades, mut dissolved): (Vec<Trade>, _) = (first.iter().map(received).collect(), Vec::new());
+    let mut events = events.iter();
+    while let Some((block, event)) = events.next() {
+        if matches!(event, Event::PaymentCollected { alpha, .. } if !alpha.is_zero()) {
+            // A customer paid for the purchase that follows, so its alpha is a reward.
+            events.next();
+        }
+        if let Event::NetworkRemoved { netuid } = event
+            && trades.iter().any(|trade| (trade.netuid, &trade.coldkey) == (*netuid, coldkey))
+        {
+            dissolved.push((*netuid, *block));
+        }
+        record(&mut trades, *block, event);
+    }
+    let mut held = query::account(state, coldkey).stakes;
+    held.retain(|one| !one.alpha.is_zero());
+    let traded = trades.iter().filter(|trade| trade.coldkey == *coldkey).map(|trade| trade.netuid);
+    let netuids: BTreeSet<u16> = held.iter().map(|one| one.netuid).chain(traded).collect();
+    let position = |netuid| {
+        let held = held.iter().filter(|one| one.netuid == netuid);
+        let hotkeys = held.map(|one| (names.of(&one.hotkey), one.alpha.units())).collect();
+        let name = identities::subnet_name(state, netuid);
+        let mut position = Position { netuid, name, hotkeys, ..Position::default() };
+        position.add_trades(&trades, coldkey, names);
+        position.add_values(state);
+        position
+    };
+    let subnets = netuids.into_iter().map(position).collect();
+    Stake { name: names.of(coldkey), complete: genesis.is_some(), subnets, dissolved }
+}
+
+fn trade(block: u64, netuid: u16, coldkey: AccountId, kind: Kind, alpha: Alpha, tao: u64) -> Trade {
+    Trade { block, netuid, coldkey, name: String::new(), kind, alpha: alpha.units(), tao }
+}
+
+/// Applies an event to the trades of all accounts.
+fn record(trades: &mut Vec<Trade>, block: u64, event: &Event) {
+    match *event {
+        Event::StakeAdded { coldkey, tao_in, alpha_out, netuid, .. } => {
+            trades.push(trade(block, netuid, coldkey, Kind::Bought, alpha_out, tao_in.units()));
+        }
+        Event::StakeRemoved { coldkey, tao_out, alpha_in, netuid, fee, .. } => {
+            trades.push(trade(
+                block,
+                netuid,
+                coldkey,
+                Kind::Sold,
+                alpha_in.saturating_add(fee),
+                tao_out.units(),
+            ));
+        }
+        Event::AlphaBurned { coldkey, amount, netuid, .. }
+        | Event::AlphaRecycled { coldkey, amount, netuid, .. } => {
+            trades.push(trade(block, netuid, coldkey, Kind::Destroyed, amount, 0));
+        }
+        // Within a subnet, the sale and the purchase before these two events did not touch the pool.
+        Event::StakeMoved { origin_netuid, destination_netuid, .. }
+            if origin_netuid == destination_netuid =>
+        {
+            trades.truncate(trades.len().saturating_sub(2));
+        }
+        Event::StakeTransferred { origin_netuid, destination_netuid, .. }
+            if origin_netuid == destination_netuid =>
+        {
+            if let [.., from, to] = trades.as_mut_slice() {
+                (from.kind, to.kind) = (Kind::Gave, Kind::Received);
+            }
+        }
+        Event::NetworkRemoved { netuid } => trades.retain(|trade| trade.netuid != netuid),
+        Event::ColdkeySwapped { old_coldkey, new_coldkey } => {
+            trades
+                .iter_mut()
+                .filter(|trade| trade.coldkey == old_coldkey)
+                .for_each(|trade| trade.coldkey = new_coldkey);
+        }
+        _ => {}
+    }
+}
+
+/// The alpha and the TAO of the trades of some kinds.
+fn sum<'t>(trades: impl IntoIterator<Item = &'t Trade>, kinds: &[Kind]) -> (u64, u64) {
+    let trades = trades.into_iter().filter(|trade| kinds.contains(&trade.kind));
+    trades.fold((0, 0), |(alpha, tao), trade| {
+        (trade.alpha.saturating_add(alpha), trade.tao.saturating_add(tao))
+    })
+}
+
+fn difference(more: u64, less: u64) -> i64 {
+    (i128::from(more) - i128::from(less)).clamp(i64::MIN.into(), i64::MAX.into()) as i64
+}
+
+impl Position {
+    fn add_trades(&mut self, all: &[Trade], coldkey: &AccountId, names: &Names) {
+        let here = all.iter().filter(|trade| trade.netuid == self.netuid);
+        let since_first = here.skip_while(|trade| trade.coldkey != *coldkey);
+        let (own, mut others): (Vec<_>, Vec<_>) = since_first.partition(|trade| trade.coldkey == *coldkey);
+        others.retain(|trade| matches!(trade.kind, Kind::Bought | Kind::Sold));
+        others.sort_by_key(|trade| Reverse(trade.tao));
+        self.others_bought = sum(others.iter().copied(), &[Kind::Bought]).1;
+        self.others_sold = sum(others.iter().copied(), &[Kind::Sold]).1;
+        let named = |trade: &Trade| Trade { name: names.of(&trade.coldkey), ..trade.clone() };
+        self.largest = others.into_iter().take(NAMED_TRADES).map(named).collect();
+        self.trades = own.into_iter().map(named).collect();
+    }
+
+    fn add_values(&mut self, state: &dyn StateRead) {
+        let pool = subnets::state_of(state, self.netuid).unwrap_or_default().pool;
+        let fee_rate = params::subnet(state, self.netuid).fee_rate;
+        let sell = |pool: &mut Pool, alpha| {
+            pool.sell(Alpha::new(alpha), DEFAULT_SELL_LIMIT, fee_rate).map_or(0, |sale| sale.paid_out.units())
+        };
+        let worth = |alpha| pool.worth(Alpha::new(alpha)).units();
+        let held: u64 = self.hotkeys.iter().map(|(_, alpha)| alpha).sum();
+        let staked: u64 =
+            stakes::share_pools(state, self.netuid).iter().map(|(_, one)| one.value.units()).sum();
+        let (mut alone, mut after_others) = (pool, pool);
+        sell(&mut after_others, staked.saturating_sub(held));
+        (self.sale, self.sale_as_last) = (sell(&mut alone, held), sell(&mut after_others, held));
+        let (bought, paid) = sum(&self.trades, &[Kind::Bought, Kind::Received]);
+        let (gone, received) = sum(&self.trades, &[Kind::Sold, Kind::Gave, Kind::Destroyed]);
+        (self.paid, self.received, self.price) = (paid, received, Price::from(pool.price()).rao);
+        self.gain = difference(self.sale.saturating_add(received), paid);
+        self.rewards_alpha = difference(held.saturating_add(gone), bought);
+        self.from_rewards =
+            difference(worth(self.rewards_alpha.unsigned_abs()), 0) * self.rewards_alpha.signum();
+        self.from_destroyed = difference(0, worth(sum(&self.trades, &[Kind::Destroyed]).0));
+        self.from_selling = difference(self.sale, worth(held));
+        let others = [self.from_rewards, self.from_destroyed, self.from_selling];
+        self.from_price = others.into_iter().fold(self.gain, i64::saturating_sub);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_chain::{DevOptions, Genesis, memory::MemoryChain};
+    use taonet_subnets::amount::Tao;
+
+    #[test]
+    fn only_own_purchases_in_the_current_subnet_count_as_paid() {
+        let state = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds").state;
+        let (me, old, netuid) = (AccountId([1; 32]), AccountId([2; 32]), 1);
+        let (tao, alpha, fee) = (Tao::new(5), Alpha::new(4), Tao::ZERO);
+        let buys =
+            |coldkey| Event::StakeAdded { coldkey, hotkey: me, tao_in: tao, alpha_out: alpha, netuid, fee };
+        let table = [
+            (buys(old), buys(me), 5),
+            (Event::PaymentCollected { netuid, payer: old, payee: me, amount: tao, fee, alpha }, buys(me), 0),
+            (buys(me), Event::NetworkRemoved { netuid }, 0),
+            (buys(old), Event::ColdkeySwapped { old_coldkey: old, new_coldkey: me }, 5),
+        ];
+        for (first, second, paid) in table {
+            let events = [(1, first), (1, second)];
+            let explained = stake(&state, None, &events, &me, &Names::default());
+            assert_eq!(explained.subnets.iter().map(|one| one.paid).sum::<u64>(), paid, "{events:?}");
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! Events as text: accounts by their names, amounts in τ and α, and a sentence for those that move money or slots.
+
+use super::printable;
+use crate::cli::{
+    names,
+    ui::{exact, wrap},
+};
+use serde_json::{Map, Value};
+use taonet_node::proto;
+
+/// The sentences of events, with their fields in braces. Other events, and those with an empty field, list their
+/// fields.
+const SENTENCES: [(&str, &str); 8] = [
+    ("Transfer", "{from} sent {amount} to {to}"),
+    (
+        "StakeAdded",
+        "{coldkey} bought {alpha_out} for {tao_in}, at {price}, with {hotkey} on subnet {netuid}; pool fee {fee}",
+    ),
+    (
+        "StakeRemoved",
+        "{coldkey} sold {alpha_in} for {tao_out}, at {price}, from {hotkey} on subnet {netuid}; pool fee {fee}",
+    ),
+    ("PricePaid", "{who} paid {amount} in addition to the fee"),
+    ("NeuronRegistered", "{hotkey} got UID {uid} on subnet {netuid}"),
+    ("NeuronRemoved", "{hotkey} lost UID {uid} on subnet {netuid} to {replaced_by}; its score was {score}"),
+    (
+        "NetworkPruned",
+        "subnet {netuid} ({name}) made room for one of {by}; its moving price was {moving_price}",
+    ),
+    ("RootClaimed", "{coldkey} got {tao} of root stake and kept {alpha}"),
+];
+
+pub(in crate::cli) fn fields(event: &proto::Event) -> Map<String, Value> {
+    serde_json::from_str(&event.fields_json).unwrap_or_default()
+}
+
+/// The TAO and the alpha of a purchase or a sale.
+pub(in crate::cli) fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> {
+    let amount = |names: [&str; 2]| names.iter().find_map(|name| fields.get(*name)?.as_u64());
+    amount(["tao_in", "tao_out"]).zip(amount(["alpha_out", "alpha_in"]))
+}
+
+/// Whether an event is a claim of nothing. Most blocks have some.
+pub(in crate::cli) fn is_empty_claim(event: &proto::Event) -> bool {
+    event.name == "RootClaimed" && fields(event).values().filter_map(Value::as_u64).all(|amount| amount == 0)
+}
+
+/// The symbol of a field that is an amount.
+fn unit(event: &str, field: &str) -> Option<char> {
+    match (event, field) {
+        // The calls of a proposal are shown like events.
+        (call, "amount")
+            if call.contains("_stake") && !call.starts_with("add_") || call.ends_with("_alpha") =>
+        {
+            Some('α')
+        }
+        ("AlphaRecycled" | "AlphaBurned" | "StakeLocked", "amount")
+        | ("StakeRemoved", "fee")
+        | (_, "alpha" | "alpha_in" | "alpha_out" | "amounts" | "incentive" | "score") => Some('α'),
+        (
+            _,
+            "tao" | "tao_in" | "tao_out" | "amount" | "fee" | "refund" | "stake" | "burned" | "moving_price",
+        ) => Some('τ'),
+        (_, "deposit" | "voice" | "quorum" | "ayes" | "nays" | "daily") => Some('τ'),
+        _ => None,
+    }
+}
+
+/// Keeps a number and its unit on one line. No printable text has it.
+const JOINER: &str = "\0";
+
+fn text(value: &Value, unit: Option<char>) -> String {
+    match (value, value.as_u64().zip(unit)) {
+        (_, Some((units, unit))) => format!("{}{JOINER}{unit}", exact(units)),
+        (Value::String(text), _) => printable(names::of(text)),
+        (Value::Array(items), _) => {
+            format!("[{}]", items.iter().map(|item| text(item, unit)).collect::<Vec<_>>().join(", "))
+        }
+        (Value::Null, _) => "none".into(),
+        _ => value.to_string(),
+    }
+}
+
+/// An event behind a label.
+pub(in crate::cli) fn event(label: &str, event: &proto::Event) -> String {
+    let fields = fields(event);
+    let field = |name: &str| match (name, traded(&fields)) {
+        ("price", Some((tao, alpha))) => Some(format!("{:.4}{JOINER}τ", tao as f64 / alpha.max(1) as f64)),
+        _ => fields
+            .get(name)
+            .filter(|value| !value.is_null())
+            .map(|value| text(value, unit(&event.name, name))),
+    };
+    let sentence = SENTENCES.iter().find(|(name, _)| *name == event.name).and_then(|(_, sentence)| {
+        let parts = sentence.split(['{', '}']).enumerate();
+        parts.map(|(index, part)| if index % 2 == 0 { Some(part.to_owned()) } else { field(part) }).collect()
+    });
+    let listed = || {
+        fields
+            .iter()
+            .map(|(name, value)| format!("{name}={} ", text(value, unit(&event.name, name))))
+            .collect()
+    };
+    let text: String = sentence.unwrap_or_else(listed);
+    wrap(&format!("{label}  {} ", event.name), label.len() + 6, &text).replace(JOINER, " ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_amount_of_every_event_has_its_unit() {
+        let rows =
+            include_str!("../../../../docs/book/events.md").lines().filter(|line| line.starts_with("| "));
+        let mut amounts = 0;
+        for row in rows {
+            let mut quoted = row.split('`').skip(1).step_by(2);
+            let Some(event) = quoted.next() else { continue };
+            for (field, kind) in quoted.filter_map(|field| field.split_once(": ")) {
+                let expected =
+                    [("Tao", 'τ'), ("Alpha", 'α')].into_iter().find(|(name, _)| kind.contains(name));
+                assert_eq!(unit(event, field), expected.map(|(_, unit)| unit), "{event} {field}");
+                amounts += usize::from(expected.is_some());
+            }
+        }
+        assert!(amounts > 25, "the table is read");
+    }
+}

@@ -1,0 +1,370 @@
+//! The questions that people come with, each asked on a real node in a situation in which the answer is hard.
+
+use crate::home::{Home, TAONET, number};
+use serde_json::Value;
+use std::{
+    io::{BufRead, BufReader},
+    process::{Command, Stdio},
+};
+
+/// One node without neurons that makes a block for each transaction.
+struct Net(Home);
+
+impl Net {
+    fn new() -> Net {
+        Net::with(&[])
+    }
+
+    fn with(more: &[&str]) -> Net {
+        let home = Home::new();
+        home.up(&[&["--bare", "--blocks", "instant", "--nodes", "1"], more].concat());
+        Net(home)
+    }
+
+    /// Runs a command and looks for phrases in its output, in which all white space is one space.
+    #[track_caller]
+    fn check(&self, line: &str, succeeds: bool, phrases: &[&str]) -> String {
+        let output = self.0.taonet(&line.split(' ').collect::<Vec<_>>());
+        let shown = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
+        assert_eq!(output.status.success(), succeeds, "{line}:\n{shown}");
+        let text = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+        for phrase in phrases {
+            assert!(text.contains(phrase), "{line} does not say `{phrase}`:\n{shown}");
+        }
+        text
+    }
+
+    #[track_caller]
+    fn says(&self, line: &str, phrases: &[&str]) -> String {
+        self.check(line, true, phrases)
+    }
+
+    #[track_caller]
+    fn refuses(&self, line: &str, phrases: &[&str]) {
+        self.check(line, false, phrases);
+    }
+
+    /// Runs commands that are separated by semicolons.
+    fn run(&self, lines: &str) {
+        lines.split("; ").for_each(|line| drop(self.says(line, &[])));
+    }
+
+    fn json(&self, line: &str) -> Value {
+        self.0.json(&line.split(' ').chain(["--json"]).collect::<Vec<_>>())
+    }
+
+    /// Sets parameters of subnet 1.
+    fn set(&self, settings: &str) {
+        settings.split("; ").for_each(|setting| self.run(&format!("dev set-param {setting} -u 1")));
+    }
+
+    fn all_vote(&self, weights: &str) {
+        for validator in ["val-a", "val-b", "val-c"] {
+            self.run(&format!("weights set -u tour -k {validator} {weights}"));
+        }
+    }
+
+    fn epoch(&self) {
+        self.run("dev warp --epochs 1");
+    }
+}
+
+#[test]
+fn silent_stake_is_blamed_only_while_it_counts() {
+    let net = Net::new();
+    net.refuses("explain epoch", &["query block 20 --wait"]);
+    net.run("weights set -u 1 -k val-c --uids m1,m2 --weights 1,1; weights set -u 1 -k val-b --uids val-b --weights 1");
+    net.epoch();
+    let reasons = ["val-a: never set weights", "val-b → val-b left out: a weight for oneself"];
+    net.says(
+        "explain epoch",
+        &["73.76 % of the voting stake rates nobody", "no miner can earn", reasons[0], reasons[1]],
+    );
+    net.says(
+        "explain neuron m1",
+        &["m1 mined nothing: only 26.24 % of the voting stake rates it", reasons[0]],
+    );
+
+    net.set("activity_cutoff_factor 1000");
+    net.run("weights set -u 1 -k val-c --uids m1,m2 --weights 1,1");
+    net.epoch();
+    let later = net
+        .says("explain epoch", &["does not count", "val-b left out: it is inactive", "incentive m1 0.5000"]);
+    assert!(!later.contains("no miner can earn"), "{later}");
+    net.says(
+        "explain epoch --uid val-b",
+        &["val-b earned no dividends: it is inactive", "3 as voter", "4 paid"],
+    );
+
+    net.set("max_allowed_validators 2");
+    net.says("weights set -u 1 -k val-a --uids m1 --weights 0", &["all weights are 0"]);
+    net.epoch();
+    net.says("explain epoch", &["val-a: all its weights are 0"]);
+    net.epoch();
+    net.says(
+        "explain neuron m1",
+        &["the weights for it did not count", "val-c → m1 left out: it has no validator permit"],
+    );
+}
+
+#[test]
+fn hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
+    let net = Net::new();
+    net.set("commit_reveal_enabled true");
+    net.run("weights commit -u 1 -k val-a --uids 8 --weights 1; weights commit -u 1 -k val-b --uids m1 --weights 1");
+    net.says("weights set -u 1 -k val-c --uids m2 --weights 1", &["will reveal these in block 20"]);
+    net.run("subnets register -u 1 -k //Bob -H //new");
+    net.epoch();
+    net.says("explain epoch", &["is hidden; it can be revealed after epoch 1", "val-c → m2 1.0000"]);
+    net.run("weights reveal -u 1 -k val-a");
+    net.epoch();
+    let reasons =
+        ["val-a → //new left out: its weights are from block", "was not revealed, and expired with epoch 2"];
+    net.says("explain epoch", &reasons);
+    net.says("explain neuron new", &reasons);
+    net.refuses("weights reveal -u 1 -k val-b", &["ExpiredWeightCommit", "only in epoch 1"]);
+    net.run("subnets register -u 1 -k //Bob -H //late");
+    net.refuses("explain neuron late", &["registered after the last epoch", "query block 60"]);
+
+    net.run(
+        "weights commit -u 1 -k val-a --uids m1 --weights 1; weights set -u 1 -k val-b --uids m1 --weights 1",
+    );
+    net.run("subnets register -u 1 -k //Bob -H //last");
+    net.set("commit_reveal_enabled false");
+    net.run("weights set -u 1 -k val-a --uids last --weights 1");
+    net.set("commit_reveal_enabled true; weights_version_key 1");
+    net.epoch();
+    net.says(
+        "explain neuron last",
+        &["is still hidden, and //last registered", "was dropped: it did not contain valid"],
+    );
+}
+
+#[test]
+fn a_reveal_opens_the_newest_valid_commit() {
+    let net = Net::new();
+    net.set("commit_reveal_enabled true; weights_set_rate_limit 0");
+    for (validator, versions) in [("val-a", [7, 7]), ("val-b", [3, 7]), ("val-c", [7, 3])] {
+        for (miner, version) in ["m1", "m2"].into_iter().zip(versions) {
+            net.run(&format!(
+                "weights commit -u 1 -k {validator} --uids {miner} --weights 1 --version-key {version}"
+            ));
+        }
+    }
+    net.set("weights_version_key 5");
+    for command in ["commit", "set"] {
+        net.refuses(
+            &format!("weights {command} -u 1 -k val-a --uids m3 --weights 1"),
+            &["weights_version_key (5)"],
+        );
+    }
+    net.epoch();
+    net.says("weights reveal -u 1 -k val-a", &["replaces 1 older"]);
+    net.says("weights reveal-batch -u 1 -k val-b", &["commit 1 of 2 is skipped"]);
+    net.says("weights reveal -u 1 -k val-c", &["commit 2 of 2 is skipped"]);
+    net.says("weights show", &["val-a → m2:1.0000 val-b → m2:1.0000 val-c → m1:1.0000"]);
+}
+
+#[test]
+fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
+    let net = Net::new();
+    net.refuses("subnets mechanisms set -u 1 --count 2", &["lower max_allowed_uids (256) to 128"]);
+    net.refuses("dev set-param max_allowed_uids 8 -u 1", &["at least min_allowed_uids (64)"]);
+    net.set("max_allowed_uids 128; mechanism_count 2");
+    net.run("dev set-param pending_childkey_cooldown 0");
+    net.run("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions .5");
+    net.run("subnets register -u 1 -k //Alice -H //own; dev warp --epochs 3");
+    net.all_vote("--uids m2,own --weights 1,1");
+    net.all_vote("--mechanism 1 --uids m3 --weights 1");
+    net.run("weights set -u 1 -k m1 --uids m2,own --weights 1,1");
+    net.epoch();
+    let child = "m1 votes with lent stake, so it passes dividends of";
+    net.says("explain epoch", &["mechanism 1 m3 4.1", "was withheld and burned", child]);
+    net.says("explain neuron m1", &[child, "α to val-b"]);
+    net.says("explain neuron val-b", &[child]);
+    net.says("explain neuron own", &["the subnet's owner cannot mine"]);
+    net.says("explain neuron m3", &["m3 mined 4.1000 α", "mechanism 0 nothing mined"]);
+    net.says("subnets show", &["0.5000 0.0000 2.05", "EMISSION is less than what was paid"]);
+    let epoch = net.json("explain epoch");
+    let shared = &epoch["shared"][0];
+    let parts = shared["parents"][0][1].as_u64().expect("an amount") + number(shared, "kept");
+    assert_eq!(parts, number(&epoch["neurons"][3], "validated"));
+}
+
+#[test]
+fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
+    let net = Net::new();
+    net.run("dev fund //pat 1000; dev set-param num_root_claims 0");
+    let small = net.says(
+        "stake add -u 1 -k pat -H val-a --amount 10 --dry-run",
+        &["//pat bought 7.9", "α for 10.0000 τ"],
+    );
+    assert!(!small.contains("warning"), "{small}");
+    net.says("stake add -u 1 -k pat -H val-a --amount 500", &["loses 9.1 %"]);
+    net.says("wallet balance pat", &["IF SOLD NOW", "1 val-a", " 499.5"]);
+    let moves = "stake move -u 1 -k pat --origin-hotkey val-a --dest-hotkey val-b --amount 10";
+    net.refuses(&format!("{moves} --limit-price 1.01"), &["SlippageTooHigh"]);
+    net.run(moves);
+    net.says("stake remove -u 1 -k //Alice -H val-a --amount 5000", &["warning: this trade"]);
+    net.epoch();
+    net.says(
+        "explain stake pat",
+        &["paid 500.0000 τ block", "result -4", "τ from rewards", "//Alice sold 5,000.0000 α"],
+    );
+    net.says(
+        "explain stake m1",
+        &["Stake of //Two", "block 0: //Two received 1,000.0000 α, then worth 1,250.0000 τ"],
+    );
+    net.says("explain price --sell 10", &["8 you get"]);
+
+    // Without emission, the price stays until the sale.
+    net.set("registration_allowed false");
+    net.run("stake remove -u 1 -k pat -H val-b --all");
+    let before = &net.json("explain stake pat")["subnets"][0];
+    assert_eq!(net.json("stake list pat")[0]["proceeds"], before["sale"]);
+    let sold = net.json("stake remove -u 1 -k pat -H val-a --all");
+    assert_eq!(sold["events"][0]["fields"]["tao_out"], before["sale"]);
+    assert_eq!(net.json("explain stake pat")["subnets"][0]["gain"], before["gain"]);
+    net.refuses("stake unstake-all -k pat -H val-a", &["no stake"]);
+}
+
+#[test]
+fn prices_are_shown_before_and_after_and_explain_the_balance() {
+    let net = Net::new();
+    let balance = || number(&net.json("wallet balance //Dave"), "balance");
+    for command in [
+        "subnets register -u 1 -H //x",
+        "subnets create -H //y",
+        "wallet swap-hotkey -H //x --new-hotkey //z",
+        "wallet swap-coldkey announce //heir",
+    ] {
+        net.says(&format!("{command} -k //Dave --dry-run"), &["for a price of"]);
+        let before = balance();
+        net.says(&format!("{command} -k //Dave"), &["this costs", "τ price "]);
+        let done = &net.json("query block")["transactions"][0];
+        let paid = done["events"].as_array().into_iter().flatten().find(|event| event["name"] == "PricePaid");
+        assert_eq!(
+            before - balance(),
+            number(done, "fee") + number(&paid.expect(command)["fields"], "amount")
+        );
+    }
+    net.says(
+        "wallet transfer -k //Bob --to m5 --amount 1",
+        &["//Bob sent 1.0000 τ to m5", "its fees came back"],
+    );
+}
+
+#[test]
+fn the_next_to_be_removed_is_removed_and_learns_why() {
+    let net = Net::new();
+    net.says("explain removal", &["only 8 of 256 slots are taken"]);
+    net.set("min_allowed_uids 4; max_allowed_uids 8; immunity_period 15; min_non_immune_uids 0");
+    net.all_vote("--uids m1,m2,m3,m4,m5 --weights 3,1,2,4,5");
+    net.epoch();
+    net.says("explain removal m3", &["m3 is number 2 in the order", "next m2, with the next registration"]);
+    net.says(
+        "subnets register -u 1 -k //Bob -H //x1",
+        &["m2 lost UID 4 on subnet 1 to //x1; its score was 0.54"],
+    );
+    net.says("query hotkey m2", &["taonet explain removal m2"]);
+    net.says("explain removal m2", &["m2 lost UID 4 to //x1 in block 21", "next m3", "21 14 blocks"]);
+    net.run("subnets trim -u 1 --max-n 7");
+    net.says("explain removal m3", &["m3 lost UID 5 by a trim"]);
+
+    net.run("subnets create -k //Eve -H //e --name young; subnets start -u young -k //Eve; dev mine 2");
+    for command in ["subnets list", "subnets show -u young", "explain emission"] {
+        net.says(command, &["starts at 0", "subnet_moving_alpha"]);
+    }
+    net.run("dev set-param subnet_limit 2; dev set-param network_immunity_period 0");
+    net.says("explain removal", &["next young, with the next registration"]);
+    net.run("subnets create -k //Bob -H //b --name tour");
+    net.says("explain removal -u 2", &["subnet 2 (young) made room for one of //Bob"]);
+    net.refuses("subnets show -u tour", &["several subnets have this name"]);
+}
+
+#[test]
+fn a_read_of_a_past_block_gives_what_it_gave_then() {
+    let net = Net::with(&["--archive"]);
+    net.all_vote("--uids m1,m2 --weights 1,3");
+    net.epoch();
+    let reads = "subnets list; subnets show; weights show; weights commits; wallet balance //Two; wallet show; \
+                 query hotkey m1; query economy; authorities list; lock list; hparams list -u 1; \
+                 channel show -H m1 -u 1; history m2; explain epoch; explain stake m1; explain removal; \
+                 governance list; explain halving; explain price --buy 1";
+    let then: Vec<Value> = reads.split("; ").map(|read| net.json(read)).collect();
+    assert_eq!(then[1]["neurons"][7]["name"], "m5");
+    net.all_vote("--uids m1 --weights 1");
+    net.run("dev warp --blocks 1010");
+    for (read, then) in reads.split("; ").zip(then) {
+        assert_eq!(net.json(&format!("{read} --block 20")), then, "{read}");
+    }
+    net.refuses("subnets show --block 5000", &["does not exist yet"]);
+    let series = net.json("history m2 --epochs 99")["epochs"].clone();
+    assert_eq!(series.as_array().map(Vec::len), Some(51));
+    assert_eq!(series[0], net.json("history m2 --block 39")["epochs"][0]);
+    assert_eq!(series[0]["mined"], net.json("explain neuron m2 --block 20")["neuron"]["mined"]);
+    assert_eq!(series[1]["mined"], 0);
+    net.says("history --csv --block 40", &["epoch,block,price,", " 1,20,1.25", " 2,40,1.2"]);
+    net.says("explain halving", &["τ minted 1.0000 0.5000", "α for miners 0.4100 0.4100"]);
+}
+
+#[test]
+fn a_rate_limit_names_its_parameter_and_the_blocks_to_wait() {
+    let net = Net::new();
+    net.run(
+        "subnets create -k //Eve -H //e; dev set-param tempo 5 -u 2; dev set-param admin_freeze_window 0",
+    );
+    net.refuses("hparams set tempo 20 -u 2 -k //Eve", &["from 360 to 50400"]);
+    net.refuses("root set-take -k //Alice -H val-a --take 50%", &["max_delegate_take (11796 = 18.00 %)"]);
+    for (limit, setting, command) in [
+        ("weights_set_rate_limit", "10 -u 1", "weights set -u 1 -k val-a --uids m1 --weights 1"),
+        ("serving_rate_limit", "10 -u 1", "axon set -u 1 -k m1 --ip 127.0.0.1 --port 80"),
+        ("set_children_rate_limit", "10", "stake child set -u 1 -H val-a --children m1 --proportions .5"),
+        ("owner_hyperparam_rate_limit", "2", "hparams set immunity_period 7 -u 2 -k //Eve"),
+        ("network_rate_limit", "10", "subnets create -k //Dave -H //d"),
+    ] {
+        net.run(&format!("dev set-param {limit} {setting}; {command}"));
+        net.refuses(&format!("{command} --dry-run"), &["Wait 9 blocks", &format!("The limit is {limit} (")]);
+        net.run("dev mine 8");
+        net.refuses(&format!("{command} --dry-run"), &["Wait 1 block:"]);
+        net.run(&format!("dev mine 1; {command}"));
+        net.refuses(command, &["Wait ", limit]);
+    }
+}
+
+#[test]
+fn no_command_waits_for_manual_blocks_in_silence() {
+    let net = Net::new();
+    net.run("dev blocks manual");
+    for line in [
+        "query block 9 --wait",
+        "query events",
+        "load --tps 1",
+        "wallet transfer -k //Two --to m2 --amount 0",
+    ] {
+        let mut command = Command::new(TAONET);
+        command.args(line.split(' ')).env("TAONET_HOME", net.0.0.path()).stdin(Stdio::null());
+        let mut waiting = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("taonet runs");
+        let mut first = String::new();
+        BufReader::new(waiting.stderr.take().expect("piped")).read_line(&mut first).expect("text");
+        waiting.kill().and_then(|()| waiting.wait()).expect("it ends");
+        assert!(first.contains("run `taonet dev "), "{line}: {first}");
+    }
+}
+
+#[test]
+fn the_epoch_of_the_tutorial_has_the_numbers_on_its_page() {
+    let page = include_str!("../../../docs/book/tutorial-understand-an-epoch.md");
+    let home = Home::new();
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/trust.toml");
+    home.up(&["--setup", file, "--bare", "--blocks", "instant"]);
+    let net = Net(home);
+    page.lines()
+        .filter_map(|line| line.strip_prefix("taonet "))
+        .filter(|line| line.starts_with("weights set"))
+        .for_each(|line| net.run(line));
+    net.epoch();
+    let screen = String::from_utf8(net.0.taonet(&["explain", "epoch"]).stdout).expect("text");
+    let (steps, _) = screen.split_once("\n✔").expect("the check");
+    assert!(page.contains(steps), "the page does not show this:\n{steps}");
+}
