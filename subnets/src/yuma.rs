@@ -18,8 +18,9 @@
 //! Around the epoch: [`stake`] computes the voting power of a neuron, [`schedule`] decides when an epoch runs,
 //! [`mechanisms`] runs several in one subnet, and [`submission`] prepares weights for storage.
 //!
-//! The code differs from the definition only in speed: matrices are sparse, medians are selected instead of sorted, and
-//! divisions by a common divisor become multiplications. The tests compare it with the definition, the `oracle` module.
+//! The code differs from the definition only in speed: one sparse matrix becomes W, V and B in turn, medians come from
+//! histograms, and divisions by a common divisor become multiplications. The tests compare it with the definition, the
+//! `oracle` module.
 
 mod bonds;
 pub mod consensus;
@@ -40,8 +41,8 @@ pub use matrix::Rows;
 pub use stake::activity_cutoff;
 
 use crate::fixed::I32F32;
-use bonds::BondRule;
-use matrix::{normalize, pay, proportion_from_u16, proportion_to_u16, sum};
+use bonds::{BondRule, OldBonds};
+use matrix::{normalize, pay, product, proportion_from_u16, proportion_to_u16, sum};
 use stake::Voters;
 
 /// Runs one epoch of one mechanism in `block`, distributing `emission` RAO.
@@ -86,19 +87,12 @@ pub fn epoch_traced(
     trace.scalar(Step::Kappa, kappa);
     trace.vector(Step::Consensus, &consensus);
 
-    // With the full penalty, only the clipped weights make bonds.
-    let unclipped = (subnet.params.bonds_penalty != u16::MAX).then(|| weights.clone());
-    let mut clipped = weights;
-    consensus::clip(&mut clipped, &consensus);
-    let validator_trust: Vec<I32F32> = (0..n).map(|i| sum(clipped.row(i).1)).collect();
-    trace.rows(Step::WeightsClipped, &clipped);
-    trace.vector(Step::ValidatorTrust, &validator_trust);
-    let incentive = incentive(&clipped, &voters.active_stake, trace);
+    let (validator_trust, incentive) = trust_and_incentive(&weights, &consensus, &voters.active_stake, trace);
 
-    let for_bonds = weights_for_bonds(subnet, unclipped, clipped, trace);
-    let old = bonds::stored(subnet, &ballots, block);
+    let for_bonds = weights_for_bonds(subnet, weights, &consensus, trace);
+    let old = OldBonds::new(subnet, &ballots, block);
     let rule = BondRule { subnet, voters: &voters, consensus: &consensus, incentive: &incentive };
-    let (bonds, dividends) = rule.apply(for_bonds, old, trace);
+    let (bonds, dividends) = rule.apply(for_bonds, &old, trace);
     trace.vector(Step::Dividends, &dividends);
 
     let shares = shares(&incentive, &dividends, &voters, trace);
@@ -120,37 +114,53 @@ pub fn epoch_traced(
     }
 }
 
-/// I: for each neuron, the clipped weights times the stake behind them, as a share of the sum (E8).
-fn incentive(clipped: &Rows, active_stake: &[I32F32], trace: &mut impl Trace) -> Vec<I32F32> {
-    let mut ranks = vec![I32F32::ZERO; active_stake.len()];
-    for (i, &stake) in active_stake.iter().enumerate() {
-        for (j, weight) in clipped.pairs(i) {
-            ranks[j] = ranks[j].add(stake.mul(weight));
-        }
+/// Validator trust: the sum of each row of clipped weights (E7). And I: for each neuron, the clipped weights times the
+/// stake behind them, as a share of the sum (E8).
+fn trust_and_incentive(
+    weights: &Rows,
+    consensus: &[I32F32],
+    active_stake: &[I32F32],
+    trace: &mut impl Trace,
+) -> (Vec<I32F32>, Vec<I32F32>) {
+    if trace.is_enabled() {
+        let mut clipped = weights.clone();
+        consensus::clip(&mut clipped, consensus);
+        trace.rows(Step::WeightsClipped, &clipped);
     }
+    let (mut trust, mut ranks) = (Vec::new(), vec![I32F32::ZERO; consensus.len()]);
+    for (row, &stake) in weights.0.iter().zip(active_stake) {
+        let mut supported = I32F32::ZERO;
+        for (j, weight) in row.pairs() {
+            let clipped = weight.min(consensus[j]);
+            supported = supported.add(clipped);
+            ranks[j] = ranks[j].add(product(stake, clipped));
+        }
+        trust.push(supported);
+    }
+    trace.vector(Step::ValidatorTrust, &trust);
     trace.vector(Step::RanksRaw, &ranks);
     normalize(&mut ranks);
     trace.vector(Step::Incentive, &ranks);
-    ranks
+    (trust, ranks)
 }
 
 /// V: the weights that make bonds (E9). Without a penalty these are the weights themselves, with the full one the
 /// clipped weights.
 fn weights_for_bonds(
     subnet: &Subnet,
-    unclipped: Option<Rows>,
-    clipped: Rows,
+    mut weights: Rows,
+    consensus: &[I32F32],
     trace: &mut impl Trace,
 ) -> Rows {
     let penalty = proportion_from_u16(subnet.params.bonds_penalty);
     trace.scalar(Step::BondsPenalty, penalty);
-    let for_bonds = match unclipped {
-        None => clipped,
-        Some(weights) if subnet.params.bonds_penalty == 0 => weights,
-        Some(weights) => consensus::interpolated(&weights, &clipped, penalty, subnet.neurons.len()),
-    };
-    trace.rows(Step::WeightsForBonds, &for_bonds);
-    for_bonds
+    match subnet.params.bonds_penalty {
+        0 => {}
+        u16::MAX => consensus::clip(&mut weights, consensus),
+        _ => consensus::interpolate(&mut weights, consensus, penalty),
+    }
+    trace.rows(Step::WeightsForBonds, &weights);
+    weights
 }
 
 /// Each neuron's share of the emission as a miner, as a validator, and in total (section 8).

@@ -3,8 +3,8 @@
 //! A validator's bond to a miner is a moving average of its weight for the miner. A validator that recognizes a good
 //! miner early therefore earns more than one that copies the weight later.
 
-use super::liquid::{self, LiquidAlpha};
-use super::matrix::{normalize, proportion_to_u16};
+use super::liquid::{LiquidAlpha, LiquidAverage};
+use super::matrix::{Divisor, SparseRow, normalize, product, proportion_from_u16, proportion_to_u16};
 use super::stake::Voters;
 use super::{Ballot, Row, Rows, Step, Subnet, Trace};
 use crate::fixed::{I32F32, I64F64};
@@ -23,8 +23,8 @@ pub(super) struct BondRule<'a> {
 }
 
 impl BondRule<'_> {
-    /// Applies the subnet's formula to the weights V and the `old` bonds as integers.
-    pub(super) fn apply(&self, weights: Rows, old: Rows, trace: &mut impl Trace) -> Bonds {
+    /// Applies the subnet's formula to the weights V and the `old` bonds. The new bonds overwrite V.
+    pub(super) fn apply(&self, weights: Rows, old: &OldBonds<'_>, trace: &mut impl Trace) -> Bonds {
         // 1 minus the part that is kept, in millionths (7.1).
         let keep = I64F64::from_ratio(self.subnet.params.bonds_moving_average, 1_000_000);
         let rate = I32F32::ONE.sub(keep.convert());
@@ -38,53 +38,61 @@ impl BondRule<'_> {
 
     /// The first formula (7.2): per miner, bonds are shares among validators, weighted by stake. The largest one is
     /// stored as 1.
-    fn relative(&self, weights: Rows, mut old: Rows, rate: I32F32, trace: &mut impl Trace) -> Bonds {
-        let n = self.incentive.len();
-        trace.rows(Step::BondsPrevRaw, &old);
-        old.normalize_columns(n);
-        trace.rows(Step::BondsPrev, &old);
-
-        let mut delta = weights;
-        for (i, &stake) in self.voters.active_stake.iter().enumerate() {
-            delta.row_mut(i).iter_mut().for_each(|value| *value = value.mul(stake));
+    fn relative(&self, mut bonds: Rows, old: &OldBonds<'_>, rate: I32F32, trace: &mut impl Trace) -> Bonds {
+        let old_sums = Divisor::all(&old.column_sums());
+        if trace.is_enabled() {
+            trace.rows(Step::BondsPrevRaw, &old.rows(|_| ()).to_integers());
+            trace.rows(Step::BondsPrev, &old.rows(|row| row.divide(&old_sums)));
         }
-        trace.rows(Step::BondsDelta, &delta);
-        delta.normalize_columns(n);
-        trace.rows(Step::BondsDeltaNorm, &delta);
 
-        let mut bonds = average(&delta, &old, rate, n);
-        bonds.normalize_columns(n);
+        let stake = &self.voters.active_stake;
+        let sums = update_rows(&mut bonds, |i, row| row.update(|_, weight| product(weight, stake[i])));
+        trace.rows(Step::BondsDelta, &bonds);
+        bonds.0.iter_mut().for_each(|row| row.divide(&sums));
+        trace.rows(Step::BondsDeltaNorm, &bonds);
+
+        let mut held = SparseRow::default();
+        let sums = update_rows(&mut bonds, |i, row| {
+            old.load(i, &mut held);
+            held.divide(&old_sums);
+            average(row, &mut held, rate);
+        });
+        let mut maxima = vec![I32F32::ZERO; sums.len()];
+        let mut dividends =
+            self.normalize_and_value(&mut bonds, &sums, |j, bond| maxima[j] = maxima[j].max(bond));
         trace.rows(Step::BondsEmaNorm, &bonds);
-        let mut dividends = row_products(&bonds, self.incentive);
         normalize(&mut dividends);
-        bonds.divide_columns(&bonds.column_maxima(n));
-        (self.to_store(&bonds), dividends)
+        let maxima = Divisor::all(&maxima);
+        (self.to_store(&bonds, |j, bond| maxima[j].divide(bond)), dividends)
     }
 
     /// The second formula (7.3): bonds follow the weights, and only the dividends depend on the stake.
-    fn absolute(&self, weights: Rows, mut old: Rows, rate: I32F32, trace: &mut impl Trace) -> Bonds {
-        let n = self.incentive.len();
+    fn absolute(&self, mut bonds: Rows, old: &OldBonds<'_>, rate: I32F32, trace: &mut impl Trace) -> Bonds {
         let params = &self.subnet.params;
-        for value in old.values_mut() {
-            // `value / 65535` by safe division, whose quotient always fits.
-            *value = I32F32::from_bits(value.to_bits() / i64::from(u16::MAX));
+        let to_proportions =
+            |row: &mut SparseRow| row.update(|_, bond| proportion_from_u16(bond.to_bits() as u16));
+        if trace.is_enabled() {
+            trace.rows(Step::BondsPrev, &old.rows(to_proportions));
         }
-        trace.rows(Step::BondsPrev, &old);
 
-        let mut bonds = if params.liquid_alpha && self.consensus.iter().any(|&weight| weight != I32F32::ZERO)
-        {
-            let rates = liquid::rates(&LiquidAlpha::new(params), &weights, &old, self.consensus);
+        let is_liquid = params.liquid_alpha && self.consensus.iter().any(|&weight| weight != I32F32::ZERO);
+        let mut liquid = is_liquid.then(|| LiquidAverage::new(LiquidAlpha::new(params), self.consensus));
+        let (mut held, mut rates) = (SparseRow::default(), Rows::default());
+        let sums = update_rows(&mut bonds, |i, row| {
+            old.load(i, &mut held);
+            to_proportions(&mut held);
+            let Some(liquid) = &mut liquid else { return average(row, &mut held, rate) };
+            let used = liquid.average(row, &held);
+            rates.0.extend(trace.is_enabled().then(|| used.clone()));
+        });
+        if is_liquid {
             trace.rows(Step::Alphas, &rates);
-            liquid::average(&weights, &old, &rates, n)
-        } else {
-            average(&weights, &old, rate, n)
-        };
+        }
         trace.rows(Step::BondsEma, &bonds);
-        let rows = self.to_store(&bonds);
+        let rows = self.to_store(&bonds, |_, bond| bond);
 
-        bonds.normalize_columns(n);
+        let mut dividends = self.normalize_and_value(&mut bonds, &sums, |_, _| ());
         trace.rows(Step::BondsEmaNorm, &bonds);
-        let mut dividends = row_products(&bonds, self.incentive);
         trace.vector(Step::BondsTimesIncentive, &dividends);
         for (dividend, &stake) in dividends.iter_mut().zip(&self.voters.active_stake) {
             *dividend = dividend.mul(stake);
@@ -93,68 +101,102 @@ impl BondRule<'_> {
         (rows, dividends)
     }
 
-    /// The rows of validators with a new permit; all others are empty. A tiny bond may be stored as 0.
-    fn to_store(&self, bonds: &Rows) -> Vec<Row> {
-        let row = |(i, &permit): (usize, &bool)| {
-            let (uids, values) = if permit { bonds.row(i) } else { (&[][..], &[][..]) };
-            uids.iter().zip(values).map(|(&uid, &value)| (uid, proportion_to_u16(value))).collect()
-        };
-        self.voters.new_permit.iter().enumerate().map(row).collect()
-    }
-}
-
-/// The stored bonds as integers, except those to neurons that registered since the last epoch (7.1). The rows of all
-/// UIDs count, also of those without a permit.
-pub(super) fn stored(subnet: &Subnet, ballots: &[&Ballot], block: u64) -> Rows {
-    let since = match subnet.last_step_block {
-        0 => block.saturating_sub(u64::from(subnet.params.tempo)),
-        last => last.saturating_add(1),
-    };
-    let fresh: Vec<bool> = subnet.neurons.iter().map(|neuron| since <= neuron.registered_at).collect();
-    let mut rows = Rows::with_capacity(ballots.len(), ballots.iter().map(|ballot| ballot.bonds.len()).sum());
-    for ballot in ballots {
-        let entries = ballot.bonds.iter().map(|&(uid, bond)| {
-            let keep = fresh.get(usize::from(uid)) == Some(&false);
-            (uid, I32F32::from_bits(i64::from(bond) << I32F32::FRACTION_BITS), keep)
-        });
-        rows.append(ballot.bonds.len(), entries);
-    }
-    rows
-}
-
-/// `rate * new + (1 - rate) * old`, entry by entry, in ascending order and without zeros.
-fn average(new: &Rows, old: &Rows, rate: I32F32, columns: usize) -> Rows {
-    let keep = I32F32::ONE.sub(rate);
-    let mut result = Rows::with_capacity(new.len(), new.entries().max(old.entries()));
-    let mut mixed = vec![I32F32::ZERO; columns];
-    for i in 0..new.len() {
-        let ((uids, values), (old_uids, old_values)) = (new.row(i), old.row(i));
-        if uids == old_uids && uids.is_sorted_by(|a, b| a < b) {
-            // Fast path for the same neurons as in the last epoch, in ascending order.
-            let pairs = uids.iter().zip(values.iter().zip(old_values));
-            let entries = pairs.map(|(&uid, (value, old))| {
-                let value = rate.mul(*value).add(keep.mul(*old));
-                (uid, value, value > I32F32::ZERO)
+    /// Divides every bond by the sum of its column, and passes it to `visit`. Returns the value of each row: its bonds
+    /// times the incentives of their miners.
+    fn normalize_and_value(
+        &self,
+        bonds: &mut Rows,
+        sums: &[Divisor],
+        mut visit: impl FnMut(usize, I32F32),
+    ) -> Vec<I32F32> {
+        let value_of = |row: &mut SparseRow| {
+            let mut value = I32F32::ZERO;
+            row.update(|j, bond| {
+                let share = sums[j].divide(bond);
+                visit(j, share);
+                value = value.add(product(share, self.incentive[j]));
+                share
             });
-            result.append(uids.len(), entries);
-            continue;
-        }
-        for (rows, factor) in [(new, rate), (old, keep)] {
-            for (j, value) in rows.pairs(i) {
-                mixed[j] = mixed[j].add(factor.mul(value));
-            }
-        }
-        let entries = mixed.iter_mut().enumerate().map(|(j, value)| {
-            let value = std::mem::take(value);
-            (j as u16, value, value > I32F32::ZERO)
-        });
-        result.append(columns, entries);
+            value
+        };
+        bonds.0.iter_mut().map(value_of).collect()
     }
-    result
+
+    /// The scaled rows of validators with a new permit; all others are empty. A tiny bond may be stored as 0.
+    fn to_store(&self, bonds: &Rows, scale: impl Fn(usize, I32F32) -> I32F32) -> Vec<Row> {
+        let entry = |(j, bond)| (j as u16, proportion_to_u16(scale(j, bond)));
+        let rows = bonds.0.iter().zip(&self.voters.new_permit);
+        rows.map(|(row, &permit)| if permit { row.pairs().map(entry).collect() } else { Row::new() })
+            .collect()
+    }
 }
 
-/// Per row, the sum of its entries, each multiplied by the factor of its column.
-fn row_products(rows: &Rows, factors: &[I32F32]) -> Vec<I32F32> {
-    let product = |i| rows.pairs(i).fold(I32F32::ZERO, |sum, (j, value)| sum.add(value.mul(factors[j])));
-    (0..rows.len()).map(product).collect()
+/// The stored bonds, except those to neurons that registered since the last epoch (7.1). The rows of all UIDs count,
+/// also of those without a permit. They are read one at a time, so that they need no second matrix.
+pub(super) struct OldBonds<'a> {
+    ballots: &'a [&'a Ballot],
+    /// By UID: whether bonds to it count.
+    counts: Vec<bool>,
+}
+
+impl<'a> OldBonds<'a> {
+    pub(super) fn new(subnet: &Subnet, ballots: &'a [&'a Ballot], block: u64) -> Self {
+        let since = match subnet.last_step_block {
+            0 => block.saturating_sub(u64::from(subnet.params.tempo)),
+            last => last.saturating_add(1),
+        };
+        Self { ballots, counts: subnet.neurons.iter().map(|neuron| neuron.registered_at < since).collect() }
+    }
+
+    fn load(&self, i: usize, row: &mut SparseRow) {
+        row.load(&self.ballots[i].bonds, |j| self.counts.get(j) == Some(&true));
+    }
+
+    /// The raw sum of each column.
+    fn column_sums(&self) -> Vec<I32F32> {
+        let mut sums = vec![0; self.counts.len()];
+        self.ballots.iter().flat_map(|ballot| &ballot.bonds).for_each(|&(uid, bond)| {
+            if let Some(sum) = sums.get_mut(usize::from(uid)) {
+                *sum += i64::from(bond);
+            }
+        });
+        sums.into_iter().map(I32F32::from_bits).collect()
+    }
+
+    /// The whole matrix, for a trace.
+    fn rows(&self, scale: impl Fn(&mut SparseRow)) -> Rows {
+        let mut rows = vec![SparseRow::default(); self.ballots.len()];
+        for (i, row) in rows.iter_mut().enumerate() {
+            self.load(i, row);
+            scale(row);
+        }
+        Rows(rows)
+    }
+}
+
+/// Changes every row of a square matrix, and returns the new sum of each column.
+fn update_rows(rows: &mut Rows, mut change: impl FnMut(usize, &mut SparseRow)) -> Vec<Divisor> {
+    let mut sums = vec![I32F32::ZERO; rows.len()];
+    for (i, row) in rows.0.iter_mut().enumerate() {
+        change(i, row);
+        row.add_to(&mut sums);
+    }
+    Divisor::all(&sums)
+}
+
+/// Turns `new` into `rate * new + (1 - rate) * old`, in ascending order and without zeros.
+fn average(new: &mut SparseRow, old: &mut SparseRow, rate: I32F32) {
+    let keep = I32F32::ONE.sub(rate);
+    if rate >= I32F32::ZERO && new.uids == old.uids {
+        // The usual case: weights for the same neurons as in the last epoch.
+        for (new, &old) in new.values.iter_mut().zip(&old.values) {
+            *new = product(rate, *new).add(product(keep, old));
+        }
+        new.sort();
+    } else {
+        new.update(|_, value| rate.mul(value));
+        old.update(|_, value| keep.mul(value));
+        new.add(old);
+    }
+    new.drop_zeros();
 }

@@ -217,6 +217,11 @@ steps! {
 
 /// Receives the intermediate results of an epoch. By default, all methods do nothing.
 pub trait Trace {
+    /// Whether the epoch builds the matrices that only a trace needs.
+    fn is_enabled(&self) -> bool {
+        true
+    }
+
     /// One number.
     fn scalar(&mut self, _step: Step, _value: I32F32) {}
 
@@ -231,4 +236,8 @@ pub trait Trace {
 }
 
 /// The trace that records nothing.
-impl Trace for () {}
+impl Trace for () {
+    fn is_enabled(&self) -> bool {
+        false
+    }
+}

@@ -3,19 +3,21 @@
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. It is high if the weight of a validator is far above the
 //! consensus while its bond grows, or far below its bond while the bond falls.
 
-use super::{Params, Rows, matrix::proportion_from_u16};
+use super::Params;
+use super::matrix::{SparseRow, product, proportion_from_u16};
 use crate::fixed::I32F32;
 
 /// The middle of the sigmoid.
 const HALF: I32F32 = I32F32::from_bits(1 << 31);
 /// The number of exponentials that are computed together.
-const LANES: usize = 8;
+const LANES: usize = 4;
 
 /// The sigmoid of a subnet.
 #[derive(Clone, Debug)]
 pub struct LiquidAlpha {
     low: I32F32,
-    high: I32F32,
+    /// `alpha_high - alpha_low`, at least 0.
+    range: I32F32,
     /// The negative steepness: the factor of the distance in the exponential.
     slope: I32F32,
 }
@@ -23,9 +25,10 @@ pub struct LiquidAlpha {
 impl LiquidAlpha {
     /// The sigmoid for the parameters `alpha_low`, `alpha_high` and `alpha_sigmoid_steepness`.
     pub fn new(params: &Params) -> Self {
+        let low = proportion_from_u16(params.alpha_low);
         Self {
-            low: proportion_from_u16(params.alpha_low),
-            high: proportion_from_u16(params.alpha_high),
+            low,
+            range: proportion_from_u16(params.alpha_high).sub(low).max(I32F32::ZERO),
             slope: I32F32::from_int(params.alpha_sigmoid_steepness).saturating_div(I32F32::from_int(-100)),
         }
     }
@@ -51,88 +54,72 @@ impl LiquidAlpha {
     fn rate_from(&self, exponential: I32F32) -> I32F32 {
         // exp is positive, so this is `ONE.saturating_div(ONE.add(exponential))`.
         let sigmoid = I32F32::from_bits(reciprocal(I32F32::ONE.add(exponential).to_bits() as u64) as i64);
-        self.low.add(sigmoid.mul(self.high.sub(self.low))).min(self.high).max(self.low)
-    }
-
-    /// Replaces every distance by its [`rate`](Self::rate). That of 0, which is very common, is computed only once.
-    fn rates(&self, distances: &mut [I32F32]) {
-        let mut rest: Vec<usize> = Vec::with_capacity(distances.len());
-        let at_zero = self.rate(I32F32::ZERO);
-        for (k, distance) in distances.iter_mut().enumerate() {
-            if *distance == I32F32::ZERO {
-                *distance = at_zero;
-            } else {
-                rest.push(k);
-            }
-        }
-        let (groups, tail) = rest.as_chunks::<LANES>();
-        for group in groups {
-            let exponentials = exps(group.map(|k| self.exponent(distances[k])));
-            for (&k, exponential) in group.iter().zip(exponentials) {
-                distances[k] = self.rate_from(exponential);
-            }
-        }
-        for &k in tail {
-            distances[k] = self.rate(distances[k]);
-        }
+        self.low.add(product(sigmoid, self.range))
     }
 }
 
-/// The rate of each entry of `weights` (V), from the old `bonds` (B) and the consensus (C).
-///
-/// An entry counts as 0 here if its UID is not greater than all earlier UIDs of its row. This applies to `weights` and
-/// `bonds` separately. In sorted rows, every entry counts.
-pub(super) fn rates(liquid: &LiquidAlpha, weights: &Rows, bonds: &Rows, consensus: &[I32F32]) -> Rows {
-    let mut rates = Rows::with_capacity(weights.len(), weights.entries());
-    let mut seen_bonds = vec![I32F32::ZERO; consensus.len()];
-    for i in 0..weights.len() {
-        for (j, bond) in ascending(bonds.pairs(i)).filter_map(|(j, bond, seen)| seen.then_some((j, bond))) {
-            seen_bonds[j] = bond;
-        }
-        let distances = ascending(weights.pairs(i)).map(|(j, weight, seen)| {
-            let weight = if seen { weight } else { I32F32::ZERO };
-            (j as u16, LiquidAlpha::distance(consensus[j], weight, seen_bonds[j]), true)
-        });
-        rates.append(weights.row(i).0.len(), distances);
-        for (j, _) in bonds.pairs(i) {
-            seen_bonds[j] = I32F32::ZERO;
-        }
-    }
-    liquid.rates(rates.values_mut());
-    rates
+/// The moving average of bonds with a rate for each entry.
+pub(super) struct LiquidAverage<'a> {
+    sigmoid: LiquidAlpha,
+    /// The rate at the distance 0, which is very common.
+    at_zero: I32F32,
+    consensus: &'a [I32F32],
+    /// By UID: the old bond in the current row, and what it counts as for the rate.
+    held: Vec<(I32F32, I32F32)>,
+    rates: SparseRow,
 }
 
-/// Marks the entries whose UID is greater than all earlier ones.
-fn ascending(pairs: impl Iterator<Item = (usize, I32F32)>) -> impl Iterator<Item = (usize, I32F32, bool)> {
+impl<'a> LiquidAverage<'a> {
+    pub(super) fn new(sigmoid: LiquidAlpha, consensus: &'a [I32F32]) -> Self {
+        let (at_zero, held) = (sigmoid.rate(I32F32::ZERO), vec![Default::default(); consensus.len()]);
+        Self { sigmoid, at_zero, consensus, held, rates: SparseRow::default() }
+    }
+
+    /// Turns a row of V into one of E: each weight averaged with its old bond at its own rate, at most 1. Zeros and
+    /// bonds without a weight are dropped. Returns the rates.
+    pub(super) fn average(&mut self, weights: &mut SparseRow, bonds: &SparseRow) -> &SparseRow {
+        let held = &mut self.held[..];
+        for ((j, seen), &bond) in ascending(bonds.pairs()).zip(&bonds.values) {
+            held[j] = (bond, seen);
+        }
+        let distance = |(j, weight): (usize, _)| LiquidAlpha::distance(self.consensus[j], weight, held[j].1);
+        self.rates.uids.clone_from(&weights.uids);
+        self.rates.values.clear();
+        self.rates.values.extend(ascending(weights.pairs()).map(distance));
+        to_rates(&self.sigmoid, self.at_zero, &mut self.rates.values);
+        for ((j, rate), weight) in self.rates.pairs().zip(&mut weights.values) {
+            *weight = product(I32F32::ONE.sub(rate), held[j].0).add(product(rate, *weight)).min(I32F32::ONE);
+        }
+        weights.drop_zeros();
+        bonds.pairs().for_each(|(j, _)| held[j] = Default::default());
+        &self.rates
+    }
+}
+
+/// Replaces every distance by its [`LiquidAlpha::rate`].
+fn to_rates(sigmoid: &LiquidAlpha, at_zero: I32F32, distances: &mut [I32F32]) {
+    let positive = distances.iter().filter(|&&distance| distance != I32F32::ZERO);
+    let mut exponents = Vec::with_capacity(distances.len().next_multiple_of(LANES));
+    exponents.extend(positive.map(|&distance| sigmoid.exponent(distance)));
+    exponents.resize(exponents.len().next_multiple_of(LANES), I32F32::ZERO);
+    for group in exponents.as_chunks_mut::<LANES>().0 {
+        *group = exps(*group);
+    }
+    let mut rates = exponents.into_iter().map(|exponential| sigmoid.rate_from(exponential));
+    for distance in distances {
+        *distance = if *distance == I32F32::ZERO { at_zero } else { rates.next().unwrap_or(at_zero) };
+    }
+}
+
+/// For the rate, an entry counts as 0 if its UID is not greater than all earlier UIDs of its row. In sorted rows, every
+/// entry counts.
+fn ascending(pairs: impl Iterator<Item = (usize, I32F32)>) -> impl Iterator<Item = (usize, I32F32)> {
     let mut next = 0;
     pairs.map(move |(j, value)| {
-        let seen = j >= next;
+        let seen = if j >= next { value } else { I32F32::ZERO };
         next = next.max(j + 1);
-        (j, value, seen)
+        (j, seen)
     })
-}
-
-/// E: each entry of `weights` (V) averaged with the old bond at its own rate, at most 1. Zeros and bonds without an
-/// entry in V are dropped.
-pub(super) fn average(weights: &Rows, bonds: &Rows, rates: &Rows, columns: usize) -> Rows {
-    let mut result = Rows::with_capacity(weights.len(), weights.entries());
-    let mut held = vec![I32F32::ZERO; columns];
-    for i in 0..weights.len() {
-        for (j, bond) in bonds.pairs(i) {
-            held[j] = bond;
-        }
-        let mixed = weights.pairs(i).zip(rates.row(i).1).map(|((j, weight), &rate)| {
-            let kept = I32F32::ONE.sub(rate).mul(held[j]);
-            let bought = rate.mul(weight).max(I32F32::ZERO);
-            let bond = kept.add(bought).min(I32F32::ONE);
-            (j as u16, bond, bond > I32F32::ZERO)
-        });
-        result.append(weights.row(i).0.len(), mixed);
-        for (j, _) in bonds.pairs(i) {
-            held[j] = I32F32::ZERO;
-        }
-    }
-    result
 }
 
 /// 1 as a raw integer.
@@ -160,25 +147,29 @@ pub fn exp(x: I32F32) -> I32F32 {
 /// with one number.
 fn exps<const LANES: usize>(x: [I32F32; LANES]) -> [I32F32; LANES] {
     let x = x.map(|x| x.to_bits().clamp(-LIMIT, LIMIT));
-    let sums = series(x.map(i64::unsigned_abs));
+    let a = x.map(i64::unsigned_abs);
+    // Up to 18, no dividend of the series reaches 2^59.
+    let sums =
+        if a.iter().all(|&a| a <= 18 * ONE) { series(a, quotient) } else { series(a, |n, i| n / i as u64) };
     std::array::from_fn(|lane| {
         let sum = if x[lane] == ONE as i64 { E } else { sums[lane] };
-        I32F32::from_bits(if x[lane] < 0 { reciprocal(sum) } else { sum } as i64)
+        I32F32::from_bits(std::hint::select_unpredictable(x[lane] < 0, reciprocal(sum), sum) as i64)
     })
 }
 
 /// `1 + a + a^2 / 2! + ...` for `a <= 20`.
-fn series<const LANES: usize>(a: [u64; LANES]) -> [u64; LANES] {
+fn series<const LANES: usize>(a: [u64; LANES], divide: impl Fn(u64, usize) -> u64) -> [u64; LANES] {
     let mut terms = a;
     let mut sums = a.map(|a| ONE + a);
-    for inverse in &INVERSES {
+    // Terms are below 2^58 and `a` below 2^37. Shifted by 32 bits in total, their product is the upper 64 bits.
+    let factors = a.map(|a| u128::from(a << 27));
+    for i in 2..LAST_TERM + 1 {
         for lane in 0..LANES {
-            let product = (u128::from(terms[lane]) * u128::from(a[lane])) >> I32F32::FRACTION_BITS;
-            terms[lane] = inverse.quotient(product as u64);
-            sums[lane] += terms[lane];
+            terms[lane] = divide(((u128::from(terms[lane] << 5) * factors[lane]) >> 64) as u64, i);
+            sums[lane] = sums[lane].wrapping_add(terms[lane]);
         }
         // All terms after a 0 are 0.
-        if terms.iter().all(|&term| term == 0) {
+        if terms.iter().fold(0, |any, term| any | term) == 0 {
             break;
         }
     }
@@ -193,39 +184,19 @@ fn reciprocal(x: u64) -> u64 {
     u64::MAX / x + u64::from(x.is_power_of_two())
 }
 
-/// Division by a small number as a multiplication (Granlund and Montgomery 1994, theorem 4.2).
-#[derive(Clone, Copy)]
-struct Inverse {
-    /// `ceil(2^(63 + L) / i)` with `L = ceil(log2(i))`.
-    factor: u64,
-    /// `L - 1`
-    shift: u32,
+/// Equals `n / i` for `n < 2^59` and `2 <= i < 32`: the error of `ceil(2^64 / i)` adds less than `1 / 32`.
+#[inline]
+fn quotient(n: u64, i: usize) -> u64 {
+    static INVERSES: [u64; LAST_TERM + 1] = {
+        let (mut inverses, mut i) = ([0; LAST_TERM + 1], 2);
+        while i <= LAST_TERM {
+            inverses[i] = u64::MAX / i as u64 + 1;
+            i += 1;
+        }
+        inverses
+    };
+    ((u128::from(n) * u128::from(INVERSES[i])) >> 64) as u64
 }
-
-impl Inverse {
-    /// The inverse of `i`, from 2 to 2^63.
-    const fn new(i: u64) -> Self {
-        let shift = (i - 1).ilog2();
-        Self { factor: (1u128 << (64 + shift)).div_ceil(i as u128) as u64, shift }
-    }
-
-    /// `floor(n / i)` for `n < 2^63`.
-    #[inline]
-    fn quotient(&self, n: u64) -> u64 {
-        (((u128::from(n) * u128::from(self.factor)) >> 64) as u64).wrapping_shr(self.shift)
-    }
-}
-
-/// The divisors of the terms, from the second on.
-const INVERSES: [Inverse; LAST_TERM - 1] = {
-    let mut inverses = [Inverse::new(2); LAST_TERM - 1];
-    let mut k = 0;
-    while k < inverses.len() {
-        inverses[k] = Inverse::new(k as u64 + 2);
-        k += 1;
-    }
-    inverses
-};
 
 #[cfg(test)]
 mod tests {
@@ -243,7 +214,7 @@ mod tests {
             let liquid = sigmoid(steepness);
             let mut values: Vec<I32F32> = raw.into_iter().map(I32F32::from_bits).collect();
             let expected: Vec<I32F32> = values.iter().map(|&distance| liquid.rate(distance)).collect();
-            liquid.rates(&mut values);
+            to_rates(&liquid, liquid.rate(I32F32::ZERO), &mut values);
             prop_assert_eq!(values, expected);
         }
     }
@@ -267,7 +238,7 @@ mod tests {
     #[test]
     fn only_ascending_entries_count() {
         let pairs = [2, 0, 3, 3, 1, 5].map(|j| (j, I32F32::ONE));
-        let seen: Vec<bool> = ascending(pairs.into_iter()).map(|(.., seen)| seen).collect();
+        let seen: Vec<bool> = ascending(pairs.into_iter()).map(|(_, seen)| seen == I32F32::ONE).collect();
         assert_eq!(seen, [true, false, true, false, false, true]);
     }
 
@@ -281,8 +252,8 @@ mod tests {
         }
 
         #[test]
-        fn multiplication_replaces_division(n in 0u64..1 << 63, i in 2usize..32) {
-            prop_assert_eq!(INVERSES[i - 2].quotient(n), n / i as u64);
+        fn multiplication_replaces_division(n in 0u64..1 << 59, i in 2usize..32) {
+            prop_assert_eq!(quotient(n, i), n / i as u64);
         }
 
         #[test]
@@ -297,15 +268,11 @@ mod tests {
     #[test]
     fn exponentials_at_special_points() {
         let whole = |k: i64| I32F32::from_int(k);
-        for k in [-21, -20, -2, -1, 0, 1, 2, 20, 21] {
+        for k in -21..=21 {
             assert_eq!(exp(whole(k)), literal(whole(k)), "exp({k})");
         }
         assert_eq!(exp(whole(1)).to_bits(), 11_674_931_200);
         assert_eq!(exp(I32F32::MIN), exp(whole(-20)));
         assert_eq!(exp(I32F32::MAX), exp(whole(20)));
-        for (i, inverse) in (2..).zip(&INVERSES) {
-            let most = (1 << 63) - 1;
-            assert_eq!(inverse.quotient(most), most / i);
-        }
     }
 }

@@ -1,5 +1,6 @@
 //! Vectors and sparse matrices of fixed-point numbers (yuma.md section 2).
 
+use super::Row;
 use crate::fixed::I32F32;
 
 /// The exact sum; saturates, which no valid input reaches.
@@ -19,18 +20,28 @@ pub fn normalize(values: &mut [I32F32]) {
     }
 }
 
+/// `a * b` for proportions. Equals [`I32F32::mul`] if both are in `0 .. 65536`, without its check for overflow.
+#[inline]
+pub(super) fn product(a: I32F32, b: I32F32) -> I32F32 {
+    let scaled = |x: I32F32| u128::from((x.to_bits() as u64) << 16);
+    I32F32::from_bits(((scaled(a) * scaled(b)) >> 64) as i64)
+}
+
 /// A proportion as a stored u16: `x * 65535`, **truncated** and clamped. So 0.99999999977 becomes 65534.
 #[inline]
 pub fn proportion_to_u16(x: I32F32) -> u16 {
-    // x * 65535 is exact in raw units; beyond 0 ..= 1 the result is clamped anyway.
-    let raw = x.to_bits().clamp(0, I32F32::ONE.to_bits());
-    ((raw * i64::from(u16::MAX)) >> I32F32::FRACTION_BITS) as u16
+    match u32::try_from(x.to_bits()) {
+        Ok(raw) => ((u64::from(raw) * u64::from(u16::MAX)) >> I32F32::FRACTION_BITS) as u16,
+        Err(_) => u16::from(x > I32F32::ZERO) * u16::MAX,
+    }
 }
 
 /// A stored u16 as a proportion: `k / 65535`, truncated.
 #[inline]
 pub fn proportion_from_u16(k: u16) -> I32F32 {
-    I32F32::from_bits(((i64::from(k)) << I32F32::FRACTION_BITS) / i64::from(u16::MAX))
+    // 2^32 = 65535 * 65537 + 1, so `k * 2^32 / 65535` is `k * 65537 + k / 65535`.
+    let k = i64::from(k);
+    I32F32::from_bits((k << 16) + k + ((k + 1) >> 16))
 }
 
 /// `floor(share * emission)`, clamped to `0 ..= 2^64 - 1`.
@@ -40,185 +51,179 @@ pub(super) fn pay(share: I32F32, emission: u64) -> u64 {
     u64::try_from(product >> I32F32::FRACTION_BITS).unwrap_or(u64::MAX)
 }
 
-/// A sparse matrix: per row, pairs of UID (column) and value, kept in two flat vectors (yuma.md section 2.6).
-///
-/// Rows keep the order of their entries. An entry with the value 0 is kept until a rule drops it.
+/// A row of a sparse matrix: UIDs (columns) and their values. It keeps the order of its entries, and an entry with the
+/// value 0 until a rule drops it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Rows {
-    /// Where each row ends in `uids` and `values`.
-    ends: Vec<usize>,
-    uids: Vec<u16>,
-    values: Vec<I32F32>,
+pub(super) struct SparseRow {
+    pub(super) uids: Vec<u16>,
+    pub(super) values: Vec<I32F32>,
 }
 
-impl Rows {
-    /// An empty matrix with capacity for `rows` rows and `entries` entries in total.
-    pub fn with_capacity(rows: usize, entries: usize) -> Self {
-        Self {
-            ends: Vec::with_capacity(rows),
-            uids: Vec::with_capacity(entries),
-            values: Vec::with_capacity(entries),
+impl SparseRow {
+    /// Replaces the entries by those of a stored row whose UID is wanted. Each u16 becomes the raw value.
+    pub(super) fn load(&mut self, stored: &Row, wanted: impl Fn(usize) -> bool) {
+        self.uids.resize(stored.len(), 0);
+        self.values.resize(stored.len(), I32F32::ZERO);
+        for ((uid, value), pair) in self.uids.iter_mut().zip(&mut self.values).zip(stored) {
+            (*uid, *value) = (pair.0, I32F32::from_bits(pair.1.into()));
+        }
+        self.retain(|j, _| wanted(j));
+    }
+
+    /// The entries, with UIDs as indices.
+    #[inline]
+    pub(super) fn pairs(&self) -> impl Iterator<Item = (usize, I32F32)> + '_ {
+        self.uids.iter().zip(&self.values).map(|(&uid, &value)| (usize::from(uid), value))
+    }
+
+    /// Replaces every value by what `rule` returns for its UID and value.
+    #[inline]
+    pub(super) fn update(&mut self, mut rule: impl FnMut(usize, I32F32) -> I32F32) {
+        for (&uid, value) in self.uids.iter().zip(&mut self.values) {
+            *value = rule(usize::from(uid), *value);
         }
     }
 
-    /// Appends a row of the entries that are marked `true`. At most the first `most` entries are read.
-    ///
-    /// It writes every entry but advances only past those to keep, so that no branch depends on the data.
-    pub fn append(&mut self, most: usize, entries: impl Iterator<Item = (u16, I32F32, bool)>) {
-        let start = self.uids.len();
-        self.uids.resize(start + most, 0);
-        self.values.resize(start + most, I32F32::ZERO);
-        let mut kept = start;
-        for (uid, value, keep) in entries.take(most) {
-            self.uids[kept] = uid;
-            self.values[kept] = value;
-            kept += usize::from(keep);
+    /// Drops the entries that are not wanted. Most rows have none, so nothing is written before the first one.
+    #[inline]
+    pub(super) fn retain(&mut self, wanted: impl Fn(usize, I32F32) -> bool) {
+        let Some(mut kept) = self.pairs().position(|(j, value)| !wanted(j, value)) else { return };
+        for k in kept + 1..self.uids.len() {
+            (self.uids[kept], self.values[kept]) = (self.uids[k], self.values[k]);
+            kept += usize::from(wanted(usize::from(self.uids[k]), self.values[k]));
         }
         self.uids.truncate(kept);
         self.values.truncate(kept);
-        self.ends.push(kept);
     }
 
-    /// Replaces every entry (row, UID, value) by the value that `rule` returns, or drops it if `rule` returns `false`.
-    pub(super) fn rewrite(&mut self, mut rule: impl FnMut(usize, usize, I32F32) -> (I32F32, bool)) {
-        let (mut read, mut kept) = (0, 0);
-        for (i, end) in self.ends.iter_mut().enumerate() {
-            while read < *end {
-                let uid = self.uids[read];
-                let (value, keep) = rule(i, usize::from(uid), self.values[read]);
-                self.uids[kept] = uid;
-                self.values[kept] = value;
-                kept += usize::from(keep);
-                read += 1;
+    pub(super) fn drop_zeros(&mut self) {
+        // A value is positive if it and its predecessor have no sign. This loop checks several at a time.
+        let signs = self.values.iter().map(|value| value.to_bits() | value.to_bits().wrapping_sub(1));
+        if signs.fold(0, |any, sign| any | sign) < 0 {
+            self.retain(|_, value| value > I32F32::ZERO);
+        }
+    }
+
+    /// Whether each UID is greater than the one before. Without an early exit, the loop compares eight at a time.
+    pub(super) fn is_ascending(&self) -> bool {
+        let next = self.uids.get(1..).unwrap_or_default();
+        self.uids.iter().zip(next).fold(true, |all, (a, b)| all & (a < b))
+    }
+
+    pub(super) fn sort(&mut self) {
+        if !self.is_ascending() {
+            let mut pairs: Vec<_> = self.uids.iter().copied().zip(self.values.iter().copied()).collect();
+            pairs.sort_unstable();
+            (self.uids, self.values) = pairs.into_iter().unzip();
+        }
+    }
+
+    /// Adds `other` entry by entry. The result is in ascending order.
+    pub(super) fn add(&mut self, other: &mut SparseRow) {
+        self.sort();
+        other.sort();
+        let mut merged = Vec::with_capacity(self.uids.len() + other.uids.len());
+        let mut others = other.pairs().peekable();
+        for (j, value) in self.pairs() {
+            while let Some(earlier) = others.next_if(|&(k, _)| k < j) {
+                merged.push(earlier);
             }
-            *end = kept;
+            merged.push((j, others.next_if(|&(k, _)| k == j).map_or(value, |(_, other)| value.add(other))));
         }
-        self.uids.truncate(kept);
-        self.values.truncate(kept);
+        merged.extend(others);
+        (self.uids, self.values) = merged.into_iter().map(|(j, value)| (j as u16, value)).unzip();
+    }
+
+    /// Adds every value to the sum of its column.
+    pub(super) fn add_to(&self, sums: &mut [I32F32]) {
+        self.pairs().for_each(|(j, value)| sums[j] = sums[j].add(value));
+    }
+
+    /// Divides every value by the divisor of its column.
+    pub(super) fn divide(&mut self, divisors: &[Divisor]) {
+        self.update(|j, value| divisors[j].divide(value));
+    }
+}
+
+/// A sparse matrix with one row per UID (yuma.md section 2.6).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Rows(pub(super) Vec<SparseRow>);
+
+impl Rows {
+    /// Appends a row of UIDs and their values.
+    pub fn push(&mut self, entries: impl IntoIterator<Item = (u16, I32F32)>) {
+        let (uids, values) = entries.into_iter().unzip();
+        self.0.push(SparseRow { uids, values });
     }
 
     /// The number of rows.
     #[allow(clippy::len_without_is_empty)] // not needed
     pub fn len(&self) -> usize {
-        self.ends.len()
-    }
-
-    /// The number of entries in all rows.
-    pub(super) fn entries(&self) -> usize {
-        self.uids.len()
+        self.0.len()
     }
 
     /// Row `i` as UIDs and their values; empty if there is no such row.
-    #[inline]
     pub fn row(&self, i: usize) -> (&[u16], &[I32F32]) {
-        let range = self.range(i);
-        (&self.uids[range.clone()], &self.values[range])
+        self.0.get(i).map_or((&[], &[]), |row| (&row.uids, &row.values))
     }
 
     /// The entries of row `i`, with UIDs as indices.
-    #[inline]
     pub fn pairs(&self, i: usize) -> impl Iterator<Item = (usize, I32F32)> + '_ {
-        let (uids, values) = self.row(i);
-        uids.iter().zip(values).map(|(&uid, &value)| (usize::from(uid), value))
+        self.0.get(i).into_iter().flat_map(SparseRow::pairs)
     }
 
-    /// The values of row `i`.
-    #[inline]
-    pub(super) fn row_mut(&mut self, i: usize) -> &mut [I32F32] {
-        let range = self.range(i);
-        &mut self.values[range]
-    }
-
-    /// The values of all rows.
-    pub(super) fn values_mut(&mut self) -> &mut [I32F32] {
-        &mut self.values
-    }
-
-    fn range(&self, i: usize) -> std::ops::Range<usize> {
-        let start = if i == 0 { 0 } else { self.ends.get(i - 1).copied().unwrap_or(self.uids.len()) };
-        start..self.ends.get(i).copied().unwrap_or(start)
-    }
-
-    /// The maximum of each of the `columns` columns, at least 0.
-    pub(super) fn column_maxima(&self, columns: usize) -> Vec<I32F32> {
-        self.fold_columns(columns, I32F32::max)
-    }
-
-    /// Combines the entries of each column, starting at 0.
-    fn fold_columns(&self, columns: usize, rule: impl Fn(I32F32, I32F32) -> I32F32) -> Vec<I32F32> {
-        let mut results = vec![I32F32::ZERO; columns];
-        for (&uid, &value) in self.uids.iter().zip(&self.values) {
-            let result = &mut results[usize::from(uid)];
-            *result = rule(*result, value);
-        }
-        results
-    }
-
-    /// Divides every entry by the divisor of its column. In every matrix of an epoch, the entries of a column with the
-    /// divisor 0 are 0, so that safe division does not change them.
-    pub(super) fn divide_columns(&mut self, divisors: &[I32F32]) {
-        let divisors: Vec<Divisor> = divisors.iter().map(|&divisor| Divisor::new(divisor)).collect();
-        for (&uid, value) in self.uids.iter().zip(&mut self.values) {
-            *value = divisors[usize::from(uid)].divide(*value);
-        }
-    }
-
-    /// Divides every column by its sum (`col_normalize` of section 2.4).
-    pub(super) fn normalize_columns(&mut self, columns: usize) {
-        self.divide_columns(&self.fold_columns(columns, I32F32::add));
+    /// A copy in which the raw values of [`SparseRow::load`] are whole numbers, as traces show them.
+    pub(super) fn to_integers(&self) -> Rows {
+        let mut rows = self.clone();
+        rows.0.iter_mut().for_each(|row| row.update(|_, value| I32F32::from_int(value.to_bits())));
+        rows
     }
 }
 
 /// A prepared divisor: each division costs two multiplications. The result equals that of [`I32F32::div`] for every
 /// input.
 ///
-/// For `0 <= a <= d`, both numbers are first scaled by a power of two so that `2^62 <= d < 2^63`, which does not change
-/// the quotient `q = floor(a * 2^32 / d)`. With `m = floor(2^96 / d)`, the estimate `e = floor(a * m / 2^64)` satisfies
-/// `q - 1 <= e <= q`, because `a * (2^96 / d - m) / 2^64 < a / 2^64 < 1`. The remainder shows which of the two it is.
+/// For raw `0 <= a < 2^32` the quotient is `q = floor(x / d)` with `x = a * 2^32`. With `m = floor((2^64 - 1) / d)`,
+/// the estimate `e = floor(x * m / 2^64)` is `q` or `q - 1`, because `x * (2^64 / d - m) / 2^64 < 1`. The remainder
+/// shows which of the two it is.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Divisor {
-    /// The divisor.
     plain: I32F32,
-    /// The largest numerator for the fast path: `plain`, or 0 if the divisor is not positive.
+    /// Raw numerators below this take the fast path.
     limit: u64,
-    /// The number of bits by which numerator and divisor are shifted left.
-    shift: u32,
-    /// `plain` shifted, in `2^62 .. 2^63`; 1 if the divisor is not positive, so that 0 divided by it is 0.
-    scaled: u64,
-    /// `floor(2^96 / scaled)`, below 2^35.
     reciprocal: u64,
 }
 
 impl Divisor {
     /// Prepares any divisor, including 0 and negative numbers.
     #[inline]
-    pub(super) const fn new(divisor: I32F32) -> Self {
-        let raw = divisor.to_bits();
-        if raw <= 0 {
-            return Self { plain: divisor, limit: 0, shift: 0, scaled: 1, reciprocal: 0 };
+    pub(super) fn new(plain: I32F32) -> Self {
+        match u64::try_from(plain.to_bits()) {
+            Ok(raw @ 1..) => Self { plain, limit: (raw + 1).min(1 << 32), reciprocal: u64::MAX / raw },
+            _ => Self { plain, limit: 0, reciprocal: 0 },
         }
-        let limit = raw as u64;
-        let shift = limit.leading_zeros() - 1;
-        let scaled = limit << shift;
-        Self { plain: divisor, limit, shift, scaled, reciprocal: ((1 << 96) / scaled as u128) as u64 }
+    }
+
+    /// One divisor per column. In every matrix of an epoch, the entries of a column with the divisor 0 are 0, so that
+    /// safe division does not change them.
+    pub(super) fn all(divisors: &[I32F32]) -> Vec<Self> {
+        divisors.iter().map(|&divisor| Self::new(divisor)).collect()
     }
 
     /// `numerator / divisor`, truncated; 0 when the divisor is 0 or the quotient does not fit.
     #[inline]
     pub(super) fn divide(&self, numerator: I32F32) -> I32F32 {
         let raw = numerator.to_bits() as u64; // a negative number exceeds every limit
-        if raw > self.limit {
+        if raw >= self.limit {
             return self.divide_slowly(numerator);
         }
         // Nothing overflows here; the wrapping forms avoid the checks.
-        let numerator = raw.wrapping_shl(self.shift);
-        let estimate = ((numerator as u128 * self.reciprocal as u128) >> 64) as u64;
-        // The true remainder lies in 0 .. 2 * scaled < 2^64, so that arithmetic modulo 2^64 is exact.
-        let remainder = (numerator << 32).wrapping_sub(estimate.wrapping_mul(self.scaled));
-        I32F32::from_bits(estimate.wrapping_add((remainder >= self.scaled) as u64) as i64)
+        let (numerator, divisor) = (raw << 32, self.plain.to_bits() as u64);
+        let estimate = ((u128::from(numerator) * u128::from(self.reciprocal)) >> 64) as u64;
+        let remainder = numerator.wrapping_sub(estimate.wrapping_mul(divisor));
+        I32F32::from_bits(estimate.wrapping_add(u64::from(remainder >= divisor)) as i64)
     }
 
-    /// For numerators that are negative or exceed the divisor, which parts of a whole never do.
     #[cold]
     fn divide_slowly(&self, numerator: I32F32) -> I32F32 {
         numerator.div(self.plain)

@@ -23,8 +23,12 @@ pub fn inherited(base: u64, to_children: &[u64], from_parents: &[(u64, u64)]) ->
 
 /// The exact stake weight in alpha: `alpha + tao * tao_weight`, where the weight has 32 fraction bits (steps 2 and 3).
 pub fn total(alpha: u64, tao: u64, tao_weight: u64) -> I64F64 {
+    weigher(tao_weight)(alpha, tao)
+}
+
+fn weigher(tao_weight: u64) -> impl Fn(u64, u64) -> I64F64 {
     let weight: I64F64 = U96F32::from_ratio(tao_weight, u64::MAX).convert();
-    I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(weight))
+    move |alpha, tao| I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(weight))
 }
 
 /// Each total's share of their sum, floored to 32 fraction bits (step 5); all 0 if the sum is 0.
@@ -58,7 +62,8 @@ impl Voters {
         let active: Vec<bool> =
             ballots.iter().map(|ballot| is_active(ballot.last_update, cutoff, block)).collect();
 
-        let weight = |neuron: &Neuron| total(neuron.alpha_stake, neuron.tao_stake, params.tao_weight);
+        let weigh = weigher(params.tao_weight);
+        let weight = |neuron: &Neuron| weigh(neuron.alpha_stake, neuron.tao_stake);
         let mut totals: Vec<I64F64> = neurons.iter().map(weight).collect();
         let stake_raw: Vec<u64> = totals.iter().map(|total| total.to_u64()).collect();
         for (uid, total) in totals.iter_mut().enumerate() {
@@ -100,8 +105,7 @@ fn top_k_nonzero(values: &[I32F32], k: usize) -> Vec<bool> {
     let mut chosen: Vec<bool> = values.iter().map(|&value| value != I32F32::ZERO).collect();
     if values.len() > k {
         let mut order: Vec<usize> = (0..values.len()).collect();
-        // The UID as the second key makes the unstable sort the stable one.
-        order.sort_unstable_by_key(|&uid| (values[uid], uid));
+        order.select_nth_unstable_by_key(values.len() - k - 1, |&uid| (values[uid], uid));
         for &uid in &order[..values.len() - k] {
             chosen[uid] = false;
         }

@@ -66,6 +66,30 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
+    fn the_product_of_proportions_equals_mul(a in 0i64..1 << 48, b in 0i64..=1 << 32, shift in 0..48) {
+        let (a, b) = (I32F32::from_bits(a >> shift), I32F32::from_bits(b));
+        prop_assert_eq!(product(a, b), a.mul(b));
+    }
+
+    /// Close scores share a bin, and an outlier widens the bins.
+    #[test]
+    fn the_median_of_a_histogram_is_that_of_the_sorted_column(
+        votes in vec((prop_oneof![0i64..3, 1_000i64..1_100, 0i64..=1 << 32], 1i64..1 << 24), 1..100),
+        kappa in prop_oneof![Just(0), Just(u16::MAX), any::<u16>()],
+    ) {
+        let (scores, raw): (Vec<_>, Vec<_>) =
+            votes.iter().map(|&(score, stake)| (I32F32::from_bits(score), I32F32::from_bits(stake))).unzip();
+        let (mut weights, mut stakes, kappa) = (Rows::default(), raw.clone(), proportion_from_u16(kappa));
+        scores.iter().for_each(|&score| weights.push([(0, score)]));
+        normalize(&mut stakes);
+        let mut sorted: Vec<_> = scores.into_iter().zip(stakes).collect();
+        sorted.sort();
+        let (scores, stakes): (Vec<_>, Vec<_>) = sorted.into_iter().unzip();
+        let at = (0..scores.len()).find(|&k| sum(&stakes[..=k]) > sum(&stakes).sub(kappa));
+        prop_assert_eq!(consensus::consensus(&weights, &raw, 1, kappa), [scores[at.unwrap_or(scores.len() - 1)]]);
+    }
+
+    #[test]
     fn a_prepared_divisor_divides_like_div(divisor in any_i64(), numerator in any_i64()) {
         let divisor = I32F32::from_bits(divisor);
         let below = numerator.checked_rem(divisor.to_bits()).unwrap_or(numerator);
@@ -75,6 +99,11 @@ proptest! {
             prop_assert_eq!(prepared.divide(numerator), numerator.div(divisor), "{} / {:?}", raw, divisor);
         }
     }
+}
+
+#[test]
+fn a_stored_proportion_is_its_quotient() {
+    (0..=u16::MAX).for_each(|k| assert_eq!(proportion_from_u16(k), I32F32::from_ratio(k, u16::MAX)));
 }
 
 /// One epoch's inputs.
@@ -238,7 +267,7 @@ fn stake_equal_to_the_minority_does_not_exceed_it() {
     // Two equal stakes, kappa exactly one half: the cumulative stake on the lower score equals the minority.
     let mut weights = Rows::default();
     for score in [1 << 30, 1 << 31] {
-        weights.append(1, [(0, I32F32::from_bits(score), true)].into_iter());
+        weights.push([(0, I32F32::from_bits(score))]);
     }
     let half = I32F32::from_ratio(1, 2);
     assert_eq!(consensus::consensus(&weights, &[half, half], 1, half), [half]);
@@ -252,8 +281,8 @@ fn stake_equal_to_the_minority_does_not_exceed_it() {
 fn zero_scores_weigh_as_much_as_the_minority_allows() {
     // One of two equal stakes has no weight in the column; with exactly one half, the other still decides.
     let mut weights = Rows::default();
-    weights.append(1, [(0, I32F32::ONE, true)].into_iter());
-    weights.append(0, std::iter::empty());
+    weights.push([(0, I32F32::ONE)]);
+    weights.push([]);
     let half = I32F32::from_ratio(1, 2);
     assert_eq!(consensus::consensus(&weights, &[half, half], 1, half), [I32F32::ONE]);
     let more = half.add(I32F32::from_bits(1));

@@ -84,7 +84,7 @@ fn normalize(item: &Fields<'_>) -> Outcome<Results> {
 fn weighted_median(item: &Fields<'_>) -> Outcome<Results> {
     let mut column = Rows::default();
     for score in item.get::<Vec<I32F32>>("score")? {
-        column.append(1, [(0, score, true)].into_iter());
+        column.push([(0, score)]);
     }
     let median = consensus(&column, &item.get::<Vec<_>>("stake")?, 1, item.get("kappa")?);
     Ok(results! { median: median.first().copied() })
