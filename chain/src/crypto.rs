@@ -81,10 +81,8 @@ impl Hash {
 
     /// The hash of the borsh encoding of `value` in `domain`.
     pub fn of_value(domain: Domain, value: &impl BorshSerialize) -> Hash {
-        let mut hasher = blake3::Hasher::new_keyed(domain.0);
-        // Writing into a hasher cannot fail.
-        let _ = borsh::to_writer(&mut hasher, value);
-        Hash(*hasher.finalize().as_bytes())
+        // blake3 is faster on one piece than on many short ones. Writing into a vector cannot fail.
+        Hash::of(domain, &borsh::to_vec(value).unwrap_or_default())
     }
 
     /// Parses 64 hex digits, with or without `0x`.

@@ -10,7 +10,10 @@ pub mod chunks;
 pub mod table;
 pub mod tree;
 
-use std::collections::BTreeMap;
+use std::{
+    collections::BTreeMap,
+    ops::Bound::{Included, Unbounded},
+};
 
 /// Changes of the state: each changed key with its new value, `None` for a removed key.
 pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
@@ -37,10 +40,15 @@ impl MemoryState {
     /// Applies the changes of a block.
     pub fn apply(&mut self, changes: &Changes) {
         for (key, value) in changes {
-            match value {
-                Some(value) => self.0.insert(key.clone(), value.clone()),
-                None => self.0.remove(key),
-            };
+            self.set(key, value.as_ref());
+        }
+    }
+
+    /// Sets or removes a key, and returns its previous value.
+    pub fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) -> Option<Vec<u8>> {
+        match value {
+            Some(value) => self.0.insert(key.to_vec(), value.clone()),
+            None => self.0.remove(key),
         }
     }
 
@@ -67,7 +75,10 @@ impl StateRead for MemoryState {
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
         let prefix = prefix.to_vec();
-        let entries = self.0.range(from.to_vec()..).take_while(move |(key, _)| key.starts_with(&prefix));
+        let entries = self
+            .0
+            .range::<[u8], _>((Included(from), Unbounded))
+            .take_while(move |(key, _)| key.starts_with(&prefix));
         Box::new(entries.map(|(key, value)| (key.clone(), value.clone())))
     }
 }
@@ -159,9 +170,9 @@ impl<'a> Overlay<'a> {
     }
 
     /// The changes, without those that change nothing, so that the tree and the store get only real differences.
-    pub fn into_changes(self) -> Changes {
-        let base = self.base;
-        self.changes.into_iter().filter(|(key, value)| base.get(key) != *value).collect()
+    pub fn into_changes(mut self) -> Changes {
+        self.changes.retain(|key, value| self.base.get(key) != *value);
+        self.changes
     }
 }
 
@@ -178,7 +189,7 @@ impl StateRead for Overlay<'_> {
         let mut below = self.base.scan_from(&prefix, from).peekable();
         let mut above = self
             .changes
-            .range(from.to_vec()..)
+            .range::<[u8], _>((Included(from), Unbounded))
             .take_while(move |(key, _)| key.starts_with(&prefix))
             .peekable();
         Box::new(std::iter::from_fn(move || {

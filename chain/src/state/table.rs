@@ -93,6 +93,14 @@ impl<A: Key, B: Key, C: Key> Key for (A, B, C) {
     }
 }
 
+/// The raw form of a key of a table, or of its first fields.
+fn raw_key(prefix: u8, key: &impl Key) -> Vec<u8> {
+    let mut raw = Vec::with_capacity(1 + size_of_val(key));
+    raw.push(prefix);
+    key.encode(&mut raw);
+    raw
+}
+
 /// A typed part of the state.
 pub struct Table<K, V> {
     prefix: u8,
@@ -119,9 +127,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
 
     /// The raw key of `key`, which a proof is about.
     pub fn raw_key(&self, key: &K) -> Vec<u8> {
-        let mut raw = vec![self.prefix];
-        key.encode(&mut raw);
-        raw
+        raw_key(self.prefix, key)
     }
 
     /// The value of a key.
@@ -145,8 +151,9 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
 
     /// Sets the value of a key.
     pub fn put(&self, state: &mut Overlay<'_>, key: &K, value: &V) {
+        let mut bytes = Vec::with_capacity(size_of::<V>());
         // Writing into a vector cannot fail.
-        let bytes = borsh::to_vec(value).unwrap_or_default();
+        let _ = value.serialize(&mut bytes);
         state.put(self.raw_key(key), bytes);
     }
 
@@ -178,8 +185,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
 
     /// Removes the first `most` of those entries; returns whether there were that many.
     pub fn clear_some(&self, state: &mut Overlay<'_>, start: &impl Key, most: usize) -> bool {
-        let mut raw = vec![self.prefix];
-        start.encode(&mut raw);
+        let raw = raw_key(self.prefix, start);
         let keys: Vec<Vec<u8>> = state.scan(&raw).take(most).map(|(key, _)| key).collect();
         let is_full = keys.len() == most;
         keys.into_iter().for_each(|key| state.remove(key));
@@ -197,8 +203,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         state: &'s dyn StateRead,
         start: &S,
     ) -> impl Iterator<Item = (K, V)> + use<'s, K, V, S> {
-        let mut raw = vec![self.prefix];
-        start.encode(&mut raw);
+        let raw = raw_key(self.prefix, start);
         state.scan(&raw).map(|(key, value)| self.entry(&key, &value))
     }
 
@@ -269,8 +274,7 @@ impl<K: Key, V> Table<K, V> {
 impl<K: Key> Keys<K> {
     /// The keys that start with `start`, which must be the first fields of a key, ascending.
     pub fn list(&self, state: &dyn StateRead, start: &impl Key) -> Vec<K> {
-        let mut raw = vec![self.prefix];
-        start.encode(&mut raw);
+        let raw = raw_key(self.prefix, start);
         state.scan(&raw).filter_map(|(key, _)| K::decode(&mut key.get(1..)?)).collect()
     }
 }

@@ -28,6 +28,8 @@ pub const MAX_PROOF_ENTRIES: usize = 1 << 17;
 
 /// A key's hash and its value's hash.
 type Entry = (Hash, Hash);
+/// A key's hash and the hash of its new value; `None` if it is removed.
+type Update = (Hash, Option<Hash>);
 type Bucket = Arc<[Entry]>;
 
 /// The commitment to one state. Copies are cheap and independent.
@@ -64,12 +66,18 @@ impl Default for Tree {
 }
 
 impl Tree {
-    /// The tree of a whole state, by one scan.
+    /// The tree of a whole state, by one scan that keeps only hashes. Equals the [`Tree::preview`] of all entries.
     pub fn of(state: &dyn StateRead) -> Tree {
+        // One list for each first byte of a key's hash: it is sorted in the cache, and then freed.
+        let mut lists = vec![Vec::new(); 256];
+        for (key, value) in state.scan(&[]) {
+            let update = hashed(&key, Some(&value));
+            lists[usize::from(update.0.0[0])].push(update);
+        }
         let mut tree = Tree::default();
-        let all = state.scan(&[]).map(|(key, value)| (key, Some(value))).collect();
-        let delta = tree.preview(&all);
-        tree.apply(delta);
+        for updates in lists {
+            tree.apply(tree.delta(updates));
+        }
         tree
     }
 
@@ -80,37 +88,31 @@ impl Tree {
 
     /// The effect of `changes`, without applying them.
     pub fn preview(&self, changes: &Changes) -> Delta {
-        let mut delta = Delta::default();
-        let mut level = Vec::new();
-        // A key's bucket is the beginning of its hash, so updates in the order of hashes are grouped by bucket.
-        for updates in hashed(changes).chunk_by(|a, b| bucket_of(&a.0) == bucket_of(&b.0)) {
-            let bucket = updates.first().map_or(0, |(key, _)| bucket_of(key));
-            let entries = self.updated(bucket, updates);
-            level.push((BUCKETS + bucket, leaf(&entries)));
-            delta.buckets.push((bucket, entries));
-        }
-        for _ in 0..DEPTH {
-            let above = self.level_above(&level);
-            delta.nodes.append(&mut level);
-            level = above;
-        }
-        delta.nodes.append(&mut level);
-        delta
+        self.delta(changes.iter().map(|(key, value)| hashed(key, value.as_deref())).collect())
     }
 
-    /// The parents of the changed nodes of one level. Both lists ascend.
-    fn level_above(&self, changed: &[(usize, Hash)]) -> Vec<(usize, Hash)> {
-        let siblings = changed.chunk_by(|a, b| a.0 / 2 == b.0 / 2);
-        let above = siblings.filter_map(|pair| {
-            let &(index, first) = pair.first()?;
-            let (left, right) = match pair.get(1) {
-                Some(&(_, second)) => (first, second),
-                None if index.is_multiple_of(2) => (first, self.node(index + 1)),
-                None => (self.node(index - 1), first),
-            };
-            Some((index / 2, inner(&left, &right)))
-        });
-        above.collect()
+    fn delta(&self, mut updates: Vec<Update>) -> Delta {
+        updates.sort_unstable_by(|(a, _), (b, _)| prefix_of(a).cmp(&prefix_of(b)).then_with(|| a.cmp(b)));
+        let mut delta = Delta::default();
+        delta.nodes.reserve((updates.len() * (DEPTH + 1)).min(2 * BUCKETS));
+        // A key's bucket is the beginning of its hash, so updates in the order of hashes are grouped by bucket.
+        for updates in updates.chunk_by(|a, b| bucket_of(&a.0) == bucket_of(&b.0)) {
+            let bucket = updates.first().map_or(0, |(key, _)| bucket_of(key));
+            let entries = self.updated(bucket, updates);
+            delta.nodes.push((BUCKETS + bucket, leaf(&entries)));
+            delta.buckets.push((bucket, entries));
+        }
+        // The changed nodes are a queue, level by level and ascending: each node or pair of siblings adds its parent.
+        let mut next = 0;
+        while let Some(&(index @ 2.., node)) = delta.nodes.get(next) {
+            let changed = delta.nodes.get(next + 1).filter(|(other, _)| *other == index ^ 1);
+            next += 1 + usize::from(changed.is_some());
+            let sibling = changed.map_or_else(|| self.node(index ^ 1), |&(_, sibling)| sibling);
+            let parent =
+                if index.is_multiple_of(2) { inner(&node, &sibling) } else { inner(&sibling, &node) };
+            delta.nodes.push((index / 2, parent));
+        }
+        delta
     }
 
     /// The root after `delta`.
@@ -148,18 +150,16 @@ impl Tree {
     }
 
     /// The entries of a bucket after `updates`, which must ascend by key hash.
-    fn updated(&self, bucket: usize, updates: &[(Hash, Option<Hash>)]) -> Bucket {
-        let mut present =
-            self.buckets.get(bucket).map(|entries| entries.iter()).unwrap_or_default().peekable();
+    fn updated(&self, bucket: usize, updates: &[Update]) -> Bucket {
+        let mut present: &[Entry] = self.buckets.get(bucket).map_or(&[], |entries| entries);
         let mut entries = Vec::with_capacity(present.len() + updates.len());
         for &(key, value) in updates {
-            while let Some(&entry) = present.next_if(|entry| entry.0 < key) {
-                entries.push(entry);
-            }
-            present.next_if(|entry| entry.0 == key);
+            let (before, rest) = present.split_at(present.partition_point(|entry| entry.0 < key));
+            entries.extend_from_slice(before);
             entries.extend(value.map(|value| (key, value)));
+            present = rest.split_first().filter(|(old, _)| old.0 == key).map_or(rest, |(_, after)| after);
         }
-        entries.extend(present);
+        entries.extend_from_slice(present);
         entries.into()
     }
 }
@@ -197,19 +197,17 @@ pub(super) fn place(index: usize) -> usize {
     chunk * CHUNK + (1 << levels) + index % (1 << levels)
 }
 
-/// The hashes of changed keys and of their values, ascending by key hash.
-fn hashed(changes: &Changes) -> Vec<(Hash, Option<Hash>)> {
-    let hash = |(key, value): (&Vec<u8>, &Option<Vec<u8>>)| {
-        let value = value.as_ref().map(|value| Hash::of(Domain::STATE_VALUE, value));
-        (Hash::of(Domain::STATE_KEY, key), value)
-    };
-    let mut hashes: Vec<_> = changes.iter().map(hash).collect();
-    hashes.sort_unstable_by_key(|(key, _)| *key);
-    hashes
+fn hashed(key: &[u8], value: Option<&[u8]>) -> Update {
+    (Hash::of(Domain::STATE_KEY, key), value.map(|value| Hash::of(Domain::STATE_VALUE, value)))
+}
+
+/// The first bytes of a hash as a number, which is faster to compare.
+fn prefix_of(key: &Hash) -> u32 {
+    u32::from_be_bytes([key.0[0], key.0[1], key.0[2], key.0[3]])
 }
 
 pub(super) fn bucket_of(key: &Hash) -> usize {
-    usize::from(u16::from_be_bytes([key.0[0], key.0[1]])) >> (16 - DEPTH)
+    (prefix_of(key) >> (32 - DEPTH)) as usize
 }
 
 pub(super) fn leaf(entries: &[Entry]) -> Hash {
