@@ -31,7 +31,7 @@ drop the round check (L29)%$rules%is_none_or(|(round, locked)| round <= valid_ro
 no round skipping (L55)%$rules%(self.upon_higher_round(out)  *// L55%(false
 f + 1 becomes anyone (L55)%$rules%self.authorities.is_blocking(power)%self.authorities.is_blocking(power) || power > 0
 valid not updated in precommit (L42)%$rules%self.valid = Some(ValidValue { round: self.round, value, polka: votes });%if self.valid.is_none() { self.valid = Some(ValidValue { round: self.round, value, polka: votes }); }
-synced blocks are not verified%consensus/src/replica/sync.rs%if !fits || certificate.verify(.*).is_err() {%if !fits {
+synced blocks are not verified%consensus/src/replica/sync.rs%if !fits || !(is_proven || is_certified()) {%if !fits {
 future timestamps are prevoted%consensus/src/timing.rs%timestamp <= now.saturating_add(timing.max_drift_ms)%timestamp / 2 <= now.saturating_add(timing.max_drift_ms)
 double votes go unnoticed%consensus/src/replica/agreement.rs%if !is_known \&\& self.evidence.len() < MAX_AUTHORITIES%if !is_known \&\& self.evidence.len() > MAX_AUTHORITIES
 certificates give no evidence%consensus/src/replica/sync.rs%evidence.into_iter().for_each(.*);%drop(evidence);

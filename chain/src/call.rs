@@ -350,6 +350,7 @@ impl Call {
         match self {
             // A longer certificate would be ignored.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
+            Call::DevImpersonate { call, .. } => call.call().is_free(),
             _ => self.has(Flag::Free),
         }
     }

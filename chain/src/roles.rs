@@ -12,12 +12,12 @@
 pub mod payments;
 
 use crate::{
-    beacon::seal,
+    beacon::{round_key, seal},
     call::{AxonInfo, Call},
     calls::COMMIT_REVEAL_VERSION,
     crypto::{AccountId, Domain, Hash},
     ledger::{
-        children,
+        children, commits,
         epochs::{self, Mechanism},
         neurons, params, subnets,
     },
@@ -30,7 +30,7 @@ use std::{
 };
 use taonet_subnets::{
     neurons::{Caller, MinerView, Neuron as NeuronView, PublishedWeights, Uid, ValidatorView},
-    yuma::submission::WeightsPayload,
+    yuma::{activity_cutoff, submission::WeightsPayload},
 };
 
 /// A subnet after some block.
@@ -196,6 +196,54 @@ pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
             weights: epochs::weights(state, index, uid),
         })
         .collect()
+}
+
+/// The calls with which a validator repeats its weights after block `height`, wherever half of its activity cutoff has
+/// passed. Weights that no longer count are left out: those of an inactive validator, and those for a replaced neuron.
+pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) -> Vec<Call> {
+    let mut calls = Vec::new();
+    for (netuid, uid) in neurons::registrations(state, hotkey) {
+        let cutoff = activity_cutoff(&epochs::yuma_params(state, netuid));
+        for (mechanism, index) in (0..).zip(epochs::indices(state, netuid)) {
+            let last = epochs::last_update(state, index).get(usize::from(uid)).copied().unwrap_or_default();
+            let is_due = (cutoff / 2..=cutoff).contains(&height.saturating_sub(last));
+            let Some(subnet) = is_due.then(|| Subnet::read(state, height, netuid)).flatten() else {
+                continue;
+            };
+            let mut weights = epochs::weights(state, index, uid);
+            weights.retain(|&(j, _)| {
+                subnet.neurons.get(usize::from(j)).is_some_and(|one| one.registered_at < last)
+            });
+            let rules = Rules::read(state, netuid);
+            // The old weights would be revealed after newer ones, and replace them.
+            let has_commit = rules.reveal_period.is_some_and(|period| {
+                let (all, epoch) =
+                    (neurons::neurons(state, netuid), commits::now_epoch(state, netuid, height));
+                commits::oldest_open(state, index, &all, epoch, period).contains_key(hotkey)
+            });
+            if weights.is_empty() || has_commit {
+                continue;
+            }
+            let ballot = Ballot { hotkey: *hotkey, netuid, version_key: rules.weights_version, weights };
+            // These weights are public already, so sealing them needs no entropy.
+            let call = match subnet.sealed_to(&rules) {
+                Some(round) => {
+                    ballot.sealed(round, &round_key(&params::settings(state).genesis, round), &[0; 32])
+                }
+                None => ballot.open(),
+            };
+            calls.push(match call {
+                Call::SetWeights { uids, values, version_key, .. } => {
+                    Call::SetMechanismWeights { netuid, mechanism, uids, values, version_key }
+                }
+                Call::CommitTimelockedWeights { commit, round, version, .. } => {
+                    Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version }
+                }
+                other => other,
+            });
+        }
+    }
+    calls
 }
 
 /// Weights that a validator submits.

@@ -19,7 +19,7 @@ use crate::{
 use std::{fmt, sync::Arc};
 use taonet_chain::{
     AuthorityId, AuthoritySet, BlockId, CommittedBlock, Event, Hash, Head, Keypair, Network, Receipt,
-    Transaction, execute::BlockError, genesis::Timing, state::tree::Tree,
+    Transaction, execute::BlockError, genesis::Timing,
 };
 
 /// The configuration of a replica.
@@ -159,8 +159,6 @@ pub struct Committed {
     pub events: Vec<Event>,
     /// The authorities of the next height.
     pub authorities: AuthoritySet,
-    /// The state tree after the block, for proofs. This copy is cheap.
-    pub tree: Tree,
 }
 
 /// Why a store cannot be opened.

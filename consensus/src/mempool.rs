@@ -244,16 +244,18 @@ impl Mempool {
 
     /// Removes the transactions that a block has settled, and those that are not valid at `height` any more.
     pub fn settle<'t>(&mut self, settled: impl IntoIterator<Item = &'t Transaction>, height: u64) {
-        for transaction in settled {
-            let (account, nonce) = (transaction.body.signer, transaction.body.nonce);
-            let first = |pool: &Mempool| pool.accounts.get(&account)?.entries.keys().next().copied();
-            while let Some(used) = first(self).filter(|first| *first <= nonce) {
-                self.remove(&account, used);
-            }
-            self.change(account, |queue| {
+        // The nonces of an account ascend in a block, so the map keeps its last one.
+        let last: BTreeMap<_, _> = settled.into_iter().map(|one| (one.body.signer, one.body.nonce)).collect();
+        for (account, nonce) in last {
+            let used: Vec<_> = self.change(account, |queue| {
                 queue.next = queue.next.max(nonce.saturating_add(1));
                 queue.settled = height;
+                queue.entries.extract_if(..=nonce, |_, _| true).collect()
             });
+            for (_, entry) in used {
+                self.known.remove(&entry.id);
+                self.bytes -= entry.size;
+            }
         }
         if self.first_expiry < height {
             let waiting = self.transactions().map(|transaction| &transaction.body);
@@ -347,6 +349,7 @@ impl Mempool {
     }
 
     fn remove(&mut self, account: &AccountId, nonce: u64) -> Option<Entry> {
+        self.get(account, nonce)?;
         let entry = self.change(*account, |queue| queue.entries.remove(&nonce))?;
         self.known.remove(&entry.id);
         self.bytes -= entry.size;
@@ -356,11 +359,12 @@ impl Mempool {
     /// Changes a queue and updates its rank.
     fn change<T>(&mut self, account: AccountId, change: impl FnOnce(&mut Queue) -> T) -> T {
         let queue = self.accounts.entry(account).or_default();
-        if let Some(rank) = queue.rank() {
+        if let Some(rank) = queue.rank {
             self.ranks.remove(&rank);
         }
         let result = change(queue);
-        match queue.rank() {
+        queue.rank = Rank::of(queue.next, queue.entries.values());
+        match queue.rank {
             Some(rank) => drop(self.ranks.insert(rank)),
             None => drop(self.accounts.remove(&account)),
         }

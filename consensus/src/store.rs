@@ -1,7 +1,7 @@
 //! The persistent data of a replica.
 //!
 //! Rules:
-//! 1. Every method is synchronous: it is complete when it returns. Only a snapshot may be taken in the background. A
+//! 1. Every method is synchronous: later calls see its effect. Only a snapshot may be taken in the background. A
 //!    store that fails ends the process.
 //! 2. Inputs of the height in progress are appended to the write-ahead log before they are handled, and the log is
 //!    synced before any signed message leaves. Replaying the log restores the state, so that a node repeats after a
@@ -10,7 +10,7 @@
 //! 4. Every change of authorities is kept forever ([`AuthoritySetChange`]): it leads new nodes from the genesis to the
 //!    present.
 //! 5. There is room for one snapshot beside the state, to serve or to receive ([`crate::snapshot`]).
-//! 6. A power failure may lose operations since the last [`Store::sync`], latest first.
+//! 6. A crash or a power failure may lose operations since the last [`Store::sync`], latest first.
 //! 7. A log with a damaged entry is rejected ([`LogEntry::belongs_to`]): a node that does not know what it signed must
 //!    not vote.
 

@@ -77,13 +77,21 @@ requests! {
         = chain.watch_blocks(proto::WatchBlocksRequest { from_height });
     /// The heights and hashes of blocks from a height on, past and new; without a height from the next one.
     heads(from_height: Option<u64>) -> Streaming<proto::Head>
-        = chain.watch_heads(proto::WatchHeadsRequest { from_height });
+        = chain.watch_heads(proto::WatchHeadsRequest { from_height, latest_only: false });
+    /// The last block whenever there is a new one. Blocks that come too fast are skipped.
+    latest_heads() -> Streaming<proto::Head>
+        = chain.watch_heads(proto::WatchHeadsRequest { from_height: None, latest_only: true });
     /// Events, block by block; see [`proto::WatchEventsRequest`] for filters.
     events(request: proto::WatchEventsRequest) -> Streaming<proto::BlockEvents> = chain.watch_events(request);
 
     /// What a signer needs for its next transaction.
     prepare(account: &AccountId) -> proto::Preparation
         = chain.prepare_transaction(proto::PrepareTransactionRequest { account: account.to_string() });
+    /// Submits up to 64 transactions, and returns the errors of those that are refused.
+    submit_all(transactions: &[Transaction]) -> proto::SubmitTransactionsReply
+        = chain.submit_transactions(proto::SubmitTransactionsRequest {
+            transactions: transactions.iter().map(|one| encoded(one).transaction).collect(),
+        });
     /// What a transaction would do on the current state.
     dry_run(transaction: &Transaction) -> proto::Forecast = chain.dry_run(encoded(transaction));
     /// An executed transaction.
@@ -158,8 +166,10 @@ requests! {
     /// Sets the block production mode. `horizon` is the last height that may start in manual mode.
     produce(production: Production, horizon: u64) -> proto::Control
         = development.set_production(proto::SetProductionRequest { production: production.into(), horizon });
-    /// Mines blocks, and reports the progress. The last report is marked as done.
-    mine(until: Until) -> Streaming<proto::Mined> = development.mine(proto::MineRequest { until: Some(until) });
+    /// Mines blocks, and reports the progress. The last report is marked as done. The node repeats the weights of
+    /// the `validators`, given as addresses, so that they stay active.
+    mine(until: Until, validators: &[String]) -> Streaming<proto::Mined>
+        = development.mine(proto::MineRequest { until: Some(until), validators: validators.to_vec() });
     /// Saves the current state as a checkpoint. With `replace` it may replace one of the same name.
     checkpoint(name: &str, replace: bool) -> proto::Checkpoint
         = development.make_checkpoint(proto::MakeCheckpointRequest { name: name.to_owned(), replace });

@@ -3,9 +3,10 @@
 //!
 //! Rules:
 //! 1. The driver has its own thread, so that messages are not delayed while the replica waits for the disk.
-//! 2. Due timers come first. Then comes the most urgent network event or the next client request, chosen at random if
-//!    both wait. Both queues are bounded ([`MAX_WAITING_REQUESTS`] and the crate `p2p`).
-//! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date.
+//! 2. It takes turns: a due timer or a mined block, the most urgent network event, the next client request. Both queues
+//!    are bounded ([`MAX_WAITING_REQUESTS`] and the crate `p2p`).
+//! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. Only new
+//!    transactions, verdicts on transactions and blocks that need no sync are collected, until the driver is idle.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
 //! 5. With `check_invariants` the invariants of the economy are checked on the committed state when the node starts and
@@ -26,7 +27,7 @@ use clock::{Clock, Timers};
 use mining::Mining;
 use std::{
     any::Any,
-    panic,
+    mem, panic,
     panic::AssertUnwindSafe,
     thread,
     time::{Duration, Instant},
@@ -37,7 +38,8 @@ use taonet_chain::{
     violations,
 };
 use taonet_consensus::{
-    Committed, Config, Incoming, MempoolError, MiningError, Outgoing, Production, Replica, Verdict,
+    Committed, Config, Incoming, Lane, MempoolError, Message, MiningError, NodeId, Outgoing, Production,
+    Replica, Verdict,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -47,6 +49,9 @@ use tokio::{
 
 /// The most client requests in the driver's queue; further clients wait until there is room.
 pub(crate) const MAX_WAITING_REQUESTS: usize = 256;
+
+/// The most transactions and verdicts that wait to go to the network together: a few milliseconds of checks.
+const MAX_BATCH: usize = 128;
 
 /// A client request that only the driver can handle. The answer goes to `reply`.
 pub(crate) enum Request {
@@ -63,6 +68,7 @@ pub(crate) enum Request {
     /// Mines until the goal is reached or the client leaves.
     Mine {
         until: Until,
+        validators: Vec<AccountId>,
         progress: mpsc::Sender<proto::Mined>,
         reply: oneshot::Sender<Result<(), MiningError>>,
     },
@@ -125,11 +131,12 @@ fn panic_error(reason: &(dyn Any + Send)) -> Error {
 }
 
 async fn run(parts: Parts) -> Result<(), Error> {
-    let Parts { mut requests, mempool, ready, mut stop, .. } = parts;
+    let Parts { mut requests, mempool, ready, mut stop, mut store, .. } = parts;
+    store.group_commits();
     let mut out = Vec::new();
     let mut clock = Clock::new();
-    let dir = parts.store.dir().to_owned();
-    let replica = Replica::open(parts.replica, parts.store, clock.now(), &mut out)
+    let dir = store.dir().to_owned();
+    let replica = Replica::open(parts.replica, store, clock.now(), &mut out)
         .map_err(|error| StoreError::Corrupt { dir, detail: error.to_string() })?;
     let mut driver = Driver {
         replica,
@@ -142,6 +149,8 @@ async fn run(parts: Parts) -> Result<(), Error> {
         authorities: AuthoritySet::default(),
         last_block_ms: None,
         mining: None,
+        transactions: Vec::new(),
+        verdicts: Vec::new(),
     };
     driver.check_invariants()?;
     driver.warn_of_missing_log();
@@ -152,6 +161,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
     // The receiver may be gone.
     let _ = ready.send(());
     let ended = driver.run(&mut requests, &mut stop).await;
+    driver.replica.store().flush();
     driver.network.stop().await;
     ended
 }
@@ -168,7 +178,7 @@ fn check_invariants(state: &dyn StateRead, height: u64) -> Result<(), Error> {
 enum Origin {
     Driver,
     /// The network, which forwards a gossip message only after the verdict.
-    Network(Option<GossipId>),
+    Network(Lane, Option<GossipId>),
     Client(oneshot::Sender<Result<(), MempoolError>>),
 }
 
@@ -184,6 +194,9 @@ struct Driver {
     authorities: AuthoritySet,
     last_block_ms: Option<u64>,
     mining: Option<Mining>,
+    /// The contents of the next [`Command::Batch`].
+    transactions: Vec<Transaction>,
+    verdicts: Vec<(NodeId, Option<GossipId>, Verdict)>,
 }
 
 impl Driver {
@@ -194,24 +207,27 @@ impl Driver {
     ) -> Result<(), Error> {
         loop {
             let timer = self.timers.due(self.clock.now());
-            if timer.is_some() || self.mining.is_some() {
-                match timer {
-                    Some(timer) => self.step(Incoming::Wake(timer), Origin::Driver).await?,
-                    None => self.mine().await?,
-                }
-                // While the node catches up a timer is always due, and mining never waits. So peers, clients and the
-                // stop signal are handled in between.
-                if let Some(event) = self.network.events.try_recv() {
-                    self.handle_event(event).await?;
-                }
-                if let Ok(request) = requests.try_recv() {
-                    self.handle_request(request).await?;
-                }
+            let mut is_busy = timer.is_some() || self.mining.is_some();
+            match timer {
+                Some(timer) => self.step(Incoming::Wake(timer), Origin::Driver).await?,
+                None => self.mine().await?,
+            }
+            if let Some(event) = self.network.events.try_recv() {
+                is_busy = true;
+                self.handle_event(event).await?;
+            }
+            if let Ok(request) = requests.try_recv() {
+                is_busy = true;
+                self.handle_request(request).await?;
+            }
+            if is_busy {
                 match stop.try_recv() {
                     Err(oneshot::error::TryRecvError::Empty) => continue,
                     _ => return Ok(()),
                 }
             }
+            self.send_batch().await;
+            self.flush();
             let pause = self.timers.pause(self.clock.now());
             tokio::select! {
                 _ = &mut *stop => return Ok(()),
@@ -249,7 +265,8 @@ impl Driver {
             Event::Connected(node) => self.step(Incoming::Connected(node), Origin::Driver).await,
             Event::Disconnected(node) => self.step(Incoming::Disconnected(node), Origin::Driver).await,
             Event::Received { from, message, id } => {
-                self.step(Incoming::Received { from, message }, Origin::Network(id)).await
+                let origin = Origin::Network(message.lane(), id);
+                self.step(Incoming::Received { from, message }, origin).await
             }
             Event::Refused { node, network } => {
                 tracing::warn!("refused the peer {node}: it belongs to the network {network}");
@@ -260,6 +277,8 @@ impl Driver {
 
     /// Sending a reply fails only if the client has left; these errors are ignored.
     async fn handle_request(&mut self, request: Request) -> Result<(), Error> {
+        // The client may read the database next, and must find the same block there.
+        self.flush();
         match request {
             Request::Submit { transaction, reply } => {
                 self.step(Incoming::Submitted(*transaction), Origin::Client(reply)).await?;
@@ -284,8 +303,8 @@ impl Driver {
             Request::Mempool { limit, reply } => {
                 let _ = reply.send(self.replica.mempool().transactions().take(limit).cloned().collect());
             }
-            Request::Mine { until, progress, reply } => {
-                let _ = reply.send(self.start_mining(until, progress));
+            Request::Mine { until, validators, progress, reply } => {
+                let _ = reply.send(self.start_mining(until, validators, progress));
             }
         }
         Ok(())
@@ -305,8 +324,12 @@ impl Driver {
 
     async fn carry_out(&mut self, out: Vec<Outgoing>, mut origin: Origin) -> Result<(), Error> {
         let (mut rejection, mut halted) = (None, None);
+        let mut is_urgent = !matches!(origin, Origin::Client(_) | Origin::Network(Lane::Transactions, _));
         for outgoing in out {
             match outgoing {
+                Outgoing::Broadcast(Message::Transaction(new)) if matches!(origin, Origin::Client(_)) => {
+                    self.transactions.push(new);
+                }
                 Outgoing::Broadcast(message) => self.command(Command::Broadcast(message)).await,
                 Outgoing::Send { to, message } => self.command(Command::Send { to, message }).await,
                 Outgoing::WakeAt { at, timer } => self.timers.add(at, timer),
@@ -320,17 +343,21 @@ impl Driver {
                 }
                 Outgoing::Halted { height, reason } => halted = Some(Error::Halted { height, reason }),
                 Outgoing::Verdict { from, verdict } => {
-                    let id = if let Origin::Network(id) = &mut origin { id.take() } else { None };
+                    let id = if let Origin::Network(_, id) = &mut origin { id.take() } else { None };
                     if let Verdict::Reject(misbehavior) = verdict {
                         tracing::warn!("peer {from}: {misbehavior}");
                     }
-                    self.command(Command::Verdict { from, id, verdict }).await;
+                    self.verdicts.push((from, id, verdict));
+                    is_urgent |= matches!(verdict, Verdict::Reject(_));
                 }
                 Outgoing::Penalty { peer, misbehavior } => {
                     tracing::warn!("peer {peer}: {misbehavior}");
                     self.command(Command::Penalty { peer, misbehavior }).await;
                 }
             }
+        }
+        if is_urgent || self.transactions.len() + self.verdicts.len() >= MAX_BATCH {
+            self.send_batch().await;
         }
         if let Origin::Client(reply) = origin {
             // The client may have left.
@@ -340,6 +367,19 @@ impl Driver {
         self.update_authorities().await;
         self.publish_progress();
         halted.map_or(Ok(()), Err)
+    }
+
+    async fn send_batch(&mut self) {
+        let (transactions, verdicts) = (mem::take(&mut self.transactions), mem::take(&mut self.verdicts));
+        if !transactions.is_empty() || !verdicts.is_empty() {
+            self.command(Command::Batch { transactions, verdicts }).await;
+        }
+    }
+
+    /// Lets clients read all committed blocks.
+    fn flush(&self) {
+        self.replica.store().flush();
+        self.publish_progress();
     }
 
     /// Sends the authorities to the network layer if they have changed.
@@ -376,14 +416,15 @@ impl Driver {
 
     fn publish_progress(&self) {
         let progress = Progress {
-            height: self.replica.head().height,
+            height: self.replica.store().written_height(),
             round: self.replica.agreement().round(),
             mempool: self.replica.mempool().len(),
             peers: self.network.peers.borrow().len(),
         };
         self.metrics.set_progress(&progress);
         self.progress.send_if_modified(|published| {
-            let changed = *published != progress;
+            // Nobody waits for the length of the mempool, and every transaction would wake all streams.
+            let changed = Progress { mempool: progress.mempool, ..*published } != progress;
             *published = progress;
             changed
         });

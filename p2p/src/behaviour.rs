@@ -47,7 +47,7 @@ pub(crate) struct Names {
 impl Names {
     /// The names of `network`. The leading number is the version of the wire format.
     pub(crate) fn of(network: &taonet_chain::Network) -> Result<Names, Error> {
-        let base = format!("/taonet/1/{}/{}", network.genesis, network.branch);
+        let base = format!("/taonet/2/{}/{}", network.genesis, network.branch);
         let direct = StreamProtocol::try_from_owned(format!("{base}/direct"))
             .map_err(|error| Error::Setup(error.to_string()))?;
         Ok(Names {

@@ -1,13 +1,13 @@
 //! The encoding of gossip payloads, and of direct requests and responses.
 //!
 //! Rules:
-//! 1. A gossip payload is a tag and either a message or the announcement of one that is too long for gossip.
+//! 1. A gossip payload is a tag and a message, the announcement of one that is too long for gossip, or a batch.
 //! 2. A direct frame is its length (`u32`, little endian) and its borsh bytes. A length above the limit is rejected
 //!    before the content is read, and memory grows with the received bytes, not with the claimed length.
 //! 3. Bytes that cannot be decoded are errors of kind `InvalidData`: the sender is at fault, not the connection. libp2p
 //!    reports such a response, but not such a request; so it becomes [`Malformed`] in place of a request.
 
-use crate::config::{DIRECT_FRAME_BYTES, GOSSIP_BYTES};
+use crate::config::{BATCH_TRANSACTIONS, DIRECT_FRAME_BYTES, GOSSIP_BYTES};
 use borsh::{BorshDeserialize, BorshSerialize};
 use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use libp2p::{StreamProtocol, request_response};
@@ -19,6 +19,8 @@ use taonet_consensus::{MAX_MESSAGE_BYTES, Message};
 const INLINE: u8 = 0;
 /// The tag of a payload with an announcement.
 const ANNOUNCED: u8 = 1;
+/// The tag of a payload with several transactions.
+const BATCH: u8 = 2;
 
 /// The hash and length of a long message, which is fetched from the peer that announces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -52,11 +54,22 @@ impl Announcement {
 pub(crate) enum Payload {
     Inline(Box<Message>),
     Announced(Announcement),
+    /// Messages that are not decoded yet.
+    Batch(Vec<Vec<u8>>),
 }
 
 /// The gossip payload of a short message.
 pub(crate) fn inline(message: &[u8]) -> Vec<u8> {
     [&[INLINE], message].concat()
+}
+
+/// The gossip payload of one or more encoded transactions.
+pub(crate) fn batch(messages: &[Vec<u8>]) -> Vec<u8> {
+    match messages {
+        [message] => inline(message),
+        // Writing into a vector cannot fail.
+        _ => borsh::to_vec(&(BATCH, messages)).unwrap_or_default(),
+    }
 }
 
 pub(crate) fn read_payload(bytes: &[u8]) -> io::Result<Payload> {
@@ -68,7 +81,11 @@ pub(crate) fn read_payload(bytes: &[u8]) -> io::Result<Payload> {
             Ok(announcement) if announcement.is_plausible() => Ok(Payload::Announced(announcement)),
             _ => Err(invalid("implausible announcement")),
         },
-        _ => Err(invalid("neither a short message nor an announcement")),
+        Some((&BATCH, messages)) => match u32::deserialize(&mut &*messages)? as usize {
+            2..=BATCH_TRANSACTIONS => Ok(Payload::Batch(borsh::from_slice(messages)?)),
+            _ => Err(invalid("a batch has too few or too many transactions")),
+        },
+        _ => Err(invalid("not a short message, an announcement or a batch")),
     }
 }
 
@@ -258,8 +275,10 @@ mod tests {
     #[test]
     fn payloads_that_no_honest_node_sends_are_refused() {
         let hash = Hash([1; 32]);
-        let table: [(&str, Vec<u8>); 6] = [
+        let table: [(&str, Vec<u8>); 8] = [
             ("empty", Vec::new()),
+            ("empty batch", batch(&[])),
+            ("too many in a batch", batch(&vec![Vec::new(); BATCH_TRANSACTIONS + 1])),
             ("unknown tag", vec![9, 1, 2, 3]),
             ("too long for gossip", inline(&blocks(GOSSIP_BYTES + 1).encode())),
             ("short enough not to be announced", Announcement { hash, bytes: GOSSIP_BYTES as u32 }.payload()),
@@ -280,8 +299,12 @@ mod tests {
     fn fuzzed_payloads_and_frames_are_read_or_refused() {
         let message = vote(7).encode();
         let long = blocks(GOSSIP_BYTES + 1).encode();
-        let payloads =
-            vec![inline(&message), inline(&transaction(3).encode()), Announcement::of(&long).payload()];
+        let payloads = vec![
+            inline(&message),
+            inline(&transaction(3).encode()),
+            Announcement::of(&long).payload(),
+            batch(&[3, 4].map(|n| transaction(n).encode())),
+        ];
         let requests =
             [Request::Message(message), Request::Body(Hash([3; 32]))].map(|request| frame(&request));
         let responses = [Response::Received, Response::Missing, Response::Body(vec![1; 300])]
@@ -292,6 +315,7 @@ mod tests {
             match read_payload(&payload) {
                 Ok(Payload::Inline(message)) => assert_eq!(inline(&message.encode()), payload),
                 Ok(Payload::Announced(announcement)) => assert_eq!(announcement.payload(), payload),
+                Ok(Payload::Batch(messages)) => assert_eq!(batch(&messages), payload),
                 Err(error) => assert_eq!(error.kind(), io::ErrorKind::InvalidData),
             }
             let bytes = damaged(random, &frames);

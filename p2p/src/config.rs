@@ -51,6 +51,13 @@ pub(crate) const COMMAND_QUEUE: usize = 1024;
 /// peer.
 pub(crate) const GOSSIP_BYTES: usize = 256 * 1024;
 
+/// The most transactions in one gossip message. None is forwarded before all are checked, which takes a few
+/// milliseconds.
+pub(crate) const BATCH_TRANSACTIONS: usize = 64;
+
+/// The length at which a batch stops growing. With one more transaction it is still far below [`GOSSIP_BYTES`].
+pub(crate) const BATCH_BYTES: usize = 16 * 1024;
+
 /// The longest gossip frame: the longest message with its envelope.
 pub(crate) const GOSSIP_FRAME_BYTES: usize = GOSSIP_BYTES + 4096;
 
@@ -91,7 +98,7 @@ pub(crate) const VIOLATIONS: u32 = 8;
 
 /// The default of [`Limits::useless`]. An honest peer forwards only what its own replica accepted, so few of its
 /// messages are useless: late votes, and transactions for which this mempool is too full. A quarter of this number per
-/// second is as many transactions as a network here sustains.
+/// second is about as many transactions as a network on two cores sustains.
 pub(crate) const USELESS_MESSAGES: u32 = 16_384;
 
 /// An announcement whose body is gone counts as this many useless messages. A busy peer may have dropped the body

@@ -30,6 +30,7 @@
 
 mod address;
 mod admission;
+mod batch;
 mod behaviour;
 mod codec;
 mod config;

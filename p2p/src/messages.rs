@@ -101,6 +101,7 @@ impl SwarmLoop {
                     Ok(Payload::Announced(announcement)) => {
                         self.fetch(peer, Fetch { id, topic: message.topic, announcement });
                     }
+                    Ok(Payload::Batch(messages)) => self.on_batch(peer, id, &message.topic, messages),
                     Err(error) => {
                         tracing::debug!(%peer, %error, "malformed gossip");
                         self.reject(peer, &id, Violation::BadBytes);
@@ -139,7 +140,7 @@ impl SwarmLoop {
 
     /// Passes a message to the node. `gossip` is its id and topic, if it came by gossip. Returns `false` if the message
     /// was dropped.
-    fn deliver(
+    pub(crate) fn deliver(
         &mut self,
         peer: PeerId,
         message: Message,
@@ -176,7 +177,7 @@ impl SwarmLoop {
         self.swarm.behaviour_mut().gossip.report_message_validation_result(id, peer, acceptance);
     }
 
-    fn reject(&mut self, peer: PeerId, id: &MessageId, violation: Violation) {
+    pub(crate) fn reject(&mut self, peer: PeerId, id: &MessageId, violation: Violation) {
         self.report(id, &peer, MessageAcceptance::Reject);
         self.add_violation(peer, violation);
     }

@@ -16,6 +16,7 @@ use crate::{
 use libp2p::{Swarm, gossipsub::MessageId, swarm};
 use prometheus_client::registry::Registry;
 use std::collections::HashMap;
+use taonet_chain::Transaction;
 use taonet_consensus::{Message, Misbehavior, NodeId, Verdict};
 use tokio::{
     sync::{mpsc, watch},
@@ -54,6 +55,8 @@ impl Network {
 pub enum Command {
     /// Send a transaction, proposal or vote to all nodes. Repeating it within a few seconds has no effect.
     Broadcast(Message),
+    /// Send new transactions to all nodes in as few messages as possible, and give [verdicts](Command::Verdict).
+    Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Verdict)> },
     /// Send a message to one connected node.
     Send { to: NodeId, message: Message },
     /// The verdict about a message from this peer. Every message that was received with an `id` needs one within five
@@ -85,7 +88,7 @@ pub enum Event {
     Refused { node: NodeId, network: String },
 }
 
-/// The id of a message that came by gossip.
+/// The id of a message that came by gossip. The transactions of a batch share one, and need their verdicts in order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct GossipId(pub(crate) MessageId);
 
@@ -136,6 +139,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
         peers: Peers::new(&config.limits),
         dialer: Dialer::default(),
         bodies: BodyCache::default(),
+        batches: HashMap::new(),
         pending: HashMap::new(),
         metrics,
     };

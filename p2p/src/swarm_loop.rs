@@ -10,6 +10,7 @@
 use crate::{
     Address, Command, Error, GossipId, NodeFaults,
     address::peer_id,
+    batch::Batch,
     behaviour::{Behaviour, Names},
     codec::{self, Announcement, Request},
     config::GOSSIP_BYTES,
@@ -22,7 +23,7 @@ use crate::{
 use futures::StreamExt;
 use libp2p::{
     PeerId, Swarm, TransportError,
-    gossipsub::{MessageAcceptance, PublishError},
+    gossipsub::{MessageAcceptance, MessageId, PublishError, TopicHash},
     request_response::OutboundRequestId,
     swarm::SwarmEvent,
 };
@@ -53,6 +54,7 @@ pub(crate) struct SwarmLoop {
     pub(crate) peers: Peers,
     pub(crate) dialer: Dialer,
     pub(crate) bodies: BodyCache,
+    pub(crate) batches: HashMap<MessageId, Batch>,
     pub(crate) pending: HashMap<OutboundRequestId, Pending>,
     pub(crate) metrics: Metrics,
 }
@@ -105,10 +107,16 @@ impl SwarmLoop {
     fn on_command(&mut self, command: Command) {
         match command {
             Command::Broadcast(message) => self.broadcast(&message),
+            Command::Batch { transactions, verdicts } => {
+                self.publish_transactions(
+                    transactions.into_iter().map(|one| Message::Transaction(one).encode()),
+                );
+                self.on_verdicts(&verdicts);
+            }
             Command::Send { to, message } => self.send(&to, &message),
-            Command::Verdict { from, id, verdict } => self.on_verdict(&from, id, verdict),
+            Command::Verdict { from, id, verdict } => self.on_verdicts(&[(from, id, verdict)]),
             Command::Penalty { peer, misbehavior } => {
-                self.on_verdict(&peer, None, Verdict::Reject(misbehavior));
+                self.on_verdicts(&[(peer, None, Verdict::Reject(misbehavior))]);
             }
             Command::Authorities(nodes) => {
                 let peers = nodes.iter().filter_map(peer_id).collect();
@@ -151,6 +159,10 @@ impl SwarmLoop {
             self.bodies.add(announcement.hash, bytes);
             announcement.payload()
         };
+        self.publish(topic, payload);
+    }
+
+    pub(crate) fn publish(&mut self, topic: TopicHash, payload: Vec<u8>) {
         match self.swarm.behaviour_mut().gossip.publish(topic, payload) {
             // A duplicate was sent or received before, so all nodes get it anyway.
             Ok(_) | Err(PublishError::Duplicate) => {}
@@ -179,23 +191,33 @@ impl SwarmLoop {
         self.pending.insert(request, pending);
     }
 
-    fn on_verdict(&mut self, from: &NodeId, id: Option<GossipId>, verdict: Verdict) {
-        let Some(peer) = peer_id(from) else { return };
+    fn on_verdicts(&mut self, verdicts: &[(NodeId, Option<GossipId>, Verdict)]) {
+        // A peer id takes a tenth of a signature check to compute.
+        for of_node in verdicts.chunk_by(|a, b| a.0 == b.0) {
+            let Some(peer) = peer_id(&of_node[0].0) else { continue };
+            of_node.iter().for_each(|(_, id, verdict)| self.on_verdict(peer, id.as_ref(), *verdict));
+        }
+    }
+
+    fn on_verdict(&mut self, peer: PeerId, id: Option<&GossipId>, verdict: Verdict) {
         let (acceptance, violation) = match verdict {
             Verdict::Accept => (MessageAcceptance::Accept, None),
             Verdict::Ignore => {
-                let is_flood = self.peers.add_useless(&peer, 1, Instant::now());
+                let is_counted = id.is_none_or(|GossipId(id)| self.counts_as_useless(&peer, id));
+                let is_flood = self.peers.add_useless(&peer, is_counted.into(), Instant::now());
                 (MessageAcceptance::Ignore, is_flood.then_some(Violation::Useless))
             }
             Verdict::Reject(misbehavior) => {
-                tracing::debug!(node = %from, %misbehavior, "message rejected");
+                tracing::debug!(%peer, %misbehavior, "message rejected");
                 (MessageAcceptance::Reject, Some(Violation::Rejected))
             }
         };
-        if let Some(GossipId(id)) = id {
+        if let Some(GossipId(id)) = id
+            && !self.judge_batch(&peer, id, verdict == Verdict::Accept)
+        {
             // The body must be available before gossip forwards its announcement.
-            self.bodies.judge(&id, verdict == Verdict::Accept);
-            self.report(&id, &peer, acceptance);
+            self.bodies.judge(id, verdict == Verdict::Accept);
+            self.report(id, &peer, acceptance);
         }
         if let Some(violation) = violation {
             self.add_violation(peer, violation);

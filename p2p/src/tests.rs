@@ -251,6 +251,23 @@ async fn both_may_dial_at_once() {
     two.await_peers(1).await;
 }
 
+#[tokio::test]
+async fn only_the_accepted_transactions_of_a_batch_are_forwarded() {
+    let mut nodes = line(3).await;
+    // Two batches of which some are ignored, then one that is accepted as a whole.
+    for (numbers, ignored) in [(0..70, &[0, 5, 69][..]), (70..80, &[])] {
+        let transactions = numbers.clone().map(transfer).collect();
+        nodes[0].tell(Command::Batch { transactions, verdicts: Vec::new() }).await;
+        for n in numbers.clone() {
+            let verdict = if ignored.contains(&n) { Verdict::Ignore } else { Verdict::Accept };
+            nodes[1].expect(&transaction(n), verdict).await;
+        }
+        for n in numbers.filter(|n| !ignored.contains(n)) {
+            nodes[2].expect(&transaction(n), Verdict::Accept).await;
+        }
+    }
+}
+
 async fn refusal(node: &mut Node) -> String {
     loop {
         match node.event().await {
@@ -272,7 +289,7 @@ async fn a_peer_of_another_network_is_refused_on_both_sides() {
         let peers = vec![ours.network.listening[0].clone()];
         let mut theirs = start(Config { network: other, peers, ..config(2) }).await;
         let named =
-            |network: taonet_chain::Network| format!("/taonet/1/{}/{}", network.genesis, network.branch);
+            |network: taonet_chain::Network| format!("/taonet/2/{}/{}", network.genesis, network.branch);
         assert_eq!(refusal(&mut ours).await, named(other));
         assert_eq!(refusal(&mut theirs).await, named(NETWORK));
         for node in [&ours, &theirs] {

@@ -227,7 +227,7 @@ fn rows(table: &Table<(u16, u16), Row>, state: &dyn StateRead, index: u16, count
     rows
 }
 
-fn yuma_params(state: &dyn StateRead, netuid: u16) -> yuma::Params {
+pub(crate) fn yuma_params(state: &dyn StateRead, netuid: u16) -> yuma::Params {
     let (subnet, network) = (params::subnet(state, netuid), params::network(state));
     yuma::Params {
         tempo: subnet.tempo,

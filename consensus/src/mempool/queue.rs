@@ -100,6 +100,8 @@ pub(super) struct Queue {
     pub(super) checked: u64,
     /// The height after the last block with a transaction of the account; 0 if unknown.
     pub(super) settled: u64,
+    /// Its rank after the last change; `None` if nothing waits.
+    pub(super) rank: Option<Rank>,
 }
 
 impl Queue {
@@ -107,9 +109,5 @@ impl Queue {
     pub(super) fn insert(&mut self, entry: Entry, next: u64) {
         self.next = self.next.max(next);
         self.entries.insert(entry.nonce(), entry);
-    }
-
-    pub(super) fn rank(&self) -> Option<Rank> {
-        Rank::of(self.next, self.entries.values())
     }
 }

@@ -264,7 +264,6 @@ impl<S: Store> Replica<S> {
             receipts: outcome.receipts,
             events: outcome.events,
             authorities: outcome.authorities,
-            tree: self.chain.tree.clone(),
         });
         self.outgoing.push(Outgoing::Committed(Arc::clone(&committed)));
         self.enter(head, guard, Some(&committed.block.block), is_received);

@@ -11,7 +11,9 @@
 //!    otherwise one proposer with a fast clock would make all clocks fast.
 //! 3. *Mining.* While no height may start, a node with the keys of a quorum can build block after block at full speed.
 //!    They are executed like all others, stamped one slot apart, and signed by a quorum, so that other nodes see no
-//!    difference. Only the last one is made durable.
+//!    difference. Only the last one is made durable. A node that is held as well, and gets these blocks from an
+//!    authority, checks only the last certificate of each response: that block commits to its ancestors by their
+//!    hashes. It still executes every block.
 //! 4. The settings are stored and survive a crash. Networks that are not marked as development networks in their
 //!    genesis ignore all of this, and use the system time.
 
@@ -23,7 +25,7 @@ use crate::{
     timing::{self, Time},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::{collections::BTreeSet, fmt};
+use std::fmt;
 use taonet_chain::{AccountId, Keypair, Vote, VoteKind, ledger::params::settings};
 
 /// The condition for the start of a height, besides its slot.
@@ -109,6 +111,11 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Whether the next height may not start before a command permits it.
+    pub(super) fn is_held(&self) -> bool {
+        matches!(self.control.production, Production::Manual { horizon } if horizon < self.height())
+    }
+
     /// Whether another node has started the height in progress.
     fn has_messages(&self) -> bool {
         let agreement = &self.current.agreement;
@@ -158,10 +165,11 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
-    /// Ends a series of mined blocks: makes them durable and continues normally.
+    /// Ends a series of mined blocks: makes them durable, tells the peers, and continues normally.
     pub fn finish_mining(&mut self, wall: Time, out: &mut Vec<Outgoing>) {
         self.advance_clock(wall);
         self.must_sync = true;
+        self.send_statuses();
         self.await_start();
         self.settle();
         self.release(out);
@@ -174,13 +182,12 @@ impl<S: Store> Replica<S> {
         }
         let agreement = &self.current.agreement;
         let is_idle = agreement.step() == Step::Waiting && !self.has_messages() && self.received.is_none();
-        let last = self.chain.head.height;
-        let is_held = matches!(self.control.production, Production::Manual { horizon } if horizon <= last);
-        if !is_idle || !is_held {
+        if !is_idle || !self.is_held() {
             return Err(MiningError::InProgress);
         }
-        let accounts: BTreeSet<AccountId> = keys.iter().map(Keypair::account).collect();
-        let is_quorum = agreement.authorities().is_quorum(agreement.power_of(&accounts));
+        let has_key = |id: &&AccountId| keys.iter().any(|key| key.account() == **id);
+        let signers = agreement.authorities().iter().map(|authority| &authority.id).filter(has_key);
+        let is_quorum = agreement.authorities().is_quorum(agreement.power_of(signers));
         if is_quorum { Ok(()) } else { Err(MiningError::NoQuorum) }
     }
 }

@@ -19,18 +19,24 @@ const BLOCK_READ_BYTES: usize = 64 * 1024;
 pub(super) struct ReceivedBlocks {
     from: NodeId,
     blocks: vec::IntoIter<CommittedBlock>,
+    /// Whether the certificate of the last block proves all of them.
+    is_proven: bool,
 }
 
 impl<S: Store> Replica<S> {
     /// Sends our status to all peers, and requests blocks if we are behind.
     pub(super) fn heartbeat(&mut self) {
+        self.send_statuses();
+        self.request_blocks();
+        let at = self.now.saturating_add(timing::heartbeat(&self.config.timing));
+        self.wake_at(at, Timer::Heartbeat);
+    }
+
+    pub(super) fn send_statuses(&mut self) {
         let peers: Vec<NodeId> = self.peers.ids().collect();
         for peer in peers {
             self.send_status(peer);
         }
-        self.request_blocks();
-        let at = self.now.saturating_add(timing::heartbeat(&self.config.timing));
-        self.wake_at(at, Timer::Heartbeat);
     }
 
     pub(super) fn add_peer(&mut self, peer: NodeId) {
@@ -136,7 +142,8 @@ impl<S: Store> Replica<S> {
         }
         let (height, heartbeat) = (self.height(), timing::heartbeat(&self.config.timing));
         // At first, our own decision is probably on its way.
-        let lead = if self.now < self.current.entered.saturating_add(heartbeat) { 2 } else { 1 };
+        let is_early = self.now < self.current.entered.saturating_add(heartbeat);
+        let lead = if is_early && !self.is_held() { 2 } else { 1 };
         if let Some(peer) = self.peers.request_blocks(height, lead, self.now, &self.chain.head.authorities) {
             self.send(peer, Message::Fetch(height));
         }
@@ -151,18 +158,32 @@ impl<S: Store> Replica<S> {
             self.request_blocks();
             return Verdict::Reject(Misbehavior::Block);
         }
-        self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter() });
+        // The other certificates would be stored unchecked, so this is only for mining on development networks.
+        let are_mined = self.is_held() && self.chain.head.authorities.power(&from) > 0;
+        let is_proven = are_mined && self.last_proves_all(&blocks);
+        self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven });
         Verdict::Accept
+    }
+
+    /// Whether the blocks are a chain under the current authorities, and these have decided the last one.
+    fn last_proves_all(&self, blocks: &[CommittedBlock]) -> bool {
+        let Some(CommittedBlock { block, certificate }) = blocks.last() else { return false };
+        let authorities = &self.chain.head.authorities;
+        let hash = authorities.hash();
+        blocks.iter().all(|next| next.block.header.authorities == hash)
+            && blocks.is_sorted_by(|parent, child| child.block.header.parent == parent.block.id())
+            && certificate.value == block.id()
+            && certificate.verify(&self.config.network, authorities).is_ok()
     }
 
     /// Executes the next received block. After the last one, makes all of them durable and requests more.
     pub(super) fn take_block(&mut self) {
         let height = self.height();
         let Some(received) = &mut self.received else { return };
-        let from = received.from;
+        let (from, is_proven) = (received.from, received.is_proven);
         // This node may have decided some of them itself in the meantime.
         let next = received.blocks.find(|next| next.block.header.height >= height);
-        let is_wrong = next.is_some_and(|next| !self.apply_block(next));
+        let is_wrong = next.is_some_and(|next| !self.apply_block(next, is_proven));
         let is_last = self.received.as_ref().is_none_or(|received| received.blocks.len() == 0);
         if is_wrong {
             self.peers.distrust(&from);
@@ -182,11 +203,16 @@ impl<S: Store> Replica<S> {
 
     /// Decides a received block. Returns `false` if it is invalid. If it has a valid certificate but cannot be
     /// executed, the fault is at this node and not at the sender.
-    fn apply_block(&mut self, CommittedBlock { block, certificate }: CommittedBlock) -> bool {
+    fn apply_block(
+        &mut self,
+        CommittedBlock { block, certificate }: CommittedBlock,
+        is_proven: bool,
+    ) -> bool {
         let id = block.id();
         // An incomplete block must not replace a known one with the same id.
         let fits = (certificate.height, certificate.value) == (self.height(), id) && block.is_whole();
-        if !fits || certificate.verify(&self.config.network, &self.chain.head.authorities).is_err() {
+        let is_certified = || certificate.verify(&self.config.network, &self.chain.head.authorities).is_ok();
+        if !fits || !(is_proven || is_certified()) {
             return false;
         }
         if let Err(reason) = self.execute(id, block) {
@@ -195,8 +221,8 @@ impl<S: Store> Replica<S> {
         }
         // An authority that sent us another vote than the one in the certificate has double signed.
         let agreement = &self.current.agreement;
-        let evidence: Vec<_> =
-            certificate.votes().filter_map(|vote| agreement.contradiction(&vote)).collect();
+        let verified = certificate.votes().filter(|_| !is_proven);
+        let evidence: Vec<_> = verified.filter_map(|vote| agreement.contradiction(&vote)).collect();
         evidence.into_iter().for_each(|evidence| self.add_evidence(evidence));
         let round = certificate.round;
         self.current.certificate = Some(certificate);

@@ -1,4 +1,7 @@
 //! Mines blocks as fast as the node can, until a goal is reached (see [`taonet_consensus::control`]).
+//!
+//! No validator can follow that pace, and its weights would stop counting after the activity cutoff. So the node
+//! repeats the weights of the validators that the client names, in transactions that impersonate them.
 
 use super::{Driver, Origin};
 use crate::{
@@ -10,18 +13,22 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_chain::{
-    DevOptions, Event, Head, Keypair,
+    AccountId, Body, Call, DevOptions, Event, Head, Inner, Keypair, Transaction,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     keys::DEV_ACCOUNTS,
-    ledger::issuance::issuance,
+    ledger::{issuance::issuance, params::settings},
+    roles::repeated_weights,
     state::StateRead,
 };
-use taonet_consensus::{Committed, Control, MiningError, Outgoing, Step, Time};
+use taonet_consensus::{Committed, Control, Incoming, Message, MiningError, Outgoing, Step, Time};
 use taonet_subnets::amount::Tao;
 use tokio::sync::mpsc;
 
 /// How often progress is reported to the client.
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Mined blocks between two checks whether weights must be repeated. Shorter runs repeat none.
+const REPEAT_INTERVAL: u64 = 25;
 
 /// This many authorities of a development network have keys derived from their number.
 const NUMBERED_AUTHORITIES: u16 = 128;
@@ -58,14 +65,16 @@ impl Driver {
     pub(super) fn start_mining(
         &mut self,
         until: Until,
+        validators: Vec<AccountId>,
         progress: mpsc::Sender<proto::Mined>,
     ) -> Result<(), MiningError> {
+        let mining = Mining::new(until, validators, progress, self.replica.store());
         let allowed = match self.mining {
             Some(_) => Err(MiningError::InProgress),
-            None => self.replica.check_mining(&development_keys()),
+            None => self.replica.check_mining(&mining.keys),
         };
         if allowed.is_ok() {
-            self.mining = Some(Mining::new(until, progress, self.replica.store()));
+            self.mining = Some(mining);
         }
         allowed
     }
@@ -85,6 +94,9 @@ impl Driver {
             mining.count(committed, self.replica.store());
         }
         if mined.is_ok() && !mining.is_over(self.replica.store()) {
+            if mining.blocks.is_multiple_of(REPEAT_INTERVAL) {
+                self.repeat_weights(&mining).await?;
+            }
             self.mining = Some(mining);
             return Ok(());
         }
@@ -94,12 +106,46 @@ impl Driver {
         mining.finish(committed.as_deref()).await;
         Ok(())
     }
+
+    /// Submits the weights that are due, for the next block only.
+    async fn repeat_weights(&mut self, mining: &Mining) -> Result<(), Error> {
+        let (height, genesis) = (self.replica.head().height, settings(self.replica.store()).genesis);
+        for &account in &mining.validators {
+            let calls = repeated_weights(self.replica.store(), height, &account);
+            for call in calls.into_iter().filter_map(Inner::new) {
+                // A key of its own for each validator, so that no nonce of another client is used.
+                let key = Keypair::from_seed(account.0);
+                let (signer, call) = (key.account(), Call::DevImpersonate { account, call });
+                let nonce = self.replica.mempool().next_nonce(self.replica.store(), &signer);
+                let body = Body {
+                    signer,
+                    nonce,
+                    genesis,
+                    valid_from: height,
+                    valid_until: height + 1,
+                    tip: Tao::ZERO,
+                    call,
+                };
+                // It reaches the peers in its block, so its broadcast is dropped.
+                let mut out = Vec::new();
+                self.replica.step(
+                    self.clock.now(),
+                    Incoming::Submitted(Transaction::sign(&key, body)),
+                    &mut out,
+                );
+                out.retain(|outgoing| !matches!(outgoing, Outgoing::Broadcast(Message::Transaction(_))));
+                self.carry_out(out, Origin::Driver).await?;
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Mining in progress.
 pub(super) struct Mining {
     keys: Vec<Keypair>,
     until: Until,
+    validators: Vec<AccountId>,
     /// The block emission before the halving.
     emission: Tao,
     blocks: u64,
@@ -109,10 +155,15 @@ pub(super) struct Mining {
 }
 
 impl Mining {
-    fn new(until: Until, client: mpsc::Sender<proto::Mined>, state: &dyn StateRead) -> Mining {
+    fn new(
+        until: Until,
+        validators: Vec<AccountId>,
+        client: mpsc::Sender<proto::Mined>,
+        state: &dyn StateRead,
+    ) -> Mining {
         let emission = issuance(state).block_emission;
         let keys = development_keys();
-        Mining { keys, until, emission, blocks: 0, epochs: 0, client, reported: Instant::now() }
+        Mining { keys, until, validators, emission, blocks: 0, epochs: 0, client, reported: Instant::now() }
     }
 
     /// Counts a mined block, and sometimes reports to the client; a slow client misses some reports.

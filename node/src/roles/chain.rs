@@ -146,7 +146,7 @@ impl Chain for GrpcChain {
     async fn watch(&self) -> Result<Self::Blocks, ApiError> {
         let mut last_error = no_node();
         for (index, (client, ..)) in self.nodes.iter().enumerate() {
-            match in_time(client.heads(None)).await {
+            match in_time(client.latest_heads()).await {
                 Ok(heads) => {
                     self.in_use.set(index);
                     let status = in_time(client.status()).await?;

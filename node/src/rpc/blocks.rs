@@ -13,7 +13,7 @@ use crate::{
 };
 use futures::{Stream, stream};
 use serde_json::Value;
-use std::{collections::BTreeSet, pin::Pin, sync::Arc};
+use std::{collections::BTreeSet, pin::Pin, sync::Arc, time::Duration};
 use taonet_chain::{CommittedBlock, Event, Hash};
 use tokio::sync::watch;
 use tonic::Status;
@@ -49,7 +49,7 @@ to_proto! {
             hash = header.id().to_string(),
             round = certificate.round,
             signers = certificate.signatures.iter().map(|(signer, _)| signer.to_string()).collect(),
-            transactions = stored.transactions().collect(),
+            transactions = stored.transactions(0).collect(),
             events = stored.results.events.to_proto()
         )
     };
@@ -80,12 +80,12 @@ impl StoredBlock {
         StoredBlock::read(view, height)
     }
 
-    /// The transactions with their receipts.
-    fn transactions(&self) -> impl Iterator<Item = proto::ExecutedTransaction> + '_ {
+    /// The transactions with their receipts, from a position on.
+    fn transactions(&self, first: usize) -> impl Iterator<Item = proto::ExecutedTransaction> + '_ {
         let block = &self.committed.block;
         let block_hash = block.header.id().to_string();
         let pairs = block.transactions.iter().zip(&self.results.receipts);
-        (0u32..).zip(pairs).map(move |(position, (transaction, receipt))| {
+        (0u32..).zip(pairs).skip(first).map(move |(position, (transaction, receipt))| {
             let body = &transaction.body;
             proto::ExecutedTransaction {
                 id: receipt.transaction.to_string(),
@@ -181,7 +181,7 @@ pub(super) fn transaction(
 ) -> Result<Option<proto::ExecutedTransaction>, ApiError> {
     let Some(location) = view.location_of(id)? else { return Ok(None) };
     let stored = StoredBlock::read(view, location.height)?;
-    Ok(stored.transactions().nth(location.position as usize))
+    Ok(stored.transactions(location.position as usize).next())
 }
 
 /// The height, hash and time of a block. For the last one the block is not read.
@@ -224,6 +224,28 @@ pub(super) fn follow<T: Send + 'static>(
         }
     });
     Ok(Box::pin(answers))
+}
+
+/// Streams the last block whenever there is a new one. The more blocks it has skipped, the longer it pauses: clients
+/// that cannot follow mined blocks would only take the processor from the nodes.
+pub(super) fn follow_latest(
+    context: &Context,
+    reader: &Arc<StateReader>,
+    from_height: Option<u64>,
+) -> Result<Answers<proto::Head>, ApiError> {
+    let (permit, progress, reader) = (reader.open_stream()?, context.progress.clone(), Arc::clone(reader));
+    let next = from_height.unwrap_or_else(|| progress.borrow().height.saturating_add(1));
+    let heads = stream::try_unfold((progress, next, 0u64), move |(mut progress, next, skipped)| {
+        let (_permit, reader) = (&permit, Arc::clone(&reader));
+        async move {
+            tokio::time::sleep(Duration::from_millis(skipped.min(1_000))).await;
+            reached(&mut progress, next).await?;
+            let head = reader.read_for_stream(|view| head(view, view.head()?.height)).await?;
+            let state = (progress, head.height.saturating_add(1), head.height.saturating_sub(next));
+            Ok(Some((head, state)))
+        }
+    });
+    Ok(Box::pin(heads))
 }
 
 /// Waits until the node has the block at `height`; fails when the node stops.

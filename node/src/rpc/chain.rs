@@ -20,6 +20,8 @@ use taonet_chain::{
     Code,
     ledger::{authorities, params},
 };
+use taonet_consensus::mempool::MAX_PER_ACCOUNT;
+use tokio::sync::{Semaphore, oneshot};
 
 /// The service. Copies share everything.
 #[derive(Clone)]
@@ -27,6 +29,8 @@ pub(super) struct ChainService {
     pub(super) context: Arc<Context>,
     pub(super) reader: Arc<StateReader>,
     pub(super) history: Arc<History>,
+    /// The places of the driver's queue that requests with several transactions may take.
+    pub(super) batch_room: Arc<Semaphore>,
 }
 
 grpc_service! {
@@ -72,6 +76,9 @@ grpc_service! {
     }
 
     async fn watch_heads(service, request: WatchHeadsRequest) -> Answers<proto::Head> {
+        if request.latest_only {
+            return blocks::follow_latest(&service.context, &service.reader, request.from_height);
+        }
         let head = |view: &View<'_>, height| blocks::head(view, height).map(Some);
         blocks::follow(&service.context, &service.reader, request.from_height, head)
     }
@@ -98,6 +105,31 @@ grpc_service! {
         let id = transaction.id().to_string();
         service.context.ask(|reply| Request::Submit { transaction, reply }).await??;
         Ok(proto::SubmitTransactionReply { id })
+    }
+
+    async fn submit_transactions(service, request: SubmitTransactionsRequest) -> proto::SubmitTransactionsReply {
+        if request.transactions.len() > MAX_PER_ACCOUNT {
+            let sentence = format!("a request has at most {MAX_PER_ACCOUNT} transactions");
+            return Err(ApiError::new(Code::LimitExceeded, "TooLarge", sentence, "Send fewer at a time."));
+        }
+        let _permits = service.batch_room.acquire_many(request.transactions.len() as u32).await;
+        let decoded = request.transactions.iter().map(|bytes| convert::transaction(bytes).map(Box::new));
+        let transactions = decoded.collect::<Result<Vec<_>, _>>()?;
+        let room = service.context.requests.reserve_many(transactions.len()).await;
+        let mut answers = Vec::new();
+        for (permit, transaction) in room.map_err(|_| ApiError::stopping())?.zip(transactions) {
+            let (reply, answer) = oneshot::channel();
+            permit.send(Request::Submit { transaction, reply });
+            answers.push(answer);
+        }
+        let mut reply = proto::SubmitTransactionsReply::default();
+        // The last answer is awaited first, so that this task wakes once.
+        while let Some(answer) = answers.pop() {
+            if let Err(error) = answer.await.map_err(|_| ApiError::stopping())? {
+                reply.refused.insert(answers.len() as u32, ApiError::from(error).to_detail());
+            }
+        }
+        Ok(reply)
     }
 
     async fn dry_run(service, request: SubmitTransactionRequest) -> proto::Forecast {

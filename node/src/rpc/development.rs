@@ -54,8 +54,11 @@ grpc_service! {
         service.check_development()?;
         let permit = service.reader.open_stream()?;
         let until = service.check_goal(request.until).await?;
+        let validators = request.validators.iter().map(|hotkey| super::convert::account(hotkey));
+        let validators = validators.collect::<Result<_, _>>()?;
         let (progress, reports) = mpsc::channel(STREAM_BUFFER);
-        service.context.ask(|reply| Request::Mine { until, progress, reply }).await?.map_err(cannot_mine)?;
+        let mine = |reply| Request::Mine { until, validators, progress, reply };
+        service.context.ask(mine).await?.map_err(cannot_mine)?;
         let answers: Answers<proto::Mined> = Box::pin(ReceiverStream::new(reports).map(move |mined| {
             let _permit = &permit;
             Ok(mined)

@@ -182,7 +182,8 @@ async fn router(context: Arc<Context>, reader: Arc<StateReader>, history: Arc<Hi
     let development =
         development::DevelopmentService { context: Arc::clone(&context), reader: Arc::clone(&reader) };
     let links = development::LinksService { context: Arc::clone(&context) };
-    let chain = chain::ChainService { context, reader, history };
+    let batch_room = Arc::new(Semaphore::new(driver::MAX_WAITING_REQUESTS / 2));
+    let chain = chain::ChainService { context, reader, history, batch_room };
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<ChainServer<chain::ChainService>>().await;
     let chain = ChainServer::new(chain)

@@ -10,10 +10,14 @@
 //! 4. A store that fails is not used again: [`fatal`] unwinds to the start of the driver's thread, which stops the
 //!    node. Reads of other threads ([`Reader`]) return an error instead and never stop a node.
 //! 5. Only the driver's thread writes, except for the copy of the state for nodes that join ([`snapshot`]).
+//! 6. After [`RocksStore::group_commits`], consecutive blocks share a batch, in which each key of the state is written
+//!    once. The batch is written before anything else uses the database through this store. Until then readers do not
+//!    see these blocks, and a crash loses them.
 //!
 //! The store keeps undo records of the last [`DEFAULT_HISTORY`] blocks, and [`BLOCKS_PER_UNDO`] times as many blocks
 //! with their results, for peers that are behind. An archive keeps everything.
 
+mod cache;
 mod checkpoint;
 mod columns;
 mod open;
@@ -28,13 +32,19 @@ pub use columns::{Location, Results};
 pub use reader::{Entry, Reader, View};
 
 use crate::error::StoreError;
+use cache::TableCache;
 use columns::{Column, Database, encode, meta};
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 use snapshot::StateCopy;
-use std::{cell::OnceCell, panic, path::Path, sync::Arc};
+use std::{
+    cell::{OnceCell, RefCell},
+    panic,
+    path::Path,
+    sync::Arc,
+};
 use taonet_chain::{
     AuthoritySetChange, CommittedBlock, Genesis, Head, Outcome, next_head,
-    state::{Changes, StateRead, chunks::Entry as StateEntry},
+    state::{Changes, MemoryState, StateRead, chunks::Entry as StateEntry},
 };
 use taonet_consensus::{
     Chunk, Control, LogEntry, Snapshot, SnapshotManifest, Store, store::changes_authorities,
@@ -46,6 +56,10 @@ pub const DEFAULT_HISTORY: u64 = 1_000;
 pub const BLOCKS_PER_UNDO: u64 = 12;
 /// The free space that a node needs, in MiB: many times the largest batch with RocksDB's own log and a compaction.
 pub const DEFAULT_FREE_MIB: u64 = 64;
+/// The most blocks that share a batch: a twentieth of a second of mining.
+const MAX_GROUP_BLOCKS: u64 = 256;
+/// The length at which a batch of several blocks is written.
+const MAX_GROUP_BYTES: usize = 1 << 20;
 
 /// How much of the past is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,6 +88,20 @@ pub struct RocksStore {
     copy: Option<StateCopy>,
     /// The snapshot, read once after each change: the read checks every chunk, and each request of a peer needs it.
     snapshot: OnceCell<Option<Snapshot>>,
+    cache: TableCache,
+    /// How many blocks may share a batch.
+    group_size: u64,
+    group: RefCell<Option<Group>>,
+}
+
+/// Blocks that are committed, but not written yet.
+#[derive(Default)]
+struct Group {
+    blocks: u64,
+    /// Everything except the state, the last block and the developer's settings, which each block overwrites.
+    batch: WriteBatch,
+    state: Changes,
+    control: Option<Control>,
 }
 
 impl RocksStore {
@@ -84,7 +112,45 @@ impl RocksStore {
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
         let next = database.entries::<LogEntry>(Column::Log)?.len() as u64;
         let (database, free_mib) = (Arc::new(database), DEFAULT_FREE_MIB);
-        Ok(RocksStore { database, history, head, next, free_mib, copy: None, snapshot: OnceCell::new() })
+        Ok(RocksStore {
+            database,
+            history,
+            head,
+            next,
+            free_mib,
+            copy: None,
+            snapshot: OnceCell::new(),
+            cache: TableCache::new(),
+            group_size: 1,
+            group: RefCell::default(),
+        })
+    }
+
+    /// Lets consecutive blocks share a batch from now on (rule 6).
+    pub fn group_commits(&mut self) {
+        self.group_size = match self.history {
+            // A block must be written before it is pruned.
+            History::Blocks(kept) => kept.clamp(1, MAX_GROUP_BLOCKS),
+            History::Archive => MAX_GROUP_BLOCKS,
+        };
+    }
+
+    /// The height of the last block that readers see.
+    pub(crate) fn written_height(&self) -> u64 {
+        self.head.height - self.group.borrow().as_ref().map_or(0, |group| group.blocks)
+    }
+
+    /// Writes the blocks that are not written yet.
+    pub(crate) fn flush(&self) {
+        if let Some(group) = self.group.take() {
+            self.write(group).unwrap_or_else(|error| fatal(error));
+        }
+    }
+
+    /// The database, with all committed blocks.
+    fn flushed(&self) -> &Database {
+        self.flush();
+        &self.database
     }
 
     /// Sets the free space that the disk must have, in MiB. Fails if it has less.
@@ -105,23 +171,55 @@ impl RocksStore {
 
     /// A reader for other threads.
     pub fn reader(&self) -> Reader {
+        self.flush();
         Reader::new(Arc::clone(&self.database))
     }
 
     fn try_commit(
-        &self,
+        &mut self,
         committed: &CommittedBlock,
         outcome: &Outcome,
         log: &[LogEntry],
-        head: &Head,
     ) -> Result<(), StoreError> {
-        self.require_space()?;
-        let mut batch = WriteBatch::default();
-        self.put_block(&mut batch, committed, outcome)?;
-        self.put_state(&mut batch, head.height, &outcome.changes)?;
-        self.prune(&mut batch, head.height)?;
-        self.replace_log(&mut batch, log)?;
-        batch.put_cf(self.database.column(Column::Meta)?, meta::HEAD, encode(head));
+        let head = next_head(&committed.block, outcome);
+        // A list in the order of its keys has the encoding of `Changes`.
+        let undo: Vec<_> = outcome.changes.keys().map(|key| (key, self.get(key))).collect();
+        let mut group = match self.group.take() {
+            Some(group) => group,
+            None => self.require_space().map(|()| Group::default())?,
+        };
+        let batch = &mut group.batch;
+        self.put_block(batch, committed, outcome)?;
+        batch.put_cf(self.database.column(Column::Heights)?, head.id.0, encode(&head.height));
+        batch.put_cf(self.database.column(Column::Undo)?, head.height.to_be_bytes(), encode(&undo));
+        self.replace_log(batch, log)?;
+        for (key, value) in &outcome.changes {
+            self.cache.set(key, value.as_ref());
+            group.state.insert(key.clone(), value.clone());
+        }
+        group.blocks += 1;
+        (self.head, self.next) = (head, log.len() as u64);
+        if group.blocks >= self.group_size || group.batch.size_in_bytes() >= MAX_GROUP_BYTES {
+            return self.write(group);
+        }
+        self.group.replace(Some(group));
+        Ok(())
+    }
+
+    fn write(&self, Group { blocks, mut batch, state, control }: Group) -> Result<(), StoreError> {
+        self.prune(&mut batch, blocks)?;
+        let column = self.database.column(Column::State)?;
+        for (key, value) in state {
+            match value {
+                Some(value) => batch.put_cf(column, key, value),
+                None => batch.delete_cf(column, key),
+            }
+        }
+        let column = self.database.column(Column::Meta)?;
+        batch.put_cf(column, meta::HEAD, encode(&self.head));
+        if let Some(control) = control {
+            batch.put_cf(column, meta::CONTROL, encode(&control));
+        }
         self.database.write(batch)
     }
 
@@ -148,49 +246,36 @@ impl RocksStore {
         let results = Results { receipts: outcome.receipts.clone(), events: outcome.events.clone() };
         batch.put_cf(self.database.column(Column::Blocks)?, key, encode(committed));
         batch.put_cf(self.database.column(Column::Results)?, key, encode(&results));
-        batch.put_cf(self.database.column(Column::Heights)?, committed.block.id().0, encode(&height));
         if changes_authorities(&committed.block.header) {
             let set_change =
                 AuthoritySetChange { certified: committed.into(), authorities: outcome.authorities.clone() };
             batch.put_cf(self.database.column(Column::SetChanges)?, key, encode(&set_change));
         }
         let index = self.database.column(Column::Index)?;
-        for (position, transaction) in (0u32..).zip(&committed.block.transactions) {
-            batch.put_cf(index, transaction.id().0, encode(&Location { height, position }));
+        for (position, receipt) in (0u32..).zip(&outcome.receipts) {
+            batch.put_cf(index, receipt.transaction.0, encode(&Location { height, position }));
         }
         Ok(())
     }
 
-    fn put_state(&self, batch: &mut WriteBatch, height: u64, changes: &Changes) -> Result<(), StoreError> {
-        let state = self.database.column(Column::State)?;
-        let mut undo = Changes::new();
-        for (key, value) in changes {
-            let before = self.database.db.get_cf(state, key).map_err(|error| self.database.failed(&error))?;
-            undo.insert(key.clone(), before);
-            match value {
-                Some(value) => batch.put_cf(state, key, value),
-                None => batch.delete_cf(state, key),
-            }
-        }
-        batch.put_cf(self.database.column(Column::Undo)?, height.to_be_bytes(), encode(&undo));
-        Ok(())
-    }
-
-    /// Deletes the block and the undo record that are too old after the block at `height`.
-    fn prune(&self, batch: &mut WriteBatch, height: u64) -> Result<(), StoreError> {
+    /// Deletes the blocks and undo records that the last `count` blocks have made too old.
+    fn prune(&self, batch: &mut WriteBatch, count: u64) -> Result<(), StoreError> {
         let History::Blocks(kept) = self.history else { return Ok(()) };
-        if let Some(old) = height.checked_sub(kept) {
-            batch.delete_cf(self.database.column(Column::Undo)?, old.to_be_bytes());
-        }
-        let Some(old) = height.checked_sub(kept.saturating_mul(BLOCKS_PER_UNDO)) else { return Ok(()) };
-        let Some(block) = self.database.get::<CommittedBlock>(Column::Blocks, &old.to_be_bytes())? else {
-            return Ok(());
+        let too_old = |age: u64| {
+            let end = self.head.height.saturating_add(1).saturating_sub(age);
+            (end.saturating_sub(count)..end).map(u64::to_be_bytes)
         };
-        batch.delete_cf(self.database.column(Column::Blocks)?, old.to_be_bytes());
-        batch.delete_cf(self.database.column(Column::Results)?, old.to_be_bytes());
-        batch.delete_cf(self.database.column(Column::Heights)?, block.block.id().0);
-        for transaction in &block.block.transactions {
-            batch.delete_cf(self.database.column(Column::Index)?, transaction.id().0);
+        let [undo, blocks, results, heights, index] =
+            [Column::Undo, Column::Blocks, Column::Results, Column::Heights, Column::Index]
+                .map(|one| self.database.column(one));
+        let (undo, blocks, results, heights, index) = (undo?, blocks?, results?, heights?, index?);
+        too_old(kept).for_each(|key| batch.delete_cf(undo, key));
+        for key in too_old(kept.saturating_mul(BLOCKS_PER_UNDO)) {
+            let Some(old) = self.database.get::<CommittedBlock>(Column::Blocks, &key)? else { continue };
+            batch.delete_cf(blocks, key);
+            batch.delete_cf(results, key);
+            batch.delete_cf(heights, old.block.id().0);
+            old.block.transactions.iter().for_each(|transaction| batch.delete_cf(index, transaction.id().0));
         }
         Ok(())
     }
@@ -198,10 +283,31 @@ impl RocksStore {
     fn require_space(&self) -> Result<(), StoreError> {
         self.database.require_space(self.free_mib)
     }
+
+    fn cached(&self, key: &[u8]) -> Option<&MemoryState> {
+        self.cache.table(key, |prefix| self.scan_database(prefix, prefix))
+    }
+
+    fn scan_database(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = StateEntry> + '_> {
+        let prefix = prefix.to_vec();
+        let state = self.database.column(Column::State).unwrap_or_else(|error| fatal(error));
+        let entries = self.flushed().db.iterator_cf(state, IteratorMode::From(from, Direction::Forward));
+        let entries = entries.map(|entry| match entry {
+            Ok((key, value)) => (key.into_vec(), value.into_vec()),
+            Err(error) => fatal(self.database.failed(&error)),
+        });
+        Box::new(entries.take_while(move |(key, _)| key.starts_with(&prefix)))
+    }
 }
 
 impl StateRead for RocksStore {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        if let Some(table) = self.cached(key) {
+            return table.get(key);
+        }
+        if let Some(value) = self.group.borrow().as_ref().and_then(|group| group.state.get(key)) {
+            return value.clone();
+        }
         let read = self.database.column(Column::State).and_then(|state| {
             self.database.db.get_cf(state, key).map_err(|error| self.database.failed(&error))
         });
@@ -209,14 +315,10 @@ impl StateRead for RocksStore {
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        let prefix = prefix.to_vec();
-        let state = self.database.column(Column::State).unwrap_or_else(|error| fatal(error));
-        let entries = self.database.db.iterator_cf(state, IteratorMode::From(from, Direction::Forward));
-        let entries = entries.map(|entry| match entry {
-            Ok((key, value)) => (key.into_vec(), value.into_vec()),
-            Err(error) => fatal(self.database.failed(&error)),
-        });
-        Box::new(entries.take_while(move |(key, _)| key.starts_with(&prefix)))
+        match self.cached(prefix) {
+            Some(table) => table.scan_from(prefix, from),
+            None => self.scan_database(prefix, from),
+        }
     }
 }
 
@@ -226,41 +328,43 @@ impl Store for RocksStore {
     }
 
     fn block(&self, height: u64) -> Option<CommittedBlock> {
-        self.database.get(Column::Blocks, &height.to_be_bytes()).unwrap_or_else(|error| fatal(error))
+        self.flushed().get(Column::Blocks, &height.to_be_bytes()).unwrap_or_else(|error| fatal(error))
     }
 
     fn log(&self) -> Vec<LogEntry> {
-        self.database.entries(Column::Log).unwrap_or_else(|error| fatal(error))
+        self.flushed().entries(Column::Log).unwrap_or_else(|error| fatal(error))
     }
 
     fn append(&mut self, record: &LogEntry) {
         let key = self.next.to_be_bytes();
-        self.database.put(Column::Log, &key, record).unwrap_or_else(|error| fatal(error));
+        self.flushed().put(Column::Log, &key, record).unwrap_or_else(|error| fatal(error));
         self.next += 1;
     }
 
     fn control(&self) -> Control {
-        let kept = self.database.get(Column::Meta, meta::CONTROL).unwrap_or_else(|error| fatal(error));
+        let kept = self.flushed().get(Column::Meta, meta::CONTROL).unwrap_or_else(|error| fatal(error));
         kept.unwrap_or_default()
     }
 
     fn keep_control(&mut self, control: &Control) {
-        self.database.put(Column::Meta, meta::CONTROL, control).unwrap_or_else(|error| fatal(error));
+        match self.group.get_mut() {
+            Some(group) => group.control = Some(*control),
+            None => {
+                self.database.put(Column::Meta, meta::CONTROL, control).unwrap_or_else(|error| fatal(error));
+            }
+        }
     }
 
     fn sync(&mut self) {
-        self.database.sync().unwrap_or_else(|error| fatal(error));
+        self.flushed().sync().unwrap_or_else(|error| fatal(error));
     }
 
     fn commit(&mut self, committed: &CommittedBlock, outcome: &Outcome, log: &[LogEntry]) {
-        let head = next_head(&committed.block, outcome);
-        self.try_commit(committed, outcome, log, &head).unwrap_or_else(|error| fatal(error));
-        self.head = head;
-        self.next = log.len() as u64;
+        self.try_commit(committed, outcome, log).unwrap_or_else(|error| fatal(error));
     }
 
     fn undo(&self, height: u64) -> Option<Changes> {
-        self.database.get(Column::Undo, &height.to_be_bytes()).unwrap_or_else(|error| fatal(error))
+        self.flushed().get(Column::Undo, &height.to_be_bytes()).unwrap_or_else(|error| fatal(error))
     }
 
     fn authority_set_changes(&self, from: u64, limit: usize) -> Vec<AuthoritySetChange> {
@@ -289,6 +393,7 @@ impl Store for RocksStore {
     fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes) {
         self.copy = None;
         self.snapshot.take();
+        self.flush();
         let begun = self.require_space().and_then(|()| {
             self.reset_snapshot(None)?;
             StateCopy::start(&self.database, self.free_mib, manifest.clone(), differences.clone())
@@ -303,19 +408,23 @@ impl Store for RocksStore {
     fn begin_snapshot(&mut self, manifest: &SnapshotManifest) {
         self.copy = None;
         self.snapshot.take();
+        self.flush();
         self.reset_snapshot(Some(manifest)).unwrap_or_else(|error| fatal(error));
     }
 
     fn put_chunk(&mut self, chunk: &Chunk) {
         self.snapshot.take();
+        self.flush();
         self.try_put_chunk(chunk).unwrap_or_else(|error| fatal(error));
     }
 
     fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]) {
         self.copy = None;
         self.snapshot.take();
+        self.flush();
         if let Some(head) = self.try_install(set_changes, log).unwrap_or_else(|error| fatal(error)) {
             self.head = head;
+            self.cache = TableCache::new();
             self.next = log.len() as u64;
         }
     }

@@ -91,6 +91,36 @@ fn what_is_committed_is_there_after_reopening() {
 }
 
 #[test]
+fn grouped_blocks_and_cached_tables_read_like_the_state_in_memory() {
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open();
+    let reader = store.reader();
+    store.group_commits();
+    let mut most_unwritten = 0;
+    // Table 250 outgrows the cache on the way.
+    for n in 0..40u8 {
+        let (block, mut outcome) = fixture.chain.build(fixture.chain.draft(vec![fixture.transfer()]));
+        outcome.changes.extend([(vec![250, n / 3], None), (vec![250, n], Some(vec![n; 60_000]))]);
+        let undo = fixture.chain.state.undo_of(&outcome.changes);
+        fixture.chain.commit(&block, &outcome);
+        let height = block.header.height;
+        let certificate = Certificate { height, round: 0, value: block.id(), signatures: Vec::new() };
+        store.commit(&CommittedBlock { block, certificate }, &outcome, &[]);
+        assert!(outcome.changes.iter().all(|(key, value)| store.get(key) == *value));
+        let visible = reader.read(|view| view.head().map(|head| head.height));
+        assert_eq!(visible.expect("a head"), store.written_height());
+        most_unwritten = most_unwritten.max(height - store.written_height());
+        if n % 8 == 7 {
+            assert!(store.scan(&[250]).eq(fixture.chain.state.scan(&[250])));
+            assert!(store.undo(height) == Some(undo));
+        }
+    }
+    assert!(most_unwritten == 8 && store.cached(&[250]).is_none());
+    drop((store, reader));
+    fixture.assert_same(&fixture.open());
+}
+
+#[test]
 fn the_log_grows_and_is_replaced_by_a_commit() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();

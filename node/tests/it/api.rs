@@ -340,9 +340,9 @@ async fn real_networks_refuse_control_of_time_and_link_faults() {
         ("get control", client.control().await.map(drop)),
         ("make blocks at once", client.produce(Production::Instant, 0).await.map(drop)),
         ("make blocks on command", client.produce(Production::Manual, 7).await.map(drop)),
-        ("mine blocks", client.mine(Until::Blocks(1)).await.map(drop)),
-        ("mine an epoch", client.mine(Until::Epochs(Epochs { netuid: 1, count: 1 })).await.map(drop)),
-        ("mine to the halving", client.mine(Until::Halving(true)).await.map(drop)),
+        ("mine blocks", client.mine(Until::Blocks(1), &[]).await.map(drop)),
+        ("mine an epoch", client.mine(Until::Epochs(Epochs { netuid: 1, count: 1 }), &[]).await.map(drop)),
+        ("mine to the halving", client.mine(Until::Halving(true), &[]).await.map(drop)),
         ("make a checkpoint", client.checkpoint("now", false).await.map(drop)),
         ("list checkpoints", client.checkpoints().await.map(drop)),
         ("go back to a checkpoint", client.revert(Default::default()).await),
@@ -390,7 +390,7 @@ async fn a_node_that_is_not_paused_refuses() {
     let client = node.client().expect("a client");
     client.wait_for_height(1).await.expect("a block");
     let refused = [
-        client.mine(Until::Blocks(1)).await.map(drop).expect_err("moving"),
+        client.mine(Until::Blocks(1), &[]).await.map(drop).expect_err("moving"),
         client.checkpoint("now", false).await.map(drop).expect_err("moving"),
     ];
     assert!(refused.iter().all(|error| error.name == "CannotMine"), "{refused:?}");

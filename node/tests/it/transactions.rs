@@ -233,3 +233,25 @@ async fn parameters_are_set_by_sudo_alone() {
     assert_eq!(tempo.value, "30");
     node.stop().await.expect("stopped");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_request_with_several_transactions_names_the_refused_ones() {
+    let fixture = Fixture::new("several");
+    let node = fixture.start().await;
+    let client = node.client().expect("a client");
+    let (signer, genesis) = (key("//Alice").account(), fixture.config().genesis.hash());
+    let sign = |(uri, nonce)| {
+        let (tip, call) = (Default::default(), transfer(1));
+        Transaction::sign(
+            &key(uri),
+            Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip, call },
+        )
+    };
+    let all = [("//Alice", 0), ("//Eve", 1), ("//Alice", 1), ("//Alice", 2)].map(sign);
+    let refused = client.submit_all(&all).await.expect("an answer").refused;
+    assert_eq!((refused.len(), refused[&1].name.as_str()), (1, "BadSignature"));
+    client.wait_for_transaction(&all[3].id(), u64::MAX).await.expect("executed");
+    let too_many = client.submit_all(&vec![all[0].clone(); 65]).await;
+    assert_eq!(too_many.expect_err("above the limit").name, "TooLarge");
+    node.stop().await.expect("stopped");
+}

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. The accounts are spread over all nodes. Each has a fixed number of transactions in flight (the *depth*) and
 //!    submits the next when one is in a block, so the network sets the pace. A rate ([`Plan::rate`]) limits the pace
-//!    further.
+//!    further. Transactions that an account may send at the same time go into one request.
 //! 2. Each account sends one kind of transaction; the [`Mix`] divides the accounts among the kinds.
 //! 3. All transactions are signed before the measurement.
 //! 4. A transaction has arrived when its block comes from the block stream of the first node: decided by a quorum,
@@ -25,10 +25,7 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction, keys::DEV_ACCOUNTS};
-use taonet_node::{
-    client::{Access, Client, Signer, Submitted},
-    proto,
-};
+use taonet_node::client::{Access, Client, RawBlock, Signer, Submitted};
 use taonet_subnets::amount::Tao;
 use tokio::{
     sync::{Notify, Semaphore},
@@ -215,7 +212,11 @@ impl Load {
         let signed = self.sign(self.each(plan)).await?;
         let total: usize = signed.iter().map(Vec::len).sum();
         let in_flight = Arc::new(InFlight::new(self.senders.len(), plan.depth, plan.rate.is_some()));
-        let mut blocks = self.clients[0].blocks(None).await?;
+        let mut heads = self.clients[0].heads(None).await?;
+        let mut next_block = async || -> Outcome<RawBlock> {
+            let head = heads.message().await?.ok_or("the block stream ended")?;
+            Ok(self.clients[0].raw_block(head.height).await?)
+        };
         let mut senders = JoinSet::new();
         if let Some(rate) = plan.rate {
             senders.spawn(Arc::clone(&in_flight).tick(rate));
@@ -227,7 +228,7 @@ impl Load {
         let (mut arrivals, mut warm_up_work) = (Vec::new(), None);
         let (warm_up, mut arrived, mut idle) = (plan.length.warm_up(), 0, 0);
         while !plan.length.is_over(arrivals.len(), arrived, total) && idle < DRAIN {
-            let block = blocks.message().await?.ok_or("the block stream ended")?;
+            let block = next_block().await?;
             let arrival = in_flight.arrived(&block);
             arrived += arrival.waits.len();
             idle = if arrival.waits.is_empty() && plan.rate.is_none() { idle + 1 } else { 0 };
@@ -243,7 +244,7 @@ impl Load {
         in_flight.close();
         for _ in 0..DRAIN {
             if in_flight.count() > 0 {
-                let block = blocks.message().await?.ok_or("the block stream ended")?;
+                let block = next_block().await?;
                 in_flight.arrived(&block);
             }
         }
@@ -349,7 +350,7 @@ struct InFlight {
 #[derive(Default)]
 struct Log {
     /// The account and the time of submission, by transaction id.
-    sent: HashMap<String, (usize, Instant)>,
+    sent: HashMap<Hash, (usize, Instant)>,
     /// Refused submissions, by the name of the error.
     refused: BTreeMap<String, u64>,
 }
@@ -393,36 +394,55 @@ impl InFlight {
         }
     }
 
-    /// Submits the transactions of an account one after the other, until [`close`](InFlight::close).
+    /// Submits the transactions of an account in order, until [`close`](InFlight::close).
     async fn send(self: Arc<InFlight>, account: usize, client: Client, transactions: Vec<Transaction>) {
-        for transaction in &transactions {
+        let mut rest = transactions.into_iter();
+        while rest.len() > 0 {
             let Ok(permit) = self.room[account].acquire().await else { return };
             // The permit is returned when the transaction is in a block.
             permit.forget();
-            if let Some(pace) = &self.pace {
-                let Ok(permit) = pace.acquire().await else { return };
-                permit.forget();
-            }
-            self.log().sent.insert(transaction.id().to_string(), (account, Instant::now()));
-            while let Err(fault) = client.submit(transaction).await {
-                *self.log().refused.entry(fault.name).or_default() += 1;
+            let more = match &self.pace {
+                Some(pace) => {
+                    let Ok(permit) = pace.acquire().await else { return };
+                    permit.forget();
+                    0
+                }
+                None => self.room[account].forget_permits(rest.len()),
+            };
+            let mut batch: Vec<Transaction> = rest.by_ref().take(1 + more).collect();
+            let now = Instant::now();
+            self.log().sent.extend(batch.iter().map(|one| (one.id(), (account, now))));
+            loop {
+                let reply = client.submit_all(&batch).await;
+                let mut errors = (0..).map(|position| match &reply {
+                    Ok(reply) => reply.refused.get(&position).map(|error| error.name.clone()),
+                    Err(error) => Some(error.name.clone()),
+                });
+                let count = |name| *self.log().refused.entry(name).or_default() += 1;
+                batch.retain(|_| errors.next().flatten().map(count).is_some());
+                if batch.is_empty() {
+                    break;
+                }
                 self.block.notified().await;
             }
         }
     }
 
     /// Removes the transactions of a block from those in flight.
-    fn arrived(&self, block: &proto::Block) -> Arrival {
+    fn arrived(&self, block: &RawBlock) -> Arrival {
         let at = Instant::now();
-        let (height, round, timestamp_ms) = (block.height, block.round, block.timestamp_ms);
+        let (header, round) = (&block.committed.block.header, block.committed.certificate.round);
+        let (height, timestamp_ms) = (header.height, header.timestamp_ms);
         let mut arrival = Arrival { at, height, round, timestamp_ms, waits: Vec::new(), failed: 0 };
         let mut log = self.log();
-        for transaction in &block.transactions {
-            let Some((account, since)) = log.sent.remove(&transaction.id) else { continue };
+        let mut freed = vec![0; self.room.len()];
+        for receipt in &block.receipts {
+            let Some((account, since)) = log.sent.remove(&receipt.transaction) else { continue };
             arrival.waits.push(at.duration_since(since).as_secs_f64());
-            arrival.failed += usize::from(transaction.error.is_some());
-            self.room[account].add_permits(1);
+            arrival.failed += usize::from(receipt.result.is_err());
+            freed[account] += 1;
         }
+        self.room.iter().zip(freed).for_each(|(room, count)| room.add_permits(count));
         self.block.notify_waiters();
         arrival
     }

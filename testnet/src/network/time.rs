@@ -131,6 +131,8 @@ impl fmt::Display for Absent {
 pub struct TimeControl {
     pub(super) nodes: Vec<Node>,
     pub(super) absent: Vec<Absent>,
+    /// The hotkeys of the validators that stay active while blocks are mined.
+    pub(super) validators: Vec<String>,
 }
 
 impl TimeControl {
@@ -144,7 +146,7 @@ impl TimeControl {
             }
         }
         if !nodes.is_empty() {
-            return Ok(TimeControl { nodes, absent });
+            return Ok(TimeControl { nodes, absent, validators: working_validators(record) });
         }
         let sentence = format!("no node of {} answers: {}", record.id, list(&absent));
         let remedy = match absent.iter().any(|absent| absent.state != NodeState::Ended) {
@@ -238,7 +240,7 @@ impl TimeControl {
 
     /// Mines on a held network; `progress` gets the state of the work.
     pub async fn mine(&self, until: Until, mut progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
-        let mut stream = self.client().mine(until).await?;
+        let mut stream = self.client().mine(until, &self.validators).await?;
         while let Some(mined) = stream.message().await? {
             if mined.done {
                 return Ok(mined);
@@ -355,6 +357,15 @@ impl TimeControl {
         }
         Ok(target)
     }
+}
+
+/// The hotkeys of the validators whose process runs, unless their policy makes them fall silent.
+fn working_validators(record: &Record) -> Vec<String> {
+    let may_fall_silent = |policy: &String| policy.contains("offline") || policy.contains("lazy");
+    let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
+    let working =
+        running.filter(|one| one.role == "validator" && !one.policy.as_ref().is_some_and(may_fall_silent));
+    working.map(|one| one.hotkey.clone()).collect()
 }
 
 /// A connection to a node that answers, or the state of the process of one that does not.

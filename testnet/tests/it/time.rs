@@ -235,6 +235,28 @@ fn a_running_network_warps_two_epochs_and_continues() {
 }
 
 #[test]
+fn running_validators_stay_active_during_a_long_warp_and_ended_ones_do_not() {
+    let home = Home::new();
+    let network = home.up(&["--nodes", "2"]);
+    let graph = || home.json(&["--json", "query", "metagraph", "1"]);
+    let has_weights = |uid: usize| number(&graph()["neurons"][uid], "last_update") > 0;
+    let is_ready = |height: u64| {
+        home.json(&["--json", "query", "block", &height.to_string(), "--wait"]);
+        (0..3).all(has_weights)
+    };
+    assert!((1..200).any(is_ready), "the validators set no weights");
+    crate::whole_network::kill(&network["neurons"][2]);
+    home.json(&["--json", "dev", "blocks", "manual"]);
+    for is_hidden in ["false", "true"] {
+        home.json(&["--json", "dev", "set-param", "1", "commit_reveal_enabled", is_hidden]);
+        let first = number(&home.json(&["--json", "dev", "warp", "--blocks", "700"]), "height") - 700;
+        let graph = graph();
+        let is_recent = |uid: usize| number(&graph["neurons"][uid], "last_update") > first + 500;
+        assert_eq!([0, 1, 2].map(is_recent), [true, true, false], "{graph}");
+    }
+}
+
+#[test]
 fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
     let home = Home::new();
     home.up(&["--bare", "--nodes", "2"]);

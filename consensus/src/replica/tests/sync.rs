@@ -70,6 +70,34 @@ fn early_messages_are_used_when_their_height_comes() {
 }
 
 #[test]
+fn only_a_held_node_takes_the_last_certificate_as_proof_of_a_chain() {
+    type Damage = fn(&mut [CommittedBlock]);
+    let first_certificate: Damage = |blocks| blocks[0].certificate.signatures.clear();
+    let both_certificates: Damage =
+        |blocks| [0, 2].into_iter().for_each(|k| blocks[k].certificate.signatures.clear());
+    let first_block: Damage = |blocks| {
+        blocks[0].block.header.timestamp_ms += 1;
+        blocks[0].certificate.value = blocks[0].block.id();
+    };
+    let cases = [
+        (true, first_certificate, 3),
+        (false, first_certificate, 0),
+        (true, both_certificates, 0),
+        (true, first_block, 0),
+    ];
+    for (is_held, damage, height) in cases {
+        let (mut blocks, mut late) = (decided_chain(3).1, behind(4));
+        damage(&mut blocks);
+        if is_held {
+            late.step(Incoming::Produce(crate::Production::Manual { horizon: 0 }));
+        }
+        late.receive(1, Message::Blocks(blocks));
+        work(&mut late);
+        assert_eq!(late.replica.chain.head.height, height);
+    }
+}
+
+#[test]
 fn early_proposals_do_not_displace_each_other() {
     let (node, blocks) = decided_chain(4);
     let mut late = behind(4);

@@ -1,0 +1,61 @@
+//! The small tables of the state, in memory: a read of RocksDB takes microseconds, and most reads are of these tables.
+//!
+//! Rules:
+//! 1. A table is loaded at its first use, completely or not at all. So the cache also answers scans, and reads of keys
+//!    that do not exist.
+//! 2. A table that grows beyond [`MAX_CACHED_TABLE_BYTES`] is read from the database until the node restarts.
+
+use std::cell::OnceCell;
+use taonet_chain::state::{MemoryState, chunks::Entry};
+
+/// The most memory of a cached table: enough for the pools of 1,028 subnets, or for 7,000 accounts.
+const MAX_CACHED_TABLE_BYTES: usize = 1 << 20;
+
+/// The memory of an entry besides its key and value.
+const ENTRY_OVERHEAD: usize = 100;
+
+/// By the first byte of their keys; `None` for a table that is too large.
+pub(super) struct TableCache(Vec<OnceCell<Option<Table>>>);
+
+#[derive(Default)]
+struct Table {
+    entries: MemoryState,
+    bytes: usize,
+}
+
+impl Table {
+    /// Sets or removes a key. Returns whether the table is still small enough.
+    fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) -> bool {
+        let size =
+            |value: Option<&Vec<u8>>| value.map_or(0, |value| ENTRY_OVERHEAD + key.len() + value.len());
+        self.bytes = self.bytes + size(value) - size(self.entries.set(key, value).as_ref());
+        self.bytes <= MAX_CACHED_TABLE_BYTES
+    }
+}
+
+impl TableCache {
+    pub(super) fn new() -> TableCache {
+        TableCache((0..=u8::MAX).map(|_| OnceCell::new()).collect())
+    }
+
+    /// The table of a key, if it is small. `scan` reads all entries with a prefix from the database.
+    pub(super) fn table<I: Iterator<Item = Entry>>(
+        &self,
+        key: &[u8],
+        scan: impl FnOnce(&[u8]) -> I,
+    ) -> Option<&MemoryState> {
+        let &prefix = key.first()?;
+        let table = self.0[usize::from(prefix)].get_or_init(|| {
+            let mut table = Table::default();
+            scan(&[prefix]).all(|(key, value)| table.set(&key, Some(&value))).then_some(table)
+        });
+        table.as_ref().map(|table| &table.entries)
+    }
+
+    /// Sets or removes a key, if its table is loaded.
+    pub(super) fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) {
+        if let Some(table) = key.first().and_then(|&prefix| self.0[usize::from(prefix)].get_mut()) {
+            table.take_if(|table| !table.set(key, value));
+        }
+    }
+}

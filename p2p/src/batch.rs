@@ -1,0 +1,99 @@
+//! Several transactions in one gossip message, because a gossip message costs more than the check of a signature.
+//!
+//! Rules:
+//! 1. The node gets the transactions one by one, and each verdict counts for the peer like that of a single message.
+//! 2. Gossip forwards a batch only if all its transactions were accepted. Otherwise this node publishes the accepted
+//!    ones itself. So a valid transaction cannot carry others through the network.
+//! 3. Gossip does not recognize a transaction in another batch, so a stranger can make honest peers send duplicates.
+//!    That must never separate authorities: a batch from one of them counts as at most one useless message.
+
+use crate::{
+    codec,
+    config::{BATCH_BYTES, BATCH_TRANSACTIONS},
+    metrics::Violation,
+    swarm_loop::SwarmLoop,
+};
+use libp2p::{
+    PeerId,
+    gossipsub::{MessageAcceptance, MessageId, TopicHash},
+};
+use std::{collections::VecDeque, mem};
+use taonet_consensus::Lane;
+
+/// A received batch that waits for verdicts. Its transactions also wait in the event queue, which limits them.
+#[derive(Debug, Default)]
+pub(crate) struct Batch {
+    /// Encoded messages, in the order in which the node gets them.
+    waiting: VecDeque<Vec<u8>>,
+    accepted: Vec<Vec<u8>>,
+    length: usize,
+}
+
+impl SwarmLoop {
+    /// Publishes encoded transactions in as few messages as the limits allow.
+    pub(crate) fn publish_transactions(&mut self, messages: impl IntoIterator<Item = Vec<u8>>) {
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let mut messages = messages.into_iter().peekable();
+        while let Some(message) = messages.next() {
+            self.metrics.sent(Lane::Transactions, message.len());
+            bytes += message.len();
+            batch.push(message);
+            if messages.peek().is_none() || batch.len() == BATCH_TRANSACTIONS || bytes >= BATCH_BYTES {
+                self.publish(self.names.transactions.hash(), codec::batch(&mem::take(&mut batch)));
+                bytes = 0;
+            }
+        }
+    }
+
+    pub(crate) fn on_batch(
+        &mut self,
+        peer: PeerId,
+        id: MessageId,
+        topic: &TopicHash,
+        messages: Vec<Vec<u8>>,
+    ) {
+        if *topic != self.names.transactions.hash() {
+            return self.reject(peer, &id, Violation::WrongTopic);
+        }
+        if self.batches.contains_key(&id) {
+            return self.report(&id, &peer, MessageAcceptance::Ignore);
+        }
+        let mut batch = Batch { length: messages.len(), ..Batch::default() };
+        for bytes in messages {
+            let Ok(message) = codec::read_message(&bytes) else {
+                self.reject(peer, &id, Violation::BadBytes);
+                break;
+            };
+            if !self.deliver(peer, message, bytes.len(), Some((id.clone(), topic.clone()))) {
+                break;
+            }
+            batch.waiting.push_back(bytes);
+        }
+        if !batch.waiting.is_empty() {
+            self.batches.insert(id, batch);
+        }
+    }
+
+    /// Whether the peer is charged if the node ignores the next message with this id (rule 3).
+    pub(crate) fn counts_as_useless(&self, peer: &PeerId, id: &MessageId) -> bool {
+        let is_authority = self.swarm.behaviour().admission.authorities.contains(peer);
+        !is_authority || self.batches.get(id).is_none_or(|batch| batch.waiting.len() == 1)
+    }
+
+    /// Takes the verdict on the next transaction of a batch. Returns `false` if `id` is not that of a batch.
+    pub(crate) fn judge_batch(&mut self, peer: &PeerId, id: &MessageId, is_accepted: bool) -> bool {
+        let Some(batch) = self.batches.get_mut(id) else { return false };
+        batch.accepted.extend(batch.waiting.pop_front().filter(|_| is_accepted));
+        if batch.waiting.is_empty()
+            && let Some(Batch { accepted, length, .. }) = self.batches.remove(id)
+        {
+            if accepted.len() == length {
+                self.report(id, peer, MessageAcceptance::Accept);
+            } else {
+                self.report(id, peer, MessageAcceptance::Ignore);
+                self.publish_transactions(accepted);
+            }
+        }
+        true
+    }
+}
