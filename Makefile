@@ -11,7 +11,7 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 CARGO := cargo
 ARGS ?=
 
-.PHONY: up test test-page test-sdk storm scenarios mutations setup build fmt lint bench load fuzz soak help
+.PHONY: up test test-page test-sdk storm scenarios mutations setup build fmt lint bench instructions load fuzz soak help
 
 up: build
 	@$(TARGET)/release/taonet up $(ARGS)
@@ -58,8 +58,21 @@ scenarios: build
 mutations:
 	@sh scripts/mutations.sh $(ARGS)
 
+# Prints the table of the README: each figure against a yardstick of the same run. It takes about ten minutes.
+EPOCH_BENCH := bench -q --locked -p taonet-subnets --features oracle --bench epoch
+
 bench: build
-	@$(CARGO) bench --workspace --features taonet-subnets/oracle
+	@printf '| what | against a yardstick | here |\n|---|---|---|\n'
+	@$(CARGO) $(EPOCH_BENCH)
+	@$(CARGO) bench -q --locked --workspace --bench scale --bench network
+
+# Counts the instructions of epochs and blocks, which change with the code and not with the computer. Needs valgrind.
+instructions: export TAONET_CALLGRIND := $(abspath $(TARGET))/callgrind
+instructions: CARGO += --config 'target."cfg(all())".runner = \
+	"valgrind -q --tool=callgrind --dump-before=getppid --callgrind-out-file=%q{TAONET_CALLGRIND}"'
+instructions: setup
+	@$(CARGO) $(EPOCH_BENCH)
+	@$(CARGO) bench -q --locked --workspace --bench scale -- 8
 
 # Starts a separate network of four nodes. Measures its throughput, what limits it, and whether a flood delays blocks.
 LOAD_HOME := $(TARGET)/load-home

@@ -1,14 +1,17 @@
-//! What a block costs as the network grows: 1, 128 and 1,028 subnets of 256 neurons, in memory, state root included.
+//! What a block of the largest network costs: 1,028 subnets of 256 neurons, in memory, state root included. A number
+//! as argument gives another count of subnets. The yardsticks are a signature check, and a copy of the state.
 
+/// Times and instructions.
+#[path = "../../subnets/benches/measure/mod.rs"]
+pub mod measure;
 /// A network as large as the limits allow.
 pub mod world;
 
-use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
 use std::hint::black_box;
 use taonet_chain::{
-    BlockContext, Call, dispatch,
+    BlockContext, Call, Domain, Keypair, dispatch,
     memory::MemoryChain,
-    state::{Overlay, StateRead, tree::Tree},
+    state::{Overlay, tree::Tree},
     step,
 };
 use taonet_subnets::amount::Tao;
@@ -37,31 +40,27 @@ fn grow(chain: &mut MemoryChain, height: u64) {
     }
 }
 
-fn blocks(criterion: &mut Criterion) {
-    for subnets in [1, 128, 1_028] {
-        let mut chain = World { subnets, epochs_per_block: EPOCHS_PER_BLOCK }.build();
-        let mut group = criterion.benchmark_group("step");
-        group.sample_size(20);
-        let name = |name| BenchmarkId::new(name, format!("subnets={subnets}"));
-        grow(&mut chain, 10);
-        group.bench_function(name("empty_block"), |bencher| bencher.iter(|| block(&chain)));
-        group.bench_function(name("root_rebuilt"), |bencher| {
-            bencher.iter(|| black_box(Tree::of(&chain.state).root()));
-        });
-        // All subnets date from the genesis, so from block 360 on every block runs the maximum number of epochs.
-        grow(&mut chain, 359);
-        group.bench_function(name("block_with_epochs"), |bencher| bencher.iter(|| block(&chain)));
-        grow(&mut chain, 709);
-        // Five coldkeys are drawn in each block and claim on all subnets.
-        group.bench_function(name("block_with_claims"), |bencher| bencher.iter(|| block(&chain)));
-        group.bench_function(name("block_with_claims_and_root_stake"), |bencher| {
-            bencher.iter(|| root_stake_change(&chain));
-        });
-        group.finish();
-        let bytes: usize = chain.state.scan(&[]).map(|(key, value)| key.len() + value.len()).sum();
-        eprintln!("{subnets} subnets: {} keys, {} MiB of keys and values", chain.state.len(), bytes >> 20);
-    }
+fn main() {
+    let subnets = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_028);
+    eprintln!("building {subnets} subnets and 709 blocks");
+    let key = Keypair::from_seed([1; 32]);
+    let signature = key.sign(Domain::VOTE, &[]);
+    let row = |name: &str, chain: &MemoryChain, work: fn(&MemoryChain)| {
+        let check = || key.account().verify(Domain::VOTE, &[], black_box(&signature));
+        let name = format!("block of {subnets} subnets, {name}");
+        measure::row(&name, || work(chain), check, |ratio| format!("{ratio:.0} signature checks"));
+    };
+    let mut chain = World { subnets, epochs_per_block: EPOCHS_PER_BLOCK }.build();
+    grow(&mut chain, 10);
+    row("quiet", &chain, block);
+    let name = format!("state root of {} entries at start", chain.state.len());
+    let (root, copy) = (|| Tree::of(&chain.state).root(), || chain.state.clone());
+    measure::row(&name, root, copy, |ratio| format!("{ratio:.1} copies of the state"));
+    // All subnets date from the genesis, so from block 360 on every block runs the maximum number of epochs.
+    grow(&mut chain, 359);
+    row("three epochs", &chain, block);
+    grow(&mut chain, 709);
+    // Five coldkeys are drawn in each block and claim on all subnets.
+    row("root claims", &chain, block);
+    row("root claims and a new root stake", &chain, root_stake_change);
 }
-
-criterion_group!(benches, blocks);
-criterion_main!(benches);

@@ -1,30 +1,27 @@
-//! What a block costs on RocksDB as the network grows: built over the database, then committed and synced. The bench
-//! `scale` of the chain crate does the same in memory.
+//! What the largest network costs on RocksDB: the time of its blocks, built, committed and synced, and the memory of
+//! its store and state tree. A number as argument gives another count of subnets than 1,028. The bench `scale` of the
+//! chain crate builds the same blocks in memory.
 
 /// A network as large as the limits allow.
 #[path = "../../chain/benches/world/mod.rs"]
 pub mod world;
 
-use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
-use std::{
-    hint::black_box,
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::{env, fs, path::Path, process::Command, time::Instant};
 use taonet_chain::{
-    Block, BlockContext, Call, Certificate, CommittedBlock, Draft, Event, Network, Outcome,
+    Block, Certificate, CommittedBlock, Draft, Network, Outcome,
     beacon::round_secret,
-    build, dispatch, next_head,
-    state::{Changes, Overlay, tree::Tree},
-    step,
+    build, next_head,
+    state::{Changes, tree::Tree},
 };
 use taonet_consensus::Store;
 use taonet_node::store::{History, RocksStore};
-use taonet_subnets::amount::Tao;
 use world::World;
 
 /// The fewest epochs per block with which 1,028 subnets of tempo 360 all get their turn.
 const EPOCHS_PER_BLOCK: u8 = 3;
+
+/// Names the folder in which a child process creates the database, so that its memory does not count.
+const CREATE: &str = "TAONET_BENCH_CREATE";
 
 /// A chain on disk, without agreement.
 struct Disk {
@@ -34,15 +31,12 @@ struct Disk {
 }
 
 impl Disk {
-    fn new(world: World, dir: &Path) -> Disk {
+    fn open(world: World, dir: &Path) -> Disk {
         let genesis = world.genesis();
         let network = Network { genesis: genesis.hash(), branch: 0 };
-        let store =
-            RocksStore::open(&dir.join("db"), &genesis, History::Blocks(1_000)).expect("a new database");
-        let mut disk = Disk { network, tree: Tree::of(&store), store };
-        let weights = world.weights(&disk.store);
-        disk.produce(weights);
-        disk
+        let store = RocksStore::open(&dir.join("db"), &genesis, History::Blocks(1_000)).expect("a database");
+        drop(genesis);
+        Disk { network, tree: Tree::of(&store), store }
     }
 
     fn build(&self) -> (Block, Outcome) {
@@ -56,24 +50,9 @@ impl Disk {
         build(&self.network, &head, &self.store, &self.tree, draft)
     }
 
-    /// A block in which an account with dividends on all subnets adds root stake.
-    fn root_stake_change(&self) {
-        let head = self.store.head();
-        let block = BlockContext { number: head.height + 1, author: None, parent_hash: head.id };
-        let mut state = Overlay::new(&self.store);
-        step::step(&mut state, &block);
-        let call = Call::AddStake { hotkey: world::validator(0), netuid: 0, amount: Tao::whole(1) };
-        dispatch(&mut state, &block, &world::root_staker(0), &call).expect("enough balance");
-        black_box(self.tree.root_with(&self.tree.preview(&state.into_changes())));
-    }
-
-    /// Makes a block in which `more` changes as well, and keeps it as a node does. Returns how many epochs ran in it,
-    /// and how long building it took.
-    fn produce(&mut self, more: Changes) -> (usize, Duration) {
-        let begin = Instant::now();
+    /// Makes a block in which `more` changes as well, and keeps it as a node does.
+    fn produce(&mut self, more: Changes) {
         let (mut block, mut outcome) = self.build();
-        let took = begin.elapsed();
-        let epochs = outcome.events.iter().filter(|event| matches!(event, Event::EpochRan { .. })).count();
         if !more.is_empty() {
             outcome.changes.extend(more);
             outcome.delta = self.tree.preview(&outcome.changes);
@@ -86,54 +65,43 @@ impl Disk {
         self.store.commit(&CommittedBlock { block, certificate }, &outcome, &[]);
         self.store.sync();
         self.tree.apply(outcome.delta);
-        (epochs, took)
+    }
+
+    /// Makes blocks up to a height, and prints their median time and the memory after them.
+    fn grow(&mut self, name: &str, height: u64) {
+        let mut times = Vec::new();
+        while self.store.head().height < height {
+            let start = Instant::now();
+            self.produce(Changes::new());
+            times.push(start.elapsed());
+        }
+        times.sort_unstable();
+        println!("| up to block {height}: {name} | {:.0?} | {} |", times[times.len() / 2], memory());
     }
 }
 
-/// Makes blocks up to a height. Reports the build time of the blocks with the most epochs. Each of them reads other
-/// subnets, so the cache does not help.
-fn grow(disk: &mut Disk, height: u64) {
-    let mut built = Vec::new();
-    while disk.store.head().height < height {
-        built.push(disk.produce(Changes::new()));
-    }
-    let most = built.iter().map(|(epochs, _)| *epochs).max().unwrap_or(0);
-    let mut times: Vec<Duration> =
-        built.into_iter().filter(|(epochs, _)| *epochs == most && most > 0).map(|(_, took)| took).collect();
-    times.sort_unstable();
-    if let (Some(least), Some(median)) = (times.first(), times.get(times.len() / 2)) {
-        eprintln!("{} blocks with {most} epochs: {median:?} each, at least {least:?}", times.len());
-    }
+fn memory() -> String {
+    let status = fs::read_to_string("/proc/self/status").expect("Linux");
+    let kib = |line: &str| line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.parse::<u64>().ok();
+    format!("{} MiB", status.lines().find_map(kib).expect("resident memory") >> 10)
 }
 
-fn blocks(criterion: &mut Criterion) {
-    for subnets in [1, 128, 1_028] {
-        let dir = tempfile::tempdir().expect("a temporary folder");
-        let mut disk = Disk::new(World { subnets, epochs_per_block: EPOCHS_PER_BLOCK }, dir.path());
-        let mut group = criterion.benchmark_group("disk");
-        group.sample_size(20);
-        let name = |name| BenchmarkId::new(name, format!("subnets={subnets}"));
-        grow(&mut disk, 10);
-        group.bench_function(name("empty_block"), |bencher| bencher.iter(|| black_box(disk.build())));
-        group.bench_function(name("root_rebuilt"), |bencher| {
-            bencher.iter(|| black_box(Tree::of(&disk.store).root()));
-        });
-        // From block 360 on, every block runs the maximum number of epochs.
-        grow(&mut disk, 359);
-        group.bench_function(name("block_with_epochs"), |bencher| bencher.iter(|| black_box(disk.build())));
-        grow(&mut disk, 709);
-        // Five coldkeys are drawn in each block and claim on all subnets.
-        group.bench_function(name("block_with_claims"), |bencher| bencher.iter(|| black_box(disk.build())));
-        group.bench_function(name("block_with_claims_and_root_stake"), |bencher| {
-            bencher.iter(|| disk.root_stake_change());
-        });
-        // Last, as it makes the chain grow.
-        group.bench_function(name("block_committed"), |bencher| {
-            bencher.iter(|| disk.produce(Changes::new()));
-        });
-        group.finish();
+fn main() {
+    let subnets = env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_028);
+    let world = World { subnets, epochs_per_block: EPOCHS_PER_BLOCK };
+    if let Some(dir) = env::var_os(CREATE) {
+        let mut disk = Disk::open(world, dir.as_ref());
+        return disk.produce(world.weights(&disk.store));
     }
+    eprintln!("building {subnets} subnets");
+    let dir = tempfile::tempdir().expect("a temporary folder");
+    let mut create = Command::new(env::current_exe().expect("this program"));
+    assert!(create.arg(subnets.to_string()).env(CREATE, dir.path()).status().expect("it starts").success());
+    let start = Instant::now();
+    let mut disk = Disk::open(world, dir.path());
+    println!("| start | {:.1?} | {} |", start.elapsed(), memory());
+    disk.grow("quiet", 359);
+    // From block 360 on, every block runs the maximum number of epochs, until all subnets had theirs.
+    disk.grow("three epochs, and root claims", 360 + u64::from(subnets / u16::from(EPOCHS_PER_BLOCK)));
+    disk.grow("root claims", 719);
 }
-
-criterion_group!(benches, blocks);
-criterion_main!(benches);

@@ -1,17 +1,17 @@
-//! One epoch of a full subnet, every weight and bond different: 256 neurons with 64 validators, 1,024 with 128, 4,096
-//! with 256. Dense: every validator weighs every miner; sparse: one in sixteen.
-//!
-//! `…/naive` is the definition, the oracle of the tests, measured in the same run; at 256 neurons, as it takes long.
+//! One epoch of a full subnet, with all weights and bonds different. Dense: every validator weighs every miner; sparse:
+//! one in sixteen. The yardstick is the naive epoch, the oracle of the tests; for large subnets, where that takes too
+//! long, it is the same epoch with 256 neurons.
+
+/// Times and instructions.
+pub mod measure;
 
 use std::hint::black_box;
 
-use criterion::{Criterion, criterion_group, criterion_main};
-use taonet_subnets::yuma::{Ballot, Neuron, Params, Row, Subnet, epoch, oracle};
+use taonet_subnets::yuma::{Ballot, Neuron, Output, Params, Row, Subnet, epoch, oracle};
 
 /// Neurons, and how many of them vote.
-const SIZES: [(u16, u16); 3] = [(256, 64), (1_024, 128), (4_096, 256)];
-/// A validator gives weight to one in this many miners.
-const FILLS: [(&str, u16); 2] = [("dense", 1), ("sparse", 16)];
+const SMALL: (u16, u16) = (256, 64);
+const LARGE: (u16, u16) = (4_096, 256);
 const BLOCK: u64 = 5_000_000;
 const EMISSION: u64 = 360_000_000_000;
 
@@ -56,44 +56,39 @@ fn subnet((uids, validators): (u16, u16), fill: u16, params: Params) -> (Subnet,
     (Subnet { params, owner_uid: None, last_step_block: BLOCK - 360, neurons }, ballots)
 }
 
-fn variants() -> [(&'static str, Params); 4] {
-    let liquid = Params { yuma3: true, liquid_alpha: true, ..Params::default() };
-    [
-        ("yuma2", Params::default()),
-        ("yuma3", Params { yuma3: true, ..Params::default() }),
-        // Without the clipping of V nearly every pair has a different distance, so no exponential is shared.
-        ("liquid", Params { bonds_penalty: 0, ..liquid.clone() }),
-        ("liquid-clipped", liquid),
-    ]
+fn run((subnet, ballots): &(Subnet, Vec<Ballot>)) -> Output {
+    epoch(black_box(subnet), black_box(ballots), BLOCK, EMISSION)
 }
 
-fn epochs(criterion: &mut Criterion) {
-    for size in SIZES {
-        for (filling, fill) in FILLS {
-            for (name, params) in variants() {
-                let (uids, validators) = size;
-                let (subnet, ballots) = subnet(size, fill, params);
-                let name = format!("yuma::epoch/uids={uids}/validators={validators}/{filling}/{name}");
-                let mut group = criterion.benchmark_group(name);
-                group.sample_size(if uids > 256 { 20 } else { 100 });
-                group.bench_function("fast", |bencher| {
-                    bencher.iter(|| epoch(black_box(&subnet), black_box(&ballots), BLOCK, EMISSION));
-                });
-                if uids == 256 && fill == 1 {
-                    group.sample_size(10).bench_function("naive", |bencher| {
-                        bencher
-                            .iter(|| oracle::epoch(black_box(&subnet), black_box(&ballots), BLOCK, EMISSION));
-                    });
-                    assert_eq!(
-                        epoch(&subnet, &ballots, BLOCK, EMISSION),
-                        oracle::epoch(&subnet, &ballots, BLOCK, EMISSION)
-                    );
-                }
-                group.finish();
-            }
+fn weights((_, ballots): &(Subnet, Vec<Ballot>)) -> f64 {
+    ballots.iter().map(|ballot| ballot.weights.len() as f64).sum()
+}
+
+fn main() {
+    let formulas = [
+        ("relative bonds", Params::default()),
+        ("absolute bonds", Params { yuma3: true, ..Params::default() }),
+        // Without the clipping of V nearly every pair has a different distance, and needs an exponential.
+        ("liquid alpha", Params { yuma3: true, liquid_alpha: true, bonds_penalty: 0, ..Params::default() }),
+    ];
+    for (formula, params) in &formulas {
+        let small = subnet(SMALL, 1, params.clone());
+        let naive = || oracle::epoch(black_box(&small.0), black_box(&small.1), BLOCK, EMISSION);
+        assert_eq!(run(&small), naive());
+        let ratio = |ratio: f64| format!("{:.0} times as fast as the naive epoch", ratio.recip());
+        measure::row(&format!("epoch of 256 uids, {formula}"), || run(&small), naive, ratio);
+    }
+    for (filling, fill) in [("dense", 1), ("sparse", 16)] {
+        for (formula, params) in &formulas {
+            let (small, large) = (subnet(SMALL, 1, params.clone()), subnet(LARGE, fill, params.clone()));
+            let more = weights(&large) / weights(&small);
+            let ratio = |ratio: f64| format!("{:.1} times the time per weight at 256 uids", ratio / more);
+            measure::row(
+                &format!("epoch of 4,096 uids, {filling}, {formula}"),
+                || run(&large),
+                || run(&small),
+                ratio,
+            );
         }
     }
 }
-
-criterion_group!(benches, epochs);
-criterion_main!(benches);

@@ -1,0 +1,59 @@
+//! Measures work against a yardstick in the same run, and prints the rows of a Markdown table.
+//!
+//! Rules:
+//! 1. Work and yardstick take turns, so that a busy moment of the computer slows both. Each figure is a median.
+//! 2. Under callgrind (`make instructions`) the work runs once, and its instructions are printed instead.
+
+use std::{
+    env, fs,
+    hint::black_box,
+    os::unix::process::parent_id,
+    sync::atomic::{AtomicU32, Ordering},
+    time::Instant,
+};
+
+const ROUNDS: usize = 9;
+
+/// Short work is repeated for this many seconds in each round.
+const ROUND_SECONDS: f64 = 0.03;
+
+/// The name of callgrind's output files, if instructions are counted.
+pub fn callgrind() -> Option<String> {
+    env::var("TAONET_CALLGRIND").ok()
+}
+
+/// Prints a row. `ratio` gets the time of the work divided by that of the yardstick, and says it in words.
+pub fn row<A, B>(name: &str, work: impl Fn() -> A, yardstick: impl Fn() -> B, ratio: impl Fn(f64) -> String) {
+    if let Some(file) = callgrind() {
+        return println!("| {name} | {} instructions |", instructions(&file, work));
+    }
+    let rounds = [(); ROUNDS].map(|()| (seconds(&work), seconds(&yardstick)));
+    let milliseconds = median(rounds.map(|(work, _)| work)) * 1e3;
+    let ratio = ratio(median(rounds.map(|(work, yardstick)| work / yardstick)));
+    println!("| {name} | {ratio} | {milliseconds:.*} ms |", if milliseconds < 10.0 { 2 } else { 0 });
+}
+
+fn seconds<T>(work: impl Fn() -> T) -> f64 {
+    let (start, mut runs) = (Instant::now(), 0.0);
+    while runs == 0.0 || start.elapsed().as_secs_f64() < ROUND_SECONDS {
+        black_box(work());
+        runs += 1.0;
+    }
+    start.elapsed().as_secs_f64() / runs
+}
+
+fn median(mut values: [f64; ROUNDS]) -> f64 {
+    values.sort_by(f64::total_cmp);
+    values[ROUNDS / 2]
+}
+
+/// Callgrind writes a numbered file at each call of `getppid`, which it finds even in a program without symbols.
+fn instructions<T>(file: &str, work: impl Fn() -> T) -> String {
+    static FILES: AtomicU32 = AtomicU32::new(2);
+    black_box(parent_id());
+    black_box(work());
+    black_box(parent_id());
+    let counts = fs::read_to_string(format!("{file}.{}", FILES.fetch_add(2, Ordering::Relaxed)));
+    let counts = counts.expect("callgrind runs with --dump-before=getppid");
+    counts.lines().find_map(|line| line.strip_prefix("totals: ")).expect("a total").to_owned()
+}
