@@ -12,6 +12,7 @@ CARGO := cargo
 ARGS ?=
 
 .PHONY: up test test-page test-sdk storm scenarios mutations setup build fmt lint bench instructions load fuzz soak help
+.PHONY: wheel test-python image test-image
 
 up: build
 	@$(TARGET)/release/taonet up $(ARGS)
@@ -25,6 +26,20 @@ test-page: build
 
 test-sdk: build
 	@sh scripts/test-sdk.sh $(ARGS)
+
+# The static program as a wheel and as an archive, in target/dist. This and its test need Python and PyPI.
+wheel: build
+	@sh scripts/wheel.sh
+
+test-python: wheel
+	@sh scripts/test-python.sh $(ARGS)
+
+# The container image. This and its test need podman.
+image: wheel
+	@podman build -f scripts/Containerfile -t taonet:$$($(TARGET)/release/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image
+
+test-image: image
+	@sh scripts/test-image.sh
 
 setup:
 	@sh scripts/setup.sh

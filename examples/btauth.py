@@ -1,4 +1,6 @@
-"""Signed HTTP requests, `btauth/1`, as a miner checks them (docs/spec/keys-and-axons.md, section 2).
+"""Signed HTTP requests, `btauth/1` (taonet's docs/spec/keys-and-axons.md, section 2).
+
+    headers = sign(seed, my_address, miner_address, "POST", "/forward", body)
 
     receiver = Receiver(my_address)
     sender = receiver.sender("POST", "/forward", headers, body)      # an address, or Refused says why
@@ -15,6 +17,20 @@ MAX_AGE_NS, MAX_AHEAD_NS = 10 * 10**9, 2 * 10**9
 
 class Refused(Exception):
     """The request does not prove who sent it."""
+
+
+def payload(method, target, body, nonce, sender, receiver):
+    lines = ["btauth/1", "ed25519", method.upper(), target, hashlib.sha256(body).hexdigest(), str(nonce)]
+    return "\n".join([*lines, sender, receiver]).encode()
+
+
+def sign(seed, me, receiver, method, target, body, now=None):
+    """The headers of a request. `seed` is the secret key of the address `me`."""
+    nonce = now or time.time_ns()
+    signature = signature_of(seed, public_key(me), payload(method, target, body, nonce, me, receiver))
+    values = {"Version": 1, "Hotkey": me, "Nonce": nonce, "Crypto": "ed25519", "Receiver": receiver}
+    values["Signature"] = "0x" + signature.hex()
+    return {f"X-Bittensor-{name}": str(value) for name, value in values.items()}
 
 
 class Receiver:
@@ -37,8 +53,8 @@ class Receiver:
             raise Refused(f"sign the request for {self.me}")
         if not now - MAX_AGE_NS <= nonce <= now + MAX_AHEAD_NS:
             raise Refused("sign each request freshly, and check the clock")
-        lines = ["btauth/1", "ed25519", method.upper(), target, hashlib.sha256(body).hexdigest(), str(nonce), sender, self.me]
-        if headers.get("X-Bittensor-Crypto") != "ed25519" or not holds(key, "\n".join(lines).encode(), signature):
+        message = payload(method, target, body, nonce, sender, self.me)
+        if headers.get("X-Bittensor-Crypto") != "ed25519" or not holds(key, message, signature):
             raise Refused("the signature does not match")
         with self.lock:
             self.seen = {one: at for one, at in self.seen.items() if at >= now - MAX_AGE_NS}
@@ -60,8 +76,8 @@ def public_key(address):
     return data[1:33]
 
 
-# ed25519 (RFC 8032). Points are (x, y, z, t) with t = x * y / z. For many requests per second, use a library such as
-# PyNaCl.
+# ed25519 (RFC 8032). Points are (x, y, z, t) with t = x * y / z. This code is slow, and its time depends on the key.
+# For keys that are not public anyway, use a library such as PyNaCl.
 P = 2**255 - 19
 ORDER = 2**252 + 27742317777372353535851937790883648493
 D = -121665 * pow(121666, -1, P) % P
@@ -101,11 +117,27 @@ def holds(key, message, signature):
     except ValueError:
         return False
     s = int.from_bytes(signature[32:], "little")
-    h = int.from_bytes(hashlib.sha512(signature[:32] + key + message).digest(), "little") % ORDER
     minus = (P - x, y, 1, P - t)
-    table, r = (ZERO, BASE, minus, add(BASE, minus)), ZERO
+    return s < ORDER and multiply(s, hashed(signature[:32] + key + message), minus) == signature[:32]
+
+
+def signature_of(seed, key, message):
+    expanded = hashlib.sha512(seed).digest()
+    secret = int.from_bytes(expanded[:32], "little") & (2**254 - 8) | 2**254
+    nonce = hashed(expanded[32:] + message)
+    r = multiply(nonce)
+    return r + ((nonce + hashed(r + key + message) * secret) % ORDER).to_bytes(32, "little")
+
+
+def hashed(data):
+    return int.from_bytes(hashlib.sha512(data).digest(), "little") % ORDER
+
+
+def multiply(s, h=0, other=ZERO):
+    """The encoded point s * BASE + h * other."""
+    table, r = (ZERO, BASE, other, add(BASE, other)), ZERO
     for bit in reversed(range(253)):
         r = add(add(r, r), table[(s >> bit & 1) + 2 * (h >> bit & 1)])
     inverse = pow(r[2], -1, P)
     x, y = r[0] * inverse % P, r[1] * inverse % P
-    return s < ORDER and (y + (x % 2 << 255)).to_bytes(32, "little") == signature[:32]
+    return (y + (x % 2 << 255)).to_bytes(32, "little")

@@ -22,6 +22,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from btauth import Receiver, Refused
 
 NETUID = os.environ["TAONET_NETUID"]
+IP, PORT = os.environ.get("TAONET_LISTEN", "127.0.0.1:0").split(":")
 MAX_BODY = 32 * 1024
 permits = set()
 
@@ -88,13 +89,13 @@ def follow():
     neurons = taonet("query", "metagraph", NETUID)["neurons"]
     permits = {neuron["hotkey"] for neuron in neurons if neuron["validator_permit"]}
     me = next(neuron for neuron in neurons if neuron["hotkey"] == receiver.me)
-    if not me["axon"] or me["axon"]["port"] != server.server_port:
-        taonet("axon", "set", NETUID, "--ip", "127.0.0.1", "--port", str(server.server_port))
+    if not me["axon"] or (me["axon"]["ip"], me["axon"]["port"]) != server.server_address:
+        taonet("axon", "set", NETUID, "--ip", IP, "--port", str(server.server_port))
         print(f"serving on port {server.server_port}", flush=True)
 
 
 receiver = Receiver(taonet("query", "account")["account"])
-server = ThreadingHTTPServer(("127.0.0.1", 0), Axon)
+server = ThreadingHTTPServer((IP, int(PORT)), Axon)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 while True:
     try:

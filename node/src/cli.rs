@@ -30,7 +30,7 @@ The directory holds node.toml. Every field has a default:
 
   [p2p]
   listen = [\"/ip4/127.0.0.1/tcp/30333\"]
-  peers = []                     # addresses of other nodes, in the same form
+  peers = []                     # addresses of other nodes, in the same form, or /dns4/NAME/tcp/30333
 
   [rpc]
   address = \"127.0.0.1:9850\"     # gRPC, and the page /metrics
@@ -61,7 +61,7 @@ pub struct Global {
     #[arg(long, short, alias = "no-prompt", global = true)]
     pub yes: bool,
     /// The network to use: a name from `taonet ls`, or a node's address [default: the one that is running]
-    #[arg(long, short, global = true, value_name = "NAME")]
+    #[arg(long, short, global = true, value_name = "NAME", env = "TAONET_NETWORK", hide_env_values = true)]
     pub network: Option<String>,
     /// The node to use; of several addresses separated by commas, the first that accepts connections
     #[arg(long, global = true, value_name = "URL", value_delimiter = ',')]

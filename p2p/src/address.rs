@@ -5,7 +5,7 @@
 //!    convert into each other without a table.
 //! 2. `127.0.0.1:4000` and `/ip4/127.0.0.1/tcp/4000` are the same address. TCP is the only transport.
 //! 3. With the suffix `/p2p/PEER` an address is only valid for the node with that key.
-//! 4. Host names are not resolved: a local network must not depend on DNS.
+//! 4. A peer may have a host name: `/dns4/NAME/tcp/4000`. Every dial resolves it, because its address can change.
 
 use crate::Error;
 use libp2p::{
@@ -13,7 +13,11 @@ use libp2p::{
     identity::{Keypair, PublicKey, ed25519},
     multiaddr::Protocol,
 };
-use std::{fmt, net::SocketAddr, str::FromStr};
+use std::{
+    fmt,
+    net::{Ipv4Addr, SocketAddr},
+    str::FromStr,
+};
 use taonet_consensus::NodeId;
 
 /// The code of the "identity hash" of multihashes, whose digest is the encoded key itself.
@@ -44,13 +48,24 @@ pub(crate) fn node_id(peer: &PeerId) -> Option<NodeId> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
     socket: SocketAddr,
+    pub(crate) host: Option<String>,
     node: Option<NodeId>,
 }
 
 impl Address {
     /// A TCP address.
     pub fn tcp(socket: SocketAddr) -> Address {
-        Address { socket, node: None }
+        Address { socket, host: None, node: None }
+    }
+
+    /// The address of a host name or an IP address.
+    pub fn of_host(host: &str, port: u16) -> Address {
+        match host.parse() {
+            Ok(ip) => Address::tcp(SocketAddr::new(ip, port)),
+            Err(_) => {
+                Address { host: Some(host.to_owned()), ..Address::tcp((Ipv4Addr::UNSPECIFIED, port).into()) }
+            }
+        }
     }
 
     /// The same address, valid only for `node`.
@@ -58,7 +73,7 @@ impl Address {
         Address { node: Some(node), ..self }
     }
 
-    /// IP address and port.
+    /// IP address and port. With a host name, the IP address is unspecified.
     pub fn socket(&self) -> SocketAddr {
         self.socket
     }
@@ -70,16 +85,18 @@ impl Address {
 
     /// The libp2p address, without the node.
     pub(crate) fn multiaddr(&self) -> Multiaddr {
-        Multiaddr::from(self.socket.ip()).with(Protocol::Tcp(self.socket.port()))
+        let host = self.host.as_ref().map_or(self.socket.ip().into(), |host| Protocol::Dns4(host.into()));
+        Multiaddr::from(host).with(Protocol::Tcp(self.socket.port()))
     }
 
     pub(crate) fn from_multiaddr(address: &Multiaddr) -> Result<Address, Error> {
         let invalid = |reason: &str| Error::Address { text: address.to_string(), reason: reason.to_owned() };
         let mut parts = address.iter();
-        let ip = match parts.next() {
-            Some(Protocol::Ip4(ip)) => ip.into(),
-            Some(Protocol::Ip6(ip)) => ip.into(),
-            _ => return Err(invalid("it must begin with /ip4 or /ip6")),
+        let (ip, host) = match parts.next() {
+            Some(Protocol::Ip4(ip)) => (ip.into(), None),
+            Some(Protocol::Ip6(ip)) => (ip.into(), None),
+            Some(Protocol::Dns4(host)) => (Ipv4Addr::UNSPECIFIED.into(), Some(host.into_owned())),
+            _ => return Err(invalid("it must begin with /ip4, /ip6 or /dns4")),
         };
         let Some(Protocol::Tcp(port)) = parts.next() else {
             return Err(invalid("/tcp/PORT must follow the IP address"));
@@ -91,7 +108,7 @@ impl Address {
             }
             _ => return Err(invalid("only /p2p/PEER may follow the port")),
         };
-        Ok(Address { socket: SocketAddr::new(ip, port), node })
+        Ok(Address { socket: SocketAddr::new(ip, port), host, node })
     }
 }
 
@@ -152,6 +169,7 @@ mod tests {
         let peer = peer_id(&taonet_chain::Keypair::from_seed([7; 32]).account()).unwrap();
         let table = [
             ("127.0.0.1:4000".to_owned(), "/ip4/127.0.0.1/tcp/4000".to_owned()),
+            ("/dns4/n0/tcp/1".to_owned(), Address::of_host("n0", 1).to_string()),
             ("[::1]:4000".to_owned(), "/ip6/::1/tcp/4000".to_owned()),
             ("/ip4/127.0.0.1/tcp/0".to_owned(), "/ip4/127.0.0.1/tcp/0".to_owned()),
             (format!("/ip4/1.2.3.4/tcp/5/p2p/{peer}"), format!("/ip4/1.2.3.4/tcp/5/p2p/{peer}")),

@@ -91,8 +91,15 @@ impl Transport for Tcp {
     }
 
     fn dial(&mut self, address: Multiaddr, _: DialOpts) -> Result<Self::Dial, TransportError<io::Error>> {
-        let address = socket_of(address)?;
-        Ok(async move { prepared(TcpStream::connect(address).await?) }.boxed())
+        let address =
+            Address::from_multiaddr(&address).map_err(|_| TransportError::MultiaddrNotSupported(address))?;
+        let connect = async move {
+            prepared(match address.host.as_deref() {
+                Some(host) => TcpStream::connect((host, address.socket().port())).await?,
+                None => TcpStream::connect(address.socket()).await?,
+            })
+        };
+        Ok(connect.boxed())
     }
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<TcpEvent> {
@@ -144,8 +151,8 @@ fn prepared(stream: TcpStream) -> io::Result<Compat<TcpStream>> {
 }
 
 fn socket_of(address: Multiaddr) -> Result<SocketAddr, TransportError<io::Error>> {
-    let read = Address::from_multiaddr(&address).map(|address| address.socket());
-    read.map_err(|_| TransportError::MultiaddrNotSupported(address))
+    let read = Address::from_multiaddr(&address).ok().filter(|address| address.host.is_none());
+    read.map(|address| address.socket()).ok_or(TransportError::MultiaddrNotSupported(address))
 }
 
 fn multiaddr(address: SocketAddr) -> Multiaddr {

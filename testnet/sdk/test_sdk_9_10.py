@@ -181,7 +181,7 @@ def test_blocks_by_hand_and_a_revert(start, localnet, tmp_path):
 
 
 def test_a_subnet_of_unchanged_programs_earns(start):
-    network = start("--setup", "neurons/subnet.toml", PYTHONPATH="neurons/offline")
+    network = start("--setup", "neurons/subnet.toml", PYTHONPATH="offline")
     subtensor = bt.Subtensor(network.url)
     # The validator has set weights. The first epoch makes its bonds, and the second surely pays for them.
     block = subtensor.get_next_epoch_start_block(1) + subtensor.tempo(1) + 1

@@ -1,7 +1,8 @@
-//! `taonet init`: writes a crate for a new subnet, with a task, a miner, a validator, a test, a scenario and a CI file.
+//! `taonet init`: writes a new subnet in Rust or Python: a miner, a validator, a network file, tests and a CI file.
 //!
 //! Rules:
-//! 1. The files are those of `testnet/skeleton`; only the name of the crate and the source of taonet are filled in.
+//! 1. The files are those of `testnet/skeleton` and `testnet/python/skeleton`; only the name and the source of taonet
+//!    are filled in.
 //! 2. taonet comes from a checkout on this computer or from a git repository.
 //! 3. `Cargo.lock` is that of taonet, so that the crate compiles with tested versions and needs no others. Cargo
 //!    removes the packages that the crate does not use.
@@ -10,11 +11,12 @@
 use std::{
     fmt, fs, io,
     path::{Path, PathBuf},
+    process::Command,
 };
 use toml::Value;
 
 /// The files of a crate. `{{…}}` is filled in, and so is the name.
-const FILES: [(&str, &str); 11] = [
+const FILES: [(&str, &str); 15] = [
     ("Cargo.toml", include_str!("../skeleton/Cargo.txt")),
     ("Cargo.lock", include_str!("../../Cargo.lock")),
     ("README.md", include_str!("../skeleton/README.txt")),
@@ -26,6 +28,24 @@ const FILES: [(&str, &str); 11] = [
     ("src/validator.rs", include_str!("../skeleton/src/validator.rs")),
     ("tests/subnet.rs", include_str!("../skeleton/tests/subnet.rs")),
     ("scenarios/falls-asleep.toml", include_str!("../skeleton/scenarios/falls-asleep.toml")),
+    ("subnet.toml", include_str!("../skeleton/subnet.toml")),
+    ("neuron/Cargo.toml", include_str!("../skeleton/neuron/Cargo.txt")),
+    ("neuron/Cargo.lock", include_str!("../../Cargo.lock")),
+    ("neuron/main.rs", include_str!("../skeleton/neuron/main.rs")),
+];
+
+/// The files of a subnet in Python.
+const PYTHON_FILES: [(&str, &str); 10] = [
+    ("README.md", include_str!("../python/skeleton/README.md")),
+    (".gitignore", "__pycache__/\n.venv/\nscenario-failures/\n"),
+    (".github/workflows/ci.yml", include_str!("../python/skeleton/ci.yml")),
+    ("requirements.txt", concat!("pytest\ntaonet==", env!("CARGO_PKG_VERSION"), "\n")),
+    ("miner.py", include_str!("../python/skeleton/miner.py")),
+    ("validator.py", include_str!("../python/skeleton/validator.py")),
+    ("btauth.py", include_str!("../../examples/btauth.py")),
+    ("subnet.toml", include_str!("../python/skeleton/subnet.toml")),
+    ("test_subnet.py", include_str!("../python/skeleton/test_subnet.py")),
+    ("scenarios/quality-pays.toml", include_str!("../python/skeleton/quality-pays.toml")),
 ];
 
 /// Names that crates cannot have: keywords of Rust, and crates that the skeleton uses.
@@ -39,7 +59,7 @@ const RESERVED: &str = "abstract alloc as async await become box break const con
 #[allow(missing_docs)]
 pub enum InitError {
     #[error(
-        "invalid name `{0}`: the name of a subnet's crate has 1 to {max} lower-case letters, digits and dashes, \
+        "invalid name `{0}`: the name of a subnet has 1 to {max} lower-case letters, digits and dashes, \
          begins with a letter and does not end with a dash",
         max = Name::MAX
     )]
@@ -62,7 +82,7 @@ impl InitError {
             InitError::Taken(_) => "choose another name, such as my-subnet",
             InitError::Occupied(_) => "name a new folder; nothing was written",
             InitError::NoCheckout(_) => {
-                "use --path with the folder of taonet's Cargo.toml, or --git with a repository"
+                "use --path with the folder of taonet's Cargo.toml, --git with a repository, or --python"
             }
             InitError::Unwritable { .. } => "name a folder that you may write, on a disk with free space",
         }
@@ -150,7 +170,7 @@ impl Origin {
         match self {
             Origin::Checkout(folder) => format!(
                 "From the checkout in `{}`. Other computers, and CI, need it from a repository:\n\
-                 `{{ git = \"…\", rev = \"…\" }}` in the two lines of `Cargo.toml`.",
+                 `{{ git = \"…\", rev = \"…\" }}` for each path into it in both `Cargo.toml`.",
                 folder.display()
             ),
             Origin::Git { url, .. } => format!("From <{url}>, as `Cargo.toml` says."),
@@ -177,11 +197,29 @@ pub fn skeleton(name: &Name, origin: &Origin) -> Vec<File> {
     let fill = |text: &str| {
         text.replace("{{subnets}}", &origin.dependency("subnets"))
             .replace("{{simulator}}", &origin.dependency("testnet/simulator"))
+            .replace("{{node}}", &origin.dependency("node"))
+            .replace("{{rocksdb}}", &origin.dependency("node/librocksdb-sys"))
             .replace("{{origin}}", &origin.about())
             .replace("my-subnet", &name.0)
             .replace("my_subnet", &name.0.replace('-', "_"))
     };
     FILES.iter().map(|(path, text)| File { path: (*path).to_owned(), text: fill(text) }).collect()
+}
+
+/// All files of a subnet in Python with this name.
+pub fn python_skeleton(name: &Name) -> Vec<File> {
+    PYTHON_FILES
+        .map(|(path, text)| File { path: path.to_owned(), text: text.replace("my-subnet", &name.0) })
+        .into()
+}
+
+/// Lets Cargo adapt the lock files to the crates, so that `--locked` works. If Cargo is missing or would have to
+/// download something, the first build does this.
+pub fn prune_locks(folder: &Path) {
+    for folder in [folder, &folder.join("neuron")] {
+        let _ =
+            Command::new("cargo").args(["update", "--workspace", "--offline"]).current_dir(folder).output();
+    }
 }
 
 /// Writes files into a new or empty folder.

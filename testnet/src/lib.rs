@@ -3,7 +3,7 @@
 //! - [`cli`] declares the commands and prints their results; [`screen`] shows their progress.
 //! - [`network`] starts, changes and stops a network of processes.
 //! - [`load`] sends transactions to real nodes and measures the results.
-//! - [`init`] creates a crate for a new subnet.
+//! - [`init`] creates the files of a new subnet.
 //!
 //! [`taonet_simulator`] runs networks in one process, and [`taonet_conformance`] checks the golden vectors.
 

@@ -72,6 +72,33 @@ pub fn run_validator(args: ValidatorArgs, access: &Access, task: Option<AnyTask>
     run(validator::run(args, access, task))
 }
 
+/// A miner or a validator of this subnet
+#[derive(clap::Parser)]
+struct Neuron {
+    #[command(subcommand)]
+    role: Role,
+    #[command(flatten)]
+    access: Access,
+}
+
+#[derive(clap::Subcommand)]
+enum Role {
+    /// Answer validators with one of the task's methods
+    Miner(MinerArgs),
+    /// Score miners, and set weights
+    Validator(ValidatorArgs),
+}
+
+/// The whole program of a subnet in Rust: `taonet miner` and `taonet validator` with the author's task. `args` are
+/// those of [`std::env::args`].
+pub fn run_neuron(task: impl Into<AnyTask>, args: impl IntoIterator<Item = String>) -> ExitCode {
+    let Neuron { role, access } = clap::Parser::parse_from(args);
+    match role {
+        Role::Miner(miner) => run_miner(miner, &access, Some(task.into())),
+        Role::Validator(validator) => run_validator(validator, &access, Some(task.into())),
+    }
+}
+
 /// Runs a role on a runtime with one thread until it fails or a stop signal arrives.
 fn run(role: impl Future<Output = Result<(), Error>>) -> ExitCode {
     init_logging(DEFAULT_LOG);

@@ -1,6 +1,6 @@
 //! What a subnet asks of its miners, and how its validators score the answers.
 //!
-//! 1. A [`Task`] defines challenges and answers, and the JSON form of both.
+//! 1. A [`Task`] defines challenges and answers, and the JSON form of both. A [`SerdeTask`] leaves that to serde.
 //! 2. A [`Miner`] answers: `forward` turns a challenge into an answer.
 //! 3. A [`Validator`] asks and scores: `forward` creates the challenge of a round, `score` turns all answers of that
 //!    round into one [`Verdict`] each. The way from verdicts to weights is the same for every task:
@@ -12,17 +12,13 @@
 //! A whole subnet in thirty lines, whose task is to find square roots:
 //!
 //! ```
-//! use taonet_subnets::neurons::task::{Malformed, Miner, Score, Task, Validator, Verdict};
+//! use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict};
 //!
 //! struct Root;
-//! impl Task for Root {
+//! impl SerdeTask for Root {
 //!     type Challenge = u64;
 //!     type Answer = u64;
 //!     const NAME: &'static str = "root";
-//!     fn write_challenge(challenge: &u64) -> String { challenge.to_string() }
-//!     fn read_challenge(json: &str) -> Result<u64, Malformed> { json.parse().map_err(|_| Malformed("a number")) }
-//!     fn write_answer(answer: &u64) -> String { answer.to_string() }
-//!     fn read_answer(json: &str) -> Result<u64, Malformed> { json.parse().map_err(|_| Malformed("a number")) }
 //! }
 //!
 //! struct Newton;
@@ -49,6 +45,7 @@
 //! assert_eq!(scores, [65_535, 0, 0]);
 //! ```
 
+use serde::{Serialize, de::DeserializeOwned};
 use std::fmt;
 
 /// The score of an answer, in 65,535ths, like weights: from 0 for a worthless answer to 65,535 for the best possible
@@ -124,6 +121,43 @@ pub trait Task {
     fn write_answer(answer: &Self::Answer) -> String;
     /// Reads an answer. Whether it is correct is decided by [`Validator::score`].
     fn read_answer(json: &str) -> Result<Self::Answer, Malformed>;
+}
+
+/// A [`Task`] whose challenges and answers have the JSON form of serde.
+pub trait SerdeTask {
+    /// The question of a validator.
+    type Challenge: Serialize + DeserializeOwned;
+    /// The answer of a miner.
+    type Answer: Serialize + DeserializeOwned;
+    /// The name of the task: lower-case letters, digits and dashes.
+    const NAME: &'static str;
+
+    /// Whether a miner may work on this challenge. Challenges are untrusted, so this should bound the work.
+    fn is_valid(_challenge: &Self::Challenge) -> bool {
+        true
+    }
+}
+
+impl<T: SerdeTask> Task for T {
+    type Challenge = T::Challenge;
+    type Answer = T::Answer;
+    const NAME: &'static str = T::NAME;
+
+    fn write_challenge(challenge: &T::Challenge) -> String {
+        serde_json::to_string(challenge).unwrap_or_default()
+    }
+
+    fn read_challenge(json: &str) -> Result<T::Challenge, Malformed> {
+        serde_json::from_str(json).ok().filter(T::is_valid).ok_or(Malformed("a valid challenge of this task"))
+    }
+
+    fn write_answer(answer: &T::Answer) -> String {
+        serde_json::to_string(answer).unwrap_or_default()
+    }
+
+    fn read_answer(json: &str) -> Result<T::Answer, Malformed> {
+        serde_json::from_str(json).map_err(|_| Malformed("an answer of this task"))
+    }
 }
 
 /// Answers challenges.

@@ -16,7 +16,7 @@
 //! generator, whose seed is the position of the trial.
 
 use crate::sim::Random;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::{
     fmt::Write,
     num::NonZero,
@@ -33,7 +33,7 @@ const EMISSION: u64 = 1_000_000_000_000;
 const STAKE: u64 = 1_000_000_000_000_000;
 
 /// The parameters of the experiment.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Question {
     /// The kappas, in 65,535ths.
     pub kappas: Vec<u16>,
@@ -107,6 +107,24 @@ pub fn answer(
     threads: Option<usize>,
     progress: &(dyn Fn(usize, usize) + Sync),
 ) -> Answer {
+    Answer::of(question, &sums(question, (0, 1), threads, progress))
+}
+
+impl Answer {
+    /// The result from the [`sums`] of all trials.
+    pub fn of(question: &Question, sums: &[u64]) -> Answer {
+        let means: Vec<u64> = sums.iter().map(|sum| sum / u64::from(question.trials.max(1))).collect();
+        Answer { question: question.clone(), maps: maps(question, &means) }
+    }
+}
+
+/// Runs every `step`th trial from the `first` on, and returns the sum of each cell.
+pub fn sums(
+    question: &Question,
+    (first, step): (usize, usize),
+    threads: Option<usize>,
+    progress: &(dyn Fn(usize, usize) + Sync),
+) -> Vec<u64> {
     let mut cells = Vec::new();
     for &kappa in &question.kappas {
         for &agreement in &question.agreements {
@@ -114,12 +132,12 @@ pub fn answer(
         }
     }
     let trials = question.trials.max(1) as usize;
-    let all = cells.len() * trials;
-    let (next, done) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let all = (first..cells.len() * trials).step_by(step).len();
+    let (next, done) = (AtomicUsize::new(first), AtomicUsize::new(0));
     let work = || {
         let mut results = Vec::new();
         loop {
-            let index = next.fetch_add(1, Ordering::Relaxed);
+            let index = next.fetch_add(step, Ordering::Relaxed);
             let Some(cell) = cells.get(index / trials) else { return results };
             results.push((index / trials, trial(question, *cell, index)));
             progress(done.fetch_add(1, Ordering::Relaxed) + 1, all);
@@ -136,8 +154,7 @@ pub fn answer(
             }
         }
     });
-    let means: Vec<u64> = sums.into_iter().map(|sum| sum / trials as u64).collect();
-    Answer { question: question.clone(), maps: maps(question, &means) }
+    sums
 }
 
 fn maps(question: &Question, means: &[u64]) -> Vec<Map> {

@@ -10,3 +10,13 @@
 pub mod miner;
 pub mod task;
 pub mod validator;
+
+use taonet_subnets::neurons::registry::TaskRegistry;
+
+/// The judge of this subnet and the methods of its miners.
+/// The first method is the default.
+pub fn registry() -> TaskRegistry<task::Change> {
+    TaskRegistry::new(validator::Cashier)
+        .method("thorough", miner::Thorough)
+        .method("greedy", miner::Greedy)
+}

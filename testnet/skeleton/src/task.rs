@@ -1,11 +1,10 @@
 //! The task: pay an amount with as few coins as possible.
 //!
-//! Challenges and answers travel as JSON, because miners are written in any language. Both are untrusted, so their
-//! sizes are checked before they are used.
+//! Challenges and answers travel as JSON, because miners are written in any language. Both are untrusted: `is_valid`
+//! checks a challenge, and the validator checks an answer.
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
-use taonet_subnets::neurons::task::{Malformed, Task};
+use taonet_subnets::neurons::task::SerdeTask;
 
 /// The largest amount, and the largest coin: they bound the work of a miner.
 pub const MAX_AMOUNT: usize = 10_000;
@@ -32,41 +31,21 @@ impl Challenge {
         let exist = answer.iter().all(|coin| self.coins.contains(coin));
         exist && answer.iter().sum::<usize>() == self.amount
     }
-
-    fn is_sound(&self) -> bool {
-        let fits = |coin: &usize| (1..=MAX_AMOUNT).contains(coin);
-        self.amount <= MAX_AMOUNT
-            && self.coins.len() <= MAX_COINS
-            && self.coins.contains(&1)
-            && self.coins.iter().all(fits)
-    }
 }
 
 /// The task of this subnet.
 pub struct Change;
 
-impl Task for Change {
+impl SerdeTask for Change {
     type Challenge = Challenge;
     type Answer = Answer;
     const NAME: &'static str = "change";
 
-    fn write_challenge(challenge: &Challenge) -> String {
-        json!(challenge).to_string()
-    }
-
-    fn read_challenge(text: &str) -> Result<Challenge, Malformed> {
-        let challenge = serde_json::from_str(text).ok().filter(Challenge::is_sound);
-        challenge.ok_or(Malformed("an amount, and coins of which one is worth 1"))
-    }
-
-    fn write_answer(answer: &Answer) -> String {
-        json!(answer).to_string()
-    }
-
-    fn read_answer(text: &str) -> Result<Answer, Malformed> {
-        // Nobody needs more coins than the amount has units.
-        let is_short = |coins: &Answer| coins.len() <= MAX_AMOUNT;
-        let answer = serde_json::from_str(text).ok().filter(is_short);
-        answer.ok_or(Malformed("a list of coins"))
+    fn is_valid(challenge: &Challenge) -> bool {
+        let fits = |coin: &usize| (1..=MAX_AMOUNT).contains(coin);
+        challenge.amount <= MAX_AMOUNT
+            && challenge.coins.len() <= MAX_COINS
+            && challenge.coins.contains(&1)
+            && challenge.coins.iter().all(fits)
     }
 }

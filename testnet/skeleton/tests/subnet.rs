@@ -2,25 +2,13 @@
 //!
 //! Nothing waits: a test makes its blocks itself.
 
-use my_subnet::{
-    miner::{Greedy, Thorough},
-    task::Change,
-    validator::Cashier,
-};
+use my_subnet::registry;
 
 use std::error::Error;
 use taonet_simulator::{
-    harness::{Sim, SubnetSetup, TaskRegistry},
+    harness::{Sim, SubnetSetup},
     scenario::{self, SimBackend},
 };
-
-/// The judge of this subnet and the methods of its miners.
-/// The first method is the default.
-fn registry() -> TaskRegistry<Change> {
-    TaskRegistry::new(Cashier)
-        .method("thorough", Thorough)
-        .method("greedy", Greedy)
-}
 
 #[test]
 fn the_exact_miner_earns_most() -> Result<(), Box<dyn Error>> {

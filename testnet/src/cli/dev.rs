@@ -14,17 +14,21 @@ use super::{
 };
 use crate::{
     network::{
-        record::{Home, NodeRecord},
+        pacing,
+        record::{Home, NodeRecord, Record},
         time::{TimeControl, word},
     },
     screen::Screen,
 };
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use std::{process::ExitCode, time::Instant};
-use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS};
+use std::{
+    process::ExitCode,
+    time::{Duration, Instant},
+};
+use taonet_chain::{Call, Code, Keypair, keys::DEV_ACCOUNTS};
 use taonet_node::{
-    ApiError,
+    ApiError, Client,
     cli::Global,
     proto::{Epochs, Mined, Production, mine_request::Until},
 };
@@ -32,6 +36,7 @@ use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
     halving::halvings,
 };
+use tokio::time::{sleep, timeout};
 
 /// The commands about time. Those that are transactions are in `transactions/governance.rs`.
 #[derive(Debug, Subcommand)]
@@ -41,6 +46,9 @@ pub(super) enum Dev {
         /// The number of blocks
         #[arg(value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
         blocks: u64,
+        /// Wait for miners and validators before each block, and for your validators' weights before each epoch
+        #[arg(long)]
+        with_neurons: bool,
     },
     /// Mine until a number of epochs or blocks, or until the next halving
     Warp(Warp),
@@ -75,7 +83,7 @@ impl Dev {
         let mut screen = output.screen();
         let (value, text) = block_on(async {
             let time_control = TimeControl::of(&record).await?;
-            let result = self.execute(&time_control, &mut screen).await;
+            let result = self.execute(&time_control, &record, &mut screen).await;
             screen.end_status();
             result
         })?;
@@ -87,11 +95,17 @@ impl Dev {
     async fn execute(
         self,
         time_control: &TimeControl,
+        record: &Record,
         screen: &mut Screen,
     ) -> Result<(Value, String), CliError> {
         match self {
-            Dev::Mine { blocks } => mine(time_control, Until::Blocks(blocks), false, screen).await,
-            Dev::Warp(warp) => mine(time_control, warp.until(), !warp.no_mint, screen).await,
+            Dev::Mine { blocks, with_neurons } => {
+                mine(time_control, Until::Blocks(blocks), false, with_neurons.then_some(record), screen).await
+            }
+            Dev::Warp(warp) => {
+                mine(time_control, warp.until(), !warp.no_mint, warp.with_neurons.then_some(record), screen)
+                    .await
+            }
             Dev::Checkpoint { name } => {
                 let made = paused(time_control, async |_| Ok(time_control.checkpoint(&name).await?)).await?;
                 let text = format!("{name}: block {} on {} nodes", made.height, time_control.count());
@@ -164,6 +178,24 @@ async fn or_signal<T>(
     }
 }
 
+/// The error `Reverted`, if a node that has stopped comes back on another branch.
+pub(super) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
+    const RESTART_TIME: Duration = Duration::from_secs(10);
+    let on_another_branch = async {
+        while !client.control().await.is_ok_and(|control| control.branch != branch) {
+            sleep(Duration::from_millis(20)).await;
+        }
+    };
+    timeout(RESTART_TIME, on_another_branch).await.ok()?;
+    let sentence = "the network went back to a checkpoint while the transaction waited";
+    Some(ApiError::new(
+        Code::Expired,
+        "Reverted",
+        sentence,
+        "Read the state again, and send what is still needed.",
+    ))
+}
+
 /// Makes one block for a transaction that waits at the node with this address.
 pub(super) async fn make_block(address: &str) -> Result<(), ApiError> {
     let is_there = |node: &NodeRecord| node.api_access().0 == address;
@@ -187,6 +219,7 @@ async fn mine(
     time_control: &TimeControl,
     until: Until,
     may_mint: bool,
+    with_neurons: Option<&Record>,
     screen: &mut Screen,
 ) -> Result<(Value, String), CliError> {
     for absent in time_control.absent() {
@@ -197,7 +230,10 @@ async fn mine(
         let started = Instant::now();
         let show =
             |mined: &Mined| screen.long_progress(&goal.progress(mined, started.elapsed().as_secs_f64()));
-        let mined = time_control.mine(until, show).await?;
+        let mined = match with_neurons {
+            Some(record) => pacing::mine(time_control, record, goal.blocks.max(1), show).await?,
+            None => time_control.mine(until, show).await?,
+        };
         let mined_s = started.elapsed().as_secs_f64();
         let show =
             |last: u64| screen.long_progress(&format!(" block {}: the last node is at {last}", mined.height));
@@ -279,6 +315,9 @@ pub(in crate::cli) struct Warp {
     /// Mint nothing: mine every block until the halving, even if it takes hours
     #[arg(long, conflicts_with_all = ["epochs", "blocks"])]
     no_mint: bool,
+    /// Wait for miners and validators before each block, and for your validators' weights before each epoch
+    #[arg(long, conflicts_with = "until_halving")]
+    with_neurons: bool,
 }
 
 impl Warp {
@@ -376,7 +415,13 @@ mod tests {
     #[test]
     fn a_warp_has_one_goal() {
         let until = |epochs, blocks, until_halving| {
-            Warp { length: Length { epochs, blocks, until_halving }, netuid: 2, no_mint: false }.until()
+            Warp {
+                length: Length { epochs, blocks, until_halving },
+                netuid: 2,
+                no_mint: false,
+                with_neurons: false,
+            }
+            .until()
         };
         assert_eq!(until(Some(3), None, false), Until::Epochs(Epochs { netuid: 2, count: 3 }));
         assert_eq!(until(None, Some(9), false), Until::Blocks(9));

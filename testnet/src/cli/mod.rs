@@ -14,6 +14,7 @@ mod fork;
 mod history;
 mod keys;
 mod load;
+mod machines;
 mod names;
 mod net;
 mod networks;
@@ -28,11 +29,12 @@ mod sim;
 mod transactions;
 mod ui;
 mod up;
+mod wait;
 mod watch;
 
 use crate::network::keep;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
-use std::process::ExitCode;
+use std::{path::PathBuf, process::ExitCode};
 use taonet_node::{
     cli::{Global, NodeCommand},
     roles::{MinerArgs, ValidatorArgs, run_miner, run_validator},
@@ -71,6 +73,10 @@ enum Command {
     Top(page::Top),
     /// Inject faults into a running network: dead nodes, partitions, slow links
     Net(net::Net),
+    #[command(flatten)]
+    Processes(net::Processes),
+    /// Wait for an axon, weights, an epoch or a block
+    Wait(wait::Wait),
     /// Show the logs of a network's processes
     Logs(networks::Logs),
     /// Show the funded development accounts
@@ -81,7 +87,7 @@ enum Command {
     /// Explain a miner's pay, a stake, a removal, an epoch, the halving, a price or an error
     #[command(visible_alias = "x")]
     Explain(explain::Explain),
-    /// Create a crate for your own subnet: task, miner, validator, and a test on a whole chain
+    /// Create your own subnet in Python or Rust: miner, validator, and tests on a whole chain
     Init(offline::Init),
     /// Run experiments with the incentive mechanism
     Lab(offline::Lab),
@@ -93,6 +99,13 @@ enum Command {
     Scenario(scenario::Scenario),
     /// Run a directory of golden vectors
     Conformance(offline::Conformance),
+    /// Run one node or neuron of a network that spans several computers
+    Start(machines::Start),
+    /// Describe a network, or a job, for another system
+    #[command(subcommand)]
+    Export(machines::Export),
+    /// Join the results of a storm or an experiment that ran with --shard
+    Join(machines::Join),
     /// Run a miner with a built-in method or with your own model
     #[command(mut_arg("rpc", |rpc| rpc.required(false)))]
     Miner(MinerArgs),
@@ -102,6 +115,8 @@ enum Command {
     /// Run a program that ends with its network
     #[command(hide = true)]
     Keep {
+        /// Where it starts
+        folder: PathBuf,
         /// A command line for the shell
         command: String,
     },
@@ -140,6 +155,11 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Page(page) => page.run(global),
         Command::Top(top) => top.run(global),
         Command::Net(net) => net.run(global),
+        Command::Processes(processes) => processes.run(global),
+        Command::Wait(wait) => wait.run(global),
+        Command::Start(start) => start.run(output),
+        Command::Export(export) => export.run(output),
+        Command::Join(join) => join.run(output),
         Command::Logs(logs) => logs.run(global),
         Command::Accounts(accounts) => accounts.run(global),
         Command::Dev(dev) => dev.run(global),
@@ -155,7 +175,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         }
         Command::Validator(mut validator) => names::for_role(&mut validator.role, global)
             .map(|()| run_validator(validator, &global.access, None)),
-        Command::Keep { command } => Ok(keep(&command)),
+        Command::Keep { folder, command } => Ok(keep(&folder, &command)),
         Command::Node(node) => Ok(node.run()),
     }
 }

@@ -35,14 +35,8 @@ pub(super) struct Net {
 enum Command {
     /// Show the nodes and every link with a fault
     Show,
-    /// Kill nodes immediately, like a power failure (SIGKILL)
-    Kill(Names),
-    /// Pause nodes (SIGSTOP); their connections stay open
-    Pause(Names),
-    /// Resume paused nodes (SIGCONT)
-    Resume(Names),
-    /// Restart nodes from their folders; running ones are stopped first
-    Restart(Names),
+    #[command(flatten)]
+    Processes(Processes),
     /// Cut every link between groups of nodes: partition n0,n1 / n2,n3
     ///
     /// Nodes that are not named form one more group. A partition replaces the previous one.
@@ -61,9 +55,21 @@ enum Command {
     Link(LinkArgs),
 }
 
+#[derive(Debug, Subcommand)]
+pub(super) enum Processes {
+    /// Kill nodes or neurons immediately, like a power failure (SIGKILL)
+    Kill(Names),
+    /// Pause nodes or neurons (SIGSTOP); their connections stay open
+    Pause(Names),
+    /// Resume paused nodes or neurons (SIGCONT)
+    Resume(Names),
+    /// Restart nodes or neurons; running ones are stopped first
+    Restart(Names),
+}
+
 #[derive(Debug, Args)]
-struct Names {
-    /// The nodes: n0 n1 …, or all
+pub(super) struct Names {
+    /// Their names (n0 val-a …), or all; in `taonet net`, all means the nodes
     #[arg(required = true)]
     names: Vec<String>,
 }
@@ -124,25 +130,45 @@ fn loss(text: &str) -> Result<u32, &'static str> {
 impl Net {
     pub(super) fn run(self, global: &Global) -> Outcome {
         let record = find_only(global.network.as_deref())?;
-        block_on(self.command.run(record, Output::from(global))).map(|()| ExitCode::SUCCESS)
+        block_on(self.command.run(record, Output::from(global), false)).map(|()| ExitCode::SUCCESS)
+    }
+}
+
+impl Processes {
+    /// The command outside `taonet net`, where `all` includes the neurons.
+    pub(super) fn run(self, global: &Global) -> Outcome {
+        let (record, command) = (find_only(global.network.as_deref())?, Command::Processes(self));
+        block_on(command.run(record, Output::from(global), true)).map(|()| ExitCode::SUCCESS)
+    }
+
+    async fn apply(
+        self,
+        record: &mut Record,
+        with_neurons: bool,
+        output: Output,
+    ) -> Result<String, CliError> {
+        let (action, names) = match self {
+            Processes::Kill(names) => (Action::Kill, names),
+            Processes::Pause(names) => (Action::Pause, names),
+            Processes::Resume(names) => (Action::Resume, names),
+            Processes::Restart(names) => (Action::Restart, names),
+        };
+        let done = action.run(record, &names.names, with_neurons, &mut output.screen()).await;
+        if action == Action::Resume {
+            // A paused node could not be told about changes of its links.
+            read(record)?.tell(record).await?;
+        }
+        done
     }
 }
 
 impl Command {
-    async fn run(self, mut record: Record, output: Output) -> Result<(), CliError> {
+    async fn run(self, mut record: Record, output: Output, with_neurons: bool) -> Result<(), CliError> {
         // A node that was just started has no connections yet.
-        let starts_nodes = matches!(self, Command::Resume(_) | Command::Restart(_));
+        let starts_nodes = matches!(self, Command::Processes(Processes::Resume(_) | Processes::Restart(_)));
         let done = match self {
             Command::Show => String::new(),
-            Command::Kill(names) => Action::Kill.run(&mut record, &names.names).await?,
-            Command::Pause(names) => Action::Pause.run(&mut record, &names.names).await?,
-            Command::Resume(names) => {
-                let done = Action::Resume.run(&mut record, &names.names).await;
-                // A paused node could not be told about changes of its links.
-                read(&record)?.tell(&record).await?;
-                done?
-            }
-            Command::Restart(names) => Action::Restart.run(&mut record, &names.names).await?,
+            Command::Processes(processes) => processes.apply(&mut record, with_neurons, output).await?,
             Command::Partition { groups } => cut(&record, &groups).await?,
             Command::Heal { all } => heal(&record, all, output).await?,
             Command::Link(link) => change(&record, link).await?,

@@ -7,7 +7,7 @@ use crate::network::{
     links::Quorum,
     node::{NetworkError, NodeState},
     plan::Preset,
-    process::{Process, stop_all},
+    process::stop_all,
     record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record},
     time::{Productions, word},
 };
@@ -326,7 +326,7 @@ fn neuron_json(neuron: &NeuronRecord) -> Value {
 }
 
 fn neuron_state(neuron: &NeuronRecord) -> &'static str {
-    if neuron.process.as_ref().is_some_and(Process::is_running) { "running" } else { "stopped" }
+    if neuron.killed { "killed" } else { NodeState::of(neuron.process).name() }
 }
 
 fn method(neuron: &NeuronRecord) -> Option<&str> {
@@ -445,7 +445,7 @@ fn print_log(name: &str, lines: &[String], json: bool) -> bool {
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use crate::network::record::SCHEMA;
+    use crate::network::{process::Process, record::SCHEMA};
     use std::{net::TcpListener, process::Command};
 
     /// A network with nodes that do not run.

@@ -1,16 +1,19 @@
 //! The commands that need no network: `taonet init`, `lab` and `conformance`.
 
-use super::ui::{CliError, EXIT_USAGE, Outcome, Output};
+use super::{
+    machines::{Partial, Shard},
+    ui::{CliError, EXIT_USAGE, Outcome, Output},
+};
 use crate::{
     init::{self, InitError, Name, Origin},
-    screen::program,
+    screen::{Screen, program},
 };
 use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{
     env, fs,
     io::{IsTerminal, stdout},
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::ExitCode,
     sync::Mutex,
 };
@@ -18,8 +21,12 @@ use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Args)]
 pub(super) struct Init {
-    /// The folder to create; its last part is the name of the crate
+    /// The folder to create; its last part is the name of the subnet
+    #[arg(default_value = "my-subnet")]
     folder: PathBuf,
+    /// Write the subnet in Python instead of Rust
+    #[arg(long, conflicts_with_all = ["path", "git"])]
+    python: bool,
     /// Use taonet from this checkout [default: the one around this program or this folder]
     #[arg(long, value_name = "CHECKOUT", conflicts_with = "git")]
     path: Option<PathBuf>,
@@ -34,6 +41,9 @@ pub(super) struct Init {
 impl Init {
     /// Writes the crate. Nothing is compiled.
     pub(super) fn run(self, output: Output) -> Outcome {
+        if self.python {
+            return self.python(output).map_err(|error| CliError::new(&error, error.remedy()));
+        }
         let (name, origin, files) = self.write().map_err(|error| CliError::new(&error, error.remedy()))?;
         let (from, value) = match &origin {
             Origin::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
@@ -60,9 +70,29 @@ impl Init {
         Ok(ExitCode::SUCCESS)
     }
 
+    fn python(&self, output: Output) -> Result<ExitCode, InitError> {
+        let (name, folder) = (self.name()?, self.folder.display());
+        let files = init::python_skeleton(&name);
+        init::write(&self.folder, &files)?;
+        let files: Vec<String> = files.into_iter().map(|file| file.path).collect();
+        output.screen().done("subnet", format!("{name}, {} files", files.len()));
+        let value = json!({ "name": name.to_string(), "folder": self.folder, "files": files });
+        output.result(&value, || folder.to_string());
+        output.note(format!(
+            "\nnext:  cd {folder} && pytest\n       {} up --setup subnet.toml\n\
+             then:  miner.py and validator.py, which are yours",
+            program()
+        ));
+        Ok(ExitCode::SUCCESS)
+    }
+
+    fn name(&self) -> Result<Name, InitError> {
+        let folder = std::path::absolute(&self.folder).unwrap_or_default();
+        Name::new(&folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy())
+    }
+
     fn write(&self) -> Result<(Name, Origin, Vec<String>), InitError> {
-        let last = self.folder.file_name().unwrap_or(self.folder.as_os_str());
-        let name = Name::new(&last.to_string_lossy())?;
+        let name = self.name()?;
         let origin = match (&self.path, &self.git) {
             (Some(folder), _) => Origin::checkout(folder)?,
             (None, Some(url)) => Origin::Git { url: url.clone(), rev: self.rev.clone() },
@@ -74,6 +104,7 @@ impl Init {
         };
         let files = init::skeleton(&name, &origin);
         init::write(&self.folder, &files)?;
+        init::prune_locks(&self.folder);
         Ok((name, origin, files.into_iter().map(|file| file.path).collect()))
     }
 }
@@ -157,6 +188,9 @@ struct ConsensusMap {
     /// The number of threads [default: one for each core]; the result does not depend on it
     #[arg(long)]
     threads: Option<usize>,
+    /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
+    #[arg(long, value_name = "I/N", conflicts_with = "out")]
+    shard: Option<Shard>,
     /// Write the picture to this file as SVG
     #[arg(long, value_name = "FILE.svg")]
     out: Option<PathBuf>,
@@ -196,22 +230,34 @@ impl ConsensusMap {
                 screen.status(&format!(" {done} of {all} trials ({percent} %)"));
             }
         };
+        if let Some(shard) = self.shard {
+            let sums = lab::sums(&question, (shard.index, shard.count), self.threads, &progress);
+            screen.into_inner().iter_mut().for_each(Screen::end_status);
+            shard.print(format!("{question:?}"), Partial::Trials { question, sums });
+            return Ok(ExitCode::SUCCESS);
+        }
         let answer = answer(&question, self.threads, &progress);
         if let Ok(mut screen) = screen.lock() {
             let cells = question.kappas.len() * question.cabals.len() * question.agreements.len();
             let (trials, seconds) = (question.trials as usize * cells, screen.seconds());
             screen.line(format!(" {trials} trials in {seconds:.1} s"));
         }
-        if let Some(file) = &self.out {
-            fs::write(file, lab::svg(&answer)).map_err(|error| {
-                let message = format!("cannot write {}: {error}", file.display());
-                CliError::new(message, "Name a file in a folder that exists.")
-            })?;
-        }
-        output.result(&answer, || {
-            let plain = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-            lab::text(&answer, stdout().is_terminal() && !plain).trim_end().to_owned()
-        });
+        print_map(&answer, self.out.as_deref(), output)?;
         Ok(ExitCode::SUCCESS)
     }
+}
+
+/// Prints the result of an experiment, and writes its picture to `out`.
+pub(super) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output) -> Result<(), CliError> {
+    if let Some(file) = out {
+        fs::write(file, lab::svg(answer)).map_err(|error| {
+            let message = format!("cannot write {}: {error}", file.display());
+            CliError::new(message, "Name a file in a folder that exists.")
+        })?;
+    }
+    output.result(answer, || {
+        let plain = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
+        lab::text(answer, stdout().is_terminal() && !plain).trim_end().to_owned()
+    });
+    Ok(())
 }

@@ -3,7 +3,7 @@
 //! Exit codes: 0 all assertions held; 1 one failed; 2 a scenario could not run. With `--broken` every scenario must
 //! fail: 0 if it did, 1 if all its assertions held.
 
-mod files;
+pub(super) mod files;
 
 use super::ui::{CliError, EXIT_USAGE, Outcome, Output};
 use crate::{network::backend, screen::Screen};
@@ -41,6 +41,9 @@ enum Command {
         /// Files, folders, or names of bundled scenarios
         #[arg(required = true)]
         which: Vec<String>,
+        /// The backend, instead of the one in the file
+        #[arg(long, value_name = "BACKEND", value_parser = layer)]
+        on: Option<BackendKind>,
     },
     /// Run scenarios and check their assertions
     Run(Run),
@@ -80,7 +83,7 @@ impl Scenario {
         match self.command {
             Command::List => Ok(list(output)),
             Command::New { name, like } => new(&name, &like, output),
-            Command::Check { which } => check(&which, output),
+            Command::Check { which, on } => check(&which, on, output),
             Command::Run(run) => run.run(output),
         }
     }
@@ -115,10 +118,10 @@ fn new(name: &str, like: &str, output: Output) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn check(which: &[String], output: Output) -> Outcome {
+fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
     let sources = sources(which)?;
     let errors: Vec<(&Source, ScenarioError)> =
-        sources.iter().filter_map(|source| Some((source, check_one(&source.text).err()?))).collect();
+        sources.iter().filter_map(|source| Some((source, check_one(&source.text, on).err()?))).collect();
     let value = |(source, error): &(&Source, ScenarioError)| {
         let ScenarioError { line, column, sentence, .. } = error;
         json!({ "file": source.name, "line": line, "column": column, "sentence": sentence })
@@ -138,11 +141,16 @@ fn check(which: &[String], output: Output) -> Outcome {
 }
 
 /// Checks that a scenario can run on its backend, as it is and with the change that must make it fail.
-fn check_one(text: &str) -> Result<(), ScenarioError> {
+fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), ScenarioError> {
+    let check = |mut checked: Checked| {
+        checked.scenario.on = on.unwrap_or(checked.scenario.on);
+        backend::check(&checked)
+    };
     let checked = read(text)?;
-    backend::check(&checked)?;
-    match broken(&checked) {
-        Some(changed) => backend::check(&changed?).map_err(|error| of_change(text, &error)),
+    let changed = broken(&checked);
+    check(checked)?;
+    match changed {
+        Some(changed) => check(changed?).map_err(|error| of_change(text, &error)),
         None => Ok(()),
     }
 }
@@ -229,7 +237,7 @@ impl Run {
                 screen.status(&format!(" {name}: block {height}"));
             }
         };
-        let result = backend::start(checked)
+        let result = backend::start(checked, &job.source.folder)
             .and_then(|mut backend| taonet_simulator::scenario::run(checked, &mut *backend, &mut progress))
             .map_err(|error| error.to_string());
         let (file, about) = (job.source.name.clone(), checked.scenario.about.clone());
@@ -356,6 +364,10 @@ mod tests {
 
     #[test]
     fn a_scenario_that_cannot_run_is_rejected_before_it_does() {
+        let crashes = VALID.to_owned() + "[[at]]\nblock = 1\ndo = { crash = \"n0\" }\n";
+        check_one(&crashes, Some(BackendKind::Cluster)).expect("a cluster has nodes");
+        let check_one = |text: &str| check_one(text, None);
+        check_one(&crashes).expect_err("one chain has none");
         check_one(VALID).expect("it is valid");
         let slow = VALID.replace("authorities = 1", "link = { latency_ms = 100000 }");
         let error = check_one(&format!("on = \"processes\"\n{slow}")).expect_err("the link is too slow");

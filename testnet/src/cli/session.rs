@@ -387,6 +387,7 @@ impl Session {
     async fn wait(&self, submitted: Submitted, status: &Status) -> Result<ExecutedTransaction, ApiError> {
         let _ = self.submitted.set(submitted.id);
         let control = if status.dev { self.client.control().await.ok() } else { None };
+        let branch = control.as_ref().map(|control| control.branch);
         let no_block_comes =
             control.is_some_and(|now| now.production() == Production::Manual && now.horizon <= now.height);
         if no_block_comes && self.makes_blocks {
@@ -394,7 +395,12 @@ impl Session {
         } else if no_block_comes {
             self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
         }
-        self.client.wait_for_transaction(&submitted.id, submitted.valid_until).await
+        match (self.client.wait_for_transaction(&submitted.id, submitted.valid_until).await, branch) {
+            (Err(error), Some(branch)) if matches!(error.code, Code::Unknown | Code::Internal) => {
+                Err(super::dev::reverted(&self.client, branch).await.unwrap_or(error))
+            }
+            (result, _) => result,
+        }
     }
 
     /// Warns a signer who takes stake out of root before claiming its dividends.

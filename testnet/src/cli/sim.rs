@@ -2,7 +2,10 @@
 //!
 //! Exit codes: 0 no rule was broken; 1 one was, and the error has the command that reproduces it.
 
-use super::ui::{CliError, Outcome, Output};
+use super::{
+    machines::{Partial, Shard},
+    ui::{CliError, Outcome, Output},
+};
 use crate::screen::Screen;
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -57,6 +60,9 @@ struct Storms {
     /// The number of threads [default: one for each core]; the result does not depend on it
     #[arg(long)]
     threads: Option<usize>,
+    /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
+    #[arg(long, value_name = "I/N")]
+    shard: Option<Shard>,
 }
 
 #[derive(Debug, Args)]
@@ -127,7 +133,11 @@ impl Storms {
         let (first, last) = self.nodes;
         // Seeds go through the numbers of nodes in turn.
         let nodes = |seed| first + (seed % u64::from(last - first + 1)) as u16;
-        let storms: Vec<Storm> = self.seeds.map(|seed| self.length.storm(seed, nodes(seed))).collect();
+        let Shard { index, count } = self.shard.unwrap_or(Shard { index: 0, count: 1 });
+        // Neighboring seeds, so that every shard has small and large networks.
+        let size = self.seeds.clone().count().div_ceil(count);
+        let seeds = self.seeds.clone().skip(index * size).take(size);
+        let storms: Vec<Storm> = seeds.map(|seed| self.length.storm(seed, nodes(seed))).collect();
         let screen = Mutex::new(output.screen());
         let report = run_all(&storms, self.threads, &|report| {
             if let Ok(mut screen) = screen.try_lock() {
@@ -137,9 +147,18 @@ impl Storms {
         });
         let mut screen = screen.into_inner().unwrap_or_else(PoisonError::into_inner);
         screen.end_status();
-        let report = report.map_err(|failed| error(&failed, output))?;
-        print(&report, &screen, output);
-        Ok(ExitCode::SUCCESS)
+        let (report, seconds) = (report.map_err(|failed| error(&failed, output)), screen.seconds());
+        let Some(shard) = self.shard else {
+            print(&report?, seconds, output);
+            return Ok(ExitCode::SUCCESS);
+        };
+        let code = ExitCode::from(u8::from(report.is_err()));
+        let result = match report {
+            Ok(report) => Partial::Storms { report, seconds },
+            Err(CliError { error, .. }) => Partial::Failed { sentence: error.sentence, remedy: error.remedy },
+        };
+        shard.print(format!("storms {:?} of {first}..{last} nodes, {:?}", self.seeds, self.length), result);
+        Ok(code)
     }
 }
 
@@ -154,7 +173,7 @@ impl Replay {
         if self.trace && !output.json {
             print_trace(&trace);
         }
-        print(&report, &screen, output);
+        print(&report, screen.seconds(), output);
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -188,8 +207,8 @@ fn error(failed: &Failed, output: Output) -> CliError {
     CliError::new(format!("seed {seed}, {nodes} nodes: {}", failed.failure), &failed.command())
 }
 
-fn print(report: &Report, screen: &Screen, output: Output) {
-    let (seconds, hours) = (screen.seconds(), report.simulated_ms as f64 / HOUR_MS as f64);
+pub(super) fn print(report: &Report, seconds: f64, output: Output) {
+    let hours = report.simulated_ms as f64 / HOUR_MS as f64;
     let speed = speed(report, seconds);
     let value = json!({
         "storms": report.runs, "hours": hours, "blocks": report.blocks,

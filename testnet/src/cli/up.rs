@@ -7,6 +7,7 @@
 use super::{
     fork,
     networks::{account_line, accounts_heading, substrate},
+    scenario::files::Source,
     ui::{CliError, EXIT_USAGE, Outcome, Output, block_on, system},
     watch,
 };
@@ -14,7 +15,7 @@ use crate::{
     network::{
         Fork, Running,
         development::TOUR,
-        epochs, plan,
+        epochs, pacing, plan,
         record::{Home, Record},
         time::TimeControl,
     },
@@ -24,20 +25,13 @@ use clap::{Args, builder::PossibleValuesParser};
 use serde_json::json;
 use std::{
     collections::BTreeSet,
-    fs,
     io::{self, Write},
     path::{Path, PathBuf},
     process::ExitCode,
 };
 use taonet_chain::{ConsensusMode, genesis::DEV_NETUID};
 use taonet_node::proto::Production;
-use taonet_simulator::{
-    harness::{
-        Setup,
-        setup::{SDK_SLOT_MS, SDK_TEMPO},
-    },
-    scenario::read_setup,
-};
+use taonet_simulator::harness::setup::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
@@ -76,8 +70,11 @@ pub(super) struct Up {
     /// Keep all history [default: undo records of 1,000 blocks, and the last 12,000 blocks]
     #[arg(long)]
     archive: bool,
-    /// Start the network that a TOML file describes, in the format of the test harness
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "until_epoch"])]
+    /// The port for the official SDK and btcli, if it is free; 0 takes any free port
+    #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
+    sdk_port: u16,
+    /// Start the network of a network file or a scenario; its programs start in the folder of the file
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
     setup: Option<PathBuf>,
     /// Continue a subnet of another network: a node of it, such as wss://entrypoint-finney.opentensor.ai:443 with
     /// --netuid 64, or a file that `taonet fork` printed. --run then takes UIDs: 12=COMMAND
@@ -151,12 +148,6 @@ impl Signals {
 
 impl Up {
     pub(super) fn run(self, output: Output) -> Outcome {
-        if self.until_epoch.is_some() && matches!(self.blocks, Some(Pace::OnRequest(_))) {
-            let message =
-                "--until-epoch waits for an epoch, and with these --blocks nobody would make its blocks";
-            let hint = "Leave out --blocks, or use an interval such as 250ms.";
-            return Err(CliError::new(message, hint).exit_code(EXIT_USAGE));
-        }
         if self.preset == plan::Preset::Mainnet && self.blocks.is_some() {
             let message = "the mainnet preset makes a block every 12 s, and no others";
             return Err(CliError::new(message, "Leave out --blocks or --preset.").exit_code(EXIT_USAGE));
@@ -203,20 +194,21 @@ impl Up {
                 screen.done(&format!("subnet {netuid}"), text);
             }
         }
+        if let Some(epoch) = self.until_epoch {
+            let report = tokio::select! {
+                report = epochs::until(&network.nodes, &network.record, epoch, ready_s, screen) => report?,
+                ended = epochs::until_one_ends(&network.record) => return Err(ended.into()),
+                Err(error) = self.mine(&network.record) => return Err(error),
+            };
+            screen.end_status();
+            return Ok(print_report(&report, output));
+        }
         if let Some(Pace::OnRequest(production)) = self.blocks {
             let control = TimeControl::of(&network.record).await?;
             let height = control.hold().await?;
             control.produce(production, 0).await?;
             let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
             screen.done("blocks", format!("paused at {height}; make the next one with: {next}"));
-        }
-        if let Some(epoch) = self.until_epoch {
-            let report = tokio::select! {
-                report = epochs::until(&network.nodes, &network.record, epoch, ready_s, screen) => report?,
-                ended = epochs::until_one_ends(&network.record) => return Err(ended.into()),
-            };
-            screen.end_status();
-            return Ok(print_report(&report, output));
         }
         let page = super::page::address(&network.record)?;
         self.introduce(&network.record, netuid, &names, screen);
@@ -237,16 +229,21 @@ impl Up {
         Err(error)
     }
 
+    /// Makes the blocks for --until-epoch, if the nodes do not.
+    async fn mine(&self, record: &Record) -> Result<(), CliError> {
+        if let Some(Pace::OnRequest(_)) = self.blocks {
+            let control = TimeControl::of(record).await?;
+            control.hold().await?;
+            pacing::mine(&control, record, u64::MAX, |_| {}).await?;
+        }
+        Ok(())
+    }
+
     fn options(&self, fork: Option<Fork>) -> Result<plan::Options, CliError> {
         let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
         let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
-        let read = |file: &PathBuf| -> Result<Setup, CliError> {
-            let text = fs::read_to_string(file).map_err(|error| {
-                wrong(format!("cannot be read: {error}"), "Name a file that can be read.")
-            })?;
-            read_setup(&text).map_err(|error| wrong(error.to_string(), CORRECT))
-        };
-        let setup = self.setup.as_ref().map(read).transpose()?;
+        let source = self.setup.as_deref().map(Source::read).transpose()?;
+        let setup = source.as_ref().map(Source::setup).transpose()?;
         let default = if self.preset == plan::Preset::Localnet { 2 } else { 4 };
         let nodes = self.nodes.unwrap_or(default);
         let (slot_ms, tempo) = match self.blocks {
@@ -259,6 +256,8 @@ impl Up {
             subnets: self.subnets(),
             nodes: setup.as_ref().map_or(nodes, |setup| setup.authorities),
             setup,
+            folder: source.map_or_else(|| ".".into(), |source| source.folder),
+            sdk_port: self.sdk_port,
             fork,
             archive: self.archive,
             consensus: self.consensus,
@@ -339,7 +338,7 @@ impl Up {
 fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
     output.line(report, || report.to_string());
     for complaint in &report.complaints {
-        let hint = format!("{} up, then: {0} subnets show 1", program());
+        let hint = format!("start it with -d instead of --until-epoch, then: {} explain epoch", program());
         let _ = write!(io::stderr(), "{}", CliError::new(complaint, &hint));
     }
     ExitCode::from(u8::from(!report.complaints.is_empty()))
@@ -349,6 +348,7 @@ fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
 mod tests {
     use super::*;
     use clap::FromArgMatches;
+    use std::fs;
 
     fn up(words: &[&str]) -> Up {
         let line = Up::augment_args(clap::Command::new("up").no_binary_name(true));
@@ -375,19 +375,19 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("lab.toml").display().to_string();
         let up = up(&["--setup", &file]);
-        let late = "[[subnets]]\nname = \"s\"\nminers = [{ name = \"m\", joins = 3 }]\n";
+        let late = "[[subnet]]\nname = \"s\"\nminers = [{ name = \"m\", joins = 3 }]\n";
         let table = [
-            ("authorities = 0\n", "line 1, column 15: 0 authorities cannot make blocks"),
-            ("authorites = 1\n", "line 1, column 1: unknown field `authorites`"),
+            ("[network]\nauthorities = 0\n", "line 2, column 15: 0 authorities cannot make blocks"),
+            ("[network]\nauthorites = 1\n", "line 2, column 1: unknown field `authorites`"),
             (late, "m joins later, which needs a scenario"),
         ];
         for (text, says) in table {
             fs::write(&file, text).expect("written");
             let error = up.options(None).expect_err(text).error;
             assert!(error.sentence.starts_with(&format!("{file}: {says}")), "{error}");
-            assert_eq!(error.remedy, CORRECT);
+            assert!(error.remedy.starts_with("Correct "), "{error:?}");
         }
-        fs::write(&file, "authorities = 1\n").expect("written");
+        fs::write(&file, "[network]\nauthorities = 1\n").expect("written");
         assert_eq!(up.options(None).map(|options| options.nodes).ok(), Some(1));
     }
 }

@@ -83,6 +83,11 @@ impl Watch<'_> {
                 self.screen.line(format!(" ✔ {} is back", node.name));
             }
         }
+        for neuron in &self.record.neurons {
+            if NodeState::of(neuron.process) != NodeState::Ended && self.ended_neurons.remove(&neuron.name) {
+                self.screen.line(format!(" ✔ {} is back", neuron.name));
+            }
+        }
         for neuron in epochs::ended(self.record) {
             if self.ended_neurons.insert(neuron.name.clone()) {
                 self.screen.line(format!(" ✘ {}", epochs::has_ended(neuron)));

@@ -8,11 +8,12 @@
 //! 3. Neurons are processes that react to blocks as they arrive, so the block of their transactions differs from run to
 //!    run, and so do state roots.
 //! 4. Before block 1, as on the other backends, miners have seen block 0: their addresses wait in the mempool.
+//! 5. Blocks wait until custom programs work, and a neuron that ends stops the scenario ([`pacing`]).
 
 use crate::network::{
-    NetworkError, Options, Running,
+    Options, Running, epochs,
     links::{Change, Faults, Quorum},
-    node,
+    node, pacing,
     record::Home,
 };
 use std::{
@@ -74,16 +75,16 @@ pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
     validate::for_backend(checked)
 }
 
-/// Starts the network of a scenario on the backend that it names.
+/// Starts the network of a scenario on the backend that it names. Custom programs start in `folder`.
 ///
 /// # Errors
 /// If the backend cannot run the scenario, or the network does not start.
-pub fn start(checked: &Checked) -> Result<Box<dyn Backend>, BackendError> {
+pub fn start(checked: &Checked, folder: &Path) -> Result<Box<dyn Backend>, BackendError> {
     if checked.scenario.on != BackendKind::Processes {
         return backend::start(checked);
     }
     check(checked).map_err(BackendError::of)?;
-    Ok(Box::new(ProcessBackend::new(&checked.scenario)?))
+    Ok(Box::new(ProcessBackend::new(&checked.scenario, folder)?))
 }
 
 /// A network of processes as a backend.
@@ -120,11 +121,11 @@ impl ProcessBackend {
     ///
     /// # Errors
     /// If the scenario describes an invalid network, or a process fails.
-    pub fn new(scenario: &Scenario) -> Result<ProcessBackend, BackendError> {
+    pub fn new(scenario: &Scenario, folder: &Path) -> Result<ProcessBackend, BackendError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(BackendError::of)?;
         let setup = scenario.setup();
         let chain = RemoteChain::new(setup.clone()).map_err(BackendError::of)?;
-        let options = Options { held: true, ..Options::of(setup) };
+        let options = Options { held: true, folder: folder.into(), sdk_port: 0, ..Options::of(setup) };
         let network = runtime.block_on(Running::start(&Home::find(), &options)).map_err(BackendError::of)?;
         let nodes = network.nodes.len();
         let links = Faults::uniform(scenario.seed, nodes, &change(&scenario.network.link));
@@ -172,11 +173,8 @@ impl ProcessBackend {
         let expected = first_miners(self.chain.setup());
         let waiting = async {
             while !self.have_published(&expected).await.map_err(BackendError::of)? {
-                let mut neurons = self.network.record.neurons.iter();
-                let is_running = |process: crate::network::process::Process| process.is_running();
-                if let Some(ended) = neurons.find(|neuron| !neuron.process.is_some_and(is_running)) {
-                    let error = NetworkError::new(&ended.name, "the process ended", &ended.log);
-                    return Err(BackendError::of(error));
+                if let Some(ended) = epochs::ended(&self.network.record).next() {
+                    return Err(BackendError::of(epochs::has_ended(ended)));
                 }
                 sleep(POLL_INTERVAL).await;
             }
@@ -357,6 +355,8 @@ impl Backend for ProcessBackend {
 
     fn advance(&mut self) -> Result<(), BackendError> {
         let next = self.head.height + 1;
+        let neurons = pacing::before_block(self.client(), &self.network.record, true);
+        self.runtime.block_on(neurons).map_err(BackendError::of)?;
         let node = self.produce(next)?;
         self.read_block(node, next)?;
         self.send_for_participants();
@@ -424,10 +424,7 @@ impl Backend for ProcessBackend {
     }
 
     fn logs(&self) -> Vec<(String, String)> {
-        let record = &self.network.record;
-        let nodes = record.nodes.iter().map(|node| (&node.name, &node.log));
-        let neurons = record.neurons.iter().map(|neuron| (&neuron.name, &neuron.log));
-        nodes.chain(neurons).map(|(name, log)| (name.clone(), tail(log))).collect()
+        self.network.record.members().map(|(name, _, log)| (name.to_owned(), tail(log))).collect()
     }
 
     fn trace(&self) -> Vec<String> {

@@ -1,14 +1,16 @@
 //! Checks the economy of a network after some epochs, and whether its neurons work.
 //!
 //! Rules of [`until`]:
-//! 1. It waits until the requested epoch of every subnet has run, and all nodes have the block of this epoch.
+//! 1. It waits until the requested epoch of every subnet has run, and all nodes have the block of this epoch. With
+//!    custom programs, which may start slowly, the epochs count from when they work.
 //! 2. In a working economy, TAO went into the pool or bought alpha, at least two miners earn different amounts, and the
 //!    chain's buys have changed the price. Custom programs have earned something. Each condition that does not hold is
-//!    a complaint in the [`Report`].
+//!    a complaint in the [`Report`]. In a network from a file, one miner that earns is enough.
 
 use super::{
     neurons::VALIDATOR,
     node::{self, NetworkError, Node},
+    plan,
     record::{AccountRecord, NeuronRecord, Record},
 };
 use crate::screen::Screen;
@@ -16,26 +18,33 @@ use serde::Serialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
+    net::SocketAddr,
     time::Duration,
 };
 use taonet_node::{
-    ApiError,
-    proto::{Metagraph, Neuron, Subnet, WatchEventsRequest},
+    ApiError, Client,
+    proto::{Metagraph, Neuron, Production, Subnet, WatchEventsRequest},
 };
 use taonet_subnets::neurons::MinerPolicy;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::{
+    net::TcpStream,
+    time::{Instant, sleep, timeout, timeout_at},
+};
 
 /// How long a neuron may take until it works, besides the blocks that it needs.
-const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Blocks until a miner has published its address.
-const BLOCKS_TO_SERVE: u64 = 4;
+pub(super) const BLOCKS_TO_SERVE: u64 = 4;
 
 /// Epochs until a validator has set weights.
 const EPOCHS_TO_WEIGHTS: u64 = 3;
 
 /// How often the processes of neurons are checked.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// How long an axon may take to accept a connection.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long an epoch may take on a busy computer, besides its blocks.
 const EPOCH_TIMEOUT: Duration = Duration::from_secs(120);
@@ -51,6 +60,8 @@ pub struct Report {
     pub nodes: Vec<NodeReport>,
     /// The funded accounts.
     pub accounts: Vec<AccountRecord>,
+    /// The names of the neurons, by hotkey.
+    pub names: BTreeMap<String, String>,
     /// The first subnet.
     pub subnet: SubnetReport,
     /// The others.
@@ -130,18 +141,64 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), NetworkError> {
         let idle = record.neurons.iter().find(|neuron| !works(neuron, &metagraphs[&neuron.netuid]));
         let Some(idle) = idle else { return Ok(()) };
         let limit = time_limit(idle, &metagraphs[&idle.netuid], record.slot_ms);
-        match timeout_at(started + limit, blocks.message()).await {
+        let block = tokio::select! {
+            block = timeout_at(started + limit, blocks.message()) => block,
+            ended = until_one_ends(record) => return Err(ended),
+        };
+        match block {
             Ok(Ok(Some(_))) => {}
             Ok(_) => {
                 let check = format!("it stopped before {} worked", idle.name);
                 return Err(NetworkError::of(&node.record, check));
             }
-            Err(_) => {
-                let missing = if idle.role == VALIDATOR { "set no weights" } else { "published no axon" };
-                return Err(of_program(idle, format!("it has {missing} after {limit:?}")));
-            }
+            Err(_) => return Err(too_late(idle, limit)),
         }
     }
+}
+
+/// Waits until a restarted neuron works: it has submitted the transaction with this nonce, or its axon accepts
+/// connections. A validator may need blocks for that, so it is not awaited while blocks are made on request.
+///
+/// # Errors
+/// If it ends, or does not work in time.
+pub async fn serving_again(
+    client: &Client,
+    neuron: &NeuronRecord,
+    nonce: u64,
+    slot_ms: u64,
+) -> Result<(), NetworkError> {
+    let is_held = client.control().await.is_ok_and(|control| control.production() != Production::Interval);
+    if has_offline_times(neuron) || neuron.role == VALIDATOR && (is_held || neuron.program.is_none()) {
+        return Ok(());
+    }
+    let started = Instant::now();
+    while neuron.process.is_some_and(|process| process.is_running()) {
+        let metagraph = client.metagraph(neuron.netuid).await?;
+        let Some(on_chain) = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey) else {
+            return Ok(());
+        };
+        if client.prepare(&neuron.account()?).await?.nonce > nonce || open_axon(on_chain).await.is_some() {
+            return Ok(());
+        }
+        let limit = time_limit(neuron, &metagraph, slot_ms);
+        if started.elapsed() > limit {
+            return Err(too_late(neuron, limit));
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+    Err(has_ended(neuron))
+}
+
+/// The address of a neuron's axon, if it accepts connections.
+pub async fn open_axon(neuron: &Neuron) -> Option<SocketAddr> {
+    let axon = neuron.axon.as_ref()?;
+    let address = SocketAddr::new(axon.ip.parse().ok()?, axon.port.try_into().ok()?);
+    timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await.ok()?.ok().map(|_| address)
+}
+
+fn too_late(neuron: &NeuronRecord, limit: Duration) -> NetworkError {
+    let missing = if neuron.role == VALIDATOR { "set no weights" } else { "published no axon" };
+    of_program(neuron, format!("it has {missing} after {limit:?}"))
 }
 
 /// Whether a neuron has done what the other neurons need.
@@ -182,9 +239,12 @@ pub async fn until_one_ends(record: &Record) -> NetworkError {
 }
 
 /// An error of a neuron, with a remedy for the author of its program.
-fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> NetworkError {
-    let remedy =
-        neuron.program.as_ref().map(|program| format!("correct the program, and run it again: {program}"));
+pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> NetworkError {
+    let restart = format!("while the network runs, `taonet restart {}` starts it again", neuron.name);
+    let remedy = Some(match &neuron.program {
+        Some(program) if !neuron.killed => format!("correct the program `{program}`; {restart}"),
+        _ => restart,
+    });
     let error = NetworkError { remedy, ..NetworkError::new(&neuron.name, check, &neuron.log) };
     match super::sdk::remedy(&error.log_tail.join("\n")) {
         Some(remedy) => error.with_remedy(remedy),
@@ -211,16 +271,18 @@ pub async fn until(
 ) -> Result<Report, NetworkError> {
     let first = &nodes[0];
     let fault = |fault: ApiError| NetworkError::of(&first.record, format!("request for the subnet: {fault}"));
-    let (mut before, mut height) = (Vec::new(), 0);
+    let (mut before, mut height, mut last) = (Vec::new(), 0, epoch);
+    let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
     for netuid in record.netuids() {
         before.push((netuid, first.client.subnet(netuid).await.map_err(fault)?));
     }
     for (_, subnet) in &before {
         let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
-        height = height.max(follow(first, subnet, epoch, limit, screen).await?);
+        last = epoch.saturating_add(if has_programs { subnet.epochs } else { 0 });
+        height = height.max(follow(first, subnet, last, limit, screen).await?);
     }
     let agreement = node::agree(nodes, height, EPOCH_TIMEOUT).await?;
-    screen.done("finality", format!("epoch {epoch} is final on {0}/{0} nodes, block {height}", nodes.len()));
+    screen.done("finality", format!("epoch {last} is final on {0}/{0} nodes, block {height}", nodes.len()));
     let mut subnets = Vec::new();
     for (netuid, before) in before {
         let metagraph = first.client.metagraph(netuid).await.map_err(fault)?;
@@ -257,6 +319,7 @@ pub async fn until(
         ready_s,
         nodes: reports,
         accounts,
+        names: record.neurons.iter().map(|one| (one.hotkey.clone(), one.name.clone())).collect(),
         subnet,
         more_subnets: subnets.collect(),
         complaints,
@@ -312,9 +375,10 @@ fn complaints(subnet: &SubnetReport, record: &Record) -> Vec<String> {
     if subnet.tao_injected + subnet.tao_bought == 0 {
         complaints.push("no TAO went into the pool and none bought alpha".to_owned());
     }
-    if different.len() < 2 {
+    let (found, expected) = (different.len(), if record.preset == plan::FILE { 1 } else { 2 });
+    if found < expected {
         complaints
-            .push(format!("the miners have {} different incentives above zero; expected 2", different.len()));
+            .push(format!("the miners have {found} different incentives above zero; expected {expected}"));
     }
     for neuron in subnet.metagraph.iter().filter(|neuron| neuron.incentive == 0) {
         let own = miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some());
@@ -342,12 +406,14 @@ impl fmt::Display for Report {
             )?;
         }
         for subnet in [&self.subnet].into_iter().chain(&self.more_subnets) {
-            let (before, after) = (&subnet.pool_before, &subnet.pool_after);
-            writeln!(f, "subnet {}: price {} → {} rao per alpha", subnet.netuid, before.price, after.price)?;
+            let [before, after] =
+                [&subnet.pool_before, &subnet.pool_after].map(|pool| pool.price as f64 / 1e9);
+            writeln!(f, "subnet {}: price {before:.4} → {after:.4} τ per α", subnet.netuid)?;
             for neuron in &subnet.metagraph {
                 let (incentive, dividends) =
                     (f64::from(neuron.incentive) / 65_535.0, f64::from(neuron.dividends) / 65_535.0);
-                writeln!(f, "  uid {}  incentive {incentive:.4}  dividends {dividends:.4}", neuron.uid)?;
+                let (uid, name) = (neuron.uid, self.names.get(&neuron.hotkey).unwrap_or(&neuron.hotkey));
+                writeln!(f, "  uid {uid}  incentive {incentive:.4}  dividends {dividends:.4}  {name}")?;
             }
         }
         Ok(())

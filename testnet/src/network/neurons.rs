@@ -1,4 +1,4 @@
-//! The miners and validators of a network: planned from a description, and started.
+//! The miners and validators of a network: planned from a description, started, paused and killed.
 //!
 //! Rules:
 //! 1. A description ([`Setup`]) gives each neuron its name, keys, subnet and policy, as on all backends.
@@ -10,10 +10,13 @@
 //!    keeper is stopped, or its supervisor ends ([`super::process::follow_supervisor`]), the whole group gets SIGTERM,
 //!    and SIGKILL after [`STOP_TIMEOUT`]. When the program ends by itself, its group ends too, and the keeper returns
 //!    its exit code.
+//! 5. A keeper cannot pass on SIGSTOP and SIGKILL. So SIGUSR1 pauses the group and the keeper, SIGCONT resumes both,
+//!    and SIGUSR2 kills the group.
 
 use super::{
+    node::{NetworkError, NodeState, not_running, stuck},
     plan::Ports,
-    process::{Process, taonet},
+    process::{Process, stop_all, taonet, wait_until},
     record::{NeuronRecord, NodeRecord, Record},
     sdk,
 };
@@ -23,12 +26,13 @@ use std::{
     env,
     ffi::OsString,
     fs, io,
+    os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     process::{ExitCode, ExitStatus, Stdio},
     time::Duration,
 };
 use taonet_chain::Keypair;
-use taonet_node::{client::Access, config::save_key, telemetry};
+use taonet_node::{ApiError, Client, client::Access, config::save_key, telemetry};
 use taonet_simulator::harness::{
     MinerSetup, Setup,
     keys::{self, KeyName},
@@ -56,26 +60,8 @@ pub(super) fn neuron(
 ) -> Result<NeuronRecord, String> {
     let (uri, coldkey_uri) = keys;
     let hotkey = Keypair::from_uri(&uri).map_err(|error| error.to_string())?.account().to_string();
-    let (name, role, log) = (name.to_owned(), role.to_owned(), PathBuf::new());
-    let (method, policy, timeout_ms, program, scores, process) = (None, None, None, None, None, None);
-    Ok(NeuronRecord {
-        name,
-        role,
-        netuid,
-        hotkey,
-        uri,
-        coldkey_uri,
-        sdk: None,
-        axon_port: None,
-        questions: None,
-        method,
-        policy,
-        timeout_ms,
-        program,
-        scores,
-        process,
-        log,
-    })
+    let (name, role) = (name.to_owned(), role.to_owned());
+    Ok(NeuronRecord { name, role, netuid, hotkey, uri, coldkey_uri, ..NeuronRecord::default() })
 }
 
 /// The neurons of a description; `in_scenario` as in rule 2.
@@ -153,16 +139,36 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     let neuron = NeuronRecord { log: dir.join("log"), ..neuron };
     if neuron.program.is_some() {
         sdk::write_wallet(&dir, &neuron)?;
-        let axon_port = Some(ports.reserve(0)?);
-        return Ok(NeuronRecord { method: None, policy: None, timeout_ms: None, axon_port, ..neuron });
+        let (axon_port, origin) = (Some(ports.reserve(0)?), origin(&neuron)?);
+        return Ok(NeuronRecord {
+            method: None,
+            policy: None,
+            timeout_ms: None,
+            axon_port,
+            origin,
+            ..neuron
+        });
     }
     let port = if neuron.role == VALIDATOR { Some(ports.reserve(0)?) } else { None };
     Ok(NeuronRecord { scores: port.map(|port| format!("http://127.0.0.1:{port}/scores")), ..neuron })
 }
 
-/// Starts a miner or a validator. Its settings are environment variables, the same for built-in neurons and custom
-/// programs. Each neuron gets a different node first in its list, which spreads the load.
+/// Identifies the folder of a custom program by what a copy cannot keep: the inode of a file, and its change time.
+fn origin(neuron: &NeuronRecord) -> io::Result<String> {
+    let file = fs::symlink_metadata(neuron.log.with_file_name("coldkeypub.txt"))?;
+    Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
+}
+
+/// Starts a miner or a validator.
 pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
+    let mut command = command(network, index)?;
+    command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
+    Process::start(&mut command, &network.neurons[index].log)
+}
+
+/// The command of a neuron. Its settings are environment variables, the same for built-in neurons and custom programs.
+/// Each neuron gets a different node first in its list, which spreads the load.
+pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process::Command> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
     let (rpc, access): (Vec<String>, Vec<Access>) =
@@ -176,9 +182,11 @@ pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
             if let Some(path) = path_with(Path::new(command.get_program())) {
                 command.env("PATH", path);
             }
-            command.envs(sdk::environment(network, neuron)).arg("keep").arg(program)
+            // Otherwise Python keeps its output until it ends, and the user's key would sign instead of the neuron's.
+            command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
+            command.envs(sdk::environment(network, neuron)).arg("keep").arg(&neuron.workdir).arg(program)
         }
-        None => command.arg(&neuron.role),
+        None => command.arg(if neuron.role == VALIDATOR { VALIDATOR } else { MINER }),
     };
     let scores =
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
@@ -198,20 +206,88 @@ pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
         ("TAONET_SCORES", scores.map(Into::into)),
     ];
     command.envs(settings.into_iter().filter_map(|(name, value)| Some((name, value?))));
-    Process::start(&mut command, &neuron.log)
+    Ok(command)
 }
 
-/// The search path with the folder of this program at its end, so that a custom program can call `taonet`.
+/// The search path with the folder of this program, so that a custom program can call `taonet`. In a virtual
+/// environment that is not activated, it also finds the Python of that environment.
 fn path_with(taonet: &Path) -> Option<OsString> {
-    let others = env::var_os("PATH").unwrap_or_default();
-    env::join_paths(env::split_paths(&others).chain([taonet.parent()?.to_path_buf()])).ok()
+    let folder = std::path::absolute(taonet.parent()?).ok()?;
+    let mut all: Vec<PathBuf> = env::split_paths(&env::var_os("PATH").unwrap_or_default()).collect();
+    if !all.contains(&folder) {
+        all.insert(0, folder);
+    }
+    env::join_paths(all).ok()
 }
 
-/// `taonet keep`: runs `command` until it ends or the keeper is stopped.
-pub fn keep(command: &str) -> ExitCode {
+/// Sends a signal to a built-in neuron, or the signal of rule 5 to a keeper.
+fn send(neuron: &NeuronRecord, signal: Signal, to_keeper: Signal) -> Result<Process, NetworkError> {
+    let process =
+        neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))?;
+    process.signal(if neuron.program.is_some() { to_keeper } else { signal });
+    Ok(process)
+}
+
+/// Ends a neuron immediately, and notes that it did not end by itself.
+///
+/// # Errors
+/// If it does not run, or does not end.
+pub fn kill(network: &mut Record, index: usize) -> Result<(), NetworkError> {
+    let neuron = &mut network.neurons[index];
+    let process = send(neuron, Signal::KILL, Signal::USR2)?;
+    process.signal(Signal::CONT);
+    if !wait_until(|| !process.is_running()) {
+        return Err(stuck(&neuron.name, &neuron.log));
+    }
+    neuron.killed = true;
+    network.write().map_err(|error| NetworkError::of_system("network.json", &error))
+}
+
+/// Pauses a neuron; its connections stay open.
+///
+/// # Errors
+/// If it does not run.
+pub fn pause(neuron: &NeuronRecord) -> Result<(), NetworkError> {
+    let is_paused = || neuron.process.is_some_and(|process| process.is_paused());
+    // A paused keeper would get the signal when it is resumed.
+    if !is_paused() {
+        send(neuron, Signal::STOP, Signal::USR1)?;
+    }
+    if wait_until(is_paused) { Ok(()) } else { Err(not_running(&neuron.name, &neuron.log)) }
+}
+
+/// Stops a neuron if it runs, and starts it again. Returns a node, and the neuron's next nonce there.
+///
+/// # Errors
+/// If it does not end or start, if no node runs, or if its folder is a copy.
+pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64), NetworkError> {
+    let neuron = &network.neurons[index];
+    if neuron.program.is_some() && origin(neuron).ok().as_ref() != Some(&neuron.origin) {
+        let check = "the network's folder is a copy, so the command in it is not trusted";
+        let error =
+            NetworkError { name: neuron.name.clone(), check: check.to_owned(), ..NetworkError::default() };
+        return Err(error.with_remedy("start a new network with taonet up"));
+    }
+    let node = network.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
+    let node =
+        node.ok_or_else(|| ApiError::not_found("no node runs", "start them too: taonet restart all"))?;
+    let client = node.connect().await?;
+    if !stop_all(neuron.process.as_slice()).is_empty() {
+        return Err(stuck(&neuron.name, &neuron.log));
+    }
+    let nonce = client.prepare(&neuron.account()?).await?.nonce;
+    let system = |error| NetworkError::of_system("a neuron could not be started", &error);
+    network.neurons[index].process = Some(start(network, index).map_err(system)?);
+    network.neurons[index].killed = false;
+    network.write().map_err(system)?;
+    Ok((client, nonce))
+}
+
+/// `taonet keep`: runs `command` in `folder` until it ends or the keeper is stopped.
+pub fn keep(folder: &Path, command: &str) -> ExitCode {
     telemetry::keep_short();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    match runtime.and_then(|runtime| runtime.block_on(run(command))) {
+    match runtime.and_then(|runtime| runtime.block_on(run(folder, command))) {
         Ok(None) => ExitCode::FAILURE,
         Ok(Some(status)) => {
             eprintln!("the program has ended, {status}");
@@ -219,8 +295,9 @@ pub fn keep(command: &str) -> ExitCode {
             ExitCode::from(code.unwrap_or(u8::MAX))
         }
         Err(error) => {
+            let folder = folder.display();
             eprintln!(
-                "error: cannot run `{command}`: {error}\ntry:   check that it exists and is executable"
+                "error: cannot run `{command}` in {folder}: {error}\ntry:   check that the folder and sh exist"
             );
             ExitCode::FAILURE
         }
@@ -228,30 +305,45 @@ pub fn keep(command: &str) -> ExitCode {
 }
 
 /// The exit status of a program that ended by itself; `None` if the keeper was stopped.
-async fn run(command: &str) -> io::Result<Option<ExitStatus>> {
-    let mut signals = [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::hangup()].map(signal);
-    let [terminate, interrupt, hangup] = &mut signals;
-    let mut child =
-        Command::new("sh").arg("-c").arg(command).stdin(Stdio::null()).process_group(0).spawn()?;
+async fn run(folder: &Path, command: &str) -> io::Result<Option<ExitStatus>> {
+    let all = [Signal::TERM, Signal::INT, Signal::HUP, Signal::USR1, Signal::CONT, Signal::USR2];
+    let [terminate, interrupt, hangup, pause, resume, kill] =
+        &mut all.map(|one| signal(SignalKind::from_raw(one.as_raw())));
+    let mut child = Command::new("sh")
+        .args(["-c", command])
+        .current_dir(folder)
+        .stdin(Stdio::null())
+        .process_group(0)
+        .spawn()?;
     let group = child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
-    let end = |signal| {
+    let pass_on = |signal| {
         if let Some(group) = group {
             // The group may have ended already.
             let _ = kill_process_group(group, signal);
         }
     };
-    let ended = tokio::select! {
-        status = child.wait() => Some(status?),
-        _ = received(terminate) => None,
-        _ = received(interrupt) => None,
-        _ = received(hangup) => None,
+    let ended = loop {
+        tokio::select! {
+            biased;
+            () = received(kill) => pass_on(Signal::KILL),
+            () = received(resume) => pass_on(Signal::CONT),
+            () = received(pause) => {
+                pass_on(Signal::STOP);
+                Process::this().signal(Signal::STOP);
+            }
+            status = child.wait() => break Some(status?),
+            () = received(terminate) => break None,
+            () = received(interrupt) => break None,
+            () = received(hangup) => break None,
+        }
     };
     if ended.is_none() {
-        end(Signal::TERM);
+        pass_on(Signal::TERM);
+        pass_on(Signal::CONT);
         // The rest of the group is killed, whether the program ended in time or not.
         let _ = timeout(STOP_TIMEOUT, child.wait()).await;
     }
-    end(Signal::KILL);
+    pass_on(Signal::KILL);
     if ended.is_none() {
         child.wait().await?;
     }

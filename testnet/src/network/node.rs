@@ -80,6 +80,13 @@ impl NetworkError {
     }
 }
 
+impl From<ApiError> for NetworkError {
+    fn from(error: ApiError) -> NetworkError {
+        let (check, remedy) = (error.sentence, Some(error.remedy));
+        NetworkError { name: "the network".to_owned(), check, remedy, ..NetworkError::default() }
+    }
+}
+
 impl fmt::Display for NetworkError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.name, self.check)?;
@@ -230,19 +237,19 @@ async fn block_of(node: &Node, height: u64, time_limit: Duration) -> Result<Bloc
     node.client.block_at(height).await.map_err(failed)
 }
 
-/// The error of a node without a process.
-pub fn not_running(node: &NodeRecord) -> NetworkError {
-    let remedy = format!("start it again: taonet net restart {}", node.name);
-    NetworkError::of(node, "it does not run").with_remedy(remedy)
+/// The error of a node or a neuron without a process.
+pub fn not_running(name: &str, log: &Path) -> NetworkError {
+    NetworkError::new(name, "it does not run", log)
+        .with_remedy(format!("start it again: taonet net restart {name}"))
 }
 
-fn stuck(node: &NodeRecord) -> NetworkError {
+pub(super) fn stuck(name: &str, log: &Path) -> NetworkError {
     let remedy = "find out what blocks it: a disk that does not answer, or a debugger";
-    NetworkError::of(node, "its process does not end").with_remedy(remedy)
+    NetworkError::new(name, "its process does not end", log).with_remedy(remedy)
 }
 
 fn process(node: &NodeRecord) -> Result<Process, NetworkError> {
-    node.process.filter(Process::is_running).ok_or_else(|| not_running(node))
+    node.process.filter(Process::is_running).ok_or_else(|| not_running(&node.name, &node.log))
 }
 
 /// Ends a node immediately (SIGKILL): it can write nothing more.
@@ -250,7 +257,7 @@ fn process(node: &NodeRecord) -> Result<Process, NetworkError> {
 /// # Errors
 /// If it does not run, or does not end.
 pub fn kill(node: &NodeRecord) -> Result<(), NetworkError> {
-    if process(node)?.kill() { Ok(()) } else { Err(stuck(node)) }
+    if process(node)?.kill() { Ok(()) } else { Err(stuck(&node.name, &node.log)) }
 }
 
 /// Pauses a node (SIGSTOP); its connections stay open.
@@ -279,7 +286,7 @@ pub async fn restart(record: &mut Record, index: usize) -> Result<Node, NetworkE
     let system = |error| NetworkError::of_system("a node could not be started", &error);
     let node = record.nodes.get(index).ok_or_else(|| system(ErrorKind::NotFound.into()))?;
     if !stop_all(&node.process.into_iter().collect::<Vec<_>>()).is_empty() {
-        return Err(stuck(node));
+        return Err(stuck(&node.name, &node.log));
     }
     if node.connect().await.is_ok() {
         let address = node.api_access().0;

@@ -51,6 +51,8 @@ impl Preset {
 
 /// The name of the preset in the record of a fork.
 pub(super) const FORK: &str = "fork";
+/// The same for a network from a network file.
+pub(super) const FILE: &str = "file";
 
 /// The options of a new network. The default is a development network of four nodes and eight built-in neurons.
 #[derive(Clone, Debug)]
@@ -77,6 +79,10 @@ pub struct Options {
     pub consensus: ConsensusMode,
     /// Shell commands of custom programs that replace built-in neurons, by the neuron's name.
     pub programs: BTreeMap<String, String>,
+    /// The folder in which the commands of the description start; those of `programs` start in the current one.
+    pub folder: PathBuf,
+    /// The port for the official SDK if it is free; 0 for any.
+    pub sdk_port: u16,
     /// A scenario controls the network: nodes start a block only on request, and the scenario trades for accounts and
     /// registers miners that join later.
     pub held: bool,
@@ -100,6 +106,8 @@ impl Default for Options {
             tempo: None,
             bare: false,
             programs: BTreeMap::new(),
+            folder: ".".into(),
+            sdk_port: sdk::PORT,
             held: false,
             detached: false,
             binary: PathBuf::new(),
@@ -126,7 +134,7 @@ impl Options {
     }
 
     /// The neurons that are started as processes, with their programs and keys.
-    fn neurons(&self) -> Result<Vec<NeuronRecord>, String> {
+    pub(super) fn neurons(&self) -> Result<Vec<NeuronRecord>, String> {
         let mut all = match (&self.fork, &self.setup) {
             _ if self.bare => Vec::new(),
             (Some(fork), _) => fork.neurons(&self.programs)?,
@@ -136,6 +144,12 @@ impl Options {
         };
         for neuron in &mut all {
             neuron.program = self.programs.get(&neuron.name).or(neuron.program.as_ref()).cloned();
+            if neuron.program.is_some() {
+                let folder =
+                    if self.programs.contains_key(&neuron.name) { Path::new(".") } else { &self.folder };
+                neuron.workdir =
+                    folder.canonicalize().map_err(|error| format!("{}: {error}", folder.display()))?;
+            }
             sdk::choose_keys(neuron, self.held)?;
         }
         Ok(all)
@@ -250,15 +264,21 @@ fn write(
         let (p2p, rpc) = (local(ports.reserve(0)?), local(ports.reserve(0)?));
         // The tests of btcli use the second node.
         let has_endpoint = index == 0 || index == 1 && options.preset == Preset::Localnet;
-        let substrate = has_endpoint.then(|| ports.reserve(sdk::PORT + index).map(local)).transpose()?;
+        let wanted = if options.sdk_port == 0 { 0 } else { options.sdk_port.saturating_add(index) };
+        let substrate = has_endpoint.then(|| ports.reserve(wanted).map(local)).transpose()?;
         nodes.push(PlannedNode { name: format!("n{index}"), key: key(&uri)?, uri, p2p, rpc, substrate });
     }
     let neurons = neurons.into_iter().map(|neuron| neurons::write(neuron, dir, &mut ports));
     let neurons = neurons.collect::<io::Result<_>>()?;
+    let preset = match (&options.fork, &options.setup) {
+        (Some(_), _) => FORK,
+        (_, Some(_)) => FILE,
+        _ => options.preset.name(),
+    };
     Ok(Record {
         schema: SCHEMA,
         id: id.to_owned(),
-        preset: if options.fork.is_some() { FORK } else { options.preset.name() }.to_owned(),
+        preset: preset.to_owned(),
         genesis: genesis.hash().to_string(),
         supervisor: None,
         slot_ms: genesis.timing().slot_ms,
@@ -271,7 +291,7 @@ fn write(
 }
 
 /// The genesis of a fork, of a description or of a preset; the development accounts have money in all of them.
-fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> io::Result<Genesis> {
+pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> io::Result<Genesis> {
     let (authorities, consensus, preset) = (options.nodes, options.consensus, options.preset);
     if preset != Preset::Dev && consensus == ConsensusMode::Stake {
         let name = preset.name();
@@ -310,11 +330,11 @@ fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> io::Result<
     Ok(genesis)
 }
 
-fn key(uri: &str) -> io::Result<Keypair> {
+pub(super) fn key(uri: &str) -> io::Result<Keypair> {
     Keypair::from_uri(uri).map_err(|error| invalid(error.to_string()))
 }
 
-fn invalid(what: String) -> io::Error {
+pub(super) fn invalid(what: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, what)
 }
 
@@ -372,7 +392,9 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
     let purpose = |uri: &str| {
         let node = (0..4).find(|&index| DevOptions::authority_uri(index) == uri);
         match (uri, node) {
-            ("//Alice", _) if genesis.dev && !is_localnet && options.fork.is_none() => {
+            ("//Alice", _)
+                if options.preset == Preset::Dev && options.fork.is_none() && options.setup.is_none() =>
+            {
                 "sudo, owner of subnet 1".to_owned()
             }
             ("//Alice", _) => "sudo".to_owned(),

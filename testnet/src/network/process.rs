@@ -10,11 +10,10 @@
 //!    ([`OwnerLock`]), and each process waits for this lock ([`follow_supervisor`]).
 //! 5. A process is stopped with SIGTERM, and after [`STOP_TIMEOUT`] with SIGKILL. If it still runs after the same time
 //!    again, it is reported: it waits in the kernel, or cannot be signaled.
+//! 6. Systems other than Linux have neither such handles nor `/proc`. There `ps` and `lsof` are asked.
 
 use super::record::Record;
-use rustix::process::{
-    Pid, PidfdFlags, Signal, WaitId, WaitIdOptions, pidfd_open, pidfd_send_signal, waitid,
-};
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, waitid};
 use serde::{Deserialize, Serialize};
 use std::{
     env,
@@ -51,7 +50,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub struct Process {
     /// Its number (PID).
     pub pid: u32,
-    /// Its start time, in clock ticks since the boot.
+    /// Its start time; on Linux in clock ticks since the boot.
     pub started: u64,
 }
 
@@ -127,7 +126,18 @@ impl Process {
     }
 
     /// Sends a signal, if it is still the same process.
+    #[cfg(not(target_os = "linux"))]
     pub fn signal(&self, signal: Signal) {
+        if let Some(pid) = self.number().filter(|_| self.is_running()) {
+            // It may have ended just now.
+            let _ = rustix::process::kill_process(pid, signal);
+        }
+    }
+
+    /// Sends a signal, if it is still the same process.
+    #[cfg(target_os = "linux")]
+    pub fn signal(&self, signal: Signal) {
+        use rustix::process::{PidfdFlags, pidfd_open, pidfd_send_signal};
         let handle = self.number().and_then(|pid| pidfd_open(pid, PidfdFlags::empty()).ok());
         // A handle never changes its process. So open the handle first, and then check that the process is this one.
         if let Some(handle) = handle.filter(|_| self.is_running()) {
@@ -149,6 +159,16 @@ impl Writers {
     /// Finds the writers of all networks below a folder. Its path must be absolute and without symbolic links, as the
     /// kernel reports it.
     pub fn below(folder: &Path) -> Writers {
+        let is_own = |file: &Path| {
+            let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
+            known && folder.is_absolute() && file.starts_with(folder)
+        };
+        if !cfg!(target_os = "linux") {
+            let user = rustix::process::geteuid().as_raw().to_string();
+            let all = written_files(&output_of("lsof", &["-nPw", "-Fpan", "-u", &user])).into_iter();
+            let own = all.filter(|(file, _)| is_own(file));
+            return Writers(own.filter_map(|(file, pid)| Some((file, Process::of(pid)?))).collect());
+        }
         let numbers = fs::read_dir("/proc").into_iter().flatten().flatten();
         let numbers = numbers.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
         let mut all = Vec::new();
@@ -156,15 +176,9 @@ impl Writers {
             // Only the files of this user's processes are visible.
             for open in fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten() {
                 let Ok(file) = fs::read_link(open.path()) else { continue };
-                let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
                 // The permissions of the link tell how the file was opened.
                 let writes = || open.metadata().is_ok_and(|link| link.permissions().mode() & 0o200 != 0);
-                if known
-                    && folder.is_absolute()
-                    && file.starts_with(folder)
-                    && writes()
-                    && process.is_running()
-                {
+                if is_own(&file) && writes() && process.is_running() {
                     all.push((file, process));
                 }
             }
@@ -232,7 +246,7 @@ pub fn follow_supervisor() {
 }
 
 /// Waits until `reached` is true, for [`STOP_TIMEOUT`] at most; `false` if it is not.
-fn wait_until(reached: impl Fn() -> bool) -> bool {
+pub(super) fn wait_until(reached: impl Fn() -> bool) -> bool {
     let deadline = Instant::now() + STOP_TIMEOUT;
     while !reached() {
         if Instant::now() > deadline {
@@ -271,10 +285,42 @@ struct Stat {
 
 /// The state of a process. Its name may contain spaces and parentheses, so fields are counted from the last `)`.
 fn stat(pid: u32) -> Option<Stat> {
+    if !cfg!(target_os = "linux") {
+        return stat_of_ps(&output_of("ps", &["-o", "state=", "-o", "lstart=", "-p", &pid.to_string()]));
+    }
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     let number = |index: usize| fields.get(index)?.parse().ok();
     Some(Stat { state: fields.first()?.chars().next()?, threads: number(17)?, started: number(19)? })
+}
+
+fn output_of(program: &str, words: &[&str]) -> String {
+    let output = Command::new(program).args(words).env("LC_ALL", "C").env("TZ", "UTC").output();
+    output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
+}
+
+/// Reads a line of `ps`: `S+ Fri Dec  4 05:27:18 2026`.
+fn stat_of_ps(line: &str) -> Option<Stat> {
+    let [state, _, month, day, time, year] = line.split_whitespace().collect::<Vec<_>>()[..] else {
+        return None;
+    };
+    let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
+    let started = format!("{year}{month:02}{day:0>2}{}", time.replace(':', "")).parse().ok()?;
+    Some(Stat { state: state.chars().next()?, threads: 1, started })
+}
+
+/// Reads the output of `lsof`. The first letter of a line tells its field: process, access mode, or name.
+fn written_files(output: &str) -> Vec<(PathBuf, u32)> {
+    let (mut all, mut pid, mut writes) = (Vec::new(), None, false);
+    for field in output.lines().filter_map(|line| line.split_at_checked(1)) {
+        match field {
+            ("p", number) => pid = number.parse().ok(),
+            ("a", mode) => writes = matches!(mode, "w" | "u"),
+            ("n", name) if std::mem::take(&mut writes) => all.extend(pid.map(|pid| (name.into(), pid))),
+            _ => {}
+        }
+    }
+    all
 }
 
 /// A command of the program `taonet` for a process of this network, which ends with the network's supervisor.
@@ -287,4 +333,18 @@ pub(crate) fn taonet(network: &Record) -> io::Result<Command> {
         command.env_remove(SUPERVISOR_VARIABLE);
     }
     Ok(command)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_output_of_ps_and_lsof_is_read() {
+        let stat = stat_of_ps("T+   Fri Dec  4 05:27:18 2026\n").expect("a process");
+        assert_eq!((stat.state, stat.started), ('T', 20_261_204_052_718));
+        assert!(stat_of_ps("").is_none());
+        let open = "p7\nfcwd\na \nn/\nf1\naw\nn/a/log\np8\nf3\nar\nn/a/log\nf4\nau\nn/a/db.lock\n";
+        assert_eq!(written_files(open), [("/a/log".into(), 7), ("/a/db.lock".into(), 8)]);
+    }
 }

@@ -7,7 +7,7 @@
 //! Folders can be copied or come from others, so the file is not trusted:
 //! 1. It is read only from a folder of the current user, and all paths are replaced by those below that folder.
 //! 2. The operating system tells which processes belong to the network ([`Writers`]), not the file.
-//! 3. The file never names a program to start.
+//! 3. A custom program that the file names is started only in the folder for which it was planned, not in a copy.
 
 use super::process::{OwnerLock, Process, Writers, stop_all};
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,7 @@ use std::{
     os::unix::fs::DirBuilderExt,
     path::{Component, Path, PathBuf},
 };
+use taonet_chain::AccountId;
 use taonet_node::{
     ApiError, Client,
     client::Access,
@@ -111,7 +112,7 @@ impl NodeRecord {
 }
 
 /// A miner or validator process.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct NeuronRecord {
     /// `val-a`, `m1`, …
     pub name: String,
@@ -146,12 +147,28 @@ pub struct NeuronRecord {
     /// The shell command of the custom program that replaces it.
     #[serde(default)]
     pub program: Option<String>,
+    /// The folder in which that program starts.
+    #[serde(default)]
+    pub workdir: PathBuf,
+    /// What identifies the folder for which that program was planned (rule 3).
+    #[serde(default)]
+    pub origin: String,
+    /// Whether `taonet kill` has ended it.
+    #[serde(default)]
+    pub killed: bool,
     /// The page with a validator's scores and their reasons, an `http://` URL.
     pub scores: Option<String>,
     /// Its process, once started.
     pub process: Option<Process>,
     /// Its log file.
     pub log: PathBuf,
+}
+
+impl NeuronRecord {
+    /// Its hotkey.
+    pub(super) fn account(&self) -> Result<AccountId, ApiError> {
+        self.hotkey.parse().map_err(|error| ApiError::invalid(error, "Start a new network."))
+    }
 }
 
 /// A funded account.
@@ -170,6 +187,17 @@ pub struct AccountRecord {
 }
 
 impl Record {
+    /// The name, process and log of each node, and then of each neuron.
+    pub fn members(&self) -> impl Iterator<Item = (&str, Option<Process>, &Path)> {
+        let nodes = self.nodes.iter().map(|one| (one.name.as_str(), one.process, one.log.as_path()));
+        nodes.chain(self.neurons.iter().map(|one| (one.name.as_str(), one.process, one.log.as_path())))
+    }
+
+    /// The names of its [members](Record::members).
+    pub fn member_names(&self) -> impl Iterator<Item = &str> {
+        self.members().map(|(name, ..)| name)
+    }
+
     /// The subnets on which its neurons work, ascending.
     pub fn netuids(&self) -> Vec<u16> {
         let mut netuids: Vec<u16> = self.neurons.iter().map(|neuron| neuron.netuid).collect();
@@ -247,10 +275,9 @@ impl Record {
         }
     }
 
-    /// Finds nodes that were restarted since the last call.
+    /// Finds nodes and neurons that were restarted since the last call.
     pub fn find_restarted(&mut self) {
-        let runs = |node: &NodeRecord| node.process.is_some_and(|process| process.is_running());
-        if !self.nodes.iter().all(runs) {
+        if !self.members().all(|(_, process, _)| process.is_some_and(|process| process.is_running())) {
             self.find_processes(&Writers::below(&self.dir));
         }
     }

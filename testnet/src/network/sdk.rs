@@ -48,13 +48,15 @@ pub(super) fn account(uri: &str) -> Result<AccountId, UriError> {
 }
 
 /// Whether a command names a Python file that imports the SDK, as in `python miner.py` or `python -m neurons.miner`.
-fn imports_sdk(command: &str) -> bool {
+fn imports_sdk(command: &str, folder: &Path) -> bool {
     let imports = |line: &str| {
         let line = line.trim_start();
         line.starts_with("import bittensor") || line.starts_with("from bittensor")
     };
     let files = command.split_whitespace().flat_map(|word| [word.to_owned(), word.replace('.', "/") + ".py"]);
-    let texts = files.filter(|file| file.ends_with(".py")).filter_map(|file| fs::read_to_string(file).ok());
+    let texts = files
+        .filter(|file| file.ends_with(".py"))
+        .filter_map(|file| fs::read_to_string(folder.join(file)).ok());
     texts.into_iter().any(|text| text.lines().any(imports))
 }
 
@@ -69,7 +71,7 @@ pub(super) fn choose_keys(neuron: &mut NeuronRecord, in_scenario: bool) -> Resul
             _ => Ok(()),
         };
     };
-    let of_sdk = neuron.sdk.unwrap_or_else(|| imports_sdk(program));
+    let of_sdk = neuron.sdk.unwrap_or_else(|| imports_sdk(program, &neuron.workdir));
     neuron.sdk = Some(of_sdk);
     neuron.hotkey = key(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.0.to_string();
     Ok(())

@@ -2,8 +2,7 @@
 //!
 //! Rules:
 //! 1. The bundled files are the starting points, so the mutations cover their whole syntax.
-//! 2. An accepted value survives writing and reading. Its next use, such as building a genesis, gives a result or an
-//!    error.
+//! 2. The next use of an accepted value, such as building a genesis, does not panic either.
 
 #[path = "../../../chain/tests/fuzz/engine.rs"]
 mod engine;
@@ -12,10 +11,7 @@ use engine::{Random, damaged_text, fuzz};
 use serde_json::Value;
 use std::{fs, path::Path};
 use taonet_conformance::{Report, econ, yuma};
-use taonet_simulator::{
-    harness::{MinerSetup, Setup, SubnetSetup, ValidatorSetup},
-    scenario::{LIBRARY, broken, expr, read},
-};
+use taonet_simulator::scenario::{LIBRARY, broken, expr, read, read_setup};
 
 /// Words of TOML and of the languages inside it.
 const WORDS: [&str; 14] = [
@@ -69,26 +65,13 @@ fn fuzzed_assertions_are_read_or_refused_within_the_text() {
 
 #[test]
 fn fuzzed_setups_are_read_or_refused_and_so_is_what_they_describe() {
-    let subnet = SubnetSetup::named("tour")
-        .tempo(10)
-        .pool(1_000, 2_000)
-        .param("immunity_period", 7)
-        .validator(ValidatorSetup::new("val-a", 6_000))
-        .miner(MinerSetup::new("m1", "two-opt"))
-        .sybils("mallory", 2, &"sweep".parse().expect("a policy"));
-    let one = Setup { seed: 7, subnets: vec![subnet], ..Setup::default() };
-    let good = [one, Setup::default()].map(|setup| toml::to_string(&setup).expect("plain data"));
+    let good = [include_str!("../../skeleton/subnet.toml"), include_str!("../../../examples/search.toml")];
+    let good = good.map(str::to_owned);
     fuzz(400, |random| {
         let text = damaged_text(random, &good, &WORDS);
-        match toml::from_str::<Setup>(&text) {
-            Err(error) => assert!(!error.message().is_empty(), "{text}"),
-            Ok(setup) => {
-                let written = toml::to_string(&setup).expect("plain data");
-                assert_eq!(toml::from_str::<Setup>(&written).ok().as_ref(), Some(&setup), "{text}");
-                if let Err(error) = setup.genesis() {
-                    assert!(!error.to_string().is_empty(), "{text}");
-                }
-            }
+        match read_setup(&text) {
+            Err(error) => assert!(!error.sentence.is_empty(), "{text}"),
+            Ok(setup) => drop(setup.genesis().expect(&text)),
         }
     });
 }

@@ -62,7 +62,7 @@ impl Subnet {
     }
 
     fn passes_its_tests(&self) {
-        let printed = self.cargo(&["test", "--offline"]);
+        let printed = self.cargo(&["test", "--offline", "--locked"]);
         assert_eq!(printed.matches("... ok").count(), 2, "{printed}");
     }
 

@@ -1,6 +1,7 @@
 //! Everything that is tested from outside: style, dependencies, whole processes.
 
 mod answers;
+mod authors;
 mod commands;
 mod dependencies;
 mod faults;

@@ -204,9 +204,9 @@ fn a_program_for_a_neuron_that_does_not_exist_is_refused() {
 /// The description of a network with a custom miner program.
 const SETUP: &str = r#"
 seed = 5
-authorities = 1
+network.authorities = 1
 
-[[subnets]]
+[[subnet]]
 name = "mine"
 tempo = 20
 validators = [{ name = "judge", stake = "1000" }]
@@ -231,6 +231,6 @@ fn a_description_runs_as_processes() {
 
     fs::write(&file, SETUP.replace("or-opt", "or-opt+drift:9=magic")).expect("written");
     let refused = home.taonet(&["up", "--setup", &file.display().to_string()]);
-    assert_eq!(refused.status.code(), Some(1));
+    assert_eq!(refused.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&refused.stderr).contains("no method `magic`"));
 }

@@ -25,7 +25,7 @@ validators = [{ name = "judge", stake = "1000" }]
 miners = [
   { name = "good", policy = "or-opt" },
   { name = "late", policy = "sweep+drift:5=two-opt", joins = 2 },
-  { name = "own", command = "echo $TAONET_NETUID > NOTE; exec tail -f /dev/null" },
+  { name = "own", command = "echo $TAONET_NETUID > NOTE; taonet axon set 1 --ip ::1 --port 9; tail -f /dev/null" },
 ]
 
 [[at]]

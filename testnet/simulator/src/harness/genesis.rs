@@ -62,7 +62,7 @@ impl Setup {
                 dev.new_subnet.insert("tempo".to_owned(), SDK_TEMPO.into());
                 dev
             }
-            Preset::Realistic => {
+            Preset::Mainnet => {
                 let options = MainnetOptions {
                     id: dev.id,
                     sudo: dev.sudo,

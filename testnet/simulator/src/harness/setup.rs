@@ -5,9 +5,10 @@
 //! 2. Participants have names, and the keys follow from the names ([`super::keys`]).
 //! 3. Omitted fields have the values of a development network that is active from its first block.
 //!
-//! It can be read and written as TOML. Policies are strings; [`taonet_subnets::neurons::policy`] lists them.
+//! [`crate::scenario::read_setup`] reads one from a network file. Policies are strings;
+//! [`taonet_subnets::neurons::policy`] lists them.
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use std::{fmt, str::FromStr};
 use taonet_chain::genesis::{ParamText, ParamTexts};
 use taonet_subnets::{
@@ -16,7 +17,7 @@ use taonet_subnets::{
 };
 
 /// The parameters and the timing that a network starts from.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Preset {
     /// A development network: four blocks a second, weights set openly and at any time, short tempos.
@@ -24,7 +25,7 @@ pub enum Preset {
     Dev,
     /// The public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. It is still marked as
     /// a development network, so that miners may listen on loopback.
-    Realistic,
+    Mainnet,
     /// A development network at the pace of programs that use the official SDK ([`SDK_SLOT_MS`], [`SDK_TEMPO`]).
     Sdk,
 }
@@ -37,8 +38,7 @@ pub const SDK_SLOT_MS: u64 = 1_000;
 pub const SDK_TEMPO: u16 = 100;
 
 /// A network under test.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setup {
     /// The default parameters and timing.
     pub preset: Preset,
@@ -59,7 +59,7 @@ pub struct Setup {
 }
 
 /// An account with money.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AccountSetup {
     /// Its name.
@@ -73,7 +73,7 @@ pub struct AccountSetup {
 }
 
 /// Trades of an account on a subnet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TradeSetup {
     /// The name of the subnet.
@@ -86,7 +86,7 @@ pub struct TradeSetup {
 }
 
 /// A subnet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SubnetSetup {
     /// Its name, which chooses its built-in task: `text`, `hear`, `see`, `health`, `see-hear`, or else `tour`.
@@ -122,7 +122,7 @@ pub struct SubnetSetup {
 }
 
 /// A validator.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ValidatorSetup {
     /// Its name.
@@ -146,7 +146,7 @@ pub struct ValidatorSetup {
 }
 
 /// A miner.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MinerSetup {
     /// Its name.
@@ -183,6 +183,11 @@ impl Default for Setup {
 }
 
 impl Setup {
+    /// Whether a neuron is a custom program, which only processes can run.
+    pub fn has_programs(&self) -> bool {
+        self.subnets.iter().flat_map(SubnetSetup::members).any(|member| member.has_command)
+    }
+
     /// The position of a subnet; its netuid is one more.
     pub fn subnet(&self, name: &str) -> Option<usize> {
         self.subnets.iter().position(|subnet| subnet.name == name)
@@ -349,12 +354,8 @@ fn default_patience() -> u64 {
 /// Values with a text form: amounts in whole units, which may also be numbers, and policies.
 pub(crate) mod as_text {
     use super::{FromStr, fmt};
-    use serde::{Deserialize, Deserializer, Serializer, de};
+    use serde::{Deserialize, Deserializer, de};
     use taonet_chain::genesis::ParamText;
-
-    pub(super) fn serialize<S: Serializer>(value: &impl fmt::Display, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_str(value)
-    }
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>, T>(from: D) -> Result<T, D::Error>
     where

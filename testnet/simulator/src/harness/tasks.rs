@@ -2,7 +2,7 @@
 
 use taonet_subnets::neurons::{
     registry::TaskRegistry,
-    task::{Malformed, Miner, Score, Task, Validator, Verdict},
+    task::{Miner, Score, SerdeTask, Validator, Verdict},
 };
 
 /// A task without work, for studies of the mechanism: a miner answers with the quality of its method, in 65,535ths, and
@@ -10,26 +10,10 @@ use taonet_subnets::neurons::{
 #[derive(Clone)]
 pub struct Quality;
 
-impl Task for Quality {
+impl SerdeTask for Quality {
     type Challenge = u64;
     type Answer = u16;
     const NAME: &'static str = "quality";
-
-    fn write_challenge(seed: &u64) -> String {
-        seed.to_string()
-    }
-
-    fn read_challenge(json: &str) -> Result<u64, Malformed> {
-        json.parse().map_err(|_| Malformed("a number"))
-    }
-
-    fn write_answer(quality: &u16) -> String {
-        quality.to_string()
-    }
-
-    fn read_answer(json: &str) -> Result<u16, Malformed> {
-        json.parse().map_err(|_| Malformed("a number up to 65535"))
-    }
 }
 
 impl Validator<Quality> for Quality {

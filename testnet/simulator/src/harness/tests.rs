@@ -45,19 +45,10 @@ fn another_seed_is_another_network() {
 
 #[test]
 fn every_preset_builds() {
-    for preset in [Preset::Dev, Preset::Realistic] {
+    for preset in [Preset::Dev, Preset::Mainnet] {
         let genesis = Setup { preset, ..setup() }.genesis();
         assert!(genesis.is_ok_and(|genesis| genesis.dev), "{preset:?}");
     }
-}
-
-#[test]
-fn a_description_is_written_and_read_back() {
-    let text = toml::to_string(&setup()).expect("plain data");
-    assert_eq!(toml::from_str::<Setup>(&text).expect("it is one"), setup(), "{text}");
-    let wrong = text.replace("two-opt", "two opt");
-    let error = toml::from_str::<Setup>(&wrong).expect_err("no method").to_string();
-    assert!(error.contains("unknown policy `two opt`; use the name of a method"), "{error}");
 }
 
 #[test]

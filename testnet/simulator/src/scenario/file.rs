@@ -24,6 +24,8 @@
 //! 2. An unknown key, name or fact is an error with its position and the nearest known name ([`super::validate`]).
 //! 3. Nodes are called `n0`, `n1`, …; the first are the authorities.
 //! 4. A scenario may name one change that must make it fail. This shows that its assertions can fail.
+//! 5. A network file has only the keys that describe the network. With `setup = "FILE"`, a scenario takes its network
+//!    from such a file.
 
 use crate::{
     harness::{AccountSetup, Preset, Setup, SubnetSetup, as_text},
@@ -52,7 +54,7 @@ pub struct Scenario {
     /// The seed of all randomness.
     #[serde(default)]
     pub seed: u64,
-    /// The backend, unless the command line chooses another.
+    /// The backend, unless the command line chooses another. With custom programs the default is processes.
     #[serde(default)]
     pub on: BackendKind,
     /// The nodes and their links.
@@ -78,6 +80,24 @@ pub struct Scenario {
     /// The change that must make the scenario fail.
     #[serde(default)]
     pub fails_if: Option<Change>,
+}
+
+/// A network file.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct NetworkFile {
+    seed: u64,
+    pub(super) network: NetworkSettings,
+    account: Vec<AccountSetup>,
+    subnet: Vec<SubnetSetup>,
+}
+
+impl NetworkFile {
+    pub(super) fn setup(self) -> Setup {
+        let NetworkFile { seed, network, account: accounts, subnet: subnets } = self;
+        let NetworkSettings { preset, authorities, slot_ms, params, new_subnet, .. } = network;
+        Setup { preset, seed, authorities, slot_ms, params, new_subnet, accounts, subnets }
+    }
 }
 
 /// The backend of a scenario.
@@ -272,17 +292,12 @@ fn amounts<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, Tao>, 
 impl Scenario {
     /// The network under test.
     pub fn setup(&self) -> Setup {
-        let network = self.network.clone();
-        Setup {
-            preset: network.preset,
-            seed: self.seed,
-            authorities: network.authorities,
-            slot_ms: network.slot_ms,
-            params: network.params,
-            new_subnet: network.new_subnet,
-            accounts: self.accounts.clone(),
-            subnets: self.subnets.clone(),
-        }
+        self.network_file().setup()
+    }
+
+    pub(super) fn network_file(&self) -> NetworkFile {
+        let (account, subnet) = (self.accounts.clone(), self.subnets.clone());
+        NetworkFile { seed: self.seed, network: self.network.clone(), account, subnet }
     }
 
     /// Whether it needs links or several nodes.

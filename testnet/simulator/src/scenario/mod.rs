@@ -260,21 +260,24 @@ about = "Then both work alike."
 
     #[test]
     fn errors_in_a_description_have_a_position() {
-        const SETUP: &str = "authorities = 1\n[[subnets]]\nname = \"mine\"\ntempo = 20\n\
+        const SETUP: &str = "[network]\nauthorities = 1\n[[subnet]]\nname = \"mine\"\ntempo = 20\n\
                              miners = [{ name = \"good\", policy = \"or-opt\" }]\n";
         read_setup(SETUP).expect("it is good");
+        assert_eq!(read_setup(GOOD), read(GOOD).map(|checked| checked.scenario.setup()));
         let table = [
-            ("tempo", "tmepo", "line 4, column 1: unknown field", "`tempo`?"),
-            ("authorities = 1", "authorities = 0", "line 1, column 15: 0 authorities", "1 to 128"),
-            ("authorities = 1", "authorities = 40", "line 1, column 15: at most 32 nodes", ""),
-            ("authorities = 1", "slot_ms = 0", "line 1, column 11: invalid slot of 0 ms", ""),
+            ("tempo", "tmepo", "line 5, column 1: unknown field", "`tempo`?"),
+            ("authorities = 1", "authorities = 0", "line 2, column 15: 0 authorities", "1 to 128"),
+            ("authorities = 1", "authorities = 40", "line 2, column 15: at most 32 nodes", ""),
+            ("authorities = 1", "slot_ms = 0", "line 2, column 11: invalid slot of 0 ms", ""),
             (
                 "authorities = 1",
                 "params = { era_lenght = 5 }",
-                "line 1, column 12: there is no parameter",
+                "line 2, column 12: there is no parameter",
                 "",
             ),
-            ("or-opt", "oropt", "line 5, column 37: there is no method `oropt`", "`or-opt`?"),
+            ("or-opt", "or opt", "line 6, column 37: unknown policy", "use the name of a method"),
+            ("authorities = 1", "link = { latency_ms = 5 }", "line 2, column 8: only a scenario", ""),
+            ("or-opt", "oropt", "line 6, column 37: there is no method `oropt`", "`or-opt`?"),
         ];
         for (from, to, place, hint) in table {
             let error = read_setup(&SETUP.replacen(from, to, 1)).expect_err(to).to_string();

@@ -2,14 +2,14 @@
 
 use super::{
     expr::Expr,
-    file::{Change, Scenario},
+    file::{BackendKind, Change, NetworkFile, Scenario},
     validate,
 };
-use crate::harness::Setup;
+use crate::{harness::Setup, sim::Link};
 use serde::de::DeserializeOwned;
 use std::fmt;
 use toml::{
-    Spanned, Value,
+    Spanned, Table, Value,
     de::{DeTable, DeValue},
 };
 
@@ -103,19 +103,69 @@ pub fn read(text: &str) -> Result<Checked, ScenarioError> {
 }
 
 fn read_unchanged(text: &str) -> Result<Checked, ScenarioError> {
-    let scenario: Scenario = parse(text)?;
+    let mut scenario: Scenario = parse(text)?;
+    if scenario.setup().has_programs() && !parse::<Table>(text)?.contains_key("on") {
+        scenario.on = BackendKind::Processes;
+    }
     let expressions = validate::scenario(text, &scenario)?;
     Ok(Checked { scenario, expressions, text: text.to_owned() })
 }
 
-/// Reads the description of a network of processes.
+/// Reads the network of a network file or a scenario, for processes.
 ///
 /// # Errors
 /// The first error in it.
 pub fn read_setup(text: &str) -> Result<Setup, ScenarioError> {
-    let setup: Setup = parse(text)?;
-    validate::setup(text, &setup)?;
+    let file = network_file(text)?;
+    if file.network.link != Link::default() {
+        let sentence = "only a scenario sets links; on a running network, use `taonet net link`";
+        return Err(ScenarioError::at_value(text, "network.link", sentence));
+    }
+    let setup = file.setup();
+    validate::for_processes(text, &setup)?;
     Ok(setup)
+}
+
+fn network_file(text: &str) -> Result<NetworkFile, ScenarioError> {
+    if parse::<Table>(text)?.contains_key("schema") {
+        return Ok(read_unchanged(text)?.scenario.network_file());
+    }
+    let file: NetworkFile = parse(text)?;
+    validate::setup(text, &file.clone().setup())?;
+    Ok(file)
+}
+
+/// The tables that describe a network.
+const NETWORK_TABLES: [&str; 3] = ["network", "account", "subnet"];
+
+/// The network file that a scenario names.
+pub fn named_setup(text: &str) -> Option<String> {
+    Some(parse::<Table>(text).ok()?.get("setup")?.as_str()?.to_owned())
+}
+
+/// The tables of a network file, as text that can follow a scenario.
+///
+/// # Errors
+/// The first error in the file.
+pub fn network_tables(text: &str) -> Result<String, ScenarioError> {
+    network_file(text)?;
+    let mut tables: Table = parse(text)?;
+    tables.retain(|key, value| NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty));
+    Ok(tables.to_string())
+}
+
+/// A scenario with these [tables](network_tables) instead of the name of their file. Its lines keep their numbers.
+///
+/// # Errors
+/// If it describes a network itself.
+pub fn with_network(text: &str, tables: &str) -> Result<String, ScenarioError> {
+    let own: Table = parse(text)?;
+    if let Some(key) = NETWORK_TABLES.into_iter().find(|key| own.contains_key(*key)) {
+        let sentence = format!("`setup` names the network; move `{key}` into that file");
+        return Err(ScenarioError::at_value(text, key, sentence));
+    }
+    let (before, after) = text.split_at(position(text, "setup").0);
+    Ok(format!("{before}# {after}\n{tables}"))
 }
 
 /// The scenario with the change that must make it fail; `None` if it has none.

@@ -47,7 +47,7 @@ const OR_COMMAND: &str = "; use `command` to run a program of your own";
 /// An invalid part of a file, and what is wrong with it.
 struct Invalid(At, String);
 
-/// The part of a file. A path has keys and indices from 0, joined by dots, such as `subnets.0.miners.1.policy`.
+/// The part of a file. A path has keys and indices from 0, joined by dots, such as `subnet.0.miners.1.policy`.
 enum At {
     Value(String),
     Key(String),
@@ -77,35 +77,25 @@ fn located<T>(text: &str, result: Valid<T>) -> Result<T, ScenarioError> {
     })
 }
 
-/// Validates a description of a network of processes.
+/// Validates a network file.
 pub(super) fn setup(text: &str, setup: &Setup) -> Result<(), ScenarioError> {
-    located(text, network(setup).and_then(|()| methods(setup, OR_COMMAND)).and_then(|()| nodes(setup, "")))
+    located(text, network(setup))
+}
+
+/// Whether processes can run a network.
+pub(super) fn for_processes(text: &str, setup: &Setup) -> Result<(), ScenarioError> {
+    located(text, methods(setup, OR_COMMAND).and_then(|()| nodes(setup, "")))
 }
 
 /// Validates a scenario and returns its assertions as expressions.
 pub(super) fn scenario(text: &str, scenario: &Scenario) -> Result<Vec<Expr>, ScenarioError> {
     let setup = scenario.setup();
     let valid = names(scenario, &setup).and_then(|expressions| {
-        in_scenario(network(&setup))?;
+        network(&setup)?;
         duration(scenario, &setup)?;
         Ok(expressions)
     });
     located(text, valid)
-}
-
-/// A scenario has the parts of a description under other paths.
-fn in_scenario(valid: Valid) -> Valid {
-    let path = |path: String| match path.split_once('.') {
-        Some(("subnets", rest)) => format!("subnet.{rest}"),
-        Some(("accounts", rest)) => format!("account.{rest}"),
-        _ if path == "subnets" => "subnet".to_owned(),
-        _ => format!("network.{path}"),
-    };
-    valid.map_err(|Invalid(at, sentence)| match at {
-        At::Value(value) => Invalid(At::Value(path(value)), sentence),
-        At::Key(key) => Invalid(At::Key(path(key)), sentence),
-        other => Invalid(other, sentence),
-    })
 }
 
 /// Checks the names in a scenario, and parses its assertions.
@@ -230,22 +220,22 @@ impl<'a> Names<'a> {
 /// Whether a description makes a network.
 fn network(setup: &Setup) -> Valid {
     if !(1..=128).contains(&setup.authorities) {
-        return invalid("authorities", HarnessError::Authorities(setup.authorities).to_string());
+        return invalid("network.authorities", HarnessError::Authorities(setup.authorities).to_string());
     }
     if let Some(slot_ms) = setup.slot_ms.filter(|slot_ms| !(1..=MAX_SLOT_MS).contains(slot_ms)) {
-        return invalid("slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
+        return invalid("network.slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
-    params("params", &setup.params, true)?;
-    params("new_subnet", &setup.new_subnet, false)?;
+    params("network.params", &setup.params, true)?;
+    params("network.new_subnet", &setup.new_subnet, false)?;
     for (index, subnet) in setup.subnets.iter().enumerate() {
-        params(&format!("subnets.{index}.params"), &subnet.params, false)?;
+        params(&format!("subnet.{index}.params"), &subnet.params, false)?;
     }
     references(setup)?;
     setup.genesis().map(drop).map_err(|error| match &error {
         HarnessError::Name(name) | HarnessError::Twice(name) => {
             Invalid(At::Name(name.clone()), error.to_string())
         }
-        _ => Invalid(At::Value("subnets".to_owned()), error.to_string()),
+        _ => Invalid(At::Value("subnet".to_owned()), error.to_string()),
     })
 }
 
@@ -295,7 +285,7 @@ fn references(setup: &Setup) -> Valid {
     let participant = |name: &String| known("neuron or account", name, participants.iter().copied());
     for (index, account) in setup.accounts.iter().enumerate() {
         for (trade_index, trade) in account.trades.iter().enumerate() {
-            let path = format!("accounts.{index}.trades.{trade_index}");
+            let path = format!("account.{index}.trades.{trade_index}");
             names.subnet(&trade.subnet).or_else(|error| invalid(format!("{path}.subnet"), error))?;
             let with = trade.with.iter().try_for_each(participant);
             with.or_else(|error| invalid(format!("{path}.with"), error))?;
@@ -304,7 +294,7 @@ fn references(setup: &Setup) -> Valid {
     for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
         for (index, validator) in subnet.validators.iter().enumerate() {
             let Report::Members(members) = &validator.policy.report else { continue };
-            let path = format!("subnets.{subnet_index}.validators.{index}.policy");
+            let path = format!("subnet.{subnet_index}.validators.{index}.policy");
             members.iter().try_for_each(participant).or_else(|error| invalid(path, error))?;
         }
     }
@@ -315,7 +305,7 @@ fn references(setup: &Setup) -> Valid {
 fn methods(setup: &Setup, hint: &str) -> Valid {
     for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
         if subnet.questions.is_some() {
-            let path = format!("subnets.{subnet_index}.questions");
+            let path = format!("subnet.{subnet_index}.questions");
             subnet.task().map(drop).or_else(|error| invalid(path, error.to_string()))?;
         }
         for (index, miner) in subnet.miners.iter().enumerate().filter(|(_, miner)| miner.command.is_none()) {
@@ -323,7 +313,7 @@ fn methods(setup: &Setup, hint: &str) -> Valid {
             methods
                 .try_for_each(|method| known("method", method, AnyTask::methods_of(&subnet.name).1))
                 .or_else(|error| {
-                    invalid(format!("subnets.{subnet_index}.miners.{index}.policy"), error + hint)
+                    invalid(format!("subnet.{subnet_index}.miners.{index}.policy"), error + hint)
                 })?;
         }
     }
@@ -335,7 +325,7 @@ fn nodes(setup: &Setup, hint: &str) -> Valid {
     if setup.authorities <= MAX_PROCESSES {
         return Ok(());
     }
-    invalid("authorities", format!("at most {MAX_PROCESSES} nodes run as processes{hint}"))
+    invalid("network.authorities", format!("at most {MAX_PROCESSES} nodes run as processes{hint}"))
 }
 
 /// Whether a scenario ends, and all its actions and assertions come before that.
@@ -419,10 +409,10 @@ pub fn for_backend(checked: &Checked) -> Result<(), ScenarioError> {
     let valid = match scenario.on {
         BackendKind::Sim => no_faults(scenario).and_then(|()| no_programs(&setup)),
         BackendKind::Cluster => no_programs(&setup),
-        BackendKind::Processes => in_scenario(nodes(&setup, "; run it with `--on cluster`")),
+        BackendKind::Processes => nodes(&setup, "; run it with `--on cluster`"),
     };
     let hint = if scenario.on == BackendKind::Processes { OR_COMMAND } else { "" };
-    located(&checked.text, valid.and_then(|()| in_scenario(methods(&setup, hint))))
+    located(&checked.text, valid.and_then(|()| methods(&setup, hint)))
 }
 
 fn no_faults(scenario: &Scenario) -> Valid {

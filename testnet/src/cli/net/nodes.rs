@@ -1,19 +1,25 @@
-//! Selecting nodes by name, and killing, pausing, resuming and restarting them.
+//! Selecting nodes and neurons by name, and killing, pausing, resuming and restarting them.
 //!
 //! Rules:
-//! 1. The action must be possible for all named nodes. This is checked before anything happens.
+//! 1. The action must be possible for all that are named. This is checked before anything happens.
 //! 2. `all` means those for which it changes something. The others are listed as unchanged.
-//! 3. An error of one node does not stop the others.
+//! 3. An error of one does not stop the others.
+//! 4. All restarted neurons start before any is awaited, because a validator needs its miners.
+//!
+//! An index counts the nodes first, and then the neurons.
 
 use crate::{
     cli::ui::CliError,
     network::{
+        epochs, neurons,
         node::{self, NetworkError, NodeState},
+        process::Process,
         record::Record,
     },
+    screen::Screen,
 };
 
-/// What happens to nodes.
+/// What happens to nodes and neurons.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Kill,
@@ -42,21 +48,45 @@ impl Action {
         }
     }
 
-    /// Applies it to nodes and returns a summary, which is part of an error too.
-    pub(super) async fn run(self, record: &mut Record, names: &[String]) -> Result<String, CliError> {
-        let (chosen, unchanged) = self.choose(record, names)?;
-        let (mut done, mut failed) = (Vec::new(), None);
+    /// Applies it and returns a summary, which is part of an error too. `with_neurons` adds the neurons to `all`.
+    pub(super) async fn run(
+        self,
+        record: &mut Record,
+        names: &[String],
+        with_neurons: bool,
+        screen: &mut Screen,
+    ) -> Result<String, CliError> {
+        let (chosen, unchanged) = self.choose(record, names, with_neurons)?;
+        let (mut done, mut failed, mut starting) = (Vec::new(), None, Vec::new());
         for index in chosen {
-            let result = match self {
-                Action::Kill => node::kill(&record.nodes[index]),
-                Action::Pause => node::pause(&record.nodes[index]),
-                Action::Resume => node::resume(&record.nodes[index]).await.map(drop),
-                Action::Restart => node::restart(record, index).await.map(drop),
+            let result = match (self, index.checked_sub(record.nodes.len())) {
+                (Action::Kill, None) => node::kill(&record.nodes[index]),
+                (Action::Pause, None) => node::pause(&record.nodes[index]),
+                (Action::Resume, None) => node::resume(&record.nodes[index]).await.map(drop),
+                (Action::Restart, None) => node::restart(record, index).await.map(drop),
+                (Action::Kill, Some(neuron)) => neurons::kill(record, neuron),
+                (Action::Pause, Some(neuron)) => neurons::pause(&record.neurons[neuron]),
+                (Action::Resume, Some(neuron)) => {
+                    record.neurons[neuron].process.iter().for_each(Process::resume);
+                    Ok(())
+                }
+                (Action::Restart, Some(neuron)) => {
+                    neurons::restart(record, neuron).await.map(|started| starting.push((neuron, started)))
+                }
             };
             match result {
                 Ok(()) => done.push(index),
                 Err(failure) => failed = failed.or(Some(failure)),
             }
+        }
+        for (index, (client, nonce)) in starting {
+            let neuron = &record.neurons[index];
+            screen.status(&format!(" waiting until {} works", neuron.name));
+            if let Err(failure) = epochs::serving_again(&client, neuron, nonce, record.slot_ms).await {
+                done.retain(|one| *one != record.nodes.len() + index);
+                failed = failed.or(Some(failure));
+            }
+            screen.end_status();
         }
         let done = if done.is_empty() { "none".to_owned() } else { named(record, &done) };
         let summary = format!("{}: {done}{}", self.past(), left_as_they_are(record, &unchanged));
@@ -68,27 +98,32 @@ impl Action {
         }
     }
 
-    /// The nodes to change, and those that are left as they are (rules 1 and 2).
-    fn choose(self, record: &Record, names: &[String]) -> Result<(Vec<usize>, Vec<usize>), CliError> {
-        let chosen = select(record, names)?;
-        let life = |index: &usize| NodeState::of(record.nodes[*index].process);
+    /// Those to change, and those that are left as they are (rules 1 and 2).
+    fn choose(
+        self,
+        record: &Record,
+        names: &[String],
+        with_neurons: bool,
+    ) -> Result<(Vec<usize>, Vec<usize>), CliError> {
+        let members: Vec<_> = record.members().collect();
+        let all = if with_neurons { members.len() } else { record.nodes.len() };
+        let chosen = select_of(record, names, members.len(), all)?;
+        let life = |index: &usize| NodeState::of(members[*index].1);
         if split(names).any(|name| name == "all") {
             return Ok(chosen.into_iter().partition(|index| self.changes(life(index))));
         }
         match chosen.iter().find(|index| self != Action::Restart && life(index) == NodeState::Ended) {
-            Some(&ended) => Err(node::not_running(&record.nodes[ended]).into()),
+            Some(&ended) => Err(node::not_running(members[ended].0, members[ended].2).into()),
             None => Ok((chosen, Vec::new())),
         }
     }
 }
 
-fn left_as_they_are(record: &Record, nodes: &[usize]) -> String {
-    let node = |index: &usize| {
-        let node = &record.nodes[*index];
-        format!("{} ({})", node.name, NodeState::of(node.process).name())
-    };
-    let nodes: Vec<String> = nodes.iter().map(node).collect();
-    if nodes.is_empty() { String::new() } else { format!("\nleft as they are: {}", nodes.join(" ")) }
+fn left_as_they_are(record: &Record, indices: &[usize]) -> String {
+    let left = indices.iter().filter_map(|index| record.members().nth(*index));
+    let left: Vec<_> =
+        left.map(|(name, process, _)| format!("{name} ({})", NodeState::of(process).name())).collect();
+    if left.is_empty() { String::new() } else { format!("\nleft as they are: {}", left.join(" ")) }
 }
 
 fn split(names: &[String]) -> impl Iterator<Item = &str> {
@@ -97,16 +132,22 @@ fn split(names: &[String]) -> impl Iterator<Item = &str> {
 
 /// The indices of the nodes in a list of names, which can contain `all`.
 pub(super) fn select(record: &Record, names: &[String]) -> Result<Vec<usize>, CliError> {
+    select_of(record, names, record.nodes.len(), record.nodes.len())
+}
+
+/// The same among the first `known` members; `all` means the first `all` of them.
+fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Result<Vec<usize>, CliError> {
+    let kind = if known > record.nodes.len() { "node or neuron" } else { "node" };
     let mut selected = Vec::new();
     for name in split(names) {
         if name == "all" {
-            selected.extend(0..record.nodes.len());
+            selected.extend(0..all);
             continue;
         }
-        let index = record.nodes.iter().position(|node| node.name == name);
+        let index = record.member_names().take(known).position(|one| one == name);
         selected.push(index.ok_or_else(|| {
-            let all = named(record, &(0..record.nodes.len()).collect::<Vec<_>>());
-            CliError::new(format!("{} has no node {name}", record.id), &format!("Name one of: {all} all"))
+            let all = named(record, &(0..known).collect::<Vec<_>>());
+            CliError::new(format!("{} has no {kind} {name}", record.id), &format!("Name one of: {all} all"))
         })?);
     }
     selected.sort_unstable();
@@ -132,15 +173,15 @@ pub(super) fn partition(record: &Record, words: &[String]) -> Result<Vec<Vec<usi
     Ok(groups)
 }
 
-/// The names of nodes.
+/// The names of nodes and neurons.
 pub(super) fn named(record: &Record, nodes: &[usize]) -> String {
-    nodes.iter().map(|&node| record.nodes[node].name.as_str()).collect::<Vec<_>>().join(" ")
+    nodes.iter().filter_map(|&index| record.member_names().nth(index)).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{cli::networks::tests::record, network::process::Process};
+    use crate::cli::networks::tests::record;
 
     fn words(text: &str) -> Vec<String> {
         text.split(' ').map(str::to_owned).collect()
@@ -169,7 +210,7 @@ mod tests {
     fn all_selects_the_nodes_that_the_command_would_change() {
         let mut record = record("quiet-falcon", 3);
         record.nodes[1].process = Some(Process::this());
-        let choose = |action: Action| action.choose(&record, &words("all")).expect("some");
+        let choose = |action: Action| action.choose(&record, &words("all"), false).expect("some");
         assert_eq!(choose(Action::Kill), (vec![1], vec![0, 2]));
         assert_eq!(choose(Action::Pause), (vec![1], vec![0, 2]));
         assert_eq!(choose(Action::Resume), (vec![], vec![0, 1, 2]));
@@ -181,8 +222,8 @@ mod tests {
     fn a_named_node_that_does_not_run_is_an_error_before_anything_happens() {
         let mut record = record("quiet-falcon", 3);
         record.nodes[1].process = Some(Process::this());
-        let error = Action::Pause.choose(&record, &words("n1 n2")).expect_err("n2 does not run").error;
+        let error = Action::Pause.choose(&record, &words("n1 n2"), false).expect_err("n2 does not run").error;
         assert_eq!(error.sentence, "n2: it does not run");
-        assert_eq!(Action::Pause.choose(&record, &words("n1")).expect("it runs"), (vec![1], vec![]));
+        assert_eq!(Action::Pause.choose(&record, &words("n1"), false).expect("it runs"), (vec![1], vec![]));
     }
 }

@@ -9,17 +9,21 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
 };
+use taonet_simulator::harness::Setup;
 use taonet_simulator::scenario::{
     Checked, LIBRARY, Report, ScenarioError, bundled,
-    read::nearest,
+    read::{named_setup, nearest, network_tables, read_setup, with_network},
     report::{Page, csv, html, index},
 };
 
-/// The text of a scenario, and the name of its file or bundled scenario.
+/// The text of a scenario or a network file, and the name of its file or bundled scenario.
 #[derive(Debug)]
-pub(super) struct Source {
+pub(in crate::cli) struct Source {
     pub(super) name: String,
-    pub(super) text: String,
+    /// With the network file that it names.
+    pub(in crate::cli) text: String,
+    /// The folder of the file that describes the network.
+    pub(in crate::cli) folder: PathBuf,
 }
 
 impl Source {
@@ -28,16 +32,35 @@ impl Source {
         CliError::new(format!("{}: {error}", self.name), hint).exit_code(EXIT_USAGE)
     }
 
-    fn read(file: &Path) -> Result<Source, CliError> {
+    fn new(name: &str, text: &str) -> Source {
+        Source { name: name.to_owned(), text: text.to_owned(), folder: ".".into() }
+    }
+
+    fn of_file(file: &Path) -> Result<Source, CliError> {
         let text = fs::read_to_string(file).map_err(|error| cannot_read(file, &error))?;
-        Ok(Source { name: file.display().to_string(), text })
+        let folder = file.parent().filter(|folder| folder != &Path::new("")).unwrap_or(Path::new("."));
+        Ok(Source { name: file.display().to_string(), text, folder: folder.into() })
+    }
+
+    pub(in crate::cli) fn read(file: &Path) -> Result<Source, CliError> {
+        let source = Source::of_file(file)?;
+        let Some(named) = named_setup(&source.text) else { return Ok(source) };
+        let network = Source::of_file(&source.folder.join(named))?;
+        let tables = network_tables(&network.text).map_err(|error| network.invalid(&error))?;
+        let text = with_network(&source.text, &tables).map_err(|error| source.invalid(&error))?;
+        Ok(Source { text, folder: network.folder, ..source })
+    }
+
+    /// The network that it describes.
+    pub(in crate::cli) fn setup(&self) -> Result<Setup, CliError> {
+        read_setup(&self.text).map_err(|error| self.invalid(&error))
     }
 }
 
 /// The scenarios that files, folders or names mean; without any, all bundled ones.
 pub(super) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
     if which.is_empty() {
-        let source = |(name, text): &(&str, &str)| Source { name: (*name).into(), text: (*text).into() };
+        let source = |(name, text): &(&str, &str)| Source::new(name, text);
         return Ok(LIBRARY.iter().map(source).collect());
     }
     let mut found = Vec::new();
@@ -45,7 +68,7 @@ pub(super) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
         match (bundled(name), Path::new(name)) {
             (_, path) if path.is_dir() => found.extend(folder(path)?),
             (_, path) if path.is_file() => found.push(Source::read(path)?),
-            (Some(text), _) => found.push(Source { name: name.clone(), text: text.to_owned() }),
+            (Some(text), _) => found.push(Source::new(name, text)),
             (None, path) if path.with_extension("toml").is_file() => {
                 found.push(Source::read(&path.with_extension("toml"))?);
             }
@@ -97,7 +120,11 @@ impl Run {
         write_report(&folder, &job.checked, report)?;
         // Without the change of --broken, because the command in again.txt makes this change again.
         write(&folder, "scenario.toml", &job.source.text)?;
-        write(&folder, "again.txt", &(self.again("scenario.toml", report) + "\n"))?;
+        // Custom programs are beside the original.
+        let original =
+            fs::canonicalize(&job.source.name).ok().filter(|_| job.checked.scenario.setup().has_programs());
+        let file = original.unwrap_or_else(|| "scenario.toml".into());
+        write(&folder, "again.txt", &(self.again(&file.to_string_lossy(), report) + "\n"))?;
         write(&folder, "trace.txt", &(report.trace.join("\n") + "\n"))?;
         let logs = folder.join("logs");
         report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))

@@ -18,6 +18,7 @@ mod recovery;
 
 use super::{Options, Random, Violation, World, byzantine, load::Load, trace, world::EPOCH_MS};
 use faults::Faults;
+use serde::{Deserialize, Serialize};
 use std::fmt;
 use taonet_chain::{ConsensusMode, genesis::Timing, ledger::authorities::era};
 use taonet_consensus::{Replica, Store, Time, store::HISTORY};
@@ -178,7 +179,7 @@ pub fn replays_alike(world: &World, node: usize) -> Result<bool, Violation> {
 }
 
 /// The events of one storm, or the sums of many.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     /// The number of storms.
     pub runs: u64,
@@ -241,7 +242,7 @@ impl Report {
             (&mut self.punished, other.punished),
             (&mut self.cores, other.cores),
         ];
-        sums.into_iter().for_each(|(sum, more)| *sum += more);
+        sums.into_iter().for_each(|(sum, more)| *sum = sum.saturating_add(more));
         self.rounds = self.rounds.max(other.rounds);
         self.recovery_ms = self.recovery_ms.max(other.recovery_ms);
         self.digest ^= other.digest;

@@ -1,0 +1,76 @@
+# At a tag such as v0.1.0: wheels and archives as a release, and an image at ghcr.io.
+# The wheels go to PyPI only if the repository variable PUBLISH_TO_PYPI is true, and PyPI trusts this workflow.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+
+jobs:
+  build:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-14]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
+    # A platform whose tests fail is left out of the release, except for the one on which taonet is developed.
+    continue-on-error: ${{ matrix.runner != 'ubuntu-24.04' }}
+    env:
+      ROCKSDB_FROM_SOURCE: ${{ startsWith(matrix.runner, 'macos') && '1' || '' }}
+    steps:
+      - uses: actions/checkout@v4
+      - name: The tag names the version
+        run: grep -Fx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: rustup update stable && rustup default stable
+      - run: make test-python
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.runner }}
+          path: target/dist/taonet-*
+
+  release:
+    needs: build
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+      packages: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          path: dist
+          merge-multiple: true
+      - name: Build the image from the archives
+        run: |
+          for archive in dist/*-linux-*.tar.gz; do
+            case $archive in *x86_64*) arch=amd64 ;; *) arch=arm64 ;; esac
+            mkdir -p "$arch/data"
+            tar -xzf "$archive" -C "$arch"
+            podman build --platform "linux/$arch" --manifest taonet --file scripts/Containerfile "$arch"
+          done
+      - name: Publish
+        run: |
+          podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+          podman manifest push --all taonet "docker://ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
+          gh release create "$GITHUB_REF_NAME" --generate-notes dist/*
+
+  pypi:
+    if: vars.PUBLISH_TO_PYPI == 'true'
+    needs: release
+    runs-on: ubuntu-24.04
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          path: dist
+          merge-multiple: true
+      - run: rm dist/*.tar.gz
+      - uses: pypa/gh-action-pypi-publish@release/v1

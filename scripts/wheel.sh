@@ -1,0 +1,72 @@
+#!/bin/sh
+# Builds what a release consists of, in target/dist: a wheel, an archive, and the files of the container image.
+#
+# Only the last step of `make build` is repeated: on Linux the program is linked statically, with the distribution's
+# librocksdb.a. On macOS, `ROCKSDB_FROM_SOURCE=1 make wheel` links everything but the system's libraries.
+set -eu
+cd "$(dirname "$0")/.."
+
+say() { printf 'wheel: %s\n' "$*" >&2; }
+die() { say "$1"; say "what to do: $2"; exit 1; }
+
+target=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)
+dist=$target/dist
+version=$(awk -F'"' '/^version/ { print $2; exit }' Cargo.toml)
+stage=$(mktemp -d)
+trap 'rm -rf "$stage"' EXIT
+trap 'exit 130' INT TERM
+mkdir "$stage/bin" "$stage/licenses"
+cp LICENSE-* "$stage/licenses"
+cp subnets/data/README.md "$stage/licenses/data-sets.md"
+
+link_statically() {
+    archives=""
+    for name in rocksdb snappy lz4 zstd bz2 z gflags uring stdc++ m; do
+        archive=$(cc -print-file-name="lib$name.a")
+        [ ! -f "$archive" ] || archives="$archives $archive"
+    done
+    for package in librocksdb-dev libsnappy-dev liblz4-dev libzstd-dev libbz2-dev zlib1g-dev libgflags-dev libc6; do
+        [ ! -f "/usr/share/doc/$package/copyright" ] || cp "/usr/share/doc/$package/copyright" "$stage/licenses/$package"
+    done
+    # The crates ask for shared libraries. The linker finds these scripts first, and takes the archives instead.
+    mkdir -p "$target/static"
+    echo "GROUP($archives)" > "$target/static/librocksdb.so"
+    echo "GROUP($(cc -print-file-name=libstdc++.a))" > "$target/static/libstdc++.so"
+    "${CARGO:-cargo}" rustc --release --locked -p taonet-testnet --bin taonet -- \
+        -C target-feature=+crt-static -L "native=$target/static" ||
+        die "the program cannot be linked statically" \
+            "install static libraries (Debian: g++ librocksdb-dev), or run ROCKSDB_FROM_SOURCE=1 make wheel"
+    ! readelf -d "$target/release/taonet" | grep NEEDED >&2 ||
+        die "the program still needs these libraries" "run ROCKSDB_FROM_SOURCE=1 make wheel"
+}
+
+machine=$(uname -m)
+if [ "$(uname)" = Darwin ]; then
+    ! otool -L "$target/release/taonet" | grep -q rocksdb ||
+        die "the program needs the RocksDB of this computer" "run ROCKSDB_FROM_SOURCE=1 make wheel"
+    system=macos platform=macosx_$(sw_vers -productVersion | cut -d. -f1)_0_$machine
+else
+    link_statically
+    system=linux platform=manylinux_2_17_$machine.musllinux_1_1_$machine
+fi
+cp "$target/release/taonet" "$stage/bin"
+
+tools="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/wheel"
+[ -x "$tools/bin/pip" ] || python3 -m venv "$tools" ||
+    die "Python 3 with its module venv is missing" "install it (Debian: apt-get install python3-venv) and run this again"
+"$tools/bin/pip" install --quiet --disable-pip-version-check hatchling==1.27.0 wheel==0.45.1 >&2
+
+say "packing taonet $version for $system on $machine"
+cp -R Cargo.toml testnet/python/pyproject.toml testnet/python/taonet "$stage"
+cp -R node/proto/taonet/v1 "$stage/taonet"
+(
+    cd "$stage"
+    "$tools/bin/hatchling" build --target wheel 2>&1 | sed "/^dist/d" >&2
+    "$tools/bin/wheel" tags --remove --platform-tag "$platform" dist/*.whl
+) >/dev/null
+rm -rf "$dist"
+mkdir -p "$dist/image/data"
+mv "$stage/bin" "$stage/licenses" "$dist/image"
+mv "$stage"/dist/*.whl "$dist"
+tar -czf "$dist/taonet-$version-$system-$machine.tar.gz" -C "$dist/image" bin licenses
+ls "$dist"/taonet-*

@@ -1,0 +1,52 @@
+"""A miner. Replace `forward`; the rest serves it to validators."""
+
+import json
+import sys
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from btauth import Receiver, Refused
+from taonet import Chain
+
+MAX_BODY = 32 * 1024
+
+
+def forward(sentences):
+    """Whether each sentence is positive."""
+    if "--lazy" in sys.argv:
+        return [True] * len(sentences)
+    return [sentence.endswith(("good", "great")) != (" not " in sentence) for sentence in sentences]
+
+
+class Axon(BaseHTTPRequestHandler):
+    timeout = 5
+
+    def do_POST(self):
+        length = int(self.headers.get("Content-Length", 0))
+        if not 0 <= length <= MAX_BODY:
+            return self.reply(413, {"error": "too_long", "message": f"send at most {MAX_BODY} bytes"})
+        body = self.rfile.read(length)
+        try:
+            sender = receiver.sender(self.command, self.path, self.headers, body)
+        except Refused as why:
+            return self.reply(401, {"error": "not_proven", "message": str(why)})
+        if not any(neuron.hotkey == sender and neuron.validator_permit for neuron in metagraph):
+            return self.reply(403, {"error": "no_permit", "message": "only validators with a permit may ask"})
+        self.reply(200, {"answer": forward(json.loads(body)["challenge"])})
+
+    def reply(self, status, value):
+        self.send_response(status)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps(value).encode())
+
+
+if __name__ == "__main__":
+    chain = Chain()
+    receiver, metagraph = Receiver(chain.hotkey), chain.metagraph()
+    server = ThreadingHTTPServer(chain.listen, Axon)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    ip, port = server.server_address
+    for metagraph in chain.blocks():
+        if metagraph[chain.hotkey].axon != f"{ip}:{port}":
+            chain.serve(ip, port)

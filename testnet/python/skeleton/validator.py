@@ -1,0 +1,60 @@
+"""A validator. Replace `challenge` and `score`; the rest asks all miners after every block, and sets weights."""
+
+import json
+import os
+import random
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from http.client import HTTPConnection, HTTPException
+from itertools import repeat
+from pathlib import Path
+
+import btauth
+from taonet import Chain
+
+MAX_BODY = 32 * 1024
+TIMEOUT_SECONDS = 2
+
+
+def challenge():
+    """Sentences, and whether each is positive. Half of them are."""
+    cases = [
+        (f"the {random.choice(['film', 'food', 'room'])} was {negation}{word}", positive != bool(negation))
+        for word, positive in {"good": True, "great": True, "bad": False, "awful": False}.items()
+        for negation in ("", "not ")
+    ]
+    random.shuffle(cases)
+    return [sentence for sentence, _ in cases], [truth for _, truth in cases]
+
+
+def score(answer, truths):
+    """The share of right answers. A miner can send any JSON value."""
+    if not isinstance(answer, list):
+        return 0
+    return sum(said is truth for said, truth in zip(answer, truths)) / len(truths)
+
+
+def ask(miner, sentences):
+    """The answer of a miner, or None."""
+    body = json.dumps({"challenge": sentences}).encode()
+    headers = btauth.sign(seed, chain.hotkey, miner.hotkey, "POST", "/forward", body)
+    try:
+        with closing(HTTPConnection(miner.axon, timeout=TIMEOUT_SECONDS)) as connection:
+            connection.request("POST", "/forward", body, headers)
+            return json.loads(connection.getresponse().read(MAX_BODY))["answer"]
+    except (OSError, HTTPException, ValueError, LookupError, TypeError, RecursionError) as error:
+        print(f"uid {miner.uid} gave no answer: {error!r}")
+        return None
+
+
+if __name__ == "__main__":
+    chain, pool = Chain(), ThreadPoolExecutor()
+    seed = bytes.fromhex(Path(os.environ["TAONET_KEY_FILE"]).read_text())
+    for metagraph in chain.blocks():
+        miners = [neuron for neuron in metagraph if neuron.axon]
+        sentences, truths = challenge()
+        answers = pool.map(ask, miners, repeat(sentences))
+        scores = {miner.uid: score(answer, truths) for miner, answer in zip(miners, answers)}
+        print(f"block {metagraph.height}: scores by uid {scores}")
+        if any(scores.values()):
+            chain.set_weights(scores)

@@ -1,0 +1,40 @@
+"""The pytest plugin.
+
+Rules:
+1. The networks of a test end with it.
+2. A test fails if one of its neurons has ended by itself.
+3. The report of a failed test has the last lines of every process.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterator
+from typing import Any
+
+import pytest
+
+from ._network import Network, Taonet
+
+NETWORKS = pytest.StashKey[list[Network]]()
+
+
+@pytest.fixture
+def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
+    """Starts networks for this test: `net = taonet.up("subnet.toml")`."""
+    with Taonet(request.path.parent) as starter:
+        request.node.stash[NETWORKS] = starter.networks
+        yield starter
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    __tracebackhide__ = True
+    for network in item.stash.get(NETWORKS, []):
+        network.check()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+    report = (yield).get_result()
+    if report.failed and report.when != "teardown":
+        report.sections += [(f"taonet logs of {one.id}", one.logs()) for one in item.stash.get(NETWORKS, [])]

@@ -1,0 +1,16 @@
+"""Tests of the installed wheel. `make test-python` runs them."""
+
+import subprocess
+
+import pytest
+
+pytest_plugins = ["pytester"]
+
+
+@pytest.fixture
+def subnet(tmp_path, monkeypatch):
+    """A new subnet, whose folder is the current one."""
+    monkeypatch.setenv("TAONET_HOME", str(tmp_path / "home"))
+    subprocess.run(["taonet", "init", "--python", tmp_path / "mood"], check=True)
+    monkeypatch.chdir(tmp_path / "mood")
+    return tmp_path / "mood"

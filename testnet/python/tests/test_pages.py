@@ -1,0 +1,59 @@
+"""Runs what a new author is told to run: the workflow of a new subnet, and the code in the book."""
+
+import importlib
+import json
+import re
+import subprocess
+from pathlib import Path
+
+ROOT = Path(__file__).parents[3]
+
+
+def code(page, language):
+    return re.findall(rf"```{language}\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"), re.DOTALL)
+
+
+def vectors(name):
+    return json.loads((ROOT / "vectors/keys" / name).read_text())["cases"]
+
+
+def test_the_workflow_of_a_new_subnet_passes_with_the_test_of_the_readme(subnet):
+    (subnet / "test_readme.py").write_text(code("README.md", "python")[0])
+    steps = re.findall(r"- run: (?!pip )(.*)", (subnet / ".github/workflows/ci.yml").read_text())
+    assert len(steps) == 3
+    for step in steps:
+        subprocess.run(step, shell=True, check=True)
+
+
+def test_the_commands_of_the_tutorial_work(subnet):
+    script = "".join(code("docs/book/tutorial-python.md", "sh"))
+    subprocess.run(["sh", "-exc", f"trap 'taonet down || true' EXIT\n{script}"], check=True)
+
+
+def test_the_page_on_signing_reproduces_the_vectors_and_is_accepted_by_a_node(taonet, tmp_path, monkeypatch):
+    encoding, sending = code("docs/book/any-language.md", "python")
+    page = {}
+    exec(encoding, page)
+    for case in vectors("transactions.json"):
+        call = page[case["call"]](**case["arguments"])
+        key = page["SigningKey"](bytes.fromhex(case["seed"]))
+        assert page["sign"](key, call, case["genesis"], case["nonce"], case["height"]).hex() == case["transaction"]
+
+    net = taonet.up(None, "--bare", "--nodes", "1", blocks="instant")
+    key_file = net.run("wallet", "create", "val", "--seed", "//val-a")["file"]
+    for name, value in {"RPC": net.rpc, "KEY_FILE": key_file, "NETUID": "1"}.items():
+        monkeypatch.setenv(f"TAONET_{name}", value)
+    exec(sending, page)
+    assert net.metagraph()[0].last_update == page["receipt"].height > 0
+
+
+def test_signed_requests_equal_the_vectors(taonet, subnet, monkeypatch):
+    monkeypatch.syspath_prepend(subnet)
+    btauth = importlib.import_module("btauth")
+    seeds = {one["uri"]: one["seed"] for one in taonet.up(None, "--bare", "--nodes", "1").run("accounts")}
+    cases = [case for case in vectors("btauth.json") if case["receiver_ss58"] and case["signer_uri"] in seeds]
+    assert cases
+    for case in cases:
+        seed, me = bytes.fromhex(seeds[case["signer_uri"]]), case["headers"]["X-Bittensor-Hotkey"]
+        request = case["method"], case["path"], bytes.fromhex(case["body_hex"])
+        assert btauth.sign(seed, me, case["receiver_ss58"], *request, int(case["nonce_ns"])) == case["headers"]

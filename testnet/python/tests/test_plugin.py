@@ -1,0 +1,49 @@
+"""The fixture, and the networks that it starts."""
+
+import re
+from pathlib import Path
+
+import pytest
+from taonet import TaonetError
+
+
+def test_programs_continue_after_a_revert(taonet, subnet):
+    net = taonet.up("subnet.toml")
+    net.checkpoint("start")
+    start = net.metagraph()
+    net.epochs(1)
+    net.revert("start")
+    assert net.metagraph() == start
+    net.epochs(2)
+    assert net.metagraph().epochs == start.epochs + 2
+    assert net["smart"].incentive == pytest.approx(2 / 3, abs=0.001)
+    assert "smart" in net.explain() and [neuron.name for neuron in start] == ["judge", "smart", "lazy"]
+
+
+def test_networks_are_separate_and_errors_have_names(taonet, monkeypatch):
+    one = taonet.up(None, "--bare", "--nodes", "1")
+    monkeypatch.setenv("TAONET_RPC", one.rpc)
+    other = taonet.up(None, "--bare", "--nodes", "1")
+    other.send("wallet", "transfer", "--dest", "//Zed", "--amount", 2)
+    assert [net.run("query", "account", "//Zed")["balance"] for net in (one, other)] == [0, 2 * 10**9]
+    with pytest.raises(TaonetError) as failed:
+        other.send("wallet", "transfer", "--key", "//Zed", "--dest", "//Bob", "--amount", 3)
+    assert failed.value.name == "InsufficientBalance"
+
+
+def test_a_program_that_ends_fails_the_test_with_its_log(pytester):
+    command = "mkfifo end; taonet axon set 1 --ip 127.0.0.1 --port 9; echo home $TAONET_HOME; cat end; exit 3"
+    miners = f"miners = [{{ name = 'm', command = '{command}' }}]"
+    pytester.makefile(".toml", net=f"network.authorities = 1\n[[subnet]]\nname = 's'\n{miners}")
+    pytester.makepyfile("""
+        import pytest, taonet as package
+        def test_without_assertions(taonet):
+            net = taonet.up("net.toml")
+            open("end", "w").close()
+            with pytest.raises(package.TaonetError):
+                net.run("wait", "epoch")
+    """)
+    result = pytester.runpytest_subprocess()
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["E *m: its program has ended", "*exit status: 3", "*taonet logs of*", "n0 *"])
+    assert not Path(re.search(r"home (/\S+)", result.stdout.str())[1]).exists()

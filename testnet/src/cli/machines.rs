@@ -1,0 +1,290 @@
+//! The commands for several computers: `taonet start`, `export` and `join`.
+//!
+//! Rules for shards:
+//! 1. A command with `--shard` does its part of the work, and prints one line of JSON.
+//! 2. `join` prints what the command prints without `--shard`. It needs every shard, all of the same command.
+//! 3. It ignores other lines, and a shard that occurs again: it reads the logs of pods, which may be repeated.
+
+use super::{
+    Taonet, offline,
+    scenario::files::Source,
+    sim,
+    ui::{CliError, EXIT_USAGE, Outcome, Output, block_on, system},
+};
+use crate::network::{
+    Options, hosts,
+    kubernetes::{Manifests, yaml},
+    record::Home,
+};
+use clap::{Args, Parser, Subcommand};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{
+    collections::BTreeMap,
+    fmt::Display,
+    fs, io,
+    os::unix::process::CommandExt,
+    path::{Path, PathBuf},
+    process::ExitCode,
+    str::FromStr,
+};
+use taonet_simulator::{lab, sim::storm::Report};
+
+fn usage(message: impl Display, hint: &str) -> CliError {
+    CliError::new(message, hint).exit_code(EXIT_USAGE)
+}
+
+/// The options and the text of a network file.
+fn network(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
+    let source = Source::read(file)?;
+    let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
+    let wrong = |what| usage(format!("{}: {what}", file.display()), "Correct the file and run it again.");
+    Ok((options.map_err(wrong)?, source.text))
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Start {
+    /// A node (n0, n1, …) or a neuron of the file
+    name: String,
+    /// The network file, the same on every computer
+    #[arg(long, value_name = "FILE")]
+    setup: PathBuf,
+    /// The names or IPv4 addresses of the computers of n0, n1, …
+    #[arg(long, required = true, value_delimiter = ',', value_parser = host)]
+    hosts: Vec<String>,
+    /// The port of a miner [default: a free one]
+    #[arg(long)]
+    port: Option<u16>,
+    /// The folder in which a program of your own starts [default: that of the file]
+    #[arg(long, value_name = "FOLDER")]
+    workdir: Option<PathBuf>,
+    /// Accept that everybody who reaches a node controls the network, because its keys are public
+    #[arg(long)]
+    insecure: bool,
+}
+
+fn host(text: &str) -> Result<String, &'static str> {
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
+    (is_plain && !text.is_empty())
+        .then(|| text.to_owned())
+        .ok_or("use a name or an IPv4 address, without a port")
+}
+
+impl Start {
+    /// Becomes the process of the node or neuron.
+    pub(super) fn run(self, output: Output) -> Outcome {
+        if !self.insecure {
+            let message =
+                "everybody who reaches these nodes controls the network, because its keys are public";
+            return Err(usage(
+                message,
+                "Use it only in a private network, and confirm that with --insecure.",
+            ));
+        }
+        let (options, _) = network(&self.setup, self.workdir)?;
+        let (home, member) = (Home::find(), (self.name.as_str(), self.port.unwrap_or(0)));
+        block_on(async {
+            let command = hosts::command(&home, &options, &self.hosts, member, &mut output.screen()).await;
+            Err(match command.map_or_else(|error| error, |mut command| command.exec()) {
+                error if error.kind() == io::ErrorKind::InvalidInput => {
+                    usage(error, "See `taonet start --help`.")
+                }
+                error => {
+                    system(format!("cannot start {} in {}", self.name, home.path().display()), &error).into()
+                }
+            })
+        })
+    }
+}
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Export {
+    /// Print the manifests of a network file, or of a Job that splits a storm or an experiment
+    Kubernetes(Kubernetes),
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Kubernetes {
+    /// The network file
+    #[arg(long, value_name = "FILE", required_unless_present = "shards", conflicts_with_all = ["shards", "words"])]
+    setup: Option<PathBuf>,
+    /// The beginning of the name of every object
+    #[arg(long, default_value = "taonet")]
+    name: String,
+    /// The image with taonet
+    #[arg(long, default_value = concat!("localhost/taonet:", env!("CARGO_PKG_VERSION")))]
+    image: String,
+    /// The image with taonet and your own programs, which start in its working directory
+    #[arg(long, value_name = "IMAGE")]
+    programs_image: Option<String>,
+    /// The number of pods of a Job
+    #[arg(long, value_name = "N", requires = "words", value_parser = clap::value_parser!(u16).range(1..))]
+    shards: Option<u16>,
+    /// The command of the Job: sim storm …, or lab consensus-map …
+    #[arg(last = true, value_name = "COMMAND")]
+    words: Vec<String>,
+}
+
+impl Export {
+    pub(super) fn run(self, output: Output) -> Outcome {
+        let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
+        let manifests = Manifests { name, image, programs_image };
+        let objects = if let Some(file) = setup {
+            let (options, text) = network(&file, None)?;
+            manifests.network(&options, &text)
+        } else {
+            let line = ["taonet"].into_iter().chain(words.iter().map(String::as_str)).chain(["--shard=0/1"]);
+            Taonet::try_parse_from(line).map_err(|error| {
+                let text = error.to_string();
+                let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
+                usage(
+                    format!("the Job could not run: {why}"),
+                    "After --, write sim storm or lab consensus-map.",
+                )
+            })?;
+            manifests.job(&words, shards.unwrap_or(1))
+        };
+        let objects = objects.map_err(|what| usage(what, "See `taonet export kubernetes --help`."))?;
+        output.result(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || yaml(&objects));
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// One of several equal parts of a command's work.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Shard {
+    pub(super) index: usize,
+    pub(super) count: usize,
+}
+
+impl FromStr for Shard {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Shard, &'static str> {
+        let numbers =
+            text.split_once('/').and_then(|(index, count)| index.parse().ok().zip(count.parse().ok()));
+        let numbers = numbers.filter(|(index, count): &(u16, u16)| index < count);
+        let (index, count) =
+            numbers.ok_or("expected an index from 0 and the number of shards, such as 0/4")?;
+        Ok(Shard { index: index.into(), count: count.into() })
+    }
+}
+
+impl Shard {
+    /// Prints the result of this shard; `work` describes the whole work.
+    pub(super) fn print(self, work: String, result: Partial) {
+        let work = format!("{work} in {} shards, taonet {}", self.count, env!("CARGO_PKG_VERSION"));
+        Output { json: true, quiet: true }.line(&Line { shard: self, work, result }, String::new);
+    }
+}
+
+/// The result of a shard.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Partial {
+    Storms { report: Report, seconds: f64 },
+    Trials { question: lab::Question, sums: Vec<u64> },
+    Failed { sentence: String, remedy: String },
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Line {
+    shard: Shard,
+    work: String,
+    result: Partial,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Join {
+    /// Files with the output of the shards [default: the standard input]
+    files: Vec<PathBuf>,
+    /// Write the picture of an experiment to this file as SVG
+    #[arg(long, value_name = "FILE.svg")]
+    out: Option<PathBuf>,
+}
+
+impl Join {
+    pub(super) fn run(self, output: Output) -> Outcome {
+        let read = |file: &PathBuf| fs::read_to_string(file).map_err(|error| system(file.display(), &error));
+        let mut texts = self.files.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+        if texts.is_empty() {
+            texts
+                .push(io::read_to_string(io::stdin()).map_err(|error| system("the standard input", &error))?);
+        }
+        match joined(&texts.join("\n"))? {
+            Partial::Storms { report, seconds } => sim::print(&report, seconds, output),
+            Partial::Trials { question, sums } => {
+                offline::print_map(&lab::Answer::of(&question, &sums), self.out.as_deref(), output)?;
+            }
+            Partial::Failed { sentence, remedy } => return Err(CliError::new(sentence, &remedy)),
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// The sum of all shards in a text, or the first that failed.
+fn joined(text: &str) -> Result<Partial, CliError> {
+    let wrong = |message: String| usage(message, "Pass the output of every shard of one command.");
+    let lines: Vec<Line> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+    if let Some(pair) = lines.windows(2).find(|pair| pair[0].work != pair[1].work) {
+        return Err(wrong(format!(
+            "the shards are of different commands: {}; {}",
+            pair[0].work, pair[1].work
+        )));
+    }
+    let count = lines.first().map_or(0, |line| line.shard.count);
+    let results: BTreeMap<usize, Partial> =
+        lines.into_iter().map(|line| (line.shard.index, line.result)).collect();
+    if let Some(missing) = (0..count).find(|index| !results.contains_key(index)) {
+        return Err(wrong(format!("shard {missing}/{count} is missing; the input has {}", results.len())));
+    }
+    let add = |mut sum: Partial, next| {
+        match (&mut sum, next) {
+            (Partial::Storms { report, seconds }, Partial::Storms { report: more, seconds: other }) => {
+                report.add(&more);
+                *seconds = seconds.max(other);
+            }
+            (Partial::Trials { sums, .. }, Partial::Trials { sums: more, .. }) => {
+                sums.iter_mut().zip(more).for_each(|(sum, more)| *sum = sum.saturating_add(more));
+            }
+            (Partial::Failed { .. }, _) => {}
+            (_, failed) => return failed,
+        }
+        sum
+    };
+    results.into_values().reduce(add).ok_or_else(|| wrong("the input has no result of a shard".to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn line(index: usize, work: &str, result: Partial) -> String {
+        json!(Line { shard: Shard { index, count: 2 }, work: work.to_owned(), result }).to_string() + "\n"
+    }
+
+    fn storm(index: usize, work: &str) -> String {
+        line(index, work, Partial::Storms { report: Report { runs: 1, ..Report::default() }, seconds: 1.0 })
+    }
+
+    #[test]
+    fn each_shard_counts_once_and_a_failure_is_the_result() {
+        let repeated = storm(1, "a") + "other text\n" + &storm(0, "a") + &storm(1, "a");
+        assert!(matches!(joined(&repeated), Ok(Partial::Storms { report: Report { runs: 2, .. }, .. })));
+        for index in [0, 1] {
+            let failed = line(index, "a", Partial::Failed { sentence: String::new(), remedy: String::new() });
+            assert!(matches!(joined(&(failed + &storm(1 - index, "a"))), Ok(Partial::Failed { .. })));
+        }
+    }
+
+    #[test]
+    fn missing_and_foreign_shards_are_refused() {
+        for (text, says) in [
+            (String::new(), "no result"),
+            (storm(0, "a"), "shard 1/2 is missing"),
+            (storm(0, "a") + &storm(1, "b"), "different commands"),
+        ] {
+            assert!(joined(&text).expect_err(says).error.sentence.contains(says), "{says}");
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! One node or neuron of a network that runs on several computers.
+//!
+//! Rules:
+//! 1. The genesis and all keys follow from the network file alone. So the computers exchange no other files.
+//! 2. The first host runs `n0`, the next `n1`, and so on. All nodes use the same ports.
+//! 3. The folder is named after the genesis. So a changed file starts a new chain, and the old one stays on the disk.
+//! 4. A node without a folder may have lost it. It votes at once only if no other node has a block.
+//! 5. A miner listens at the address from which its computer reaches the nodes.
+
+use super::{
+    neurons,
+    plan::{self, Options, Ports, invalid},
+    process::taonet,
+    record::{Home, NodeRecord, Record, SCHEMA},
+    sdk,
+};
+use crate::screen::Screen;
+use std::{
+    fs, io,
+    net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket},
+    path::PathBuf,
+    process::Command,
+    time::Duration,
+};
+use taonet_chain::DevOptions;
+use taonet_node::{
+    Client,
+    config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, create_never_signed},
+    files,
+};
+use taonet_p2p::Address;
+use taonet_simulator::harness::Setup;
+use tokio::{
+    net::TcpStream,
+    time::{sleep, timeout},
+};
+
+/// The port for other nodes.
+pub(super) const P2P_PORT: u16 = 30_333;
+/// The port of the API.
+pub(super) const RPC_PORT: u16 = 9_850;
+
+/// How long a host may take to answer, and the pause before a neuron asks all hosts again.
+const ATTEMPT_TIME: Duration = Duration::from_secs(1);
+
+/// The options of a network file, with keys that do not depend on the programs on this computer (rule 1).
+///
+/// # Errors
+/// What processes cannot run, or a program of the official SDK that is not declared as one.
+pub fn options(setup: Setup, folder: PathBuf) -> Result<Options, String> {
+    let declared = neurons::of_setup(&setup, false)?;
+    let options = Options { folder, ..Options::of(setup) };
+    let mut both = options.neurons()?.into_iter().zip(declared);
+    match both.find(|(found, declared)| found.sdk == Some(true) && declared.sdk.is_none()) {
+        Some((one, _)) => {
+            Err(format!("{} imports bittensor; write `sdk = true` beside its command", one.name))
+        }
+        None => Ok(options),
+    }
+}
+
+/// Writes the folder of the node or neuron `name`, and returns its command. A miner listens on `port`.
+///
+/// # Errors
+/// `InvalidInput` for an unknown name or a wrong number of hosts, or if the folder cannot be written.
+pub async fn command(
+    home: &Home,
+    options: &Options,
+    hosts: &[String],
+    (name, port): (&str, u16),
+    screen: &mut Screen,
+) -> io::Result<Command> {
+    let mut record = record(home, options, hosts)?;
+    if let Some(node) = record.nodes.iter().position(|node| node.name == name) {
+        return node_command(&record, node, &hosts[node]).await;
+    }
+    let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
+        let known = record.member_names().collect::<Vec<_>>().join(" ");
+        return Err(invalid(format!("the network has no node or neuron {name}, only {known}")));
+    };
+    let dir = record.dir.join(name);
+    if dir.exists() {
+        fs::remove_dir_all(&dir)?;
+    }
+    let neuron = &mut record.neurons[index];
+    *neuron = neurons::write(neuron.clone(), &record.dir, &mut Ports::default())?;
+    neuron.axon_port = Some(port).filter(|port| *port != 0).or(neuron.axon_port);
+    screen.line(format!("{name} waits for a node at {}", hosts.join(", ")));
+    let ip = own_address(hosts).await;
+    let mut command = neurons::command(&record, index)?;
+    command.env("TAONET_LISTEN", SocketAddr::new(ip, port).to_string());
+    command.envs(["BT_AXON_IP", "BT_AXON_EXTERNAL_IP"].map(|name| (name, ip.to_string())));
+    Ok(command)
+}
+
+/// Writes the genesis, and describes the network.
+fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record> {
+    if hosts.len() != usize::from(options.nodes) {
+        let (nodes, hosts) = (options.nodes, hosts.len());
+        return Err(invalid(format!("the file has `authorities = {nodes}`, and --hosts names {hosts}")));
+    }
+    let neurons = options.neurons().map_err(invalid)?;
+    let seed = options.setup.as_ref().map_or(0, |setup| setup.seed);
+    let genesis = plan::genesis(&format!("lab-{seed}"), options, &neurons)?;
+    let id = format!("lab-{}", hex::encode(&genesis.hash().0[..4]));
+    let dir = home.create(&id).or_else(|error| home.path().join(&id).canonicalize().map_err(|_| error))?;
+    files::check_own_folder(&dir)?;
+    // Several members may start on this computer at the same time.
+    let written = dir.join(format!("genesis.{}", std::process::id()));
+    fs::write(&written, genesis.to_toml())?;
+    fs::rename(written, dir.join("genesis.toml"))?;
+    let node = |(index, host): (u16, &String)| {
+        let (name, uri) = (format!("n{index}"), DevOptions::authority_uri(index));
+        let authority = plan::key(&uri)?.account();
+        Ok(NodeRecord {
+            process: None,
+            dir: dir.join(&name),
+            rpc: format!("http://{host}:{RPC_PORT}"),
+            metrics: format!("http://{host}:{RPC_PORT}/metrics"),
+            substrate: Some(format!("ws://{host}:{}", sdk::PORT)),
+            p2p: vec![Address::of_host(host, P2P_PORT).of_node(authority).to_string()],
+            authority: authority.to_string(),
+            log: PathBuf::new(),
+            name,
+            uri,
+        })
+    };
+    Ok(Record {
+        schema: SCHEMA,
+        id,
+        preset: plan::FILE.to_owned(),
+        genesis: genesis.hash().to_string(),
+        binary: options.binary.clone(),
+        supervisor: None,
+        slot_ms: genesis.timing().slot_ms,
+        nodes: (0..).zip(hosts).map(node).collect::<io::Result<_>>()?,
+        neurons,
+        accounts: Vec::new(),
+        dir,
+    })
+}
+
+async fn node_command(record: &Record, index: usize, host: &str) -> io::Result<Command> {
+    let node = &record.nodes[index];
+    let others = || record.nodes.iter().filter(|other| other.name != node.name);
+    fs::create_dir_all(&node.dir)?;
+    if !node.dir.join(FILE_NAME).exists() && !any_has_blocks(others()).await {
+        create_never_signed(&node.dir)?;
+    }
+    // At every start, because Kubernetes makes the files of a volume readable for a group, and a node refuses that.
+    files::replace(&node.dir.join("key"), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
+    let own = host.parse().ok().filter(|ip: &Ipv4Addr| UdpSocket::bind((*ip, 0)).is_ok());
+    let at = |port| SocketAddr::from((own.unwrap_or(Ipv4Addr::UNSPECIFIED), port));
+    let (address, substrate) = (at(RPC_PORT), Some(at(sdk::PORT)));
+    let file = NodeFile {
+        name: node.name.clone(),
+        genesis: "../genesis.toml".into(),
+        p2p: P2pSettings {
+            listen: vec![Address::tcp(at(P2P_PORT)).to_string()],
+            peers: others().flat_map(|other| other.p2p.clone()).collect(),
+        },
+        rpc: RpcSettings { address, substrate, insecure: true, ..RpcSettings::default() },
+        ..NodeFile::default()
+    };
+    fs::write(node.dir.join(FILE_NAME), file.to_toml())?;
+    let mut command = taonet(record)?;
+    command.arg("node").arg("--dir").arg(&node.dir);
+    Ok(command)
+}
+
+async fn any_has_blocks(nodes: impl Iterator<Item = &NodeRecord>) -> bool {
+    for node in nodes {
+        let status = timeout(ATTEMPT_TIME, async { Client::connect(&node.rpc).await?.status().await });
+        if matches!(status.await, Ok(Ok(status)) if status.height > 0) {
+            return true;
+        }
+    }
+    false
+}
+
+/// Waits for a node, and returns the address from which this computer reaches it.
+async fn own_address(hosts: &[String]) -> IpAddr {
+    loop {
+        for host in hosts {
+            if let Ok(Ok(stream)) = timeout(ATTEMPT_TIME, TcpStream::connect((host.as_str(), RPC_PORT))).await
+                && let Ok(address) = stream.local_addr()
+            {
+                return address.ip();
+            }
+        }
+        sleep(ATTEMPT_TIME).await;
+    }
+}

@@ -1,0 +1,247 @@
+//! What authors of subnets use: custom programs under control, one network file, and several computers.
+
+use crate::home::{Home, TAONET, number, text};
+use serde_json::Value;
+use std::{
+    env, fs,
+    io::{BufRead, BufReader, Read},
+    path::Path,
+    process::{Child, Command, Stdio},
+};
+use taonet_testnet::network::{node::NodeState, process::Writers};
+
+/// A validator that sets weights in every block, and a miner that only publishes an axon.
+const SHELL_SUBNET: &str = r#"
+network = { authorities = 1, slot_ms = 20 }
+
+[[subnet]]
+name = "shell"
+tempo = 4
+validators = [{ name = "judge", stake = "1000", command = "sh judge.sh" }]
+miners = [{ name = "own", command = "taonet axon set 1 --ip 127.0.0.1 --port 9; exec tail -f /dev/null" }]
+"#;
+
+const JUDGE: &str = "while taonet weights set 1 --uids 1 --weights 1; do :; done";
+
+/// Writes a file into the home, and returns its path.
+fn write(home: &Home, name: &str, text: &str) -> String {
+    let file = home.0.path().join(name);
+    fs::write(&file, text).expect("written");
+    file.display().to_string()
+}
+
+fn shell_subnet(home: &Home) -> String {
+    write(home, "judge.sh", JUDGE);
+    write(home, "subnet.toml", SHELL_SUBNET)
+}
+
+fn json(home: &Home, line: &str) -> Value {
+    home.json(&["--json"].into_iter().chain(line.split(' ')).collect::<Vec<_>>())
+}
+
+/// Asserts that a command fails and prints all these parts.
+fn fails(home: &Home, line: &str, parts: &[&str]) {
+    let done = home.taonet(&line.split(' ').collect::<Vec<_>>());
+    let printed = String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned();
+    assert!(!done.status.success() && parts.iter().all(|part| printed.contains(part)), "{line}: {printed}");
+}
+
+#[test]
+fn neurons_are_paused_killed_and_restarted_like_nodes() {
+    let (home, other) = (Home::new(), Home::new());
+    let network = home.up(&["--setup", &shell_subnet(&home)]);
+    let dir = Path::new(text(&network, "dir"));
+    let state = || {
+        let status: Value = serde_json::from_slice(&home.taonet(&["--json", "status"]).stdout).expect("JSON");
+        status["neurons"][1]["state"].clone()
+    };
+    for (line, then) in [
+        ("pause own", "paused"),
+        ("resume own", "running"),
+        ("net pause own", "paused"),
+        ("kill own", "killed"),
+    ] {
+        json(&home, line);
+        assert_eq!(state(), then);
+        // The program follows its keeper.
+        let others = || Writers::below(&dir.join("own")).others().into_iter();
+        while others().any(|process| NodeState::of(Some(process)).name() != then) {
+            std::thread::yield_now();
+        }
+    }
+    fails(&home, "wait axon own", &["own: its program has ended", "taonet restart own"]);
+    json(&home, "kill judge");
+    json(&home, "wait epoch");
+
+    write(&home, "judge.sh", "echo a new bug; exit 3");
+    fails(&home, "restart judge", &["a new bug", "exit status: 3"]);
+    fails(&home, "dev mine 1 --with-neurons", &["judge: its program has ended"]);
+    write(&home, "judge.sh", JUDGE);
+    json(&home, "down --keep");
+    assert!(Command::new("cp").arg("-a").args([dir, other.0.path()]).status().expect("cp runs").success());
+    fails(&other, "restart own", &["is a copy"]);
+    json(&home, "restart all");
+    json(&home, "wait weights judge");
+    assert_eq!(json(&home, "status")["well"], true);
+}
+
+#[test]
+fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
+    let home = Home::new();
+    let file = shell_subnet(&home);
+    home.up(&["--setup", &file, "--blocks", "manual"]);
+    json(&home, "kill judge");
+    let start = number(&json(&home, "dev warp --epochs 2"), "height");
+    fails(&home, "wait weights judge", &["has ended"]);
+    fails(&home, "wait epoch --timeout 0", &["only on request"]);
+    // It lets the last block that can take its weights wait for much more than a slot.
+    let late = format!("taonet wait block {}; taonet wait epoch --timeout 1; {JUDGE}", start + 2);
+    write(&home, "judge.sh", &late);
+    json(&home, "restart judge");
+    json(&home, "dev mine 3 --with-neurons");
+    assert_eq!(json(&home, "wait weights judge --timeout 0")["height"], start + 3);
+}
+
+#[test]
+fn a_transaction_that_waits_is_told_of_a_revert() {
+    let home = Home::new();
+    home.up(&["--bare", "--nodes", "1", "--blocks", "manual"]);
+    json(&home, "dev checkpoint start");
+    let mut sender = Background::start(&home, "--json wallet transfer --dest //Bob --amount 1", Stdio::piped);
+    // It says that it waits for a block.
+    BufReader::new(sender.0.stderr.as_mut().expect("piped")).read_line(&mut String::new()).expect("a line");
+    json(&home, "dev revert start");
+    let mut printed = String::new();
+    sender.0.stdout.as_mut().expect("piped").read_to_string(&mut printed).expect("text");
+    assert!(printed.contains("\"Reverted\""), "{printed}");
+}
+
+#[test]
+fn one_file_serves_scenarios_and_up_from_any_folder() {
+    let home = Home::new();
+    shell_subnet(&home);
+    let scenario = "schema = 1\nname = 'pays'\nsetup = 'subnet.toml'\ntime.until.epochs = 2\n\
+                    [[assert]]\nexpr = \"incentive('own') == 1\"\n";
+    let file = write(&home, "pays.toml", scenario);
+    json(&home, &format!("scenario check {file}"));
+    assert_eq!(json(&home, &format!("scenario run {file}"))[0]["held"], true);
+    write(&home, "judge.sh", &format!("taonet wait epoch 2; {JUDGE}"));
+    let report = json(&home, &format!("up --until-epoch 2 --setup {file}"));
+    assert!(number(&report["subnet"], "epochs") >= 4, "a slow start does not count: {report}");
+    write(&home, "judge.sh", "echo a new bug; exit 3");
+    for command in ["scenario run", "up -d --setup"] {
+        fails(&home, &format!("{command} {file}"), &["judge: its program has ended", "a new bug"]);
+    }
+    write(&home, "subnet.toml", &SHELL_SUBNET.replace("tempo", "tmepo"));
+    fails(&home, &format!("--json scenario check {file}"), &["subnet.toml: line 6, column 1"]);
+}
+
+/// This test is also the program of its neurons.
+#[test]
+fn a_task_in_rust_earns_on_real_nodes() {
+    if let Ok(words) = env::var("NEURON_WORDS") {
+        let task = taonet_simulator::harness::quality();
+        let ended = taonet_node::roles::run_neuron(task, words.split(' ').map(str::to_owned));
+        return assert_eq!(ended, std::process::ExitCode::SUCCESS);
+    }
+    let (home, this) = (Home::new(), env::current_exe().expect("a program"));
+    let command =
+        |words: &str| format!("\"NEURON_WORDS='neuron {words}' '{}' a_task_in_rust\"", this.display());
+    let [judge, good, fair] = ["validator --timeout-ms 9000", "miner", "miner --method fair"].map(command);
+    let file = format!(
+        "network.authorities = 1\n[[subnet]]\nname = 'own'\ntempo = 8\n\
+         validators = [{{ name = 'judge', stake = 1000, command = {judge} }}]\n\
+         miners = [{{ name = 'good', command = {good} }}, {{ name = 'fair', command = {fair} }}]"
+    );
+    let report =
+        json(&home, &format!("up --blocks manual --until-epoch 3 --setup {}", write(&home, "s.toml", &file)));
+    let [good, fair] = [1, 2].map(|uid| &report["subnet"]["metagraph"][uid]);
+    assert!(number(good, "incentive") > number(fair, "incentive"), "{report}");
+    assert_eq!(report["names"][text(good, "hotkey")], "good");
+}
+
+/// A command that ends with the test.
+struct Background(Child);
+
+impl Background {
+    fn start(home: &Home, line: &str, output: fn() -> Stdio) -> Background {
+        let mut command = Command::new(TAONET);
+        command.args(line.split(' ')).env("TAONET_HOME", home.0.path()).stdout(output()).stderr(output());
+        Background(command.spawn().expect("taonet runs"))
+    }
+}
+
+impl Drop for Background {
+    fn drop(&mut self) {
+        let _ = (self.0.kill(), self.0.wait());
+    }
+}
+
+#[test]
+fn computers_that_share_only_the_file_make_one_network() {
+    let homes = [(); 3].map(|()| Home::new());
+    let file = write(
+        &homes[0],
+        "s.toml",
+        "network.authorities = 2\n[[subnet]]\nname = 's'\nminers = [{ name = 'm' }]",
+    );
+    // Nodes have fixed ports, so each run takes addresses of its own.
+    let [low, high, ..] = std::process::id().to_le_bytes();
+    let [first, second] = [2, 3].map(|host| format!("127.{high}.{low}.{host}"));
+    let line = |name: &str| format!("start {name} --setup {file} --hosts {first},{second}");
+    fails(&homes[0], &line("n0"), &["--insecure"]);
+    fails(&homes[0], &(line("n2") + " --insecure"), &["only n0 n1 m"]);
+    let start = |(name, home)| Background::start(home, &(line(name) + " --insecure"), Stdio::piped);
+    let mut members: Vec<Background> = ["n0", "n1", "m"].into_iter().zip(&homes).map(start).collect();
+    let log = BufReader::new(members[1].0.stderr.as_mut().expect("piped"));
+    assert!(log.lines().any(|line| line.expect("text").contains("serves clients")));
+    json(&homes[2], &format!("--rpc http://{second}:9850 wait axon //m//hot"));
+}
+
+#[test]
+fn joined_shards_equal_the_whole_run() {
+    let home = Home::new();
+    let lab = "lab consensus-map --kappa 0.5 --cabal 30,60 --trials 2 --epochs 1 --validators 4";
+    for (line, field) in [(lab, "maps"), ("sim storm --short --nodes 4 --seeds 0..2", "digest")] {
+        let job = json(&home, &format!("export kubernetes --shards 3 -- {line}"));
+        let words =
+            job["items"][0]["spec"]["template"]["spec"]["containers"][0]["args"].as_array().expect("words");
+        let words = words.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" ");
+        let shard = |index| format!("{}\n", json(&home, &words.replace("$(JOB_COMPLETION_INDEX)", index)));
+        let logs = write(&home, "logs", &["2", "0", "1"].map(shard).concat());
+        assert_eq!(json(&home, &format!("join {logs}")).get(field), Some(&json(&home, line)[field]));
+    }
+    fails(&home, "export kubernetes --shards 2 -- status", &["the Job could not run"]);
+}
+
+#[test]
+fn the_vectors_of_transactions_are_valid() {
+    let vectors: Value =
+        serde_json::from_str(include_str!("../../../vectors/keys/transactions.json")).expect("JSON");
+    for case in vectors["cases"].as_array().expect("cases") {
+        let bytes = hex::decode(text(case, "transaction")).expect("hex");
+        let transaction: taonet_chain::Transaction = borsh::from_slice(&bytes).expect("a transaction");
+        assert!(transaction.verify(), "{case}");
+        assert_eq!(
+            [transaction.body.call.name(), &transaction.id().to_string()],
+            ["call", "id"].map(|key| text(case, key))
+        );
+    }
+}
+
+#[test]
+fn the_book_has_every_key_of_the_network_file() {
+    let page = include_str!("../../../docs/book/network-file.md");
+    let read = taonet_simulator::scenario::read_setup;
+    read(page.split("```").find_map(|block| block.strip_prefix("toml")).expect("an example"))
+        .expect("it is valid");
+    let subnet = ["[[subnet]]", "[[subnet]]\n[[subnet.validators]]", "[[subnet]]\n[[subnet.miners]]"];
+    let others = ["", "[network]", "[network.link]", "[[account]]", "[[account]]\n[[account.trades]]"];
+    for table in subnet.into_iter().chain(others) {
+        // The error of an unknown key lists the known ones.
+        let error = read(&format!("{table}\nzzz = 1")).expect_err(table).sentence;
+        for key in error.split_once("expected").expect(&error).1.split('`').skip(1).step_by(2) {
+            assert!(page.contains(&format!("`{key}`")), "{table}: {key}");
+        }
+    }
+}
