@@ -33,6 +33,9 @@ pub const TIMEOUT: Duration = Duration::from_secs(60);
 /// The time between attempts to connect to a node that does not listen yet.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
+/// How long one attempt may take: another process at the address may never answer.
+const ATTEMPT_TIME: Duration = Duration::from_secs(1);
+
 /// The number of log lines in an error.
 const LOG_LINES: usize = 20;
 
@@ -154,11 +157,16 @@ pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> 
 pub async fn connect(record: &NodeRecord) -> Result<Node, NetworkError> {
     let answer = timeout(TIMEOUT, async {
         loop {
-            let client = record.connect().await;
+            // A node listens before it opens its database and its port for peers, which can still fail.
+            let asked = async {
+                let client = record.connect().await?;
+                client.status().await.map(|_| client)
+            };
+            let client = timeout(ATTEMPT_TIME, asked).await;
             if !record.process.is_some_and(|process| process.is_running()) {
                 return None;
             }
-            if let Ok(client) = client {
+            if let Ok(Ok(client)) = client {
                 return Some(client);
             }
             sleep(POLL_INTERVAL).await;

@@ -80,6 +80,22 @@ async fn a_node_whose_port_was_taken_says_so_by_its_exit_code() {
 }
 
 #[tokio::test]
+async fn a_node_that_listens_and_then_ends_has_not_started() {
+    let (listener, address) = stranger().await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut node = record(&address).nodes[0].clone();
+    let process = shell("exec tail -f /dev/null", &folder.path().join("log"));
+    node.process = Some(process);
+    tokio::spawn(async move {
+        let _two_attempts = (listener.accept().await, listener.accept().await);
+        process.kill()
+    });
+    let connected = connect(&node).await;
+    process.kill();
+    assert_eq!(connected.err().expect("it never answered").check, "the process ended before it answered");
+}
+
+#[tokio::test]
 async fn a_node_is_not_started_on_a_port_that_is_in_use() {
     let (_listener, address) = stranger().await;
     let mut network = record(&address);
