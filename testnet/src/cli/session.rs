@@ -222,6 +222,9 @@ impl Session {
         let signing: Signing = super::commands::read(matches)?;
         let status = self.client.status().await?;
         let key = signing_key(signing.key.clone(), &status, self.output)?;
+        if status.dev && !signing.dry_run {
+            names::remember();
+        }
         let origin = key.account();
         let plan = self.plan(command, matches, origin).await?;
         let call = plan.call.clone();
@@ -266,6 +269,10 @@ impl Session {
         status: &Status,
     ) -> Result<(), ApiError> {
         let call = &plan.call;
+        // Work expires within three blocks, which can be less than a second, and it has no price to show.
+        if matches!(call, Call::Register { .. }) && status.dev && !signing.dry_run {
+            return self.submit(signer, plan, signing, status).await;
+        }
         self.warn_of_lost_dividends(&signer.account(), call).await?;
         let forecast = self.client.dry_run(&signer.sign(call.clone()).await?).await;
         let forecast = forecast
@@ -292,9 +299,6 @@ impl Session {
             return Err(not_confirmed("not signed"));
         }
         confirm(self.yes, &format!("{} by {}", call.name(), signer.account()), status)?;
-        if status.dev {
-            names::remember();
-        }
         self.submit(signer, plan, signing, status).await
     }
 

@@ -309,6 +309,17 @@ fn a_read_of_a_past_block_gives_what_it_gave_then() {
 }
 
 #[test]
+fn a_series_ends_with_the_oldest_state_that_is_kept() {
+    let net = Net::new();
+    net.run("dev warp --blocks 1100");
+    net.says("history --epochs 99", &["the series begins after block", "55 1100"]);
+    net.refuses("subnets show --block 1", &["no longer kept", "--archive"]);
+    net.says("query block", &[" GMT"]);
+    let events = net.says("query events --from 20 --to 39", &["RootClaimed //Alice got 0."]);
+    assert!(!events.contains("got 0.0000 τ"), "{events}");
+}
+
+#[test]
 fn a_rate_limit_names_its_parameter_and_the_blocks_to_wait() {
     let net = Net::new();
     net.run(

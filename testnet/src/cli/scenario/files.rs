@@ -183,6 +183,14 @@ mod tests {
     }
 
     #[test]
+    fn a_file_is_found_without_its_extension() {
+        let folder = tempfile::tempdir().expect("a folder");
+        fs::write(folder.path().join("mine.toml"), "text").expect("written");
+        let found = sources(&[folder.path().join("mine").display().to_string()]).expect("the file");
+        assert_eq!(found[0].text, "text");
+    }
+
+    #[test]
     fn an_unknown_name_is_answered_with_the_nearest_one() {
         let error = sources(&["cliping".to_owned()]).expect_err("no such scenario").error;
         assert_eq!(error.sentence, "no scenario `cliping`");
