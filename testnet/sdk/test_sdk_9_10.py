@@ -142,6 +142,29 @@ def test_failures_have_names(here):
         assert not outcome[0] and name in outcome[1], outcome
 
 
+def test_safe_mode_a_guard_and_a_handover(here, localnet):
+    substrate, send = here.subtensor.substrate, here.subtensor.sign_and_send_extrinsic
+    alice, charlie = (wallet.coldkeypub.ss58_address for wallet in (here.alice, here.charlie))
+    pay = call(here, "Balances", "transfer_keep_alive", dest=alice, value=TAO(100_001).rao)
+
+    def hand_over(old, new):
+        localnet.taonet(f"dev impersonate {old} -- hand-over {new}")
+        localnet.taonet(f"dev impersonate {new} -- accept-governance")
+        assert substrate.query("Sudo", "Key") == new
+
+    succeeds(send(call(here, "Sudo", "sudo", call=call(here, "SafeMode", "force_enter")), here.alice))
+    entered = substrate.get_chain_head()
+    assert substrate.query("SafeMode", "EnteredUntil") == localnet.taonet("safe-mode show")["safe_mode_until"] - 1
+    with pytest.raises(SubstrateRequestException, match="SafeMode"):
+        substrate.submit_extrinsic(substrate.create_signed_extrinsic(pay, Keypair.create_from_uri("//Ferdie")), True)
+    hand_over(alice, charlie)
+    assert "Sudid" in str(substrate.get_events(entered))
+    succeeds(send(call(here, "Sudo", "sudo", call=call(here, "SafeMode", "force_exit")), here.charlie))
+    hand_over(charlie, alice)
+    localnet.taonet(f"dev impersonate {charlie} -- set-guard --daily 100000")
+    assert "GuardLimitExceeded" in send(pay, here.charlie)[1]
+
+
 def test_sudo_reports_the_outcome_of_its_call_in_an_event(here):
     substrate = here.subtensor.substrate
     wrong = call(here, "Sudo", "sudo", call=call(here, "AdminUtils", "sudo_set_tempo", netuid=999, tempo=20))

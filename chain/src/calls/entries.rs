@@ -17,6 +17,7 @@ use super::{
     swap_coldkey,
     swap_hotkey::{self, Swap},
 };
+use crate::{ledger::governance::HOLDERS, params::ParamId};
 use std::collections::BTreeSet;
 
 /// The cost of reading the stakes of a signer with another hotkey.
@@ -93,6 +94,7 @@ pub(crate) fn can_have_entries(call: &Call) -> bool {
         Call::TryAssociateHotkey { .. }
             | Call::LockStake { .. }
             | Call::AddStakeBurn { .. }
+            | Call::SetParam { .. }
             | Call::DevImpersonate { .. }
     );
     has_few || call.stake_taken().is_some() || can_have_many_entries(call)
@@ -138,6 +140,12 @@ pub fn count_entries(
         }
         Call::DissolveNetwork { netuid } if ensure_sudo(state, origin).is_ok() => {
             dissolve::count(state, *netuid, &mut meter);
+        }
+        // A higher minimum can sell every stake, and for the holders that is work of the block step.
+        Call::SetParam { param: ParamId::nominator_min_required_stake, value, .. }
+            if *origin == HOLDERS && *value > params::network(state).nominator_min_required_stake.into() =>
+        {
+            meter.add(PER_SALE, state.scan(&[stakes::STAKE_SHARES_PREFIX]));
         }
         Call::ClaimRoot { subnets } => count_claim(state, origin, subnets, &mut meter),
         // A hotkey leaves its owner only if it has no role on any subnet.

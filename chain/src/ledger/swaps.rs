@@ -52,6 +52,7 @@ pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Cal
         Some(pending) if pending.disputed && !matches!(call, Call::ResetColdkeySwap { .. }) => {
             Err(CallError::ColdkeySwapDisputed)
         }
+        Some(_) if *call == (Call::FreezeColdkey { coldkey: *signer }) => Ok(()),
         Some(_) if !call.is_allowed_during_swap() => Err(CallError::ColdkeySwapAnnounced),
         _ => Ok(()),
     }

@@ -304,6 +304,12 @@ fn the_commands_of_the_other_tutorials_work() {
 }
 
 #[test]
+fn the_commands_of_the_chapters_on_governance_and_theft_work() {
+    Reader::new().reads("docs/book/governance.md");
+    Reader::new().reads("docs/book/theft.md");
+}
+
+#[test]
 fn every_command_of_a_page_is_found() {
     let page = "Say `taonet status`, not `status`.\n\n```sh\ntaonet up\nmake up\n```\n\n```text\nup\n```\n\n\
                 | `taonet\nls` | `x` |\n```text\ntaonet down\n```\n";

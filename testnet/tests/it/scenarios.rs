@@ -73,6 +73,12 @@ fn a_scenario_holds_on_real_nodes() {
 }
 
 #[test]
+fn holders_replace_the_authorities_of_real_nodes() {
+    let (output, shown) = run(&Home::new(), Path::new("key-to-holders"));
+    assert!(output.status.success() && shown.contains("held    processes"), "{shown}");
+}
+
+#[test]
 fn a_scenario_that_fails_leaves_the_logs_of_its_nodes() {
     let home = Home::new();
     let file = home.0.path().join("false.toml");

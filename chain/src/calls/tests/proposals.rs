@@ -234,6 +234,19 @@ fn calls_are_made_all_or_none_as_the_preview_says() {
 }
 
 #[test]
+fn a_proposal_cannot_read_more_stakes_than_fit_into_a_block() {
+    let calls =
+        inner([Call::SetParam { netuid: None, param: ParamId::nominator_min_required_stake, value: 1 }]);
+    let (chain, hotkey) = (governed(), account("//val-a"));
+    let mut state = Overlay::new(&chain.state);
+    assert_eq!(query::preview(&state, 200, &calls).failure, None);
+    for index in 0..5_000 {
+        stakes::increase(&mut state, 1, &hotkey, &accounts::subnet_account(index), Alpha::whole(1));
+    }
+    assert_eq!(query::preview(&state, 200, &calls).failure, Some((0, TooMuchForABlock)));
+}
+
+#[test]
 fn a_veto_expires_and_cannot_keep_the_guardian_against_a_majority() {
     let (veto, dismiss) = (Call::VetoProposal { proposal: 1 }, Call::SetGuardian { guardian: None });
     let table = [

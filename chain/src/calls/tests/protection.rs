@@ -136,6 +136,7 @@ fn a_rescuer_stops_a_swap_and_a_looser_guard_once() {
     chain.ok(OWNER, guard(None, None));
     chain.ok(OWNER, Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&new_coldkey) });
     let mut unnoticed = chain.clone();
+    chain.clone().ok(OWNER, freeze());
     chain.ok("//Dave", freeze());
     (chain.block.number, unnoticed.block.number) = (36_001, 36_001);
     unnoticed.ok(OWNER, Call::SwapColdkeyAnnounced { new_coldkey });
@@ -161,7 +162,7 @@ fn trades_and_locks_count_but_staking_on_root_does_not() {
 }
 
 #[test]
-fn tips_and_entries_count_and_the_owner_can_always_freeze() {
+fn tips_and_entries_count_and_the_owner_can_still_freeze() {
     let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(GuardLimitExceeded)));
     let burn = Call::BurnAlpha { hotkey: account("//val-b"), amount: Alpha::ZERO, netuid: 1 };
     change(&mut chain, |state| {

@@ -11,7 +11,6 @@
 
 use super::{HarnessError, Setup, SubnetSetup};
 use crate::explain::Names;
-use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Genesis, Hash, Keypair, Transaction, keys::DEV_ACCOUNTS, params::Param,
 };
@@ -124,8 +123,6 @@ pub(super) struct Directory {
     pub(super) id: Hash,
     /// The names of all accounts.
     pub(super) names: Names,
-    /// The participants who own neurons of another name.
-    owners: BTreeMap<String, String>,
 }
 
 impl Directory {
@@ -136,9 +133,7 @@ impl Directory {
             names.add(account(name, KeyName::Cold), name);
             names.add(account(name, KeyName::Hot), name);
         }
-        let members = setup.subnets.iter().flat_map(super::setup::SubnetSetup::members);
-        let owned = members.filter_map(|one| Some((one.name.to_owned(), one.coldkey?.to_owned())));
-        Ok(Directory { owners: owned.collect(), id: genesis.hash(), setup, genesis, names })
+        Ok(Directory { id: genesis.hash(), setup, genesis, names })
     }
 
     /// The same for a network in one process, in which no neuron runs a command.
@@ -176,15 +171,10 @@ impl Directory {
         }
         match who.rsplit_once('.') {
             Some((name, "hot")) => key(name, KeyName::Hot),
-            Some((name, "cold")) => key(self.owner(name), KeyName::Cold),
+            Some((name, "cold")) => key(self.setup.owner(name), KeyName::Cold),
             _ if default == KeyName::Hot => key(who, KeyName::Hot),
-            _ => key(self.owner(who), KeyName::Cold),
+            _ => key(self.setup.owner(who), KeyName::Cold),
         }
-    }
-
-    /// The participant who owns a neuron.
-    fn owner<'a>(&'a self, neuron: &'a str) -> &'a str {
-        self.owners.get(neuron).map_or(neuron, String::as_str)
     }
 
     /// The hotkey of a neuron of a subnet.

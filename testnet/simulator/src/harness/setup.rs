@@ -188,6 +188,12 @@ impl Setup {
         self.subnets.iter().flat_map(SubnetSetup::members).any(|member| member.has_command)
     }
 
+    /// The participant whose coldkey a name stands for: the owner of a neuron, if it has another name.
+    pub(crate) fn owner<'a>(&'a self, name: &'a str) -> &'a str {
+        let members = self.subnets.iter().flat_map(SubnetSetup::members);
+        members.filter(|one| one.name == name).find_map(|one| one.coldkey).unwrap_or(name)
+    }
+
     /// The position of a subnet; its netuid is one more.
     pub fn subnet(&self, name: &str) -> Option<usize> {
         self.subnets.iter().position(|subnet| subnet.name == name)

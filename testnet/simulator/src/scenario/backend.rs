@@ -5,7 +5,7 @@
 use super::{
     file::{Action, AlphaAction, BackendKind, Scenario},
     read::Checked,
-    validate,
+    requests, validate,
     validate::NO_NETWORK,
 };
 use crate::{
@@ -82,6 +82,10 @@ pub trait Backend {
             return self.fault(action);
         }
         let calls = calls(action, self.setup())?;
+        if let Action::Try(_) = action {
+            calls.into_iter().for_each(|call| drop(self.send(vec![call])));
+            return Ok(());
+        }
         self.send(calls)
     }
 }
@@ -148,6 +152,7 @@ fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, BackendE
             };
             (from.as_str(), call)
         }
+        Action::Send(all) | Action::Try(all) => return requests::calls(all, setup).map_err(BackendError),
         _ => return Ok(Vec::new()),
     };
     Ok(vec![(sender.to_owned(), call)])

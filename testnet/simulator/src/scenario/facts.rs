@@ -11,11 +11,17 @@ use super::{
     backend::Backend,
     expr::{Facts, Value},
 };
-use crate::harness::View;
+use crate::harness::{View, keys};
 use std::fmt;
 use taonet_chain::{
     AccountId, DevOptions, Keypair,
-    ledger::{accounts, authorities, channels, claims, issuance, locks, neurons, stakes, subnets},
+    ledger::{
+        accounts, authorities, channels, claims,
+        governance::{self, HOLDERS},
+        issuance, locks, neurons,
+        proposals::{self, Proposal},
+        stakes, subnets,
+    },
     query::{self, NeuronInfo, SubnetInfo},
     state::StateRead,
     violations,
@@ -39,7 +45,11 @@ pub(super) struct Fact(pub(super) &'static str, Read);
 
 enum Read {
     Network(fn(&Now<'_>) -> Option<f64>),
-    SupplyConserved,
+    /// A truth value or a text.
+    State(fn(&View<'_>) -> Value),
+    /// Of a proposal, if the chain has it.
+    Proposal(fn(Option<Proposal>) -> Value),
+    Voice,
     AtBlock,
     Node(fn(&Now<'_>, &str) -> Option<f64>),
     Subnet(fn(&SubnetInfo) -> f64),
@@ -92,7 +102,7 @@ const FACTS: &[Fact] = &[
         }),
     ),
     // Whether all invariants of the ledger hold, to the last unit.
-    Fact("supply_conserved", Read::SupplyConserved),
+    Fact("supply_conserved", Read::State(|view| Value::Truth(violations(view.state()).is_empty()))),
     Fact("height", Read::Network(|now| Some(now.view.height() as f64))),
     Fact("at_block", Read::AtBlock),
     // The last block of a node, and the distance in blocks between the first and the last node.
@@ -112,6 +122,16 @@ const FACTS: &[Fact] = &[
     Fact("authorities", Read::Network(|now| Some(authorities::authorities(now.view.state()).len() as f64))),
     // A node's share of the voting power.
     Fact("power", Read::Node(power)),
+    Fact("governance", Read::State(who_governs)),
+    Fact(
+        "safe_mode",
+        Read::State(|view| Value::Truth(governance::safe_mode(view.state()).is_on(view.height()))),
+    ),
+    Fact("voice", Read::Voice),
+    // The status of a proposal, and its votes in TAO.
+    Fact("proposal", Read::Proposal(|one| Value::Text(one.map_or("none".into(), |one| one.status.name())))),
+    Fact("ayes", Read::Proposal(|one| votes(one, true))),
+    Fact("nays", Read::Proposal(|one| votes(one, false))),
 ];
 
 impl Fact {
@@ -125,11 +145,11 @@ impl Fact {
 
     fn all_arguments(&self) -> &'static [Kind] {
         match self.1 {
-            Read::Network(_) | Read::SupplyConserved => &[],
-            Read::AtBlock => &[Kind::Number],
+            Read::Network(_) | Read::State(_) => &[],
+            Read::AtBlock | Read::Proposal(_) => &[Kind::Number],
             Read::Node(_) => &[Kind::Node],
             Read::Subnet(_) | Read::SubnetExists => &[Kind::Subnet],
-            Read::Account(_) => &[Kind::Participant],
+            Read::Account(_) | Read::Voice => &[Kind::Participant],
             Read::Neuron(_) | Read::NeuronIs(_) | Read::Hotkey(_) => &[Kind::Subnet, Kind::Participant],
         }
     }
@@ -180,7 +200,14 @@ impl Now<'_> {
         let netuid = |name: &String| self.view.netuid(name).ok();
         Some(match (read, arguments) {
             (Read::Network(read), []) => Value::Number(read(self)?),
-            (Read::SupplyConserved, []) => Value::Truth(violations(state).is_empty()),
+            (Read::State(read), []) => read(&self.view),
+            (Read::Proposal(read), [Value::Number(number)]) => {
+                read(proposals::proposal(state, *number as u32))
+            }
+            (Read::Voice, [Value::Text(who)]) => {
+                let voice = proposals::voice_of(state, &self.view.account(who).ok()?, self.view.height());
+                Value::Number(voice.units() as f64 / RAO)
+            }
             (Read::AtBlock, [Value::Number(block)]) => Value::Truth(self.view.height() as f64 >= *block),
             (Read::Node(read), [Value::Text(node)]) => Value::Number(read(self, node)?),
             (Read::Account(read), [Value::Text(who)]) => {
@@ -216,6 +243,18 @@ impl Now<'_> {
             _ => None,
         }
     }
+}
+
+fn who_governs(view: &View<'_>) -> Value {
+    Value::Text(match governance::governance(view.state()).account {
+        HOLDERS => "holders".into(),
+        account if keys::cold(keys::SUDO) == Ok(account) => "sudo".into(),
+        account => view.name_of(&account),
+    })
+}
+
+fn votes(proposal: Option<Proposal>, aye: bool) -> Value {
+    Value::Number(proposal.map_or(0.0, |proposal| proposal.votes(aye).units() as f64 / RAO))
 }
 
 fn share(of_u16: u16) -> f64 {

@@ -27,6 +27,7 @@
 //! 5. A network file has only the keys that describe the network. With `setup = "FILE"`, a scenario takes its network
 //!    from such a file.
 
+use super::requests::Requests;
 use crate::{
     harness::{AccountSetup, Preset, Setup, SubnetSetup, as_text},
     sim::Link,
@@ -218,6 +219,10 @@ pub enum Action {
     Lock(AlphaAction),
     /// A neuron gives alpha that it has staked with itself to another participant.
     TransferStake(AlphaAction),
+    /// Participants send calls. If the mempool refuses one, the run ends with an error.
+    Send(Requests),
+    /// The same for calls that may be refused, such as those of a thief.
+    Try(Requests),
 }
 
 /// Two participants and an amount of the first subnet's alpha.

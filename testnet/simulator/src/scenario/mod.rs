@@ -11,6 +11,7 @@ pub mod file;
 pub mod read;
 pub mod record;
 pub mod report;
+pub mod requests;
 pub mod run;
 pub mod validate;
 
@@ -20,7 +21,7 @@ pub use read::{Checked, ScenarioError, broken, read, read_setup};
 pub use run::{Report, run};
 
 /// The bundled scenarios, in reading order. Each names a change that must make it fail; the tests run it both ways.
-pub const LIBRARY: [(&str, &str); 28] = [
+pub const LIBRARY: [(&str, &str); 38] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
     ("late-mover", include_str!("../../../scenarios/late-mover.toml")),
@@ -49,6 +50,16 @@ pub const LIBRARY: [(&str, &str); 28] = [
     ("bulk-answers", include_str!("../../../scenarios/bulk-answers.toml")),
     ("student", include_str!("../../../scenarios/student.toml")),
     ("mixture-of-experts", include_str!("../../../scenarios/mixture-of-experts.toml")),
+    ("theft-and-pause", include_str!("../../../scenarios/theft-and-pause.toml")),
+    ("theft-and-guard", include_str!("../../../scenarios/theft-and-guard.toml")),
+    ("key-to-holders", include_str!("../../../scenarios/key-to-holders.toml")),
+    ("borrowed-vote", include_str!("../../../scenarios/borrowed-vote.toml")),
+    ("sleepy-vote", include_str!("../../../scenarios/sleepy-vote.toml")),
+    ("quorum-games", include_str!("../../../scenarios/quorum-games.toml")),
+    ("moved-lock", include_str!("../../../scenarios/moved-lock.toml")),
+    ("proposal-flood", include_str!("../../../scenarios/proposal-flood.toml")),
+    ("harmful-payload", include_str!("../../../scenarios/harmful-payload.toml")),
+    ("second-call-fails", include_str!("../../../scenarios/second-call-fails.toml")),
 ];
 
 /// The file of a bundled scenario.
@@ -171,6 +182,8 @@ about = "Then both work alike."
             ("incentive('good')", "incentive()", "line 27, column 9: usage: incentive(", "'name'"),
             ("every block", "always", "line 30, column 8: invalid time `always`", "`every block`"),
             ("alpha_price", "alpha-prize", "line 34, column 10: there is no plot", "`alpha_price`?"),
+            ("\"heal\"", "{ try.god = [] }", "line 24, column 6: there is no neuron or account", "`good`?"),
+            ("\"heal\"", "{ send.sudo = [{ freeze = 'por' }] }", "line 24, column 6: there is no", "`poor`?"),
             ("seed = 7", "seed = -7", "line 4, column 8", ""),
             ("seed = 7", "seed = ", "line 4, column 8", ""),
             ("\"two-opt\" },", "\"two-opt:x:y\" },", "line 16", ""),

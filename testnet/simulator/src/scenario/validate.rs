@@ -19,6 +19,7 @@ use super::{
     file::{Action, Assertion, BackendKind, SCHEMA, Scenario, Until, When},
     read::{Checked, ScenarioError, nearest, position},
     report::plot_names,
+    requests,
     run::MAX_BLOCKS,
 };
 use crate::{
@@ -117,7 +118,7 @@ fn names(scenario: &Scenario, setup: &Setup) -> Valid<Vec<Expr>> {
     }
     let names = Names::of(setup);
     for (index, scheduled) in scenario.actions.iter().enumerate() {
-        let found = names.of_action(&scheduled.action);
+        let found = names.of_action(&scheduled.action, setup);
         found.or_else(|error| invalid(format!("at.{index}.do"), error))?;
     }
     let expression = |(index, assertion): (usize, &Assertion)| {
@@ -145,14 +146,14 @@ fn known<'n>(what: &str, name: &str, names: impl IntoIterator<Item = &'n str>) -
 }
 
 /// The names in a scenario.
-struct Names<'a> {
+pub(super) struct Names<'a> {
     subnets: Vec<&'a str>,
     participants: Vec<&'a str>,
     nodes: Vec<String>,
 }
 
 impl<'a> Names<'a> {
-    fn of(setup: &'a Setup) -> Names<'a> {
+    pub(super) fn of(setup: &'a Setup) -> Names<'a> {
         let neurons = setup.subnets.iter().flat_map(|subnet| {
             let validators = subnet.validators.iter().map(|validator| &validator.name);
             validators.chain(subnet.miners.iter().map(|miner| &miner.name)).chain([&subnet.owner])
@@ -165,19 +166,19 @@ impl<'a> Names<'a> {
         }
     }
 
-    fn node(&self, name: &str) -> Result<(), String> {
+    pub(super) fn node(&self, name: &str) -> Result<(), String> {
         known("node", name, self.nodes.iter().map(String::as_str))
     }
 
-    fn subnet(&self, name: &str) -> Result<(), String> {
+    pub(super) fn subnet(&self, name: &str) -> Result<(), String> {
         known("subnet", name, self.subnets.iter().copied())
     }
 
-    fn participant(&self, name: &str) -> Result<(), String> {
+    pub(super) fn participant(&self, name: &str) -> Result<(), String> {
         known("neuron or account", name, self.participants.iter().copied())
     }
 
-    fn of_action(&self, action: &Action) -> Result<(), String> {
+    fn of_action(&self, action: &Action, setup: &Setup) -> Result<(), String> {
         match action {
             Action::Partition(groups) => groups.iter().flatten().try_for_each(|node| self.node(node)),
             Action::Stand(nodes) => nodes.keys().try_for_each(|node| self.node(node)),
@@ -191,6 +192,7 @@ impl<'a> Names<'a> {
             Action::Lock(one) | Action::TransferStake(one) => {
                 self.participant(&one.from).and(self.participant(&one.to))
             }
+            Action::Send(all) | Action::Try(all) => requests::calls(all, setup).map(drop),
             Action::Heal | Action::StakeMode => Ok(()),
         }
     }

@@ -47,11 +47,14 @@ pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
     facts = super::governance::with_guard(facts, coldkey);
     if let Some(swap) = &coldkey.swap {
         let state = match (swap.disputed, swap.executable_at > coldkey.height + 1) {
-            (true, _) => "disputed: only the sudo account can end it".into(),
+            (true, _) => "disputed or frozen: only the sudo account can end it".into(),
             (_, true) => format!("possible from block {}", grouped(swap.executable_at)),
             (_, false) => "possible now".into(),
         };
-        facts = facts.add("swap", state).add("", format_args!("to {}", swap.new_coldkey_hash));
+        facts = facts.add("swap", state);
+        if !swap.disputed {
+            facts = facts.add("", format_args!("to {}", swap.new_coldkey_hash));
+        }
     }
     if let Some(identity) = &coldkey.identity_json {
         facts = facts.add_texts(identity);

@@ -1,0 +1,168 @@
+//! The calls that the actions `send` and `try` make for a participant, with names in place of keys.
+//!
+//! Rules:
+//! 1. `sudo` is the key that governs when the network starts. Governance can also be handed to `holders`.
+//! 2. A file is validated by making its calls, so both know the same names.
+
+use super::validate::Names;
+use crate::harness::{Setup, as_text, keys};
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use taonet_chain::{
+    AccountId, Authority, Call, Inner,
+    ledger::{governance::HOLDERS, subnets::ROOT, swaps::coldkey_hash},
+};
+use taonet_subnets::amount::{Alpha, Tao};
+
+/// What is staked beyond a lock, because a share pool rounds a stake down.
+const ROUNDING: Tao = Tao::new(1_000);
+
+/// The requests of each sender, in the order in which it sends them.
+pub type Requests = BTreeMap<String, Vec<Request>>;
+
+/// What a participant asks the chain for. The chapter on scenarios describes each.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[allow(missing_docs)]
+pub enum Request {
+    Transfer { to: String, tao: Amount },
+    TransferAll(String),
+    StakeOnRoot { hotkey: String, tao: Amount },
+    LockOnRoot { hotkey: String, tao: Amount },
+    GiveRootStake { to: String, hotkey: String, tao: Amount },
+    UnstakeAll(String),
+    MoveLock(String),
+    AcceptLocks,
+    Guard { daily: Option<Amount>, rescuer: Option<String> },
+    Freeze(String),
+    AnnounceSwap(String),
+    SwapColdkey { from: String, to: String },
+    EnterSafeMode,
+    LeaveSafeMode,
+    HandOver(String),
+    AcceptGovernance,
+    SetGuardian(String),
+    Propose(Vec<Request>),
+    Aye(u32),
+    Nay(u32),
+    HotkeyAye(u32),
+    HotkeyNay(u32),
+    Withdraw(u32),
+    Veto(u32),
+    SetParam { subnet: Option<String>, name: String, value: String },
+    SetAuthorities(Vec<String>),
+    Dissolve(String),
+    Remark(String),
+}
+
+/// TAO, written as a whole number or as text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub struct Amount(#[serde(with = "as_text")] Tao);
+
+/// The calls of all requests, each with its sender; the error describes the first unknown name or invalid value.
+pub(super) fn calls(requests: &Requests, setup: &Setup) -> Result<Vec<(String, Call)>, String> {
+    let (network, mut calls) = (Network { setup, names: Names::of(setup) }, Vec::new());
+    for (sender, requests) in requests {
+        let name = network.name(sender)?;
+        for request in requests {
+            calls.extend(network.calls(sender, request)?.into_iter().map(|call| (name.to_owned(), call)));
+        }
+    }
+    Ok(calls)
+}
+
+struct Network<'a> {
+    setup: &'a Setup,
+    names: Names<'a>,
+}
+
+impl Network<'_> {
+    fn name<'n>(&self, name: &'n str) -> Result<&'n str, String> {
+        match self.names.participant(name) {
+            Err(_) if name == "sudo" => Ok(keys::SUDO),
+            known => known.map(|()| name),
+        }
+    }
+
+    fn cold(&self, name: &str) -> Result<AccountId, String> {
+        keys::cold(self.setup.owner(self.name(name)?)).map_err(|error| error.to_string())
+    }
+
+    fn hot(&self, name: &str) -> Result<AccountId, String> {
+        keys::hot(self.name(name)?).map_err(|error| error.to_string())
+    }
+
+    fn netuid(&self, name: &str) -> Result<u16, String> {
+        self.names.subnet(name).map(|()| self.setup.subnet(name).unwrap_or_default() as u16 + 1)
+    }
+
+    fn authority(&self, node: &str) -> Result<Authority, String> {
+        let id = keys::node(node, self.setup.authorities).map(|key| key.account()).unwrap_or_default();
+        self.names.node(node).map(|()| Authority { id, power: 1 })
+    }
+
+    fn proposal(&self, sender: &str, requests: &[Request]) -> Result<Call, String> {
+        let calls: Result<Vec<_>, _> = requests.iter().map(|request| self.calls(sender, request)).collect();
+        let calls: Option<_> = calls?.into_iter().flatten().map(Inner::new).collect();
+        Ok(Call::Propose { calls: calls.ok_or("a proposal cannot contain another proposal")? })
+    }
+
+    fn calls(&self, sender: &str, request: &Request) -> Result<Vec<Call>, String> {
+        use Request::*;
+        let (netuid, aye) = (ROOT, matches!(request, Aye(_) | HotkeyAye(_)));
+        let call = match request {
+            Transfer { to, tao } => Call::Transfer { to: self.cold(to)?, amount: tao.0 },
+            TransferAll(to) => Call::TransferAll { to: self.cold(to)?, keep_alive: false },
+            StakeOnRoot { hotkey, tao } => {
+                Call::AddStake { hotkey: self.hot(hotkey)?, netuid, amount: tao.0 }
+            }
+            LockOnRoot { hotkey, tao: Amount(tao) } => {
+                let (hotkey, amount) = (self.hot(hotkey)?, Alpha::new(tao.units()));
+                let stake = Call::AddStake { hotkey, netuid, amount: tao.saturating_add(ROUNDING) };
+                return Ok(vec![stake, Call::LockStake { hotkey, netuid, amount }]);
+            }
+            GiveRootStake { to, hotkey, tao } => Call::TransferStake {
+                destination_coldkey: self.cold(to)?,
+                hotkey: self.hot(hotkey)?,
+                origin_netuid: ROOT,
+                destination_netuid: ROOT,
+                amount: Alpha::new(tao.0.units()),
+                min_received: Alpha::ZERO,
+            },
+            UnstakeAll(hotkey) => Call::UnstakeAll { hotkey: self.hot(hotkey)?, min_received: Tao::ZERO },
+            MoveLock(hotkey) => Call::MoveLock { destination_hotkey: self.hot(hotkey)?, netuid },
+            AcceptLocks => Call::SetRejectLockedAlpha { enabled: false },
+            Guard { daily, rescuer } => Call::SetGuard {
+                daily: daily.map(|daily| daily.0),
+                rescuer: rescuer.as_ref().map(|name| self.cold(name)).transpose()?,
+            },
+            Freeze(name) => Call::FreezeColdkey { coldkey: self.cold(name)? },
+            AnnounceSwap(to) => Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&self.cold(to)?) },
+            SwapColdkey { from, to } => {
+                Call::SwapColdkey { old_coldkey: self.cold(from)?, new_coldkey: self.cold(to)? }
+            }
+            EnterSafeMode => Call::EnterSafeMode,
+            LeaveSafeMode => Call::LeaveSafeMode,
+            HandOver(to) => Call::HandOver { to: if to == "holders" { HOLDERS } else { self.cold(to)? } },
+            AcceptGovernance => Call::AcceptGovernance,
+            SetGuardian(name) => Call::SetGuardian { guardian: Some(self.cold(name)?) },
+            Propose(requests) => self.proposal(sender, requests)?,
+            &(Aye(proposal) | Nay(proposal)) => Call::Vote { proposal, aye },
+            &(HotkeyAye(proposal) | HotkeyNay(proposal)) => {
+                Call::VoteAsHotkey { proposal, hotkey: self.hot(sender)?, aye }
+            }
+            &Withdraw(proposal) => Call::WithdrawProposal { proposal },
+            &Veto(proposal) => Call::VetoProposal { proposal },
+            SetParam { subnet, name, value } => {
+                let netuid = subnet.as_ref().map(|name| self.netuid(name)).transpose()?;
+                keys::set_param(netuid, name, value).map_err(|error| error.to_string())?
+            }
+            SetAuthorities(nodes) => Call::SetAuthorities {
+                authorities: nodes.iter().map(|node| self.authority(node)).collect::<Result<_, _>>()?,
+            },
+            Dissolve(subnet) => Call::DissolveNetwork { netuid: self.netuid(subnet)? },
+            Remark(text) => Call::Remark { bytes: text.clone().into() },
+        };
+        Ok(vec![call])
+    }
+}
