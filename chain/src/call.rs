@@ -242,7 +242,7 @@ calls! {
     /// Limits what leaves the signer in a day, and names a key that can freeze it. It stores the price of every subnet.
     84 set_guard SetGuard { daily: Option<Tao>, rescuer: Option<AccountId> } costs 1_000, Safe;
     /// Freezes a coldkey until governance resets or swaps it; signed by it or its rescuer.
-    85 freeze_coldkey FreezeColdkey { coldkey: AccountId } costs 200, Safe;
+    85 freeze_coldkey FreezeColdkey { coldkey: AccountId } costs 1_500, Safe;
 
     // Root dividends (emission.md section 9) and locks (staking.md section 10).
 
@@ -286,7 +286,7 @@ calls! {
     /// Replaces the signer by the coldkey that it announced.
     124 swap_coldkey_announced SwapColdkeyAnnounced { new_coldkey: AccountId } costs 20_000, DuringSwap, Safe;
     /// Freezes the signer because somebody else made its announcement.
-    125 dispute_coldkey_swap DisputeColdkeySwap costs 100, DuringSwap, Safe;
+    125 dispute_coldkey_swap DisputeColdkeySwap costs 1_500, DuringSwap, Safe;
     /// Withdraws the signer's announcement.
     126 clear_coldkey_swap_announcement ClearColdkeySwapAnnouncement costs 100, DuringSwap, Safe;
     /// Removes the announcement of a coldkey, disputed or not; for the sudo account.
@@ -386,6 +386,7 @@ impl Call {
     pub(crate) fn is_safe(&self, governs: bool) -> bool {
         match self {
             Call::Batch { calls, .. } => calls.iter().all(|call| call.call().is_safe(governs)),
+            Call::SwapHotkeyV2 { keep_stake, .. } => *keep_stake,
             _ => self.has(Flag::Safe) || self.is_development() || governs && self.is_governing(),
         }
     }

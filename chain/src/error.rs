@@ -450,7 +450,7 @@ call_errors! {
         "Let governance run `taonet governance hand-over` first.";
     941 HoldersDoNotGovern Disabled "A key governs this network, not the holders."
         "Let that key run `taonet governance hand-over holders`.";
-    942 TooLittleVoice Disabled "The conviction of all locks on root is less than a tenth of the stake there."
+    942 TooLittleVoice Disabled "The conviction of all locks on root is below the quorum: 2 % of the stake there."
         "Lock more stake on root and let it mature; see `taonet governance list`.";
     943 NoVoice NotAuthorized "The coldkey has no conviction on root, or had none when the proposal was opened."
         "Lock stake on root (netuid 0); it counts for proposals that are opened in later blocks.";

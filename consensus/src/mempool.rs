@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. Every waiting transaction has passed [`taonet_chain::admit_verified`] and has a valid signature.
 //! 2. A block gets only the transactions that follow an account's next nonce without a gap, highest tip per byte first.
-//!    Among equal tips accounts take turns: the first transactions of all accounts go before the second ones.
+//!    Among equal tips accounts take turns: the first transactions of all accounts go before the second ones, and
+//!    the account that has waited longest goes first.
 //! 3. The number of transactions, their bytes, and the number per account are limited. If the pool is full, the account
 //!    with the lowest [`Rank`] loses its last transaction, unless the account of the new transaction would then rank
 //!    lowest. So higher tips win, and one account with many transactions cannot keep out the first one of another.
@@ -15,6 +16,8 @@
 //!    nearly full pool checks some accounts again after each block ([`Mempool::recheck`]).
 //! 8. Neurons cannot tip for their free calls, such as weights. So each neuron can have one small free call in a full
 //!    pool, whatever others tip. If two blocks have left it out, it goes before all tips, the longest waiting first.
+//! 9. A transaction that freezes its signer replaces all others of that account, and no other call replaces it.
+//!    So a thief cannot keep it out with transactions that wait.
 
 mod queue;
 
@@ -29,7 +32,7 @@ use taonet_chain::{
     check_execution,
     execute::Waiting,
     fees,
-    ledger::{accounts, neurons, params::settings},
+    ledger::{accounts, neurons, params::settings, swaps},
     state::StateRead,
 };
 use taonet_subnets::amount::Tao;
@@ -191,20 +194,28 @@ impl Mempool {
         }
         check_body(state, height, &entry.transaction).map_err(MempoolError::Invalid)?;
         self.check_gap(state, &entry)?;
-        self.check_account(state, &entry)?;
+        let is_freezing = freezes(state, &entry);
+        self.check_account(state, &entry, is_freezing)?;
         let body = &entry.transaction.body;
         let is_protected = body.call.is_free()
             && body.cost() <= MAX_PROTECTED_COST
             && entry.size <= MAX_PROTECTED_BYTES
             && !neurons::registrations(state, &body.signer).is_empty();
         entry.protected_since = is_protected.then_some(height);
-        self.check_room(state, &entry)?;
+        entry.arrived = height;
+        let others = self.accounts.get(&entry.account()).filter(|_| is_freezing);
+        let others: Vec<u64> = others.into_iter().flat_map(|queue| queue.entries.keys().copied()).collect();
+        if others.is_empty() {
+            self.check_room(state, &entry)?;
+        }
         if !entry.transaction.verify() {
             return Err(MempoolError::Invalid(InvalidTransaction::BadSignature));
         }
         check_execution(state, height, &entry.transaction.body).map_err(MempoolError::Invalid)?;
         let id = entry.id;
-        let mut removed = Vec::from_iter(self.put(state, entry));
+        let mut removed: Vec<_> =
+            others.into_iter().filter_map(|nonce| self.remove(&entry.account(), nonce)).collect();
+        removed.extend(self.put(state, entry));
         while self.len() > self.max_count || self.bytes > self.max_bytes {
             let Some(lowest) = self.ranks.first() else { break };
             let (account, nonce) = (lowest.account, lowest.last_nonce);
@@ -229,10 +240,18 @@ impl Mempool {
 
     fn next(&self, account: &AccountId, nonce: u64, position: u64, height: u64) -> Option<Next> {
         let queue = self.accounts.get(account)?;
-        let Entry { tip_per_kib, protected_since, .. } = *queue.entries.get(&nonce)?;
+        let Entry { tip_per_kib, protected_since, arrived, .. } = *queue.entries.get(&nonce)?;
         let since = protected_since.filter(|_| position == 0).unwrap_or(height).max(queue.settled);
         let overdue = height.saturating_sub(since).saturating_sub(1);
-        Some(Next { overdue, tip_per_kib, position: Reverse(position), account: *account, nonce })
+        let waits_since = Reverse(arrived.max(queue.settled));
+        Some(Next {
+            overdue,
+            tip_per_kib,
+            position: Reverse(position),
+            waits_since,
+            account: *account,
+            nonce,
+        })
     }
 
     /// Removes the transactions of [`Selection::into_stale`].
@@ -301,9 +320,16 @@ impl Mempool {
     }
 
     /// Whether the account may have this transaction waiting, and has the TAO for it and all its others.
-    fn check_account(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), MempoolError> {
+    fn check_account(
+        &self,
+        state: &dyn StateRead,
+        entry: &Entry,
+        is_freezing: bool,
+    ) -> Result<(), MempoolError> {
         let Some(queue) = self.accounts.get(&entry.account()) else { return Ok(()) };
         let has_place = match queue.entries.get(&entry.nonce()) {
+            Some(replaced) if freezes(state, replaced) => is_freezing && entry.outbids(replaced),
+            _ if is_freezing => return Ok(()),
             Some(replaced) => entry.outbids(replaced),
             None => queue.entries.len() < MAX_PER_ACCOUNT,
         };
@@ -370,6 +396,13 @@ impl Mempool {
         }
         result
     }
+}
+
+/// Whether a transaction would freeze its signer in the next block (rule 9).
+fn freezes(state: &dyn StateRead, entry: &Entry) -> bool {
+    let body = &entry.transaction.body;
+    swaps::freezes_signer(state, &body.signer, &body.call)
+        && body.nonce == accounts::nonce(state, &body.signer)
 }
 
 /// The transactions for one block, best first. A block takes them until it is full, so that invalid ones take no room.

@@ -20,7 +20,7 @@ use crate::{
     event::ProposalStatus,
     ledger::{
         governance::{DEPOSITS, Governance, HOLDERS, governance, put_governance, safe_mode},
-        proposals::{self, Delegate, MAX_OPEN_PROPOSALS, Proposal},
+        proposals::{self, MAX_OPEN_PROPOSALS, Proposal},
     },
 };
 
@@ -55,7 +55,7 @@ fn install(state: &mut Overlay<'_>, to: &AccountId) -> Event {
 
 /// Hands governance to the holders if they have enough voice, and otherwise plans the next count.
 fn count_voice(state: &mut Overlay<'_>, now: u64) -> Vec<Event> {
-    if delegates_with_enough_voice(state, now).is_err() {
+    if proposals::total(&proposals::delegates(state, now)) < proposals::needed_voice(state) {
         let next = now.saturating_add(params::network(state).era_length);
         proposals::set_next_count(state, Some(next));
         return Vec::new();
@@ -63,12 +63,6 @@ fn count_voice(state: &mut Overlay<'_>, now: u64) -> Vec<Event> {
     let before = governance(state);
     let guardian = before.guardian_at(now).unwrap_or(before.account);
     vec![install(state, &HOLDERS), appoint(state, now, Some(guardian))]
-}
-
-fn delegates_with_enough_voice(state: &dyn StateRead, now: u64) -> Result<Vec<Delegate>, CallError> {
-    let delegates = proposals::delegates(state, now);
-    ensure(proposals::total(&delegates) >= proposals::needed_voice(state), CallError::TooLittleVoice)?;
-    Ok(delegates)
 }
 
 /// Replaces or removes the guardian.
@@ -102,9 +96,11 @@ pub(super) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
         status: ProposalStatus::Voting,
         vetoed: false,
         failure: None,
-        direct: [Tao::ZERO; 2],
-        delegates: delegates_with_enough_voice(state, now)?,
+        direct: [Tao::ZERO; 3],
+        needed: proposals::needed_voice(state),
+        delegates: proposals::delegates(state, now),
     };
+    ensure(proposal.voice() >= proposal.quorum(), CallError::TooLittleVoice)?;
     accounts::transfer(state, origin, &DEPOSITS, proposal.deposit)?;
     let Proposal { proposer, deposit, ends_at, .. } = proposal;
     events.push(Event::Proposed {
@@ -146,7 +142,8 @@ pub(super) fn vote(state: &mut Overlay<'_>, origin: &AccountId, number: u32, aye
     Ok(vec![Event::Voted { proposal: number, voter: *origin, aye, voice }])
 }
 
-/// Votes for the lockers of a hotkey. Its owner signs, or the hotkey itself until the owner swaps it.
+/// Votes for the lockers of a hotkey. Its owner signs, or the hotkey itself, which is easier to steal and so cannot
+/// overrule the owner. The thief of a frozen coldkey may have replaced its hotkeys, so they cannot vote.
 pub(super) fn vote_as_hotkey(
     state: &mut Overlay<'_>,
     (origin, hotkey): (&AccountId, &AccountId),
@@ -156,9 +153,12 @@ pub(super) fn vote_as_hotkey(
     let mut proposal = open_proposal(state, number)?;
     let delegate = proposal.delegates.iter_mut().find(|delegate| delegate.hotkey == *hotkey);
     let delegate = delegate.ok_or(CallError::NotADelegate)?;
-    let is_hotkey = origin == hotkey && stakes::owner(state, hotkey) == delegate.owner;
-    ensure(is_hotkey || delegate.owner == Some(*origin), CallError::NonAssociatedColdKey)?;
-    delegate.aye = Some(aye);
+    let is_owner = delegate.owner == Some(*origin);
+    let is_trusted = !delegate.only_owner
+        && stakes::owner(state, hotkey) == delegate.owner
+        && !delegate.owner.is_some_and(|owner| swaps::is_frozen(state, &owner));
+    ensure(is_owner || origin == hotkey && is_trusted, CallError::NonAssociatedColdKey)?;
+    (delegate.aye, delegate.only_owner) = (Some(aye), is_owner);
     let event = Event::Voted { proposal: number, voter: *hotkey, aye, voice: delegate.voice };
     proposals::put(state, number, &proposal);
     Ok(vec![event])

@@ -13,7 +13,7 @@
 //! 5. A coldkey or its rescuer can freeze it, which is a disputed swap. That ends the role of the rescuer, so that it
 //!    cannot repeat this after a reset.
 
-use super::prelude::*;
+use super::{prelude::*, swap_coldkey::set_disputed};
 use crate::{
     ledger::{
         governance::{SafeMode, governance, put_safe_mode, safe_mode},
@@ -56,7 +56,7 @@ pub(crate) fn check_restrictions(
 /// freezing always succeeds, and so must the few calls during a swap.
 pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, &body.signer, now).allowance() else { return Tao::MAX };
-    let freezes_itself = body.tip.is_zero() && body.call == Call::FreezeColdkey { coldkey: body.signer };
+    let freezes_itself = body.tip.is_zero() && swaps::freezes_signer(state, &body.signer, &body.call);
     if freezes_itself || swaps::announcement(state, &body.signer).is_some() { Tao::MAX } else { allowance }
 }
 
@@ -115,7 +115,7 @@ pub(super) fn freeze(
     ensure(is_rescuer || origin == coldkey, CallError::NotRescuer)?;
     let nobody = Announcement { new_coldkey_hash: Hash::ZERO, executable_at: now, disputed: true };
     let pending = swaps::announcement(state, coldkey).unwrap_or(nobody);
-    swaps::set_announcement(state, coldkey, Some(&Announcement { disputed: true, ..pending }));
+    set_disputed(state, coldkey, pending);
     guards::keep_only_limit(state, coldkey, now);
     Ok(vec![Event::ColdkeyFrozen { coldkey: *coldkey, by: *origin }])
 }

@@ -12,9 +12,13 @@
 //!    the coldkey, because others could make the swap too large.
 //! 5. The owner of a stolen coldkey uses it to dispute the thief's announcement. Then nothing moves until governance
 //!    resets the coldkey. Governance can also swap directly.
+//! 6. Nobody can block the rescue of a frozen coldkey. Its successor may be in use, and so may one that the holders
+//!    have named in public. If its stakes take more than half a block, the oldest move, and it stays frozen with the
+//!    others for the next swap.
 
 use super::{entries::CostMeter, prelude::*, swap_hotkey::pay};
 use crate::ledger::{
+    governance::HOLDERS,
     guards, proposals,
     stakes::MAX_HOTKEYS,
     swaps::{Announcement, coldkey_hash},
@@ -28,18 +32,35 @@ const PER_WATERMARK: u64 = 10;
 
 /// Adds the cost of moving a coldkey's stakes to `meter`.
 pub(super) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMeter) {
-    for hotkey in stakes::staking_hotkeys(state, old) {
+    for hotkey in split_hotkeys(state, old).0 {
         if meter.is_over() {
             break;
         }
-        meter.add(PER_SHARE, stakes::netuids_of_stake(state, &hotkey, old));
-        // The coldkey cannot control on which subnets its hotkeys have rates of root dividends. A rate without a
-        // watermark costs only one read.
-        let rates = claims::rates(state, &hotkey);
-        meter.add(1, &rates);
-        let has_watermark = |(netuid, _): &&_| claims::has_watermark(state, *netuid, &hotkey, old);
-        meter.add(PER_WATERMARK, rates.iter().filter(has_watermark));
+        count_hotkey(state, old, &hotkey, meter);
     }
+}
+
+fn count_hotkey(state: &dyn StateRead, old: &AccountId, hotkey: &AccountId, meter: &mut CostMeter) {
+    meter.add(PER_SHARE, stakes::netuids_of_stake(state, hotkey, old));
+    // The coldkey cannot control on which subnets its hotkeys have rates of root dividends. A rate without a
+    // watermark costs only one read.
+    let rates = claims::rates(state, hotkey);
+    meter.add(1, &rates);
+    let has_watermark = |(netuid, _): &&_| claims::has_watermark(state, *netuid, hotkey, old);
+    meter.add(PER_WATERMARK, rates.iter().filter(has_watermark));
+}
+
+/// The hotkeys of a coldkey whose stakes move in a swap, and those that stay (rule 6).
+fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec<AccountId>) {
+    let (is_frozen, half) = (swaps::is_frozen(state, old), params::settings(state).limits.block_cost / 2);
+    let mut meter = CostMeter::new(half);
+    stakes::staking_hotkeys(state, old).into_iter().partition(|hotkey| {
+        let moves = !meter.is_over();
+        if moves && is_frozen {
+            count_hotkey(state, old, hotkey, &mut meter);
+        }
+        moves
+    })
 }
 
 /// Announces that the coldkey with this hash will replace `origin`.
@@ -83,7 +104,7 @@ pub(super) fn check_announced(
     let pending = pending(state, origin)?;
     ensure(coldkey_hash(new) == pending.new_coldkey_hash, CallError::AnnouncedColdkeyHashDoesNotMatch)?;
     ensure(now >= pending.executable_at, CallError::ColdkeySwapTooEarly)?;
-    check_successor(state, now, origin, new)?;
+    check_successor(state, now, origin, new, false)?;
     locks::check_swap(state, origin, new, now)
 }
 
@@ -107,20 +128,21 @@ pub(super) fn swap_by_root(
     new: &AccountId,
 ) -> CallResult {
     ensure_sudo(state, origin)?;
-    check_successor(state, now, old, new)?;
+    check_successor(state, now, old, new, *origin == HOLDERS || swaps::is_frozen(state, old))?;
     swap(state, now, old, new)
 }
 
-/// Checks that `new` can replace `old` (rule 2).
+/// Checks that `new` can replace `old` (rules 2 and 6).
 fn check_successor(
     state: &dyn StateRead,
     now: u64,
     old: &AccountId,
     new: &AccountId,
+    is_rescue: bool,
 ) -> Result<(), CallError> {
     let hotkeys = |coldkey| stakes::staking_hotkeys(state, coldkey).len();
-    let is_announced = old != new && swaps::announcement(state, old).is_some();
-    if is_announced && locks::accepts_locked_alpha(state, new) {
+    let has_agreed = swaps::announcement(state, old).is_some() && locks::accepts_locked_alpha(state, new);
+    if old != new && (has_agreed || is_rescue) {
         // Others can fill only half of a coldkey's list, so they cannot reach this limit.
         return ensure(hotkeys(old) + hotkeys(new) <= 2 * MAX_HOTKEYS, CallError::TooManyHotkeys);
     }
@@ -134,37 +156,47 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     // This comes first because it can fail, and the rest may be much work.
     locks::swap_coldkey(state, old, new, now)?;
     proposals::swap_coldkey(state, old, new);
-    guards::remove(state, old);
     identities::move_identity(state, old, new);
     for netuid in subnets::netuids(state) {
         if let Some(subnet) = subnets::subnet(state, netuid).filter(|subnet| subnet.owner == Some(*old)) {
             subnets::put_subnet(state, netuid, &Subnet { owner: Some(*new), ..subnet });
         }
     }
-    move_stakes(state, old, new);
+    let is_complete = move_stakes(state, old, new);
     let all = accounts::balance(state, old);
     accounts::transfer(state, old, new, all)?;
-    swaps::set_announcement(state, old, None);
+    if is_complete {
+        swaps::set_announcement(state, old, None);
+        guards::remove(state, old);
+    }
     Ok(vec![Event::ColdkeySwapped { old_coldkey: *old, new_coldkey: *new }])
 }
 
-/// Moves all stakes with their watermarks, and the entry in the list of automatic claims.
-fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
-    for hotkey in stakes::staking_hotkeys(state, old) {
+/// Moves stakes with their watermarks, and the entry in the list of automatic claims; returns whether all have moved.
+fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> bool {
+    let (moving, staying) = split_hotkeys(state, old);
+    for hotkey in moving {
         claims::move_watermarks(state, (&hotkey, old), (&hotkey, new));
     }
-    stakes::replace_coldkey(state, old, new);
+    stakes::replace_coldkey(state, old, new, &staying);
     if claims::has_root_stake(state, new) {
         claims::leave_without_stake(state, old);
         claims::enter(state, new);
     }
+    staying.is_empty()
 }
 
 /// Freezes `origin`, because somebody else made its announcement.
 pub(super) fn dispute(state: &mut Overlay<'_>, origin: &AccountId) -> CallResult {
-    let disputed = Announcement { disputed: true, ..pending(state, origin)? };
-    swaps::set_announcement(state, origin, Some(&disputed));
+    let pending = pending(state, origin)?;
+    set_disputed(state, origin, pending);
     Ok(vec![Event::ColdkeySwapDisputed { coldkey: *origin }])
+}
+
+/// Freezes a coldkey. Its votes may be the thief's, and its owner can no longer change them, so they are taken back.
+pub(super) fn set_disputed(state: &mut Overlay<'_>, coldkey: &AccountId, pending: Announcement) {
+    swaps::set_announcement(state, coldkey, Some(&Announcement { disputed: true, ..pending }));
+    proposals::take_back_votes(state, coldkey);
 }
 
 /// Withdraws the announcement of `origin`.

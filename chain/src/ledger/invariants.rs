@@ -169,7 +169,7 @@ fn governance_violations(state: &dyn StateRead) -> Vec<Violation> {
     let (agenda, governance) = (proposals::agenda(state), governance(state));
     let stored = PROPOSALS.iter(state).map(|(number, _)| number);
     let numbers: BTreeSet<u32> = agenda.open.keys().chain(&agenda.ended).copied().chain(stored).collect();
-    let votes = |number: &u32, side: bool| {
+    let votes = |number: &u32, side: Option<bool>| {
         VOTERS.iter(state).fold(Tao::ZERO, |sum, (_, voters)| match voters.get(number) {
             Some(Voter::Voted { aye, voice }) if *aye == side => sum.saturating_add(*voice),
             _ => sum,
@@ -178,7 +178,7 @@ fn governance_violations(state: &dyn StateRead) -> Vec<Violation> {
     let agrees = |number: &u32| match proposals::proposal(state, *number) {
         Some(open) if open.status.is_open() => {
             agenda.open.get(number) == Some(&open.ends_at)
-                && open.direct == [false, true].map(|side| votes(number, side))
+                && open.direct == [Some(false), Some(true), None].map(|side| votes(number, side))
         }
         ended => ended.is_some() && agenda.ended.contains(number) && !agenda.open.contains_key(number),
     };

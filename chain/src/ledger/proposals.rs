@@ -66,8 +66,10 @@ pub struct Proposal {
     pub vetoed: bool,
     /// The index and the error of the call that failed.
     pub failure: Option<(u32, CallError)>,
-    /// The voice of the coldkeys that voted themselves: nays, then ayes.
-    pub direct: [Tao; 2],
+    /// The voice of the coldkeys that voted themselves: nays, ayes, and votes that were taken back.
+    pub direct: [Tao; 3],
+    /// The [`needed_voice`] when it was opened.
+    pub needed: Tao,
     /// The hotkeys that can vote for their lockers.
     pub delegates: Vec<Delegate>,
 }
@@ -83,6 +85,8 @@ pub struct Delegate {
     pub voice: Tao,
     /// Its vote.
     pub aye: Option<bool>,
+    /// Whether only the owner can change the vote, because it has voted itself or is frozen.
+    pub only_owner: bool,
 }
 
 /// A coldkey, as one proposal counts it.
@@ -90,10 +94,14 @@ pub struct Delegate {
 pub(super) enum Voter {
     WithoutLock,
     Locked { hotkey: AccountId, lock: Lock, perpetual: bool },
-    Voted { aye: bool, voice: Tao },
+    Voted { aye: Option<bool>, voice: Tao },
 }
 
 impl Proposal {
+    fn direct_mut(&mut self, aye: Option<bool>) -> &mut Tao {
+        &mut self.direct[aye.map_or(2, usize::from)]
+    }
+
     /// The voice that voted aye, or nay.
     pub fn votes(&self, aye: bool) -> Tao {
         let delegated = total(self.delegates.iter().filter(|delegate| delegate.aye == Some(aye)));
@@ -105,10 +113,12 @@ impl Proposal {
         self.direct.into_iter().fold(total(&self.delegates), Tao::saturating_add)
     }
 
-    /// The ayes that it needs: a fifth of the whole voice, or more than half against a veto.
+    /// The ayes that it needs: a fifth of the whole voice and of the needed one; against a veto, more than half of
+    /// the whole voice.
     pub fn quorum(&self) -> Tao {
         let voice = self.voice().units();
-        Tao::new(if self.vetoed { voice / 2 + 1 } else { voice.div_ceil(5) })
+        let fifth = voice.max(self.needed.units()).div_ceil(5);
+        Tao::new(if self.vetoed { fifth.max(voice / 2 + 1) } else { fifth })
     }
 
     /// Whether it would be accepted now. Nays do not count for the quorum, so a nay never helps it.
@@ -125,12 +135,17 @@ pub fn total<'a>(delegates: impl IntoIterator<Item = &'a Delegate>) -> Tao {
 /// The delegates of a proposal that is opened in block `now`.
 pub fn delegates(state: &dyn StateRead, now: u64) -> Vec<Delegate> {
     let largest = locks::largest_on_root(state, MAX_DELEGATES, now).into_iter();
-    let delegate =
-        |(hotkey, voice)| Delegate { hotkey, owner: stakes::owner(state, &hotkey), voice, aye: None };
+    let delegate = |(hotkey, voice)| Delegate {
+        hotkey,
+        owner: stakes::owner(state, &hotkey),
+        voice,
+        aye: None,
+        only_owner: false,
+    };
     largest.map(delegate).collect()
 }
 
-/// The voice that holders need to govern: a tenth of the stake on root.
+/// The voice that holders need to take over: a tenth of the stake on root.
 pub fn needed_voice(state: &dyn StateRead) -> Tao {
     let staked = super::subnets::state_of(state, ROOT).unwrap_or_default().pool.tao;
     Tao::new(staked.units().div_ceil(10).max(1))
@@ -229,7 +244,7 @@ pub(crate) fn vote(
     };
     let voice = match voters.get(&number).copied().unwrap_or(Voter::WithoutLock) {
         Voter::WithoutLock => Tao::ZERO,
-        Voter::Voted { aye, voice } => take(&mut proposal.direct[usize::from(aye)], voice),
+        Voter::Voted { aye, voice } => take(proposal.direct_mut(aye), voice),
         Voter::Locked { hotkey, lock, perpetual } => {
             let terms = locks::terms(state, ROOT, &hotkey, perpetual);
             let voice = Tao::new(lock.rolled(proposal.opened_at, &terms).conviction.to_u64());
@@ -238,12 +253,32 @@ pub(crate) fn vote(
         }
     };
     ensure(!voice.is_zero(), CallError::NoVoice)?;
-    let side = &mut proposal.direct[usize::from(aye)];
+    let side = proposal.direct_mut(Some(aye));
     *side = side.saturating_add(voice);
-    voters.insert(number, Voter::Voted { aye, voice });
+    voters.insert(number, Voter::Voted { aye: Some(aye), voice });
     VOTERS.put(state, coldkey, &voters);
     put(state, number, &proposal);
     Ok(voice)
+}
+
+/// Takes back the votes of a coldkey, and of its delegates, on all open proposals.
+pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
+    let mut voters = voters(state, coldkey);
+    for (number, mut proposal) in open(state) {
+        if let Some(Voter::Voted { aye, voice }) = voters.get_mut(&number) {
+            let side = proposal.direct_mut(aye.take());
+            *side = side.saturating_sub(*voice);
+            let neither = proposal.direct_mut(None);
+            *neither = neither.saturating_add(*voice);
+        }
+        for delegate in proposal.delegates.iter_mut().filter(|delegate| delegate.owner == Some(*coldkey)) {
+            (delegate.aye, delegate.only_owner) = (None, true);
+        }
+        PROPOSALS.put(state, &number, &proposal);
+    }
+    if !voters.is_empty() {
+        VOTERS.put(state, coldkey, &voters);
+    }
 }
 
 /// Gives the proposal, the delegates and the votes of a swapped coldkey to the new one, so that a thief loses them.

@@ -425,11 +425,17 @@ pub(crate) fn redirect_auto_stake(state: &mut Overlay<'_>, netuid: u16, old: &Ac
     }
 }
 
-/// Moves all stakes and hotkeys of a coldkey to another one. The hotkeys chosen for the incentive of its miners move as
-/// well, unless the new coldkey has hotkeys and so its own choice.
-pub(crate) fn replace_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
+/// Moves all stakes and hotkeys of a coldkey to another one, except for the `staying` hotkeys. The hotkeys chosen for
+/// the incentive of its miners move as well, unless the new coldkey has hotkeys and so its own choice.
+pub(crate) fn replace_coldkey(
+    state: &mut Overlay<'_>,
+    old: &AccountId,
+    new: &AccountId,
+    staying: &[AccountId],
+) {
+    let moves = |hotkey: &AccountId| !staying.contains(hotkey);
     let has_chosen = !owned_hotkeys(state, new).is_empty();
-    for hotkey in staking_hotkeys(state, old) {
+    for hotkey in staking_hotkeys(state, old).into_iter().filter(moves) {
         let staked: Vec<u16> = netuids_of_stake(state, &hotkey, old).collect();
         for netuid in staked {
             let sum = share(state, netuid, &hotkey, new).plus(share(state, netuid, &hotkey, old));
@@ -439,7 +445,7 @@ pub(crate) fn replace_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &Ac
         STAKING.remove(state, &(*old, hotkey));
         note_staking(state, new, &hotkey);
     }
-    for hotkey in owned_hotkeys(state, old) {
+    for hotkey in owned_hotkeys(state, old).into_iter().filter(moves) {
         OWNED.remove(state, &(*old, hotkey));
         set_owner(state, &hotkey, new);
     }

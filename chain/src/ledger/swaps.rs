@@ -45,6 +45,20 @@ pub fn announcement(state: &dyn StateRead, coldkey: &AccountId) -> Option<Announ
     COLDKEY_SWAPS.get(state, coldkey)
 }
 
+/// Whether a coldkey is frozen, by a dispute or otherwise.
+pub(crate) fn is_frozen(state: &dyn StateRead, coldkey: &AccountId) -> bool {
+    announcement(state, coldkey).is_some_and(|pending| pending.disputed)
+}
+
+/// Whether a call would freeze its own signer.
+pub fn freezes_signer(state: &dyn StateRead, signer: &AccountId, call: &Call) -> bool {
+    match call {
+        Call::FreezeColdkey { coldkey } => coldkey == signer,
+        Call::DisputeColdkeySwap => announcement(state, signer).is_some(),
+        _ => false,
+    }
+}
+
 /// Checks that `signer` can make a call although its swap may be announced.
 pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Result<(), CallError> {
     match announcement(state, signer) {
@@ -52,7 +66,7 @@ pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Cal
         Some(pending) if pending.disputed && !matches!(call, Call::ResetColdkeySwap { .. }) => {
             Err(CallError::ColdkeySwapDisputed)
         }
-        Some(_) if *call == (Call::FreezeColdkey { coldkey: *signer }) => Ok(()),
+        Some(_) if freezes_signer(state, signer, call) => Ok(()),
         Some(_) if !call.is_allowed_during_swap() => Err(CallError::ColdkeySwapAnnounced),
         _ => Ok(()),
     }

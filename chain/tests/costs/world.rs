@@ -245,6 +245,7 @@ fn proposals() -> Vec<Row> {
         with_full_list(voter(99), Call::Vote { proposal, aye }),
         with_full_list(voter(99), Call::MoveLock { destination_hotkey: hotkey, netuid: 0 }),
         with_full_list(hotkey, Call::VoteAsHotkey { proposal, hotkey, aye }),
+        with_full_list(voter(0), Call::FreezeColdkey { coldkey: voter(0) }),
         with_full_list(voter(0), Call::WithdrawProposal { proposal }),
         with_full_list(account("//Alice"), Call::VetoProposal { proposal }),
     ]

@@ -15,6 +15,8 @@ pub(super) struct Entry {
     pub(super) tip_per_kib: u64,
     /// For a small free call of a neuron: the height at which it arrived.
     pub(super) protected_since: Option<u64>,
+    /// The height at which it arrived.
+    pub(super) arrived: u64,
 }
 
 impl Entry {
@@ -22,7 +24,7 @@ impl Entry {
         let (id, size) = (transaction.id(), transaction.size() + transaction.body.call.extra_memory());
         let tip = if transaction.body.call.is_free() { 0 } else { transaction.body.tip.units() };
         let tip_per_kib = tip.saturating_mul(1_024).checked_div(size as u64).unwrap_or(0);
-        Entry { transaction, id, size, tip_per_kib, protected_since: None }
+        Entry { transaction, id, size, tip_per_kib, protected_since: None, arrived: 0 }
     }
 
     pub(super) fn account(&self) -> AccountId {
@@ -85,6 +87,8 @@ pub(super) struct Next {
     pub(super) tip_per_kib: u64,
     /// How many transactions of its account come before it.
     pub(super) position: Reverse<u64>,
+    /// The height since which it has waited, and no block has had a transaction of its account.
+    pub(super) waits_since: Reverse<u64>,
     pub(super) account: AccountId,
     pub(super) nonce: u64,
 }

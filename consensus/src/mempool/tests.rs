@@ -66,6 +66,37 @@ fn a_block_is_offered_the_best_tips_in_the_order_of_nonces() {
     assert_eq!(pool.len(), 5, "offering takes nothing out");
 }
 
+#[test]
+fn waiting_transactions_of_a_thief_cannot_keep_out_a_freeze() {
+    let (genesis, state) = ledger();
+    let body = transfer(&genesis, 0, 0, 0).body;
+    let call = Call::FreezeColdkey { coldkey: body.signer };
+    let freeze = Transaction::sign(&Keypair::from_uri("//Alice").expect("a URI"), Body { call, ..body });
+    let mut forged = freeze.clone();
+    forge(&mut forged);
+    for first in [0, 1] {
+        let mut pool = bounded(MAX_PER_ACCOUNT, MAX_BYTES);
+        for nonce in (first..).take(MAX_PER_ACCOUNT) {
+            pool.insert(&state, 1, transfer(&genesis, 0, nonce, 9)).expect("it is good");
+        }
+        assert!(pool.insert(&state, 1, forged.clone()).is_err() && pool.len() == MAX_PER_ACCOUNT);
+        assert_eq!(pool.insert(&state, 1, freeze.clone()), Ok(freeze.id()));
+        assert_eq!(pool.insert(&state, 1, transfer(&genesis, 0, 0, 900)), Err(MempoolError::AccountFull));
+        assert_eq!(offered(&mut pool, &state, 1), std::slice::from_ref(&freeze));
+    }
+}
+
+#[test]
+fn among_equal_tips_the_earlier_transaction_goes_first() {
+    let (genesis, state) = ledger();
+    for [early, late] in [[0, 1], [1, 0]] {
+        let mut pool = Mempool::default();
+        pool.insert(&state, 1, transfer(&genesis, early, 0, 0)).expect("it is good");
+        pool.insert(&state, 2, transfer(&genesis, late, 0, 0)).expect("it is good");
+        assert_eq!(places(&genesis, &offered(&mut pool, &state, 2)), [(early, 0), (late, 0)]);
+    }
+}
+
 /// The transactions as (account, nonce), with accounts as [`transfer`] counts them.
 fn places(genesis: &Genesis, transactions: &[Transaction]) -> Vec<(usize, u64)> {
     let accounts: Vec<AccountId> = (0..3).map(|index| transfer(genesis, index, 0, 0).body.signer).collect();
@@ -421,7 +452,7 @@ fn only_free_calls_of_neurons_wait_for_a_missing_nonce() {
 #[test]
 fn a_transaction_takes_as_much_room_as_it_needs_memory() {
     let (genesis, state) = ledger();
-    let calls = vec![Inner::new(Call::DisputeColdkeySwap).expect("an ordinary call"); 2_000];
+    let calls = vec![Inner::new(Call::AcceptGovernance).expect("an ordinary call"); 2_000];
     let batch = signed(&genesis, "//Eve", 1, Call::Batch { calls, mode: BatchMode::All });
     let resets = signed(
         &genesis,

@@ -167,7 +167,7 @@ fn errors() {
     chain.fails("//Two", Call::VetoProposal { proposal: 1 }, NotGuardian);
     chain.ok("//Dave", Call::WithdrawProposal { proposal: 1 });
     chain.fails("//Two", vote(true), ProposalNotOpen);
-    chain.lock("//Eve", "//val-a", 400_000);
+    chain.lock("//Eve", "//val-a", 2_400_000);
     chain.fails("//Dave", propose([set_kappa()]), TooLittleVoice);
 }
 
@@ -314,6 +314,52 @@ fn swapped_keys_lose_their_votes() {
     chain.ok("//fresh", vote_as("//val-b", false));
     chain.ok("//fresh", vote(false));
     assert_eq!(chain.tally(), [0, 20]);
+}
+
+#[test]
+fn stake_without_a_lock_raises_the_quorum_only_to_a_fiftieth_of_it() {
+    let mut chain = governed();
+    chain.ok(
+        "//Alice",
+        Call::AddStake { hotkey: account("//val-a"), netuid: ROOT, amount: Tao::whole(850_000) },
+    );
+    chain.ok("//Dave", propose([set_kappa()]));
+    chain.ok("//Two", vote(true));
+    assert_eq!(chain.clone().outcome(1), Rejected);
+    chain.ok("//One", vote(true));
+    assert_eq!(chain.outcome(1), Executed);
+}
+
+#[test]
+fn a_stolen_hotkey_cannot_overrule_its_owner_and_is_swapped_in_safe_mode() {
+    let mut chain = proposed([set_kappa()]);
+    chain.ok("//Alice", Call::EnterSafeMode);
+    let (hotkey, new_hotkey) = (account("//val-b"), account("//new"));
+    chain.ok("//val-b", vote_as("//val-b", true));
+    chain.ok("//Ferdie", Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid: None, keep_stake: true });
+    chain.ok("//Ferdie", vote_as("//val-b", false));
+    chain.fails("//val-b", vote_as("//val-b", true), NonAssociatedColdKey);
+}
+
+#[test]
+fn a_frozen_coldkey_loses_its_votes() {
+    let mut chain = proposed([set_kappa()]);
+    let whole = chain.proposal(1).voice();
+    for call in [vote(true), vote_as("//val-b", true), Call::FreezeColdkey { coldkey: account("//Ferdie") }] {
+        chain.ok("//Ferdie", call);
+    }
+    chain.fails("//val-b", vote_as("//val-b", true), NonAssociatedColdKey);
+    chain.run(1);
+    assert_eq!((chain.tally(), chain.proposal(1).voice()), ([0, 0], whole));
+}
+
+#[test]
+fn a_stranger_cannot_spoil_the_successor_in_a_proposal() {
+    let new_coldkey = account("//fresh");
+    let mut chain = proposed([Call::SwapColdkey { old_coldkey: account("//Three"), new_coldkey }]);
+    chain.ok("//One", vote(true));
+    chain.ok("//Eve", Call::TryAssociateHotkey { hotkey: new_coldkey });
+    assert_eq!(chain.outcome(1), Executed);
 }
 
 #[test]

@@ -179,6 +179,38 @@ fn tips_and_entries_count_and_the_owner_can_still_freeze() {
     assert_eq!(send(&mut chain, OWNER, freeze(), Tao::ZERO), Ok(()));
 }
 
+#[test]
+fn a_frozen_coldkey_with_too_many_stakes_for_a_block_is_swapped_in_parts() {
+    let mut genesis = Genesis::dev(DevOptions::default());
+    genesis.limits.block_cost = 44_000;
+    let more: Vec<_> = (2..=6)
+        .map(|netuid| crate::genesis::GenesisSubnet { netuid, ..genesis.subnets[0].clone() })
+        .collect();
+    genesis.subnets.extend(more);
+    let mut chain = MemoryChain::new(&genesis).expect("it builds");
+    change(&mut chain, |state| {
+        for hotkey in (1..=250).map(|byte| AccountId([byte; 32])) {
+            stakes::own(state, &hotkey, &account("//Eve"));
+            for netuid in 1..=6 {
+                call(state, 0, OWNER, &Call::AddStake { hotkey, netuid, amount: Tao::whole(1) })
+                    .expect("it succeeds");
+            }
+        }
+    });
+    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::ZERO), Ok(()));
+    let (old_coldkey, new_coldkey) = (account(OWNER), account("//fresh"));
+    for stays_frozen in [true, false] {
+        assert_eq!(
+            send(&mut chain, "//Alice", Call::SwapColdkey { old_coldkey, new_coldkey }, Tao::ZERO),
+            Ok(())
+        );
+        assert_eq!(stakes::owner(&chain.state, &account("//val-b")), Some(new_coldkey));
+        assert_eq!(query::coldkey(&chain.state, &old_coldkey, 0).swap.is_some(), stays_frozen);
+        assert_eq!(wealth(&chain.state, &chain.state).is_zero(), !stays_frozen);
+        assert_eq!(violations(&chain.state), []);
+    }
+}
+
 /// What the owner has in `state`, at the prices of `then`. It reads all stakes, not only those that changed.
 fn wealth(state: &dyn StateRead, then: &dyn StateRead) -> Tao {
     let info = query::account(state, &account(OWNER));
@@ -245,9 +277,11 @@ fn in_safe_mode_any_transaction_moves_only_its_fee() {
     with_every_call(&base, |call, idle, chain| {
         assert!(holdings(idle) == holdings(chain), "{call:?} moves value");
         let lost = wealth(&idle.state, &idle.state).saturating_sub(wealth(&chain.state, &idle.state));
-        let fee = crate::fees::fee(&params::settings(&base.state), &body(&base, OWNER, call.clone()));
-        let is_announced = query::coldkey(&chain.state, &account(OWNER), 0).swap.is_some();
-        let price = if is_announced { params::network(&base.state).key_swap_cost } else { 0 };
+        let fee = accounts::balance(&chain.state, &payers[1])
+            .saturating_sub(accounts::balance(&idle.state, &payers[1]));
+        assert!(fee <= Tao::new(125_000_000), "{call:?} pays {fee}, more than a full block");
+        let price =
+            if format!("{call:?}").contains("Swap") { params::network(&base.state).key_swap_cost } else { 0 };
         assert!(lost.units() <= fee.units() + price, "{call:?} takes {lost}");
     });
 }

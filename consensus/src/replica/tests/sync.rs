@@ -416,7 +416,7 @@ fn the_response_to_a_status_contains_only_missing_messages() {
 fn a_full_mempool_broadcasts_again_after_a_block() {
     use taonet_chain::{BatchMode, Inner};
     let mut node = behind(2);
-    let calls = vec![Inner::new(Call::DisputeColdkeySwap).expect("an ordinary call"); 2_499];
+    let calls = vec![Inner::new(Call::AcceptGovernance).expect("an ordinary call"); 2_499];
     let call = Call::Batch { calls, mode: BatchMode::All };
     let (signer, genesis, tip) = (node.id(0), node.network.genesis, Default::default());
     for nonce in 0..64 {

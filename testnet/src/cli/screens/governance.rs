@@ -22,8 +22,9 @@ pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
         facts = facts.add("offered to", successor);
     }
     let (voice, needed) = (amount(answer.voice), amount(answer.needed_voice));
+    let needed = (!answer.holders_govern).then(|| format!("; the holders need {needed} τ to take over"));
     let facts = facts
-        .add("voice", format!("{voice} τ; the holders need {needed} τ to govern"))
+        .add("voice", format!("{voice} τ{}", needed.unwrap_or_default()))
         .add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
     if answer.proposals.is_empty() {
         return facts.add("proposals", "none").0;
@@ -93,7 +94,7 @@ pub(in crate::cli) fn proposal(answer: &proto::Proposal) -> String {
 
 /// A proposed call. Its texts come from the proposer, who must not control the terminal.
 fn call(index: usize, call: &proto::ProposedCall) -> String {
-    let mut arguments: Value = serde_json::from_str(&call.arguments_json).unwrap_or_default();
+    let arguments: Value = serde_json::from_str(&call.arguments_json).unwrap_or_default();
     if let Some(bytes) = arguments["bytes"].as_str().and_then(|digits| hex::decode(digits).ok()) {
         return wrap(
             &format!("  {index}  remark (no effect) "),
@@ -101,13 +102,22 @@ fn call(index: usize, call: &proto::ProposedCall) -> String {
             &format!("{:?}", String::from_utf8_lossy(&bytes)),
         );
     }
-    for value in arguments.as_object_mut().into_iter().flat_map(|fields| fields.values_mut()) {
-        if let Value::String(text) = value {
-            *text = printable(text);
-        }
-    }
-    let fields = proto::Event { name: call.call.clone(), fields_json: arguments.to_string(), netuid: None };
+    let fields = proto::Event {
+        name: call.call.clone(),
+        fields_json: without_controls(arguments).to_string(),
+        netuid: None,
+    };
     event(&format!("  {index}"), &fields)
+}
+
+fn without_controls(value: Value) -> Value {
+    match value {
+        Value::String(text) => printable(&text).into(),
+        Value::Object(fields) => {
+            fields.into_iter().map(|(name, field)| (name, without_controls(field))).collect()
+        }
+        other => other,
+    }
 }
 
 fn failure(failed: &proto::FailedCall) -> String {

@@ -398,3 +398,19 @@ fn mechanisms_and_identities() {
     "#);
     assert_eq!(subnet_identity(&subnet), "subnet        1\nname          tour\n");
 }
+
+#[test]
+fn a_proposer_cannot_hide_calls_with_control_codes() {
+    let text = "\u{1b}[8m\u{9b}2J\r";
+    let call =
+        |arguments: Value| proto::ProposedCall { call: "call".into(), arguments_json: arguments.to_string() };
+    let calls = [
+        serde_json::json!({ "bytes": hex::encode(text) }),
+        serde_json::json!({ "symbol": text, "identity": { "name": text } }),
+    ];
+    let screen = proposal(&proto::Proposal { calls: calls.map(call).into(), ..Default::default() });
+    assert!(
+        screen.matches("2J").count() == 3 && !screen.replace('\n', "").contains(char::is_control),
+        "{screen:?}"
+    );
+}
