@@ -71,7 +71,8 @@ async function poll() {
   render();
   const isWarping = before.height > 0 && height - before.height > FIRST.blocks;
   if (answers && !isWarping && state.cursor === undefined) await readPast(loaded);
-  return network.problem;
+  const until = network.safe_mode_until;
+  return network.problem ?? (until && `safe mode: no value moves until block ${until.toLocaleString('en')}`);
 }
 
 /** Reads what is new. The reader may choose another subnet meanwhile; then the answers are dropped. */

@@ -72,12 +72,12 @@ fn rights(state: &dyn StateRead, now: u64) -> [(String, String); 5] {
     let (governance, safe_mode) = (governance(state), safe_mode(state));
     let guardian = governance.guardian.filter(|(_, until)| now < *until);
     let appointed = authorities::appointed(state);
-    let appointed: Vec<_> = appointed.iter().map(|one| format!("{}={}", one.id, one.power)).collect();
+    let appointed: Vec<_> = appointed.iter().map(|one| format!("{} (power {})", one.id, one.power)).collect();
     [
         ("offer of governance", governance.successor.map(|account| account.to_string())),
         ("guardian", guardian.map(|(account, until)| format!("{account} until block {until}"))),
         ("safe mode", safe_mode.is_on(now).then(|| format!("until block {}", safe_mode.until))),
-        ("appointed authorities", Some(appointed.join(" "))),
+        ("appointed authorities", Some(appointed.join(", "))),
         ("consensus mode", Some(authorities::era(state).next_mode.to_string())),
     ]
     .map(|(what, value)| (what.to_owned(), value.unwrap_or_else(|| "none".to_owned())))
@@ -94,12 +94,12 @@ fn holding(state: &dyn StateRead, key: &[u8]) -> Option<(String, String)> {
     match key.split_first()? {
         (&BALANCES_PREFIX, mut key) => {
             let account = AccountId::decode(&mut key)?;
-            Some((format!("balance of {account}"), accounts::balance(state, &account).to_string()))
+            Some((format!("balance of {account}"), format!("{} τ", accounts::balance(state, &account))))
         }
         (&STAKE_SHARES_PREFIX, mut key) => {
             let (netuid, hotkey, coldkey) = ShareKey::decode(&mut key)?;
             let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
-            Some((format!("stake of {coldkey} with {hotkey} on subnet {netuid}"), stake.to_string()))
+            Some((format!("stake of {coldkey} with {hotkey} on subnet {netuid}"), format!("{stake} α")))
         }
         _ => None,
     }

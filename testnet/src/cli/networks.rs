@@ -275,9 +275,11 @@ impl Status {
             nodes.map(|(node, status)| (node, state(node, &status), status.unwrap_or_default())).collect();
         let well = nodes.iter().all(|(_, state, _)| *state == "running")
             && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running");
+        let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
+        let safe_mode = newest.and_then(|status| status.safe_mode_until);
         let value = json!({ "id": record.id, "well": well, "moving": reach.suffices(), "reach": reach,
             "blocks": productions.common().map(word), "nodes": nodes.iter().map(node_json).collect::<Vec<_>>(),
-            "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>() });
+            "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode });
         Output::from(global).result(&value, || {
             let nodes = Table::new(&nodes)
                 .text("NODE", |(node, ..)| &node.name)
@@ -299,7 +301,9 @@ impl Status {
             let standstill = standstill(Some(reach), &productions);
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
-            format!("network {id}   genesis {genesis}…{sdk}\n{tables}{standstill}")
+            let notice =
+                safe_mode.map(|until| super::screens::safe_mode_notice(until) + "\n").unwrap_or_default();
+            format!("network {id}   genesis {genesis}…{sdk}\n{notice}{tables}{standstill}")
         });
         Ok(ExitCode::from(u8::from(!well)))
     }

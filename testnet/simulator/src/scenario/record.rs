@@ -14,7 +14,7 @@ use crate::{
 };
 use serde::Serialize;
 use std::collections::BTreeMap;
-use taonet_chain::{AccountId, Event, params::Param, query::SubnetInfo};
+use taonet_chain::{AccountId, Event, ledger::governance::HOLDERS, params::Param, query::SubnetInfo};
 
 /// The largest number of points of a series; plots are some hundred pixels wide.
 pub const MAX_POINTS: usize = 2_000;
@@ -272,7 +272,8 @@ impl Recording {
 /// An action in a few words; `None` if an event of the chain marks it.
 fn describe(action: &Action) -> Option<String> {
     Some(match action {
-        Action::SetParam { .. } | Action::Dissolve(_) => return None,
+        Action::SetParam { .. } | Action::Dissolve(_) | Action::Send(_) => return None,
+        Action::Try(all) => format!("calls are tried as {}", Vec::from_iter(all.keys().cloned()).join(", ")),
         Action::Partition(groups) => {
             format!(
                 "links are cut: {}",
@@ -329,11 +330,33 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
             }
             (Event::NetworkAdded { netuid, .. }, _) => (None, "event", format!("subnet {netuid} is created")),
             (Event::NetworkRemoved { netuid }, _) => (None, "event", format!("subnet {netuid} is dissolved")),
-            _ => continue,
+            _ => match of_governance(event, name_of) {
+                Some(text) => (None, "event", text),
+                None => continue,
+            },
         };
         marks.push(Mark { block, netuid, kind, text });
     }
     marks
+}
+
+/// An event of governance, of safe mode or of a stolen coldkey in a few words.
+fn of_governance(event: &Event, name_of: &dyn Fn(&AccountId) -> String) -> Option<String> {
+    Some(match event {
+        Event::GovernanceChanged { to: HOLDERS, .. } => "the holders govern".to_owned(),
+        Event::GovernanceChanged { to, .. } => format!("{} governs", name_of(to)),
+        Event::Proposed { proposal, proposer, .. } => {
+            format!("{} opens proposal {proposal}", name_of(proposer))
+        }
+        Event::ProposalAccepted { proposal, .. } => format!("proposal {proposal} passes its first count"),
+        Event::ProposalEnded { proposal, status, .. } => format!("proposal {proposal}: {}", status.name()),
+        Event::SafeModeEntered { until, .. } => format!("safe mode until block {until}"),
+        Event::SafeModeLeft { .. } => "safe mode ends".to_owned(),
+        Event::ColdkeySwapAnnounced { who, .. } => format!("a swap of {} is announced", name_of(who)),
+        Event::ColdkeySwapped { old_coldkey, .. } => format!("{} is swapped", name_of(old_coldkey)),
+        Event::ColdkeyFrozen { coldkey, .. } => format!("{} is frozen", name_of(coldkey)),
+        _ => return None,
+    })
 }
 
 /// Base units as whole TAO or alpha.

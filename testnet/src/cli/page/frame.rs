@@ -8,6 +8,7 @@
 use super::read::{Network, Subnet};
 use crate::cli::{
     ask::harmless,
+    screens::safe_mode_notice,
     ui::{grouped, shorten},
 };
 use serde::Serialize;
@@ -291,6 +292,7 @@ fn header(seen: &Snapshot) -> Vec<Line> {
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
         lines.push(plain(format!("price  {price:.4} τ  {past}")));
     }
+    lines.extend(seen.network.safe_mode_until.map(|until| heading(format!("○ {}", safe_mode_notice(until)))));
     lines.extend(problem.iter().map(|problem| heading(format!("✘ {problem}"))));
     lines
 }

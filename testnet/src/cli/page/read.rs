@@ -56,6 +56,7 @@ pub(super) struct Network {
     pub(super) production: &'static str,
     /// Why no blocks can be made.
     pub(super) problem: Option<String>,
+    pub(super) safe_mode_until: Option<u64>,
     pub(super) checkpoints: Vec<String>,
     pub(super) nodes: Vec<Node>,
     pub(super) links: Vec<Link>,
@@ -152,6 +153,7 @@ impl Live {
             (neuron.name.clone(), Participant { role: neuron.role.clone(), method })
         };
         let pairs = (0..reached.len()).flat_map(|from| (from + 1..reached.len()).map(move |to| (from, to)));
+        let newest = reached.iter().flatten().max_by_key(|one| one.status.height);
         let mut network = Network {
             id: record.id.clone(),
             dev: self.is_dev(),
@@ -161,6 +163,7 @@ impl Live {
             links: pairs.map(|(from, to)| link(&record.nodes, &reached, from, to)).collect(),
             participants: record.neurons.iter().map(participant).collect(),
             trader: record.accounts.first().map(|account| account.uri.clone()).unwrap_or_default(),
+            safe_mode_until: newest.and_then(|one| one.status.safe_mode_until),
             ..Network::default()
         };
         if network.links.iter().any(|link| link.state != "open") {

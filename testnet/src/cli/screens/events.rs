@@ -77,7 +77,7 @@ fn text(value: &Value, unit: Option<char>) -> String {
             format!("[{}]", items.iter().map(|item| text(item, unit)).collect::<Vec<_>>().join(", "))
         }
         (Value::Null, _) => "none".into(),
-        _ => value.to_string(),
+        _ => printable(&value.to_string()),
     }
 }
 

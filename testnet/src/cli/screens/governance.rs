@@ -1,6 +1,6 @@
 //! Governance, proposals, safe mode and guards.
 
-use super::{Facts, event, events, printable};
+use super::{Facts, event, events};
 use crate::cli::{
     names,
     ui::{Table, amount, exact, grouped, wrap},
@@ -53,6 +53,11 @@ pub(super) fn safe_mode_state(until: Option<u64>, height: u64) -> String {
     until.map_or_else(|| "off".into(), |until| format!("on: no value moves until {}", later(until, height)))
 }
 
+/// A line for the screens about a whole network.
+pub(in crate::cli) fn safe_mode_notice(until: u64) -> String {
+    format!("safe mode: no value moves until block {}", grouped(until))
+}
+
 pub(in crate::cli) fn safe_mode(answer: &proto::Governance) -> String {
     let facts = Facts::default().add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
     let facts = with_governance(facts, answer);
@@ -102,22 +107,9 @@ fn call(index: usize, call: &proto::ProposedCall) -> String {
             &format!("{:?}", String::from_utf8_lossy(&bytes)),
         );
     }
-    let fields = proto::Event {
-        name: call.call.clone(),
-        fields_json: without_controls(arguments).to_string(),
-        netuid: None,
-    };
+    let fields =
+        proto::Event { name: call.call.clone(), fields_json: call.arguments_json.clone(), netuid: None };
     event(&format!("  {index}"), &fields)
-}
-
-fn without_controls(value: Value) -> Value {
-    match value {
-        Value::String(text) => printable(&text).into(),
-        Value::Object(fields) => {
-            fields.into_iter().map(|(name, field)| (name, without_controls(field))).collect()
-        }
-        other => other,
-    }
 }
 
 fn failure(failed: &proto::FailedCall) -> String {
@@ -132,6 +124,8 @@ pub(super) fn preview(preview: &proto::Preview) -> String {
     }
     let mut text = "\nIf it were executed now\n".to_owned();
     for proto::Change { what, before, after } in &preview.changes {
+        let [what, before, after] =
+            [what, before, after].map(|text| Vec::from_iter(text.split(' ').map(names::of)).join(" "));
         text += &wrap("  ", 6, &format!("{what}: {before} → {after}"));
     }
     text += &events(&preview.events);
