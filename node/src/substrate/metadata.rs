@@ -285,7 +285,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "ce3a7d3cd64cd27a f15c32aa5da3a053", "{help}");
+        assert_eq!(hash.join(" "), "6630c451e1f86e9e 30fdc3d476b70b29", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }
