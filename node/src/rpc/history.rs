@@ -4,7 +4,7 @@
 //! 1. A past state is the current one with the undo records of the later blocks applied.
 //! 2. A client that explains a block reads many pages of one past state. So the undo records are merged only once, and
 //!    the merged ones are extended when the chain grows. Few are kept. Only on a development network does one reach
-//!    back further than [`MAX_BACK`].
+//!    back further than [`MAX_BACK`], and only one read at a time merges more records than that.
 //! 3. A page is bounded in entries and in bytes, regardless of the request.
 //! 4. A proof belongs to a certified header. Clients check both ([`taonet_chain::light`]).
 
@@ -42,9 +42,14 @@ struct PastState {
     changes: Arc<Changes>,
 }
 
-/// The past states that clients read last, the latest at the end.
+/// The past states that clients read last.
 #[derive(Default)]
-pub(crate) struct History(Mutex<Vec<PastState>>);
+pub(crate) struct History {
+    /// The latest is at the end.
+    kept: Mutex<Vec<PastState>>,
+    /// Held by the read that merges more than [`MAX_BACK`] undo records.
+    long_merge: tokio::sync::Mutex<()>,
+}
 
 /// The state after a block: the current one with the differences on top.
 pub(crate) struct StateAt<'v> {
@@ -88,6 +93,9 @@ impl History {
     fn changes(&self, view: &View<'_>, height: u64, last: u64) -> Result<Arc<Changes>, ApiError> {
         let known = self.take(height, last);
         let mut past = known.unwrap_or(PastState { height, merged: height, changes: Arc::default() });
+        let records = past.height.saturating_sub(height) + last.saturating_sub(past.merged);
+        let permit = (records > MAX_BACK).then(|| self.long_merge.try_lock()).transpose();
+        let _permit = permit.map_err(|_| ApiError::busy("reads of old states"))?;
         let changes = Arc::make_mut(&mut past.changes);
         for block in (height.saturating_add(1)..=past.height).rev() {
             changes.extend(view.undo(block)?.ok_or_else(|| not_kept(height))?);
@@ -117,7 +125,7 @@ impl History {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<PastState>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The state after the block at `height`.
@@ -216,4 +224,29 @@ pub(super) fn authority_set_changes(
     }
     let next_height = turns.get(MAX_CHANGES).map_or(0, AuthoritySetChange::height);
     Ok(proto::Turns { turns: turns.iter().take(MAX_CHANGES).map(encoded).collect(), next_height })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::{self, RocksStore};
+    use taonet_chain::{DevOptions, Genesis};
+
+    #[test]
+    fn a_long_merge_excludes_only_other_long_ones() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let genesis = Genesis::dev(DevOptions::default());
+        let store =
+            RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
+        let history = History::default();
+        // The store has no undo records, so a merge that begins ends with `not_kept`.
+        let merge = |height, last| store.reader().read(|view| history.changes(view, height, last)).map(drop);
+        let running = history.long_merge.try_lock().expect("free");
+        assert_eq!(merge(0, MAX_BACK + 1).expect_err("refused").name, "Busy");
+        assert_eq!(merge(0, MAX_BACK), Err(not_kept(0)));
+        history.lock().push(PastState { height: 5, merged: 2 * MAX_BACK, changes: Arc::default() });
+        assert_eq!(merge(5, 2 * MAX_BACK), Ok(()), "an old state that is kept needs no merge");
+        drop(running);
+        assert_eq!(merge(0, MAX_BACK + 1), Err(not_kept(0)));
+    }
 }
