@@ -245,11 +245,18 @@ impl Market {
         Market { chain: GrpcChain::with_payer(vec![client], &key, &key), key, args }
     }
 
-    /// The netuids and names of the subnets in a list such as `see+hear` or `3+2`.
+    /// The netuids and names of the subnets in a list such as `3+2`, or on a development network `see+hear`.
     pub async fn subnets(&self, list: &str) -> Result<Vec<(u16, String)>, ApiError> {
         let (all, mut found) = (self.chain.names().await?, Vec::new());
         for wanted in list.split('+') {
             let subnet = find(&all, wanted)?;
+            if wanted.parse::<u16>().is_err() && !self.chain.is_dev().await? {
+                let sentence = format!(
+                    "not a development network, and any owner can name a subnet `{}`",
+                    quoted(wanted)
+                );
+                return Err(ApiError::invalid(sentence, "Use the netuid."));
+            }
             if found.contains(&subnet) {
                 return Err(ApiError::invalid(
                     format!("`{}` is named twice", quoted(wanted)),

@@ -76,8 +76,11 @@ impl Gateway {
         match (request.method().as_str(), request.uri().path()) {
             ("POST", "/v1/chat/completions") => complete(&market, request.body()).await,
             ("GET", "/v1/models") => {
-                let model =
-                    |(_, id)| json!({ "id": id, "object": "model", "created": 0, "owned_by": "taonet" });
+                let is_dev = market.chain.is_dev().await?;
+                let model = |(netuid, name): (u16, String)| {
+                    let id = if is_dev { name } else { netuid.to_string() };
+                    json!({ "id": id, "object": "model", "created": 0, "owned_by": "taonet" })
+                };
                 let models: Vec<Value> = market.chain.names().await?.into_iter().map(model).collect();
                 Ok(Json(json!({ "object": "list", "data": models })).into_response())
             }

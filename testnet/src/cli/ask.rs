@@ -1,7 +1,7 @@
 //! `taonet ask` buys answers from miners, and `taonet gateway` lets other programs do so.
 
 use super::{
-    keys, networks, session,
+    keys, names, networks, session,
     ui::{Outcome, Output, Table, amount, block_on, exact, shorten},
 };
 use crate::network::development::TOUR;
@@ -75,6 +75,7 @@ impl Buyer {
         let (status, output) = (client.status().await?, Output::from(global));
         let key = session::signing_key(self.key.clone(), &status, output)?;
         let payer = key.account();
+        names::require_trusted(&status)?;
         session::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;
         if status.dev && client.control().await.is_ok_and(|now| now.production() == Production::Manual) {
             output.warn("blocks are made manually: a deposit needs `taonet dev mine 1` in another window");

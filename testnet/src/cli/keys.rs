@@ -103,11 +103,14 @@ pub(super) fn locate(text: &str) -> Result<String, ApiError> {
     }
     let named = names::find(text).and_then(|named| named.uri.as_deref()).filter(|uri| uri.starts_with("//"));
     let dev = || DEV_ACCOUNTS.into_iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(text));
-    named.or_else(dev).map(str::to_owned).ok_or_else(|| {
+    let uri = named.or_else(dev).ok_or_else(|| {
         let hint =
             "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
         ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
-    })
+    })?;
+    let reason = format!("`{text}` is a development key, whose secret is public");
+    names::distrust(&reason, "Use an address, or one of your own keys in `taonet wallet list`.");
+    Ok(uri.to_owned())
 }
 
 /// The account that `text` names.

@@ -6,6 +6,8 @@
 //! 2. A name stands for one account. An account whose name is taken is shown by its address.
 //! 3. Wherever a netuid or a UID is accepted, so is the name of the subnet or the neuron.
 //! 4. A command talks to one network, so its names are read once, when the first one is needed.
+//! 5. Any owner can give a subnet any name, and anybody can sign for a development key. So a command that uses such a
+//!    name signs only on a development network.
 
 use super::{keys, networks, ui::CliError};
 use crate::network::record::{Home, Record};
@@ -24,7 +26,7 @@ use taonet_chain::{
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     ledger::governance::{DEPOSITS, HOLDERS},
 };
-use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, roles::RoleArgs};
+use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, proto::Status, roles::RoleArgs};
 use taonet_simulator::explain::Names;
 
 /// The options that choose the network.
@@ -32,6 +34,8 @@ static GLOBAL: OnceLock<Global> = OnceLock::new();
 static KNOWN: LazyLock<Vec<Named>> = LazyLock::new(|| GLOBAL.get().map(known).unwrap_or_default());
 /// Whether a subnet was named before the network was known.
 static UNRESOLVED: AtomicBool = AtomicBool::new(false);
+/// The error for the first name of this command that rule 5 is about.
+static UNTRUSTED: OnceLock<ApiError> = OnceLock::new();
 
 /// An account with a name.
 pub(super) struct Named {
@@ -45,6 +49,16 @@ pub(super) struct Named {
 pub(super) fn use_network(global: &Global) -> bool {
     GLOBAL.get_or_init(|| global.clone());
     UNRESOLVED.load(Ordering::Relaxed)
+}
+
+/// Notes that the command uses a name that is for development networks only.
+pub(super) fn distrust(reason: &str, remedy: &str) {
+    UNTRUSTED.get_or_init(|| ApiError::invalid(format!("not a development network, and {reason}"), remedy));
+}
+
+/// Checks that the command may sign with the names that it has used so far.
+pub(super) fn require_trusted(status: &Status) -> Result<(), ApiError> {
+    UNTRUSTED.get().filter(|_| !status.dev).cloned().map_or(Ok(()), Err)
 }
 
 /// The network of a command, if it runs on this computer.
@@ -223,6 +237,7 @@ pub(super) fn subnet(text: &str) -> Result<u16, String> {
         UNRESOLVED.store(true, Ordering::Relaxed);
         return Ok(0);
     };
+    distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
     let fetch = || BlockingClient::connect(&networks::address(global)?, &global.access)?.ask(Client::subnets);
     // The caller may be a task, which must not block on another runtime.
     let answer = thread::spawn(fetch).join().unwrap_or_else(|_| Err(ApiError::stopping()));

@@ -4,11 +4,12 @@
 //! 1. A transaction is tried before it is sent. Its price, and a large price impact, are shown first.
 //! 2. The error of a call is completed with the numbers of the state: the blocks to wait, the limits of a value.
 //! 3. A command that waits for a block says so if none will come by itself.
+//! 4. Others can move a price after it was shown. So a trade needs a limit, except on development networks.
 
 use super::{
     commands::{Action, ChainCommand},
     keys, names, networks, screens,
-    transactions::Secret,
+    transactions::{Secret, missing_limit},
     ui::{EXIT_INTERRUPTED, Outcome, Output, amount, block_on, reader_gone, wrap},
 };
 use clap::{ArgMatches, Args};
@@ -227,6 +228,12 @@ impl Session {
         }
         let origin = key.account();
         let plan = self.plan(command, matches, origin).await?;
+        names::require_trusted(&status)?;
+        if let Some(option) = missing_limit(&plan.call).filter(|_| !status.dev && !signing.dry_run) {
+            let sentence = "this trade has no limit, and others can move the price before it is executed";
+            let hint = format!("Set one with {option}. --dry-run shows the result at the current price.");
+            return Err(ApiError::invalid(sentence, &hint));
+        }
         let call = plan.call.clone();
         match self.send(&self.client.signer(key), plan, &signing, &status).await {
             Err(error) => Err(self.with_advice(error, origin, call).await),
@@ -298,7 +305,11 @@ impl Session {
         if loses_much && status.dev && !self.yes && ask("Trade anyway?") == Some(false) {
             return Err(not_confirmed("not signed"));
         }
-        confirm(self.yes, &format!("{} by {}", call.name(), signer.account()), status)?;
+        let effect = match &forecast {
+            Ok(forecast) => screens::forecast(call.name(), forecast),
+            Err(error) => format!("{} would fail now: {error}\n", call.name()),
+        };
+        confirm(self.yes, &format!("{effect}The signer is {}.", signer.account()), status)?;
         self.submit(signer, plan, signing, status).await
     }
 

@@ -3,9 +3,12 @@
 use crate::home::{Home, TAONET, number};
 use serde_json::Value;
 use std::{
+    fs,
     io::{BufRead, BufReader},
     process::{Command, Stdio},
 };
+use taonet_chain::{DevOptions, Genesis, Keypair};
+use taonet_node::{Config, Handle, NodeFile, config};
 
 /// One node without neurons that makes a block for each transaction.
 struct Net(Home);
@@ -19,6 +22,22 @@ impl Net {
         let home = Home::new();
         home.up(&[&["--bare", "--blocks", "instant", "--nodes", "1"], more].concat());
         Net(home)
+    }
+
+    /// A network with the development accounts and subnets that is not a development network.
+    async fn public() -> (Net, Handle) {
+        let home = Home::new();
+        let folder = home.0.path();
+        let genesis =
+            Genesis { dev: false, ..Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }) };
+        fs::write(folder.join("genesis.toml"), genesis.to_toml()).expect("a genesis");
+        config::save_key(&folder.join("key"), &Keypair::from_uri("//Bob").expect("a key")).expect("a file");
+        let mut settings = NodeFile { name: "n0".into(), ..NodeFile::default() };
+        settings.p2p.listen = vec!["127.0.0.1:0".into()];
+        settings.rpc.address = ([127, 0, 0, 1], 0).into();
+        fs::write(folder.join(config::FILE_NAME), settings.to_toml()).expect("settings");
+        let node = taonet_node::spawn(Config::load(folder).expect("a node's folder")).await.expect("a node");
+        (Net(home), node)
     }
 
     /// Runs a command and looks for phrases in its output, in which all white space is one space.
@@ -378,4 +397,42 @@ fn the_epoch_of_the_tutorial_has_the_numbers_on_its_page() {
     let screen = String::from_utf8(net.0.taonet(&["explain", "epoch"]).stdout).expect("text");
     let (steps, _) = screen.split_once("\n✔").expect("the check");
     assert!(page.contains(steps), "the page does not show this:\n{steps}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_public_network_needs_netuids_own_keys_and_limits() {
+    let (net, node) = Net::public().await;
+    let rpc = format!("--rpc {}", node.client().expect("a client").address());
+    let refuses = |line: &str, phrase: &str| net.refuses(&format!("{line} -k //Dave -y {rpc}"), &[phrase]);
+    let asks = |line: &str| net.refuses(&format!("{line} -k //Dave {rpc}"), &["no terminal to ask"]);
+
+    net.run(&format!("subnets show -u tour {rpc}; wallet balance m1 {rpc}"));
+    for line in ["stake add -u tour --amount 1 --limit-price 9", "subnets register -u tour", "ask tour"] {
+        refuses(line, "any owner can name a subnet `tour`");
+    }
+    for line in ["wallet transfer --to m1", "wallet transfer --to bob", "stake add -u 0 -H val-a"] {
+        refuses(&format!("{line} --amount 1"), "secret is public");
+    }
+    net.refuses(&format!("ask 1 -k bob -y {rpc}"), &["secret is public"]);
+    net.run("wallet create m1");
+    asks("wallet transfer --to m1 --amount 1");
+
+    for (trade, option) in [
+        ("add -u 1 --amount 1", "--limit-price"),
+        ("remove -u 1 --amount 1", "--limit-price"),
+        ("remove -u 1 --all", "--limit-price"),
+        ("buy-burn -u 1 --amount 1", "--limit-price"),
+        ("swap -u 1 --dest-netuid 0 --amount 1", "--limit-price"),
+        ("move -u 1 --dest-netuid 0 --dest-hotkey //val-a --amount 1", "--min-received"),
+        ("transfer -u 0 --dest-netuid 1 --dest //Bob --amount 1", "--min-received"),
+        ("unstake-all", "--min-received"),
+        ("unstake-all-alpha", "--min-received"),
+    ] {
+        refuses(&format!("stake {trade}"), &format!("Set one with {option}"));
+        asks(&format!("stake {trade} {option} 1"));
+    }
+    asks("stake add -u 0 --amount 1");
+    asks("stake move -u 1 --dest-hotkey //val-a --amount 1");
+    net.says(&format!("stake add -u 1 -H //val-a --amount 1 --dry-run -k //Dave {rpc}"), &["bought"]);
+    node.stop().await.expect("a clean stop");
 }

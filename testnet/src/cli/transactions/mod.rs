@@ -11,6 +11,7 @@ mod stake;
 mod subnets;
 mod weights;
 
+pub(super) use stake::missing_limit;
 pub(super) use weights::Secret;
 
 use super::{

@@ -6,7 +6,7 @@ use crate::cli::{
     keys::account,
 };
 use clap::{Args, ValueEnum};
-use taonet_chain::Call;
+use taonet_chain::{Call, ledger::subnets::ROOT};
 use taonet_subnets::amount::{Alpha, RAO_PER_TAO, Tao};
 
 /// Stake into and out of subnets.
@@ -120,6 +120,26 @@ pub(super) fn moves() -> Vec<ChainCommand> {
         .about("Destroy alpha permanently")
         .also("stake burn"),
     ]
+}
+
+/// The option that sets a limit, if a call trades with a pool at any price.
+pub(in crate::cli) fn missing_limit(call: &Call) -> Option<&'static str> {
+    match call {
+        Call::AddStake { netuid, .. }
+        | Call::RemoveStake { netuid, .. }
+        | Call::RemoveStakeFullLimit { netuid, limit: None, .. }
+        | Call::AddStakeBurn { netuid, limit: None, .. } => (*netuid != ROOT).then_some("--limit-price"),
+        Call::SwapStake { .. } => Some("--limit-price"),
+        Call::MoveStake { origin_netuid, destination_netuid, min_received, .. }
+        | Call::TransferStake { origin_netuid, destination_netuid, min_received, .. } => {
+            (origin_netuid != destination_netuid && min_received.units() == 0).then_some("--min-received")
+        }
+        Call::UnstakeAll { min_received, .. } | Call::UnstakeAllAlpha { min_received, .. } => {
+            (min_received.units() == 0).then_some("--min-received")
+        }
+        Call::Propose { calls } => calls.iter().find_map(|inner| missing_limit(inner.call())),
+        _ => None,
+    }
 }
 
 #[derive(Args)]
