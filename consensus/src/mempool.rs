@@ -17,7 +17,8 @@
 //! 8. Neurons cannot tip for their free calls, such as weights. So each neuron can have one small free call in a full
 //!    pool, whatever others tip. If two blocks have left it out, it goes before all tips, the longest waiting first.
 //! 9. A transaction that freezes its signer replaces all others of that account, and no other call replaces it.
-//!    So a thief cannot keep it out with transactions that wait.
+//!    So a thief cannot keep it out with transactions that wait. Another freeze replaces it only if that expires no
+//!    earlier. One that never expires replaces one that does even with the same tip.
 
 mod queue;
 
@@ -328,7 +329,11 @@ impl Mempool {
     ) -> Result<(), MempoolError> {
         let Some(queue) = self.accounts.get(&entry.account()) else { return Ok(()) };
         let has_place = match queue.entries.get(&entry.nonce()) {
-            Some(replaced) if freezes(state, replaced) => is_freezing && entry.outbids(replaced),
+            Some(replaced)
+                if freezes(state, replaced) && !(is_freezing && entry.is_better_freeze(replaced)) =>
+            {
+                false
+            }
             _ if is_freezing => return Ok(()),
             Some(replaced) => entry.outbids(replaced),
             None => queue.entries.len() < MAX_PER_ACCOUNT,

@@ -12,6 +12,8 @@
 //!    to keep the owner from freezing the coldkey, or from disputing a swap.
 //! 5. A coldkey or its rescuer can freeze it, which is a disputed swap. That ends the role of the rescuer, so that it
 //!    cannot repeat this after a reset.
+//! 6. A coldkey that freezes itself can tip up to [`MAX_FREEZE_TIP`] despite rules 1 and 4, to enter a full mempool.
+//!    A rescuer cannot, because it could repeat that for any number of coldkeys.
 
 use super::{prelude::*, swap_coldkey::set_disputed};
 use crate::{
@@ -25,6 +27,9 @@ use crate::{
 
 /// The lowest limit of a guard. It leaves enough for the fee of changing the guard again.
 const MIN_DAILY: Tao = Tao::whole(1);
+
+/// The highest tip of a coldkey that freezes itself despite a guard, a swap or safe mode: the fees of eight blocks.
+const MAX_FREEZE_TIP: Tao = Tao::whole(1);
 
 /// Checks that neither a swap of `origin` nor safe mode forbids a call.
 pub(super) fn check_call(
@@ -46,18 +51,26 @@ pub(crate) fn check_restrictions(
     fee: Tao,
 ) -> Result<(), CallError> {
     check_call(state, now, &body.signer, &body.call)?;
+    if is_exempt_freeze(state, body) {
+        return Ok(());
+    }
     swaps::check_tip(state, &body.signer, fee.saturating_sub(body.tip), body.tip)?;
     let may_tip = || !safe_mode(state).is_on(now) || ensure_sudo(state, &body.signer).is_ok();
     ensure(body.tip.is_zero() || may_tip(), CallError::SafeMode)?;
     ensure(fee.is_zero() || fee <= max_fee(state, now, body), CallError::GuardLimitExceeded)
 }
 
+/// Whether rule 6 applies.
+fn is_exempt_freeze(state: &dyn StateRead, body: &Body) -> bool {
+    body.tip <= MAX_FREEZE_TIP && swaps::freezes_signer(state, &body.signer, &body.call)
+}
+
 /// The highest fee that the guard of the signer allows. Neither exception can be repeated to empty the coldkey:
 /// freezing always succeeds, and so must the few calls during a swap.
 pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, &body.signer, now).allowance() else { return Tao::MAX };
-    let freezes_itself = body.tip.is_zero() && swaps::freezes_signer(state, &body.signer, &body.call);
-    if freezes_itself || swaps::announcement(state, &body.signer).is_some() { Tao::MAX } else { allowance }
+    let is_exempt = is_exempt_freeze(state, body) || swaps::announcement(state, &body.signer).is_some();
+    if is_exempt { Tao::MAX } else { allowance }
 }
 
 /// Executes a call completely or not at all, within the allowance of `origin` (rule 3).

@@ -143,8 +143,11 @@ fn check_successor(
     let hotkeys = |coldkey| stakes::staking_hotkeys(state, coldkey).len();
     let has_agreed = swaps::announcement(state, old).is_some() && locks::accepts_locked_alpha(state, new);
     if old != new && (has_agreed || is_rescue) {
-        // Others can fill only half of a coldkey's list, so they cannot reach this limit.
-        return ensure(hotkeys(old) + hotkeys(new) <= 2 * MAX_HOTKEYS, CallError::TooManyHotkeys);
+        // A stranger can fill the list of a known successor by a swap of their own, which must not stop a rescue.
+        return ensure(
+            is_rescue || hotkeys(old) + hotkeys(new) <= 2 * MAX_HOTKEYS,
+            CallError::TooManyHotkeys,
+        );
     }
     ensure(hotkeys(new) == 0, CallError::ColdKeyAlreadyAssociated)?;
     ensure(stakes::owner(state, new).is_none(), CallError::NewColdKeyIsHotkey)?;

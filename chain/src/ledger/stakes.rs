@@ -7,7 +7,7 @@
 //! 4. A decrease by more than the share is worth does nothing; callers check before.
 //! 5. A hotkey without a stored take has the default one, even if the largest allowed take is lower.
 //! 6. A coldkey has at most [`MAX_HOTKEYS`] hotkeys, owned or staked to, because unstakes, claims and swaps read all
-//!    of them.
+//!    of them. Only a coldkey swap can give it more.
 
 use super::{neurons, subnets, subnets::ROOT};
 use crate::{
@@ -190,14 +190,14 @@ pub(crate) fn has_room(state: &dyn StateRead, coldkey: &AccountId, hotkey: &Acco
 }
 
 /// Whether a hotkey can be taken from its owner without a loss: the owner has no stake with it, and it has no role
-/// except a slot on root, where anybody could have registered it.
+/// except a slot on root, where anybody could have registered it. The voice of locks on root is a role.
 pub(crate) fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {
     let has_stake = netuids_of_stake(state, hotkey, owner).next().is_some();
     let has_role = subnets::netuids(state).into_iter().any(|netuid| {
         let has_slot = netuid != ROOT && neurons::uid(state, netuid, hotkey).is_some();
         has_slot || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey))
     });
-    !has_stake && !has_role
+    !has_stake && !has_role && super::locks::lockers(state, ROOT, hotkey).next().is_none()
 }
 
 /// Removes the owner of a hotkey.

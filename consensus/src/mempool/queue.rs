@@ -35,6 +35,15 @@ impl Entry {
         self.transaction.body.nonce
     }
 
+    /// Whether this freeze replaces the freeze `old`: it is worse in neither tip nor expiry, and better in one.
+    pub(super) fn is_better_freeze(&self, old: &Entry) -> bool {
+        let (new, waiting) = (&self.transaction.body, &old.transaction.body);
+        if new.valid_until == u64::MAX && waiting.valid_until < u64::MAX {
+            return new.tip >= waiting.tip;
+        }
+        new.valid_until >= waiting.valid_until && self.outbids(old)
+    }
+
     /// Whether its tip is at least a tenth and at least one RAO higher than that of `old`.
     pub(super) fn outbids(&self, old: &Entry) -> bool {
         let (tip, old) = (self.transaction.body.tip.units(), old.transaction.body.tip.units());

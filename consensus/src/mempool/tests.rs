@@ -87,6 +87,30 @@ fn waiting_transactions_of_a_thief_cannot_keep_out_a_freeze() {
 }
 
 #[test]
+fn a_freeze_is_replaced_only_by_one_that_lasts_as_long() {
+    let ((genesis, state), key) = (ledger(), Keypair::from_uri("//Alice").expect("a URI"));
+    let freeze = |(tip, valid_until)| {
+        let call = Call::FreezeColdkey { coldkey: key.account() };
+        Transaction::sign(&key, Body { call, valid_until, ..transfer(&genesis, 0, 0, tip).body })
+    };
+    let nearly_all = accounts::balance(&state, &key.account()).units() - 1_000_000;
+    for (old, new, replaces) in [
+        ((0, u64::MAX), (1, 1), false),
+        ((5, 1), (5, 2), false),
+        ((5, 1), (4, u64::MAX), false),
+        ((5, 1), (5, u64::MAX), true),
+        ((100, u64::MAX), (101, u64::MAX), false),
+        ((0, u64::MAX), (1_000_000, u64::MAX), true),
+    ] {
+        let mut pool = Mempool::default();
+        pool.insert(&state, 1, freeze(old)).expect("it is good");
+        // The thief's later transaction must not reserve the TAO for the owner's tip.
+        pool.insert(&state, 1, transfer(&genesis, 0, 1, nearly_all)).expect("it is good");
+        assert_eq!(pool.insert(&state, 1, freeze(new)).is_ok(), replaces, "{old:?} by {new:?}");
+    }
+}
+
+#[test]
 fn among_equal_tips_the_earlier_transaction_goes_first() {
     let (genesis, state) = ledger();
     for [early, late] in [[0, 1], [1, 0]] {

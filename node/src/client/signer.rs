@@ -2,6 +2,9 @@
 //!
 //! The signer asks the node for each nonce, and the node counts the transactions that wait. So many can be submitted at
 //! once, and the nonce of one that the node has dropped is used again.
+//!
+//! A coldkey that freezes itself takes the nonce of the state instead, and so replaces what a thief has left waiting.
+//! Freezes, disputes, votes and vetoes never expire, because in safe mode they may have to wait long for their turn.
 
 use super::{Client, other_version};
 use crate::{api_error::ApiError, proto};
@@ -16,6 +19,7 @@ pub const VALIDITY_BLOCKS: u64 = 512;
 pub struct Signer {
     client: Client,
     key: Keypair,
+    tip: Tao,
     /// Locked from the request for a nonce until the node has the transaction.
     submitting: Mutex<()>,
 }
@@ -25,13 +29,18 @@ pub struct Signer {
 pub struct Submitted {
     /// Its id.
     pub id: Hash,
-    /// The last height at which it may be executed.
-    pub valid_until: u64,
+    /// The last height to wait for it. Only a transaction that never expires can be executed later.
+    pub wait_until: u64,
 }
 
 impl Signer {
     pub(super) fn new(client: Client, key: Keypair) -> Signer {
-        Signer { client, key, submitting: Mutex::default() }
+        Signer { client, key, tip: Tao::ZERO, submitting: Mutex::default() }
+    }
+
+    /// Adds a tip to each transaction.
+    pub fn with_tip(self, tip: Tao) -> Signer {
+        Signer { tip, ..self }
     }
 
     /// The account that signs.
@@ -41,18 +50,22 @@ impl Signer {
 
     /// Signs `call` without submitting it.
     pub async fn sign(&self, call: Call) -> Result<Transaction, ApiError> {
-        let at = self.client.prepare(&self.key.account()).await?;
+        let signer = self.account();
+        let at = self.client.prepare(&signer).await?;
         let genesis =
             Hash::from_hex(&at.genesis).ok_or_else(|| other_version("the node's genesis hash is invalid"))?;
-        let body = Body {
-            signer: self.key.account(),
-            nonce: at.nonce,
-            genesis,
-            valid_from: at.height,
-            valid_until: at.height.saturating_add(VALIDITY_BLOCKS),
-            tip: Tao::ZERO,
-            call,
+        let freezes_itself =
+            call == Call::DisputeColdkeySwap || call == Call::FreezeColdkey { coldkey: signer };
+        let nonce = if freezes_itself { self.client.account(&signer).await?.nonce } else { at.nonce };
+        let valid_until = match call {
+            Call::FreezeColdkey { .. }
+            | Call::DisputeColdkeySwap
+            | Call::Vote { .. }
+            | Call::VoteAsHotkey { .. }
+            | Call::VetoProposal { .. } => u64::MAX,
+            _ => at.height.saturating_add(VALIDITY_BLOCKS),
         };
+        let body = Body { signer, nonce, genesis, valid_from: at.height, valid_until, tip: self.tip, call };
         Ok(Transaction::sign(&self.key, body))
     }
 
@@ -61,13 +74,13 @@ impl Signer {
         let _one_by_one = self.submitting.lock().await;
         let transaction = self.sign(call).await?;
         let id = self.client.submit(&transaction).await?;
-        Ok(Submitted { id, valid_until: transaction.body.valid_until })
+        Ok(Submitted { id, wait_until: transaction.body.valid_from.saturating_add(VALIDITY_BLOCKS) })
     }
 
     /// Signs `call`, submits it, and waits until it is executed. A call that failed is not an error here: see
     /// [`proto::ExecutedTransaction::into_result`].
     pub async fn execute(&self, call: Call) -> Result<proto::ExecutedTransaction, ApiError> {
         let submitted = self.submit(call).await?;
-        self.client.wait_for_transaction(&submitted.id, submitted.valid_until).await
+        self.client.wait_for_transaction(&submitted.id, submitted.wait_until).await
     }
 }

@@ -27,13 +27,13 @@ async fn change_authorities(client: &Client, power: u64) {
     let authorities = vec![Authority { id: key(&DevOptions::authority_uri(0)).account(), power }];
     let signer = client.signer(key("//Alice"));
     let submitted = signer.submit(Call::SetAuthorities { authorities }).await.expect("taken");
-    let done = client.wait_for_transaction(&submitted.id, submitted.valid_until).await.expect("executed");
+    let done = client.wait_for_transaction(&submitted.id, submitted.wait_until).await.expect("executed");
     assert_eq!(done.error, None, "{done:?}");
 }
 
 async fn pay(client: &Client) {
     let submitted = client.signer(key("//Bob")).submit(transfer(5)).await.expect("taken");
-    client.wait_for_transaction(&submitted.id, submitted.valid_until).await.expect("executed");
+    client.wait_for_transaction(&submitted.id, submitted.wait_until).await.expect("executed");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -37,7 +37,7 @@ async fn a_burst_of_one_signer_is_executed_in_its_order() {
     }
     let mut nonces = Vec::new();
     for one in submitted {
-        let executed = client.wait_for_transaction(&one.id, one.valid_until).await.expect("executed");
+        let executed = client.wait_for_transaction(&one.id, one.wait_until).await.expect("executed");
         nonces.push(executed.into_result().expect("worked").nonce);
     }
     assert_eq!(nonces, (0..10).collect::<Vec<u64>>());
@@ -179,6 +179,30 @@ async fn a_dropped_transaction_does_not_block_the_later_ones_of_its_signer() {
     assert_eq!(next().await, 1);
     signer.submit(transfer(1)).await.expect("taken");
     assert_eq!(next().await, 2);
+    node.stop().await.expect("stopped");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_freeze_takes_the_nonce_of_a_waiting_transaction_and_never_expires() {
+    let fixture = Fixture::new("freeze");
+    let node = fixture.start().await;
+    let client = node.client().expect("a client");
+    let signer = client.signer(key("//Alice")).with_tip(Tao::new(7));
+    client.produce(Production::Manual, 0).await.expect("held");
+    let horizon = client.status().await.expect("a status").height + 2;
+    client.produce(Production::Manual, horizon).await.expect("held");
+    client.wait_for_height(horizon).await.expect("the last block");
+    signer.submit(transfer(1)).await.expect("taken");
+    for (call, nonce) in [
+        (Call::FreezeColdkey { coldkey: account("//Alice") }, 0),
+        (Call::DisputeColdkeySwap, 0),
+        (Call::FreezeColdkey { coldkey: account("//Bob") }, 1),
+        (Call::Vote { proposal: 1, aye: true }, 1),
+        (Call::VetoProposal { proposal: 1 }, 1),
+    ] {
+        let body = signer.sign(call).await.expect("signed").body;
+        assert_eq!((body.nonce, body.valid_until, body.tip), (nonce, u64::MAX, Tao::new(7)));
+    }
     node.stop().await.expect("stopped");
 }
 

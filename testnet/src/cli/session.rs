@@ -31,6 +31,7 @@ use taonet_node::{
     proto::{Event, ExecutedTransaction, Production, Status, SubmitTransactionReply},
 };
 use taonet_simulator::explain::limits;
+use taonet_subnets::amount::Tao;
 
 /// The account that signs on development networks if no key is given.
 const DEFAULT_KEY: &str = "//Alice";
@@ -74,6 +75,9 @@ pub(super) struct Signing {
         hide_env_values = true
     )]
     key: Option<String>,
+    /// Pay this in addition to the fee, to go before transactions that wait
+    #[arg(long, value_name = "TAO")]
+    tip: Option<Tao>,
     /// Show what would happen on the current state, without sending the transaction
     #[arg(long)]
     dry_run: bool,
@@ -235,7 +239,8 @@ impl Session {
             return Err(ApiError::invalid(sentence, &hint));
         }
         let call = plan.call.clone();
-        match self.send(&self.client.signer(key), plan, &signing, &status).await {
+        let signer = self.client.signer(key).with_tip(signing.tip.unwrap_or(Tao::ZERO));
+        match self.send(&signer, plan, &signing, &status).await {
             Err(error) => Err(self.with_advice(error, origin, call).await),
             done => done,
         }
@@ -410,7 +415,7 @@ impl Session {
         } else if no_block_comes {
             self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
         }
-        match (self.client.wait_for_transaction(&submitted.id, submitted.valid_until).await, branch) {
+        match (self.client.wait_for_transaction(&submitted.id, submitted.wait_until).await, branch) {
             (Err(error), Some(branch)) if matches!(error.code, Code::Unknown | Code::Internal) => {
                 Err(super::dev::reverted(&self.client, branch).await.unwrap_or(error))
             }

@@ -152,8 +152,8 @@ impl Load {
                 let call = Call::Transfer { to: to.account(), amount: ALLOWANCE };
                 submitted.push(signer.submit(call).await?);
             }
-            for Submitted { id, valid_until } in submitted {
-                self.clients[0].wait_for_transaction(&id, valid_until).await?.into_result()?;
+            for Submitted { id, wait_until } in submitted {
+                self.clients[0].wait_for_transaction(&id, wait_until).await?.into_result()?;
             }
         }
         Ok(())

@@ -342,6 +342,14 @@ fn a_stolen_hotkey_cannot_overrule_its_owner_and_is_swapped_in_safe_mode() {
 }
 
 #[test]
+fn a_hotkey_cannot_leave_its_owner_with_the_voice_of_its_lockers() {
+    let (mut chain, hotkey, new_hotkey) = (locked(), account("//val-b"), account("//thief"));
+    chain.ok("//Ferdie", Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid: Some(ROOT), keep_stake: true });
+    chain.ok("//thief", Call::TryAssociateHotkey { hotkey: new_hotkey });
+    assert_eq!(stakes::owner(&chain.state, &new_hotkey), Some(account("//Ferdie")));
+}
+
+#[test]
 fn a_frozen_coldkey_loses_its_votes() {
     let mut chain = proposed([set_kappa()]);
     let whole = chain.proposal(1).voice();
@@ -359,6 +367,13 @@ fn a_stranger_cannot_spoil_the_successor_in_a_proposal() {
     let mut chain = proposed([Call::SwapColdkey { old_coldkey: account("//Three"), new_coldkey }]);
     chain.ok("//One", vote(true));
     chain.ok("//Eve", Call::TryAssociateHotkey { hotkey: new_coldkey });
+    let mut state = Overlay::new(&chain.state);
+    for number in 0..=2 * stakes::MAX_HOTKEYS {
+        let hotkey = AccountId(std::array::from_fn(|at| (number + 1).to_be_bytes()[at % 8]));
+        stakes::own(&mut state, &hotkey, &new_coldkey);
+    }
+    let writes = state.into_writes();
+    chain.state.apply(&writes);
     assert_eq!(chain.outcome(1), Executed);
 }
 

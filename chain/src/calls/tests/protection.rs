@@ -74,12 +74,16 @@ fn safe_mode_ends_by_itself_and_the_guardian_must_wait() {
 }
 
 #[test]
-fn in_safe_mode_weights_go_on_and_only_governance_tips() {
+fn in_safe_mode_weights_go_on_and_only_governance_and_a_freeze_tip() {
     let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(SafeMode)));
     let weights = Call::SetWeights { netuid: 1, uids: vec![3], values: vec![1], version_key: 0 };
     assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
     assert_eq!(send(&mut chain, "//val-a", weights, Tao::ZERO), Ok(()));
-    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::new(1)), refused);
+    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::new(1_000_000_001)), refused);
+    assert_eq!(send(&mut chain, "//Dave", freeze(), Tao::new(1)), refused);
+    for result in [Ok(()), Err(InvalidTransaction::Call(ColdkeySwapDisputed))] {
+        assert_eq!(send(&mut chain, OWNER, freeze(), Tao::whole(1)), result);
+    }
     assert_eq!(send(&mut chain, "//Alice", Call::LeaveSafeMode, Tao::new(1)), Ok(()));
 }
 
@@ -175,8 +179,8 @@ fn tips_and_entries_count_and_the_owner_can_still_freeze() {
     assert_eq!(send(&mut chain, OWNER, burn, Tao::new(99_999_900_000)), refused);
     assert_eq!(before.saturating_sub(accounts::balance(&chain.state, &account(OWNER))), Tao::whole(100));
     assert_eq!(send(&mut chain, OWNER, Call::DisputeColdkeySwap, Tao::ZERO), refused);
-    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::new(1)), refused);
-    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::ZERO), Ok(()));
+    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::new(1_000_000_001)), refused);
+    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::whole(1)), Ok(()));
 }
 
 #[test]

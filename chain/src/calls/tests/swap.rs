@@ -404,13 +404,14 @@ fn a_coldkey_about_to_be_swapped_pays_neither_large_tips_nor_for_calls_that_fail
     let mut chain = chain();
     chain.produce(vec![signed(&chain, "//Eve", announce("//fresh"))]);
     let balance = accounts::balance(&chain.state, &account("//Eve"));
-    // A call of 1,500 units costs 750,000 rao.
+    let tipped = Body { tip: Tao::whole(1), ..body(&chain, "//Eve", swap_to("//fresh")) };
     let dispute = |chain: &MemoryChain, tip| {
         let body = body(chain, "//Eve", Call::DisputeColdkeySwap);
         Transaction::sign(&key("//Eve"), Body { tip: Tao::new(tip), ..body })
     };
     let refusals = [
-        (dispute(&chain, 750_001), CallError::TipTooHigh),
+        (Transaction::sign(&key("//Eve"), tipped), CallError::TipTooHigh),
+        (dispute(&chain, 1_000_000_001), CallError::TipTooHigh),
         (signed(&chain, "//Eve", swap_to("//fresh")), CallError::ColdkeySwapTooEarly),
         (
             signed(&chain, "//Eve", Call::ClearColdkeySwapAnnouncement),
@@ -423,7 +424,7 @@ fn a_coldkey_about_to_be_swapped_pays_neither_large_tips_nor_for_calls_that_fail
         assert!(block.transactions.is_empty(), "{error}");
     }
     assert_eq!(accounts::balance(&chain.state, &account("//Eve")), balance);
-    let (block, _) = chain.produce(vec![dispute(&chain, 750_000)]);
+    let (block, _) = chain.produce(vec![dispute(&chain, 1_000_000_000)]);
     assert_eq!(block.transactions.len(), 1);
 }
 

@@ -339,7 +339,7 @@ fn the_transaction_of_another_account_is_read_like_any_other() {
     let unknown = inner("fly").expect_err("no such transaction");
     assert!(unknown.sentence.contains("fly") && unknown.remedy.contains("taonet tx"), "{unknown:?}");
     assert!(inner("transfer --to //Eve").is_err(), "without an amount");
-    for option in ["--dry-run", "--no-wait", "--key //Eve", "-k //Eve"] {
+    for option in ["--dry-run", "--no-wait", "--tip 1", "--key //Eve", "-k //Eve"] {
         let misplaced = inner(&format!("transfer --to //Eve --amount 1 {option}"));
         assert!(misplaced.expect_err(option).remedy.contains("before the `--`"), "{option}");
     }
