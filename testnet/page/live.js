@@ -42,7 +42,7 @@ async function act(command) {
     text.className = 'failed';
     return error.message;
   });
-  loaded.hasParameters = false;
+  $('#result pre').scrollTop = $('#result pre').scrollHeight;
   wake();
 }
 
@@ -63,7 +63,8 @@ function forgetOtherPast() {
 async function poll() {
   const before = state.network;
   const network = await api('network');
-  const answers = network.nodes.some(node => node.state === 'running');
+  // While no node tells the height, as during a revert, the last picture stays.
+  const answers = network.height > 0;
   const { height, branch, subnets } = answers ? network : before;
   state.network = { ...network, height, branch, subnets };
   if (!shownSubnet()) state.netuid = subnets[0]?.netuid ?? 1;
@@ -85,22 +86,25 @@ async function readPast(wanted) {
   };
   const known = state.blocks.at(-1)?.height ?? 0;
   const from = Math.max(known, height - FIRST.blocks) + 1;
-  if (from > known + 1) Object.keys(KEPT).forEach(list => keep(list, []));
+  if (from > known + 1) ['prices', 'marks', 'blocks'].forEach(list => keep(list, []));
+  if (height - known > FIRST.epochs * shownSubnet()?.tempo) keep('epochs', []);
   const last = shownSubnet()?.last_epoch;
   if (from <= height) {
     const news = await read('blocks', { from, to: height });
     Object.keys(news).forEach(list => keep(list, [...state[list], ...news[list]]));
+    wanted.hasParameters &&= news.marks.every(isTrade);
   }
   if (dev && last !== undefined && !wanted.hasParameters) {
     parameters = (await read('parameters')).parameters.filter(parameter => parameter.who !== 'fixed');
     wanted.hasParameters = true;
     showParameter();
   }
-  // Each epoch names the one before. At most two are read in a poll, so that blocks keep coming on a large subnet.
-  for (let block = last, count = 0, reads = 0; block > (wanted.forgotten ?? 0) && count < FIRST.epochs; count++) {
+  // Each epoch names the one before. What takes too long waits for the next poll, so that blocks keep coming.
+  const end = performance.now() + POLL_MS / 2;
+  for (let block = last, count = 0; block > (wanted.forgotten ?? 0) && count < FIRST.epochs; count++) {
     let epoch = state.epochs.find(epoch => epoch.block === block);
     if (!epoch) {
-      if (wanted !== loaded || ++reads > 2) return;
+      if (wanted !== loaded || performance.now() > end) return;
       epoch = await read('epoch', { block }).then(indexed, error => {
         if (error.status !== 404) throw error;
         wanted.forgotten = block;
@@ -153,7 +157,8 @@ function showControls() {
   $('#controls').hidden = !state.network.dev;
   if (!state.network.dev) return;
   setOptions($('#saved'), state.network.checkpoints.map(name => [name, name]));
-  setOptions($('#hotkey'), shownEpoch()?.neurons.filter(isValidator).map(({ hotkey, name }) => [hotkey, name]) ?? []);
+  const option = ({ hotkey, name }) => [name in state.network.participants ? name : hotkey, name];
+  setOptions($('#hotkey'), shownEpoch()?.neurons.filter(isValidator).map(option) ?? []);
   for (const [id, [label, command]] of Object.entries(buttons())) {
     const [button, code] = $(`#${id}`).children;
     setText(button, label);
@@ -169,7 +174,8 @@ function showStatus() {
   const time = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
   const wait = production === 'interval' && !problem ? time : `${left} block${left === 1 ? '' : 's'}`;
   const question = subnet?.question ? `“${subnet.question}”` : 'questions.';
-  setText($('#about'), `Miners answer ${question} Validators rate them, and each epoch pays in alpha (α).`);
+  setText($('#about'), height && !subnet ? 'This network has no subnet yet. `taonet subnets create` makes one.'
+    : `Miners answer ${question} Validators rate them, and each epoch pays in alpha (α).`);
   setText($('#next-epoch'), left === undefined ? '–' : `in ${wait}`);
   $('#progress').value = clamp(1 - left / subnet?.tempo, 0, 1) || 0;
   setAttributes($('#follow'), { 'aria-pressed': state.cursor === undefined });

@@ -124,9 +124,12 @@ const PANELS = {
       note: miner.withheld ? 'withheld: a hotkey of the owner' : methodOf(miner),
     }))),
   earnings: overEpochs('Earnings', 'Alpha for each miner, epoch by epoch.', 'mined', isMiner),
-  weights: matrix('Weights', 'How validators rate miners. Orange is clipped: it does not count.',
-    cell => [cell.weight, cell.clipped],
-    (from, to, cell) => `${from} gives ${to} ${cell.weight.toFixed(4)}, of which ${cell.clipped.toFixed(4)} counts`),
+  weights: {
+    ...matrix('Weights', 'How validators rate miners. Orange stripes do not count.',
+      cell => [cell.weight, cell.clipped],
+      (from, to, cell) => `${from} gives ${to} ${cell.weight.toFixed(4)}, of which ${cell.clipped.toFixed(4)} counts`),
+    why: () => showAnswer('What the validators see now', `explain scores --netuid ${state.netuid}`),
+  },
   bonds: matrix('Bonds', 'Each validator’s share in a miner. Dividends follow bonds.',
     cell => [cell.bond, cell.bond], (from, to, cell) => `${from} has ${percent(cell.bond)} of the bonds with ${to}`),
   validators: ofEpoch('Validators', 'Trust is the part of their weights that was not clipped.', bars, epoch =>

@@ -294,26 +294,32 @@ function paintLabels(pen, series, { x, y, bottom, right }) {
 }
 
 /**
- * Shows `{rows, columns, cell(row, column), describe(row, column), click(row, column)}`. Rows and columns have names.
+ * Shows `{rows, columns, cell(row, column), describe(row, column), click(row, column)}`. Rows and columns are neurons.
  * A cell is its value and the part of the value that counts; the rest of its width is striped.
  */
 function heatMap(parent, title) {
   return canvasPlot(parent, title, (pen, { rows, columns, cell, describe, click }) => {
     if (!rows.length || !columns.length) return;
-    const left = Math.min(pen.measure(rows.map(row => row.name)), pen.width / 4) + pen.em * .6;
+    // Where not every neuron has room for a label, UIDs tell which ones lie between the labels.
+    const label = (neuron, step) => step > 1 ? `UID ${neuron.uid}` : neuron.name;
     const top = pen.em * 1.6;
-    const [width, height] = [(pen.width - left - 1) / columns.length, (pen.height - top - 1) / rows.length];
+    const height = (pen.height - top - 1) / rows.length;
+    const rowStep = Math.ceil(pen.em * 1.2 / height);
+    const left = Math.min(pen.measure(rows.map(row => label(row, rowStep))), pen.width / 4) + pen.em * .6;
+    const width = (pen.width - left - 1) / columns.length;
+    const columnStep = width > pen.em * 2.6 ? 1 : Math.ceil(pen.em * 5 / width);
     const box = (column, row) => [left + column * width, top + row * height, width, height];
     const cells = rows.map(row => columns.map(column => cell(row, column)));
     const highest = largest(cells.map(row => largest(row.map(one => one[0])))) || 1;
     if (width > 12 && height > 8) paintCells(pen, cells, highest, box);
     else paintPixels(pen, cells, highest, [left, top, width * columns.length, height * rows.length]);
-    const [rowStep, columnStep] = [Math.ceil(pen.em * 1.2 / height), Math.ceil(pen.em * 3.2 / width)];
-    for (let row = 0; row < rows.length; row += rowStep) {
-      pen.text(rows[row].name, left - pen.em * .6, top + (row + .5) * height, 'right', 'text', pen.width / 4);
+    for (let row = rowStep >> 1; row <= rows.length - rowStep / 2; row += rowStep) {
+      const y = top + (row + .5) * height;
+      pen.text(label(rows[row], rowStep), left - pen.em * .6, y, 'right', 'text', pen.width / 4);
     }
-    for (let column = 0; column <= columns.length - columnStep / 2; column += columnStep) {
-      pen.text(columns[column].name, left + (column + .5) * width, pen.em * .7, 'center', 'text', width * columnStep);
+    for (let column = columnStep >> 1; column <= columns.length - columnStep / 2; column += columnStep) {
+      const x = left + (column + .5) * width;
+      pen.text(label(columns[column], columnStep), x, pen.em * .7, 'center', 'text', width * columnStep);
     }
     return {
       columns: columns.length,

@@ -43,7 +43,7 @@ function storySteps(epoch, best, other) {
       'Anything above it is clipped, so a minority cannot make a friend rich.',
       weight - clipped < .001 ? 'The validators agreed in this epoch, and next to nothing was clipped.'
         : `${generous.name} gave ${three(weight)} to ${favoured.name}, and ${three(clipped)} of it counts. ` +
-          'The rest of that cell is orange.'],
+          'The rest of that cell has orange stripes.'],
     ['miners', 'What is left becomes each miner’s share',
       'The chain multiplies each clipped weight by the validator’s vote, and adds them up.', rank(best), rank(other)],
     ['payments', 'The epoch pays',

@@ -121,6 +121,7 @@ describe('the page', () => {
     await press('Sell');
     await page.fill('#value', '40000');
     await press('Set');
+    await shows('#parameter-doc', 'now 40000');
     await press('Next epoch');
     for (const text of ['buys for 100.00 τ', 'sells for', 'kappa = 40000']) await shows('#events', text);
     await shows('#moment', `paid in block ${height + 20}`);
@@ -142,6 +143,7 @@ describe('the page', () => {
     await shows('#result', 'no quorum');
     await press('Heal links');
     await button('n1: running').click();
+    await shows('#result', /net kill n1.*no quorum/s);
     await button('n1: stopped').click();
     await shows('#nodes .open');
   });
@@ -165,6 +167,19 @@ describe('the page', () => {
     await stranger.goto(url.split('#')[0]);
     await stranger.getByText('token is wrong or missing').waitFor();
     await stranger.close();
+  });
+
+  it('asks nothing while it is hidden', async () => {
+    const requests = await page.evaluate(async () => {
+      const [own, timer] = [poll, setTimeout];
+      let count = 0;
+      Object.defineProperty(document, 'hidden', { value: true, configurable: true });
+      poll = setTimeout = async () => void count++;
+      watch();
+      [poll, setTimeout] = [own, timer];
+      return count;
+    });
+    assert.equal(requests, 0);
   });
 
   it('does not grow', async () => {

@@ -22,9 +22,10 @@ use taonet_chain::Code;
 use taonet_node::ApiError;
 use tokio::time::timeout;
 
-const READS: [&str; 5] = [
+const READS: [&str; 6] = [
     "explain epoch --netuid _ --block _",
     "explain epoch --netuid _ --block _ --uid _",
+    "explain scores --netuid _",
     "explain emission --block _",
     "explain price --netuid _ --buy _",
     "query block _",

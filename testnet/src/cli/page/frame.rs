@@ -35,7 +35,7 @@ pub(super) const HELP: &str = "Keys
 [ ]          show the previous or the next subnet
 arrows       choose a row; scroll
 Enter        explain the row; in Nodes: kill, restart, cut or heal it
-x            explain the whole epoch
+x, w         explain the whole epoch, or the scores behind the weights
 q            quit
 
 On development networks:

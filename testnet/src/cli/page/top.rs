@@ -211,7 +211,7 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
         }
         (Key::Char(letter), _) => {
             let command = if letter == '\n' { view.chosen_command()? } else { command(&view.seen, letter)? };
-            if " nechx".contains(letter) || command.starts_with("explain") {
+            if " nech".contains(letter) || command.starts_with("explain") {
                 return Some(Effect::Run(command));
             }
             view.prompt = Some(command);
@@ -225,6 +225,7 @@ fn command(seen: &Snapshot, key: char) -> Option<String> {
     let Snapshot { network, netuid, .. } = seen;
     Some(match key {
         'x' => seen.explain_command()?,
+        'w' => format!("explain scores --netuid {netuid}"),
         ' ' if network.production == "interval" => "dev blocks manual".to_owned(),
         ' ' => "dev blocks interval".to_owned(),
         'n' => "dev mine 1".to_owned(),
@@ -241,8 +242,9 @@ fn command(seen: &Snapshot, key: char) -> Option<String> {
         'h' => "net heal".to_owned(),
         's' => format!("dev set-param {netuid} kappa 40000"),
         't' | 'T' => {
-            let (verb, hotkey) =
-                (if key == 't' { "add" } else { "remove" }, &seen.validators().first()?.hotkey);
+            let (verb, first) = (if key == 't' { "add" } else { "remove" }, *seen.validators().first()?);
+            let hotkey =
+                if network.participants.contains_key(&first.name) { &first.name } else { &first.hotkey };
             let (trader, order) = (&network.trader, format!("-H {hotkey} -u {netuid} --amount 100"));
             match network.production {
                 "manual" => format!("dev impersonate {trader} -- {verb}-stake {order}"),
