@@ -4,6 +4,8 @@
 //! 1. Work and yardstick take turns, so that a busy moment of the computer slows both. Each figure is a median.
 //! 2. Under callgrind (`make instructions`) the work runs once, and its instructions are printed instead.
 
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "a bench reads the clock")]
+
 use std::{
     env, fs,
     hint::black_box,
