@@ -1,10 +1,10 @@
 //! Serves a web page and its JSON API to browsers on this computer.
 //!
 //! Rules:
-//! 1. A request must name an IP address or `localhost` as its host, and no origin but that host. So no other page gets
-//!    an answer, not even one from another port of this computer.
+//! 1. A request must name an IP address or `localhost` as its host, and its origin, if any, must be that host. So no
+//!    other page gets an answer, not even one from another port of this computer.
 //! 2. The files are the same for every network. Everything else needs the token, which keeps other users out.
-//! 3. The browser is told to run only these files, to turn no text into markup, and to show the page in no frame.
+//! 3. The browser is told to run only these files, never to parse strings as HTML, and never to frame the page.
 //! 4. Connections, headers and bodies have the limits of a miner's server.
 
 use crate::{

@@ -1,16 +1,17 @@
 //! Handing governance over, and how holders govern by proposals. The public network has only its sudo key.
 //!
 //! Rules for a handover:
-//! 1. Governance offers itself, and governs until the offer is taken. A key takes it by a call. The holders take it
-//!    when they have enough voice, which is counted at the offer and then every `era_length` blocks.
-//! 2. When the holders take it, the guardian begins a new term. Without one, the former key becomes the guardian.
+//! 1. The governing account names a successor, and governs until that one accepts. A key accepts with a call. The
+//!    holders take over when they have enough voice, which is counted at the offer and then every `era_length` blocks.
+//! 2. When the holders take over, the guardian begins a new term. If there is no guardian, the former key gets the
+//!    role.
 //!
 //! Rules for proposals:
 //! 3. A proposal must pass twice: after `voting_period`, and after `enactment_period` more. Votes stay open until then.
 //! 4. Then the block step makes its calls as [`HOLDERS`], all or none. A block ends the phase of at most one proposal,
 //!    whose calls and entries cost at most one block.
 //! 5. A coldkey has one open proposal. If the list is full, a new one replaces the failing proposal whose proposer has
-//!    least voice, if that is less. So deposits alone cannot keep others out.
+//!    the least voice, if the new proposer has more. So deposits alone cannot keep others out.
 //! 6. The deposit is returned if a tenth of the voice has voted, and always in safe mode. Otherwise it is recycled.
 //! 7. A veto ends a proposal. One that only replaces the guardian stays open, with a higher quorum.
 

@@ -1,7 +1,8 @@
 //! What stops a thief: safe mode, guards, and freezing a coldkey.
 //!
 //! Rules for safe mode:
-//! 1. Only calls with the flag `Safe` can be made, and by governance those with `Governing`. Only governance can tip.
+//! 1. Only calls with the flag `Safe` are allowed; governance can also make those with `Governing`. Only governance can
+//!    tip.
 //! 2. It ends after `safe_mode_duration`. Governance enters, extends and leaves it at any time. The guardian can only
 //!    enter it, and must first wait as long as the last one lasted.
 //!
@@ -10,8 +11,8 @@
 //!    locks, or whose lock it moves, counts too, because the owner could not undo that.
 //! 4. A transaction whose fee and tip are above the allowance enters no block. But a thief cannot use up the allowance
 //!    to keep the owner from freezing the coldkey, or from disputing a swap.
-//! 5. A coldkey or its rescuer can freeze it, which is a disputed swap. That ends the role of the rescuer, so that it
-//!    cannot repeat this after a reset.
+//! 5. A coldkey or its rescuer can freeze it, which is stored as a disputed swap. Freezing removes the rescuer, so that
+//!    it cannot freeze the coldkey again after a reset.
 //! 6. A coldkey that freezes itself can tip up to [`MAX_FREEZE_TIP`] despite rules 1 and 4, to enter a full mempool.
 //!    A rescuer cannot, because it could repeat that for any number of coldkeys.
 

@@ -1,9 +1,9 @@
 //! Guards: the daily limit and the rescuer that the owner of a coldkey has chosen. The public network has none.
 //!
 //! Rules:
-//! 1. At most the limit leaves in any `guard_period` blocks. An amount counts for that long, rounded up to the next
+//! 1. The limit caps the outflow in any `guard_period` blocks. An amount counts for that long, rounded up to the next
 //!    24th of the period.
-//! 2. A lower limit and a first rescuer hold at once. Every other change waits for `coldkey_swap_delay`, and the next
+//! 2. A lower limit and a first rescuer apply at once. Every other change waits for `coldkey_swap_delay`, and the next
 //!    change replaces it.
 //! 3. What leaves is measured in the state, so no call can be forgotten: the decrease of TAO, free or on root, plus the
 //!    decrease of alpha on each subnet. What a trade brings in is not subtracted, because the thief may own the pool.

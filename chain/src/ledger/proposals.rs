@@ -5,7 +5,7 @@
 //!    count for that proposal, so no lock can vote twice.
 //! 2. The hotkey of a lock is its *delegate*, and votes with its voice until the coldkey votes itself.
 //! 3. Opening a proposal stores only the sums of the largest delegates. The lock of a coldkey is stored when it is
-//!    about to change, or votes. A lock for another hotkey joins the whole voice when it votes.
+//!    about to change, or votes. A lock for another hotkey is added to the total voice when it votes.
 //! 4. A coldkey's entries for ended proposals are removed when it gets new ones, so ending a proposal reads no votes.
 
 use super::{locks, stakes, subnets::ROOT};

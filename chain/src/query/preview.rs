@@ -1,4 +1,4 @@
-//! What a proposal would do. Its calls are executed by the code that will execute them, and the states are compared.
+//! What a proposal would do. The preview executes its calls with the real code, and compares the states.
 
 use crate::{
     block::BlockContext,

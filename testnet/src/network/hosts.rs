@@ -4,7 +4,7 @@
 //! 1. The genesis and all keys follow from the network file alone. So the computers exchange no other files.
 //! 2. The first host runs `n0`, the next `n1`, and so on. All nodes use the same ports.
 //! 3. The folder is named after the genesis. So a changed file starts a new chain, and the old one stays on the disk.
-//! 4. A node without a folder may have lost it. It votes at once only if no other node has a block.
+//! 4. A node without a folder may have lost its earlier votes. So it votes at once only if no other node has a block.
 //! 5. A miner listens at the address from which its computer reaches the nodes.
 
 use super::{

@@ -2,7 +2,8 @@
 //!
 //! Rules:
 //! 1. The epoch's own trace decides which weights counted. This file only finds the reason for each of the others.
-//! 2. Weights that the epoch never saw, because they are hidden or were not revealed, are notes of their validator.
+//! 2. Weights that the epoch never saw, because they are hidden or were not revealed, are reported in notes on their
+//!    validator.
 
 use super::{
     BlockTrace,

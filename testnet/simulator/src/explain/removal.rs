@@ -1,7 +1,7 @@
 //! Which neuron and which subnet are removed next, and why others were (registration.md sections 4, 6 and 9).
 //!
-//! Rule: the order comes from the chain's own choice, which is repeated without those that it has chosen. Newcomers
-//! and later epochs change it, so only the first place is certain.
+//! Rule: the chain's own selection runs repeatedly, each time without the earlier picks. Newcomers
+//! and later epochs change the order, so only the first place is certain.
 
 use super::Names;
 use serde::Serialize;

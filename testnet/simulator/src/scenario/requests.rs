@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. `sudo` is the key that governs when the network starts. Governance can also be handed to `holders`.
-//! 2. A file is validated by making its calls, so both know the same names.
+//! 2. Validation builds the calls of a file with the same code as a run, so both accept the same names.
 
 use super::validate::Names;
 use crate::harness::{Setup, as_text, keys};
