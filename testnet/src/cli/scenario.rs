@@ -10,7 +10,7 @@ use crate::{network::backend, screen::Screen};
 use clap::{Args, Subcommand};
 use files::{Source, cannot_write, sources};
 use serde_json::{Value, json};
-use std::{fs, io::Write, path::PathBuf, process::ExitCode, time::Instant};
+use std::{collections::BTreeSet, fs, io::Write, path::PathBuf, process::ExitCode, time::Instant};
 use taonet_simulator::scenario::{
     BackendKind, Checked, LIBRARY, Report, ScenarioError, broken, bundled,
     read::{of_change, read},
@@ -127,7 +127,17 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
         json!({ "file": source.name, "line": line, "column": column, "sentence": sentence })
     };
     let values: Vec<Value> = errors.iter().map(value).collect();
-    output.result(&json!({ "checked": sources.len(), "refused": values }), || {
+    let subnets = sources.iter().flat_map(|source| read(&source.text)).flat_map(|checked| {
+        let changed = broken(&checked).and_then(Result::ok);
+        [checked].into_iter().chain(changed).flat_map(|one| one.scenario.subnets)
+    });
+    let mut commands = BTreeSet::new();
+    for subnet in subnets {
+        commands.extend(subnet.validators.into_iter().filter_map(|one| one.command));
+        commands.extend(subnet.miners.into_iter().filter_map(|one| one.command));
+    }
+    commands.iter().for_each(|command| output.note(format!("a run would execute {command:?}")));
+    output.result(&json!({ "checked": sources.len(), "refused": values, "commands": commands }), || {
         let line = |(source, error): &(&Source, ScenarioError)| {
             format!("{}:{}:{}: {}\n", source.name, error.line, error.column, error.sentence)
         };

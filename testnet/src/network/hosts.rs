@@ -4,7 +4,8 @@
 //! 1. The genesis and all keys follow from the network file alone. So the computers exchange no other files.
 //! 2. The first host runs `n0`, the next `n1`, and so on. All nodes use the same ports.
 //! 3. The folder is named after the genesis. So a changed file starts a new chain, and the old one stays on the disk.
-//! 4. A node without a folder may have lost its earlier votes. So it votes at once only if no other node has a block.
+//! 4. A node without a folder may have lost its earlier votes. If another node has a block, it observes first. If more
+//!    than two thirds of the nodes have none, it votes at once. Until it knows, it sends `NO_BLOCKS` to its peers.
 //! 5. A miner listens at the address from which its computer reaches the nodes.
 
 use super::{
@@ -16,7 +17,9 @@ use super::{
 };
 use crate::screen::Screen;
 use std::{
-    fs, io,
+    fs,
+    future::pending,
+    io,
     net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket},
     path::PathBuf,
     process::Command,
@@ -31,7 +34,8 @@ use taonet_node::{
 use taonet_p2p::Address;
 use taonet_simulator::harness::Setup;
 use tokio::{
-    net::TcpStream,
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
     time::{sleep, timeout},
 };
 
@@ -40,7 +44,10 @@ pub(super) const P2P_PORT: u16 = 30_333;
 /// The port of the API.
 pub(super) const RPC_PORT: u16 = 9_850;
 
-/// How long a host may take to answer, and the pause before a neuron asks all hosts again.
+/// What a node that waits sends on its port for peers.
+const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
+
+/// How long a host may take to answer, and the pause before all hosts are asked again.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// The options of a network file, with keys that do not depend on the programs on this computer (rule 1).
@@ -72,7 +79,7 @@ pub async fn command(
 ) -> io::Result<Command> {
     let mut record = record(home, options, hosts)?;
     if let Some(node) = record.nodes.iter().position(|node| node.name == name) {
-        return node_command(&record, node, &hosts[node]).await;
+        return node_command(&record, node, hosts, screen).await;
     }
     let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
         let known = record.member_names().collect::<Vec<_>>().join(" ");
@@ -140,24 +147,40 @@ fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record
     })
 }
 
-async fn node_command(record: &Record, index: usize, host: &str) -> io::Result<Command> {
+async fn node_command(
+    record: &Record,
+    index: usize,
+    hosts: &[String],
+    screen: &mut Screen,
+) -> io::Result<Command> {
     let node = &record.nodes[index];
-    let others = || record.nodes.iter().filter(|other| other.name != node.name);
+    let others = record.nodes.iter().filter(|other| other.name != node.name);
     fs::create_dir_all(&node.dir)?;
-    if !node.dir.join(FILE_NAME).exists() && !any_has_blocks(others()).await {
-        create_never_signed(&node.dir)?;
+    let own = hosts[index].parse().ok().filter(|ip: &Ipv4Addr| UdpSocket::bind((*ip, 0)).is_ok());
+    let at = |port| SocketAddr::from((own.unwrap_or(Ipv4Addr::UNSPECIFIED), port));
+    if !node.dir.join(FILE_NAME).exists() {
+        let listener = TcpListener::bind(at(P2P_PORT)).await?;
+        screen.line(format!("{} has no data yet, and waits for the other nodes", node.name));
+        let tell = async {
+            while let Ok((mut peer, _)) = listener.accept().await {
+                // A peer that has gone asks again.
+                let _ = peer.write_all(&NO_BLOCKS).await;
+            }
+            pending().await
+        };
+        if tokio::select! { is_new = is_new(hosts, index) => is_new, never = tell => never } {
+            create_never_signed(&node.dir)?;
+        }
     }
     // At every start, because Kubernetes makes the files of a volume readable for a group, and a node refuses that.
     files::replace(&node.dir.join("key"), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
-    let own = host.parse().ok().filter(|ip: &Ipv4Addr| UdpSocket::bind((*ip, 0)).is_ok());
-    let at = |port| SocketAddr::from((own.unwrap_or(Ipv4Addr::UNSPECIFIED), port));
     let (address, substrate) = (at(RPC_PORT), Some(at(sdk::PORT)));
     let file = NodeFile {
         name: node.name.clone(),
         genesis: "../genesis.toml".into(),
         p2p: P2pSettings {
             listen: vec![Address::tcp(at(P2P_PORT)).to_string()],
-            peers: others().flat_map(|other| other.p2p.clone()).collect(),
+            peers: others.flat_map(|other| other.p2p.clone()).collect(),
         },
         rpc: RpcSettings { address, substrate, insecure: true, ..RpcSettings::default() },
         ..NodeFile::default()
@@ -168,14 +191,33 @@ async fn node_command(record: &Record, index: usize, host: &str) -> io::Result<C
     Ok(command)
 }
 
-async fn any_has_blocks(nodes: impl Iterator<Item = &NodeRecord>) -> bool {
-    for node in nodes {
-        let status = timeout(ATTEMPT_TIME, async { Client::connect(&node.rpc).await?.status().await });
-        if matches!(status.await, Ok(Ok(status)) if status.height > 0) {
+/// Waits until the other nodes show whether the network is new (rule 4).
+async fn is_new(hosts: &[String], own: usize) -> bool {
+    loop {
+        let mut without_blocks = 1;
+        for host in hosts.iter().filter(|host| **host != hosts[own]) {
+            match timeout(ATTEMPT_TIME, height_of(host)).await {
+                Ok(Some(0)) => without_blocks += 1,
+                Ok(Some(_)) => return false,
+                Ok(None) | Err(_) => {}
+            }
+        }
+        if 3 * without_blocks > 2 * hosts.len() {
             return true;
         }
+        sleep(ATTEMPT_TIME).await;
     }
-    false
+}
+
+async fn height_of(host: &str) -> Option<u64> {
+    if let Ok(client) = Client::connect(&format!("{host}:{RPC_PORT}")).await
+        && let Ok(status) = client.status().await
+    {
+        return Some(status.height);
+    }
+    let mut sent = [0; NO_BLOCKS.len()];
+    TcpStream::connect((host, P2P_PORT)).await.ok()?.read_exact(&mut sent).await.ok()?;
+    (sent == NO_BLOCKS).then_some(0)
 }
 
 /// Waits for a node, and returns the address from which this computer reaches it.

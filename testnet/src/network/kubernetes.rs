@@ -76,10 +76,13 @@ impl Manifests {
             json!({ "grpc": { "port": RPC_PORT }, "initialDelaySeconds": 60, "timeoutSeconds": 5 });
         let claim =
             json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": "2Gi" } } });
+        let mut service = self.service(&name, json!({ "taonet/member": name }));
+        // New nodes must reach each other before any of them is ready.
+        service["spec"]["publishNotReadyAddresses"] = json!(true);
         let volume = json!({ "name": "data", "persistentVolumeClaim": { "claimName": name } });
         [
             self.object("v1", "PersistentVolumeClaim", &name, json!({ "spec": claim })),
-            self.service(&name, json!({ "taonet/member": name })),
+            service,
             self.deployment(&name, "node", container, volume),
         ]
     }

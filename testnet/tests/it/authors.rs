@@ -5,6 +5,7 @@ use serde_json::Value;
 use std::{
     env, fs,
     io::{BufRead, BufReader, Read},
+    net::TcpStream,
     path::Path,
     process::{Child, Command, Stdio},
 };
@@ -123,7 +124,7 @@ fn one_file_serves_scenarios_and_up_from_any_folder() {
     let scenario = "schema = 1\nname = 'pays'\nsetup = 'subnet.toml'\ntime.until.epochs = 2\n\
                     [[assert]]\nexpr = \"incentive('own') == 1\"\n";
     let file = write(&home, "pays.toml", scenario);
-    json(&home, &format!("scenario check {file}"));
+    assert_eq!(json(&home, &format!("scenario check {file}"))["commands"][0], "sh judge.sh");
     assert_eq!(json(&home, &format!("scenario run {file}"))[0]["held"], true);
     write(&home, "judge.sh", &format!("taonet wait epoch 2; {JUDGE}"));
     let report = json(&home, &format!("up --until-epoch 2 --setup {file}"));
@@ -192,7 +193,13 @@ fn computers_that_share_only_the_file_make_one_network() {
     fails(&homes[0], &line("n0"), &["--insecure"]);
     fails(&homes[0], &(line("n2") + " --insecure"), &["only n0 n1 m"]);
     let start = |(name, home)| Background::start(home, &(line(name) + " --insecure"), Stdio::piped);
-    let mut members: Vec<Background> = ["n0", "n1", "m"].into_iter().zip(&homes).map(start).collect();
+    let mut members = vec![start(("n0", &homes[0]))];
+    BufReader::new(members[0].0.stderr.as_mut().expect("piped"))
+        .read_line(&mut String::new())
+        .expect("a line");
+    let alone = TcpStream::connect((first.as_str(), 30_333)).and_then(std::io::read_to_string);
+    assert_eq!(alone.expect("text"), "no blocks\n", "alone, it cannot know whether it has voted before");
+    members.extend([("n1", &homes[1]), ("m", &homes[2])].map(start));
     let log = BufReader::new(members[1].0.stderr.as_mut().expect("piped"));
     assert!(log.lines().any(|line| line.expect("text").contains("serves clients")));
     json(&homes[2], &format!("--rpc http://{second}:9850 wait axon //m//hot"));
