@@ -8,6 +8,8 @@ from contextlib import closing
 from http.client import HTTPConnection, HTTPException
 from itertools import repeat
 from pathlib import Path
+from socket import SHUT_RDWR
+from threading import Timer
 
 import btauth
 from taonet import Chain
@@ -41,7 +43,13 @@ def ask(miner, sentences):
     try:
         with closing(HTTPConnection(miner.axon, timeout=TIMEOUT_SECONDS)) as connection:
             connection.request("POST", "/forward", body, headers)
-            return json.loads(connection.getresponse().read(MAX_BODY))["answer"]
+            # The timeout is for each read, so a miner could send one byte after another for hours.
+            deadline = Timer(TIMEOUT_SECONDS, connection.sock.shutdown, [SHUT_RDWR])
+            deadline.start()
+            try:
+                return json.loads(connection.getresponse().read(MAX_BODY))["answer"]
+            finally:
+                deadline.cancel()
     except (OSError, HTTPException, ValueError, LookupError, TypeError, RecursionError) as error:
         print(f"uid {miner.uid} gave no answer: {error!r}")
         return None

@@ -14,6 +14,8 @@ from ._program import TaonetError, call
 # The errors of a node that restarts, and for how many seconds a neuron waits for it.
 INTERRUPTIONS = {"Reverted", "Stopping", "Unexpected", "Unreachable"}
 RESTART_SECONDS = 60
+# The errors of weights that the chain would accept later.
+TOO_EARLY = {"SettingWeightsTooFast", "CommittingWeightsTooFast", "TooManyUnrevealedCommits"}
 
 
 @dataclass(frozen=True)
@@ -98,10 +100,16 @@ class Chain:
         """Publishes this miner's axon, and waits for the block."""
         self._repeat("axon", "set", self.netuid, "--ip", ip, "--port", port)
 
-    def set_weights(self, scores: Mapping[int, float]) -> None:
-        """Sets this validator's weights from scores by UID, and waits for the block."""
+    def set_weights(self, scores: Mapping[int, float]) -> bool:
+        """Sets this validator's weights from scores by UID, and waits for the block. `False` if it is too early."""
         uids, weights = (",".join(map(str, column)) for column in (scores.keys(), scores.values()))
-        self._repeat("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
+        try:
+            self._repeat("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
+        except TaonetError as error:
+            if error.name not in TOO_EARLY:
+                raise
+            return False
+        return True
 
     @staticmethod
     def _repeat(*words: object) -> Any:

@@ -1,10 +1,17 @@
 """Tests of the installed wheel. `make test-python` runs them."""
 
+import signal
 import subprocess
 
 import pytest
 
 pytest_plugins = ["pytester"]
+
+
+def pytest_runtest_logstart():
+    """Ends the tests, and their networks, if one waits for what does not come."""
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    signal.alarm(600)
 
 
 @pytest.fixture

@@ -20,6 +20,17 @@ def test_programs_continue_after_a_revert(taonet, subnet):
     assert "smart" in net.explain() and [neuron.name for neuron in start] == ["judge", "smart", "lazy"]
 
 
+def test_the_validator_survives_a_rate_limit_and_a_miner_that_never_finishes(taonet, subnet):
+    miner, network = subnet / "miner.py", subnet / "subnet.toml"
+    endless = 'self.end_headers()\n        while "--lazy" in sys.argv and not threading.Event().wait(0.1):'
+    miner.write_text(miner.read_text().replace("self.end_headers()", endless + ' self.wfile.write(b" ")'))
+    network.write_text(network.read_text() + "params = { weights_set_rate_limit = 1000 }")
+    net = taonet.up(network)
+    while net.logs("judge", lines=1000).count("{1: 1.0, 2: 0}") < 3:
+        net.check()
+        net.run("dev", "mine", 1)
+
+
 def test_networks_are_separate_and_errors_have_names(taonet, monkeypatch):
     one = taonet.up(None, "--bare", "--nodes", "1")
     monkeypatch.setenv("TAONET_RPC", one.rpc)
