@@ -11,7 +11,7 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 CARGO := cargo
 ARGS ?=
 
-.PHONY: up test test-page test-sdk storm scenarios mutations setup build fmt lint bench instructions load fuzz soak help
+.PHONY: up test test-page test-sdk test-contracts storm scenarios mutations setup build fmt lint bench instructions load fuzz soak help
 .PHONY: wheel test-python image test-image
 
 up: build
@@ -26,6 +26,11 @@ test-page: build
 
 test-sdk: build
 	@sh scripts/test-sdk.sh $(ARGS)
+
+# Runs the example contracts with Ethereum's tools; it needs Node.js, Python and the internet.
+.PHONY: test-contracts
+test-contracts: build
+	@sh scripts/test-contracts.sh $(ARGS)
 
 # The static program as a wheel and as an archive, in target/dist. This and its test need Python and PyPI.
 wheel: build

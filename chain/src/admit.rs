@@ -10,7 +10,8 @@
 
 use crate::{
     block::BlockContext,
-    calls,
+    call::Call,
+    calls, contracts,
     error::{CallError, Code, errors},
     fees::{alpha_due, cost_of_entries, fee, fee_in_tao, with_entries},
     ledger::{accounts, blocks, params, swaps},
@@ -157,6 +158,13 @@ pub(crate) fn check(
     let settings = params::settings(state);
     if body.genesis != settings.genesis {
         return Err(InvalidTransaction::WrongNetwork);
+    }
+    if let Call::Ethereum { message } = &body.call {
+        // The tip follows from what was signed.
+        if body.tip != message.tip(&settings.limits) {
+            return Err(InvalidTransaction::BadSignature);
+        }
+        contracts::check(state, message).map_err(InvalidTransaction::Call)?;
     }
     let shares = if body.call.is_free() { 2 } else { 1 };
     if body.cost() > settings.limits.block_cost / shares {

@@ -124,7 +124,7 @@ pub struct Receipt {
     pub fee: Tao,
     /// The index of its first event among the events of the block.
     pub first_event: u32,
-    /// The number of its events. If the call failed, there is at most the event of a fee paid in alpha.
+    /// The number of its events. If the call failed, there is at most that of a fee in alpha, or of the used gas.
     pub event_count: u32,
 }
 

@@ -10,6 +10,7 @@
 use crate::{
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Hash, Signature},
+    ethereum::{GAS_PER_COST, Message},
     params::{ParamId, ROOT},
 };
 use borsh::{BorshDeserialize, BorshSerialize, de::EnumExt};
@@ -77,6 +78,8 @@ calls! {
     3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls);
     /// Does nothing; its bytes stay in the block.
     4 remark Remark { bytes: Vec<u8> } costs 100, Safe;
+    /// Runs an Ethereum transaction ([`contracts`](crate::contracts)); signed by the key of its address.
+    5 ethereum_transact Ethereum { message: Box<Message> } costs message.gas_limit.div_ceil(GAS_PER_COST);
 
     // Stake (staking.md sections 1 to 7 and 9). A limit is a price in RAO per whole alpha. With `allow_partial` a call
     // trades what fits within the limit; otherwise it fails if not everything fits.

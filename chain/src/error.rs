@@ -482,6 +482,22 @@ call_errors! {
         "Allow at least 1 TAO, and name another key as rescuer.";
     965 NotRescuer NotAuthorized "The signer is neither this coldkey nor its rescuer."
         "Sign with one of the two; `taonet guard show` names the rescuer.";
+
+    // Contracts.
+    980 ContractsDisabled Disabled "This network has no contracts." "Use a network whose genesis has a chain_id.";
+    981 InvalidChainId InvalidArgument "The transaction is signed for another chain id."
+        "Ask the node with eth_chainId, and sign again.";
+    982 GasPriceTooLow InvalidArgument "The transaction offers less than the price of gas."
+        "Ask the node with eth_gasPrice, and sign again.";
+    983 OutOfGas LimitExceeded "The transaction needs more gas than its limit."
+        "Ask the node with eth_estimateGas; some instructions cost more here than on Ethereum.";
+    984 ContractReverted PolicyViolation "The contract reverted." "Read its reason in the event EthereumExecuted.";
+    985 ContractTrapped InvalidArgument "The contract has an invalid instruction, or its code is too long."
+        "Compile it for the EVM version cancun, to at most 24,576 bytes.";
+    986 InvalidPrecompileCall InvalidArgument "The precompile has no such function, or an argument is out of range."
+        "Compare the call with the precompiles in the book's page on contracts.";
+    987 IndirectPrecompileCall NotAuthorized "A delegated or static call cannot change the ledger."
+        "Call the precompile with an ordinary call.";
 }
 
 impl CallError {

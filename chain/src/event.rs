@@ -11,6 +11,7 @@ use crate::{
     call::RootClaimType,
     crypto::{AccountId, Hash},
     error::CallError,
+    ethereum::{Address, as_hex},
     params::Setting,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -261,6 +262,18 @@ pub enum Event {
     GuardSet { coldkey: AccountId, daily: Option<Tao>, rescuer: Option<AccountId>, from_block: u64 } = 172,
     /// A coldkey was frozen by itself or by its rescuer.
     ColdkeyFrozen { coldkey: AccountId, by: AccountId } = 173,
+
+    /// An Ethereum transaction ended. `to` is its receiver or its new contract, and `reason` the text of a revert.
+    EthereumExecuted { hash: Hash, from: Address, to: Address, gas_used: u64, reason: String } = 180,
+    /// A contract was deployed. `account` holds its TAO and stake.
+    ContractCreated { address: Address, account: AccountId } = 181,
+    /// A contract emitted an event of its own.
+    ContractLog {
+        address: Address,
+        topics: Vec<Hash>,
+        #[serde(serialize_with = "as_hex")]
+        data: Vec<u8>,
+    } = 182,
 }
 
 /// The phase of a proposal, or how it ended.
@@ -334,6 +347,15 @@ impl JailCause {
 }
 
 impl Event {
+    /// The Ethereum addresses that it names. Other events name only their accounts.
+    pub fn addresses(&self) -> Vec<Address> {
+        match *self {
+            Event::EthereumExecuted { from, to, .. } => vec![from, to],
+            Event::ContractCreated { address, .. } | Event::ContractLog { address, .. } => vec![address],
+            _ => Vec::new(),
+        }
+    }
+
     /// The public network's name, where it is not the name of the variant: each parameter has an event of its own
     /// there.
     pub fn public_name(&self) -> Option<String> {

@@ -23,7 +23,10 @@ use crate::{
     crypto::Hash,
     error::errors,
     event::Event,
-    ledger::{epochs::EpochFunction, params::Settings},
+    ledger::{
+        epochs::EpochFunction,
+        params::{Settings, settings},
+    },
     state::{
         Changes, StateRead,
         tree::{Delta, Tree},
@@ -133,16 +136,16 @@ pub fn build_from(
     draft: Draft,
     waiting: &mut dyn Waiting,
 ) -> (Block, Outcome) {
-    let mut run = Run::start(network, state, context(head, draft.proposer));
+    let timestamp_ms = draft.timestamp_ms.max(head.timestamp_ms.saturating_add(settings(state).slot_ms));
+    let mut run = Run::start(network, state, context(head, draft.proposer), timestamp_ms);
     let evidence = run.keep_evidence(draft.evidence);
     run.step();
     let transactions = run.keep_transactions(draft.transactions, waiting);
-    let slot = run.settings.slot_ms;
     let outcome = run.finish(tree);
     let header = Header {
         genesis: network.genesis,
         height: head.height.saturating_add(1),
-        timestamp_ms: draft.timestamp_ms.max(head.timestamp_ms.saturating_add(slot)),
+        timestamp_ms,
         proposer: draft.proposer,
         parent: head.id,
         state_root: outcome.root,
@@ -184,7 +187,7 @@ pub fn execute_with(
     is_checked: &dyn Fn(&Hash) -> bool,
 ) -> Result<Outcome, BlockError> {
     let header = &block.header;
-    let mut run = Run::start(network, state, context(head, header.proposer));
+    let mut run = Run::start(network, state, context(head, header.proposer), header.timestamp_ms);
     check_header(network, head, &run.settings, header)?;
     if !block.is_whole() {
         return Err(BlockError::Lists);
@@ -215,7 +218,7 @@ pub fn replay(
     let header = &block.header;
     let context =
         BlockContext { number: header.height, author: Some(header.proposer), parent_hash: header.parent };
-    let mut run = Run::start(network, state, context);
+    let mut run = Run::start(network, state, context, header.timestamp_ms);
     run.all_evidence(&block.evidence)?;
     run.step_observed(epoch, observer);
     run.all_transactions(&block.transactions, &|_| true)?;

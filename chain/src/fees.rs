@@ -33,8 +33,11 @@ use taonet_subnets::{
     pool::DEFAULT_SELL_LIMIT,
 };
 
-/// The fee of a transaction, tip included.
+/// The fee of a transaction, tip included; of an Ethereum transaction, if it uses all its gas.
 pub fn fee(settings: &Settings, body: &Body) -> Tao {
+    if let Call::Ethereum { message } = &body.call {
+        return message.gas_price(&settings.limits).saturating_mul(message.gas_limit);
+    }
     let price = if body.call.is_free() { Tao::ZERO } else { settings.limits.fee_per_cost };
     price.saturating_mul(body.cost()).saturating_add(body.tip)
 }

@@ -10,9 +10,9 @@
 //! 4. [`Receipt`]s and [`Event`]s report the results, and [`query`] reads the state. The header commits to all of it
 //!    by the root of the state tree.
 //!
-//! The modules form layers: types, then [`state`], [`ledger`], [`calls`] and [`step`], [`fees`], [`admit`],
-//! [`execute`](mod@execute). A module uses only layers below its own. There is no I/O and no clock: the same block on
-//! the same state gives the same root on every machine.
+//! The modules form layers: types, then [`state`], [`ledger`], [`calls`] and [`step`], [`contracts`], [`fees`],
+//! [`admit`], [`execute`](mod@execute). A module uses only layers below its own. There is no I/O and no clock: the same
+//! block on the same state gives the same root on every machine.
 
 #![cfg_attr(
     not(test),
@@ -26,8 +26,10 @@ pub mod block;
 pub mod call;
 pub mod calls;
 pub mod conformance;
+pub mod contracts;
 pub mod crypto;
 pub mod error;
+pub mod ethereum;
 pub mod event;
 pub mod execute;
 pub mod extrinsic;

@@ -6,10 +6,13 @@
 //! 3. It is valid on one network (the genesis hash) and in a window of heights, both ends included.
 //! 4. The tools of the public network sign an [`Extrinsic`] instead. Its bytes are kept, and its body follows from
 //!    them. Nobody can sign for the account of 32 zero bytes, so this signer marks an extrinsic.
+//! 5. If the call is an Ethereum transaction, the signature is Ethereum's ([`contracts`]).
 
 use crate::{
     call::Call,
+    contracts,
     crypto::{AccountId, Domain, Hash, Keypair, Signature},
+    ethereum::Message,
     extrinsic::{Extrinsic, ExtrinsicError},
     ledger::accounts::BURN_ACCOUNT,
 };
@@ -93,6 +96,14 @@ impl Transaction {
         }
     }
 
+    /// The message and the signature, if it is an Ethereum transaction.
+    pub fn ethereum(&self) -> Option<(&Message, &Signature)> {
+        match (&self.body.call, &self.proof) {
+            (Call::Ethereum { message }, Proof::Signature(signature)) => Some((message, signature)),
+            _ => None,
+        }
+    }
+
     /// The hash that identifies the transaction.
     pub fn id(&self) -> Hash {
         Hash::of_value(Domain::TRANSACTION, self)
@@ -100,6 +111,9 @@ impl Transaction {
 
     /// Whether the signature is the signer's.
     pub fn verify(&self) -> bool {
+        if let Some((message, signature)) = self.ethereum() {
+            return contracts::verify(&self.body, message, signature);
+        }
         match &self.proof {
             Proof::Signature(signature) => {
                 self.body.signer.verify(Domain::TRANSACTION_BODY, &encode(&self.body), signature)

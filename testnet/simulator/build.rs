@@ -22,6 +22,12 @@ fn main() -> io::Result<()> {
             let _ = writeln!(families, "    ({:?}, &{:?}),", title(&text), errors(&text));
         }
     }
+    let mut contracts = String::new();
+    for file in sources(&chain.join("contracts"))?.into_iter().chain([chain.join("contracts.rs")]) {
+        println!("cargo:rerun-if-changed={}", file.display());
+        contracts += &fs::read_to_string(file)?;
+    }
+    let _ = writeln!(families, "    (\"Contracts and precompiles\", &{:?}),", errors(&contracts));
     families.push(']');
     fs::write(PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default()).join("families.rs"), families)
 }

@@ -74,6 +74,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         }
         Call::Batch { calls, mode } => batch(state, block, origin, calls, *mode),
         Call::Remark { .. } => Ok(Vec::new()),
+        // Blocks give signed ones to `contracts`. Inside another call, nothing proves the sender.
+        Call::Ethereum { .. } => Err(CallError::BadOrigin),
 
         Call::AddStake { hotkey, netuid, amount } => {
             stake::add_stake(state, block, position(hotkey, netuid), *amount, None)

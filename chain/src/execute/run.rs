@@ -15,7 +15,9 @@ use crate::{
     admit::InvalidTransaction,
     block::{BlockContext, Receipt},
     calls,
+    contracts::{self, Environment},
     crypto::Hash,
+    error::CallError,
     event::Event,
     fees,
     fees::EntryCost,
@@ -39,6 +41,7 @@ pub(super) struct Run<'a> {
     state: Overlay<'a>,
     pub(super) settings: Settings,
     block: BlockContext,
+    timestamp_ms: u64,
     events: Vec<Event>,
     receipts: Vec<Receipt>,
     room: BlockSpace,
@@ -49,7 +52,12 @@ pub(super) struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    pub(super) fn start(network: &'a Network, state: &'a dyn StateRead, block: BlockContext) -> Run<'a> {
+    pub(super) fn start(
+        network: &'a Network,
+        state: &'a dyn StateRead,
+        block: BlockContext,
+        timestamp_ms: u64,
+    ) -> Run<'a> {
         let mut state = Overlay::new(state);
         // The slot belongs to an authority of this height, so evidence must not have changed the set yet.
         let missed = authorities::note_proposer(&mut state, &network.genesis, &block);
@@ -60,6 +68,7 @@ impl<'a> Run<'a> {
             state,
             settings,
             block,
+            timestamp_ms,
             events: missed.into_iter().collect(),
             receipts: Vec::new(),
             room,
@@ -164,9 +173,8 @@ impl<'a> Run<'a> {
         let entries = fees::cost_of_entries(&self.state, &self.block, &transaction.body);
         let room = self.room.after(transaction, entries.units);
         if let Some(room) = room
-            && self.transaction(transaction, fee, entries).is_ok()
+            && self.transaction(transaction, fee, entries, room).is_ok()
         {
-            self.room = room;
             return true;
         }
         if room.is_none() || entries.error.is_some() {
@@ -194,23 +202,32 @@ impl<'a> Run<'a> {
             }
             let entries = fees::cost_of_entries(&self.state, &self.block, &transaction.body);
             let room = self.room.after(transaction, entries.units);
-            self.room = room.ok_or(BlockError::TooMuch)?;
+            let room = room.ok_or(BlockError::TooMuch)?;
             self.check(transaction)
-                .and_then(|fee| self.transaction(transaction, fee, entries))
+                .and_then(|fee| self.transaction(transaction, fee, entries, room))
                 .map_err(|error| BlockError::Transaction(index, error))?;
         }
         Ok(())
     }
 
     /// Executes a transaction that fits and whose signature is valid. An invalid one changes nothing; a failed call
-    /// changes only fee and nonce.
+    /// changes only fee and nonce. `room` is what the block has left after it.
     fn transaction(
         &mut self,
         transaction: &Transaction,
         fee: Tao,
         entries: EntryCost,
+        room: BlockSpace,
     ) -> Result<(), InvalidTransaction> {
         let body = &transaction.body;
+        if let Some(((message, _), hash)) = transaction.ethereum().zip(contracts::hash(transaction)) {
+            let environment = Environment { block: self.block, timestamp_ms: self.timestamp_ms };
+            let (execution, fee, cost) =
+                contracts::transact(&mut self.state, environment, (body, message, hash), fee)?;
+            self.room.all = self.room.all.with(transaction.size() as u64, cost);
+            self.record(transaction, execution.result, fee, execution.events);
+            return Ok(());
+        }
         let needed = fees::with_entries(&self.state, body, fee, entries);
         let (block, must_succeed) = (self.block, admit::must_succeed(&self.state, body));
         let (fee, of_fee, result) = self.state.attempt(|state| {
@@ -227,16 +244,27 @@ impl<'a> Run<'a> {
                 result => Ok((paid, of_fee, result)),
             }
         })?;
-        let first_event = u32::try_from(self.events.len()).unwrap_or(u32::MAX);
         let (result, events) = match result {
             Ok(events) => (Ok(()), events),
             Err(error) => (Err(error), Vec::new()),
         };
-        self.events.extend(of_fee.into_iter().chain(events));
+        self.room = room;
+        self.record(transaction, result, fee, of_fee.into_iter().chain(events));
+        Ok(())
+    }
+
+    fn record(
+        &mut self,
+        transaction: &Transaction,
+        result: Result<(), CallError>,
+        fee: Tao,
+        events: impl IntoIterator<Item = Event>,
+    ) {
+        let first_event = u32::try_from(self.events.len()).unwrap_or(u32::MAX);
+        self.events.extend(events);
         let end = u32::try_from(self.events.len()).unwrap_or(u32::MAX);
         let event_count = end.saturating_sub(first_event);
         self.receipts.push(Receipt { transaction: transaction.id(), result, fee, first_event, event_count });
-        Ok(())
     }
 }
 

@@ -340,7 +340,7 @@ fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
     let chain = chain();
     let unstake = Call::RemoveStakeFullLimit { hotkey: account("//val-a"), netuid: 1, limit: None };
     let mut checks = Checks(["//no-tao", "//Alice"].map(|who| (signed(&chain, who, unstake.clone()), 0)));
-    super::Run::start(&chain.network, &chain.state, crate::testing::block(1))
+    super::Run::start(&chain.network, &chain.state, crate::testing::block(1), 0)
         .keep_transactions(Vec::new(), &mut checks);
     let one_block = settings(&chain.state).limits.block_cost / unstake.cost();
     assert_eq!(checks.0.map(|(_, count)| count as u64), [one_block, 2_000]);

@@ -13,7 +13,7 @@ use crate::{
     calls::{create_subnet, free_symbol},
     crypto::AccountId,
     ledger::{
-        accounts, authorities, claims,
+        accounts, authorities, claims, contracts,
         epochs::{self, Mechanism},
         governance::{Governance, put_governance},
         issuance, neurons,
@@ -50,6 +50,9 @@ impl Genesis {
             limits: self.limits,
         };
         params::init_settings(&mut state, &settings);
+        if let Some(id) = self.chain_id {
+            contracts::init_chain_id(&mut state, id);
+        }
         put_governance(&mut state, &Governance { account: self.sudo, ..Governance::default() });
         self.add_accounts(&mut state)?;
         self.add_params(&mut state)?;

@@ -75,14 +75,19 @@ pub struct Genesis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(serialize_with = "if_set")]
     pub root_owner: Option<GenesisOwner>,
+    /// The chain id of Ethereum transactions; 0 switches contracts off. By default only development networks have one.
+    /// The hash covers this field only where it is set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[borsh(serialize_with = "if_set")]
+    pub chain_id: Option<u64>,
 }
 
 fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
-fn if_set<W: io::Write>(owner: &Option<GenesisOwner>, writer: &mut W) -> io::Result<()> {
-    owner.iter().try_for_each(|owner| BorshSerialize::serialize(owner, writer))
+fn if_set<W: io::Write>(field: &Option<impl BorshSerialize>, writer: &mut W) -> io::Result<()> {
+    field.iter().try_for_each(|value| BorshSerialize::serialize(value, writer))
 }
 
 /// The owner of a subnet.

@@ -126,6 +126,7 @@ impl Genesis {
             accounts: DEV_ACCOUNTS.iter().enumerate().map(account).collect(),
             subnets: vec![dev_subnet()],
             root_owner: None,
+            chain_id: None,
         }
     }
 
@@ -210,6 +211,7 @@ impl Genesis {
                 .map(|(account, balance)| GenesisAccount { account, balance })
                 .collect(),
             root_owner: None,
+            chain_id: None,
         }
     }
 }

@@ -92,6 +92,11 @@ pub(crate) fn count_transaction(state: &mut Overlay<'_>, account: &AccountId) {
     NONCES.put(state, account, &next);
 }
 
+/// Removes the nonce of a destroyed contract, for which nobody can have signed.
+pub(crate) fn forget_contract(state: &mut Overlay<'_>, account: &AccountId) {
+    NONCES.remove(state, account);
+}
+
 /// Moves `amount`. Fails with `InsufficientBalance` if the payer has less, and with `BelowMinimum` if the receiver
 /// would be left below the deposit.
 pub(crate) fn transfer(

@@ -14,6 +14,7 @@ pub mod channels;
 pub mod children;
 pub mod claims;
 pub mod commits;
+pub mod contracts;
 pub mod epochs;
 pub mod governance;
 pub mod guards;
@@ -50,7 +51,7 @@ macro_rules! modules_with_tables {
 
 modules_with_tables! {
     params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
-    claims, locks, children, channels, authorities, governance, proposals, guards
+    claims, locks, children, channels, authorities, governance, proposals, guards, contracts
 }
 
 #[cfg(test)]

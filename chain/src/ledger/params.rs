@@ -4,6 +4,7 @@ use super::{governance::HOLDERS, subnets, subnets::ROOT};
 use crate::{
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
+    ethereum::GAS_PER_COST,
     params::{NetworkParams, ParamId, Rate, SubnetParams},
     state::{Overlay, StateRead, table::tables},
 };
@@ -61,6 +62,18 @@ pub struct Limits {
     /// The balance that a punished authority loses.
     #[serde(serialize_with = "decimal")]
     pub jail_burn: Tao,
+}
+
+impl Limits {
+    /// The gas of a block that contains nothing else.
+    pub const fn block_gas(&self) -> u64 {
+        self.block_cost.saturating_mul(GAS_PER_COST)
+    }
+
+    /// The fee for one gas.
+    pub const fn gas_price(&self) -> Tao {
+        Tao::new(self.fee_per_cost.units().div_ceil(GAS_PER_COST))
+    }
 }
 
 impl Default for Limits {

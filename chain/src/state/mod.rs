@@ -148,16 +148,26 @@ impl<'a> Overlay<'a> {
     /// # Errors
     /// The error of `call`.
     pub fn attempt<T, E>(&mut self, call: impl FnOnce(&mut Overlay<'a>) -> Result<T, E>) -> Result<T, E> {
-        let mark = self.journal.len();
-        self.depth += 1;
+        let mark = self.begin();
         let result = call(self);
+        self.end(mark, result.is_ok());
+        result
+    }
+
+    /// Begins an attempt, and returns the mark with which it must end.
+    pub(crate) fn begin(&mut self) -> usize {
+        self.depth += 1;
+        self.journal.len()
+    }
+
+    /// Ends the innermost attempt.
+    pub(crate) fn end(&mut self, mark: usize, keeps: bool) {
         self.depth -= 1;
-        if result.is_err() {
+        if !keeps {
             self.revert(mark);
         } else if self.depth == 0 {
             self.journal.clear();
         }
-        result
     }
 
     fn revert(&mut self, mark: usize) {

@@ -6,7 +6,10 @@
 //! 3. A value that does not decode means that the state is corrupt: the process stops.
 
 use super::{Overlay, StateRead};
-use crate::crypto::{AccountId, Hash};
+use crate::{
+    crypto::{AccountId, Hash},
+    ethereum::Address,
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::marker::PhantomData;
 use taonet_subnets::yuma::mechanisms::netuid_of;
@@ -57,7 +60,7 @@ macro_rules! bytes_key {
         }
     )*};
 }
-bytes_key!(AccountId, Hash);
+bytes_key!(AccountId, Address, Hash);
 
 impl Key for () {
     fn encode(&self, _: &mut Vec<u8>) {}

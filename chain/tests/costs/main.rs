@@ -61,6 +61,8 @@ fn without_row() -> Vec<String> {
         let bytes = [&[number][..], &[0; 512]].concat();
         borsh::BorshDeserialize::deserialize(&mut bytes.as_slice()).ok()
     });
+    // Contracts are measured in tests/fuzz/contracts.rs.
+    let all = all.filter(|call| !matches!(call, Call::Ethereum { .. }));
     all.map(|call: Call| call.name().to_owned()).filter(|name| !named.contains(name.as_str())).collect()
 }
 

@@ -6,7 +6,9 @@
 //! 2. A signature or proof does not survive a change of its contents.
 //! 3. Any call can be built and executed in a block with the same result. The invariants hold, and nothing panics.
 
+mod contracts;
 mod engine;
+mod wallet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use engine::{Random, damaged, damaged_text, fuzz, one_form};

@@ -159,6 +159,10 @@ arguments! {
     TransferKeepAlive { to, amount.units };
     TransferAll { to, keep_alive };
     Remark { bytes } = json!({ "bytes": hex::encode(bytes) });
+    Ethereum { message } = json!({
+        "from": message.from, "to": message.to, "wei": message.value.to_string(), "gas_limit": message.gas_limit,
+        "input": hex::encode(&message.input),
+    });
     Batch { calls, mode } = json!({ "mode": mode, "calls": inner_calls(calls) });
     AddStake { hotkey, netuid, amount.units };
     AddStakeLimit { hotkey, netuid, amount.units, limit, allow_partial };

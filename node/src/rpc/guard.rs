@@ -4,7 +4,8 @@
 //! 1. The token is checked first, also for `/metrics`. Hashes are compared, so that the time of the comparison reveals
 //!    nothing about the token.
 //! 2. A browser lets any web page send requests to programs on its user's computer. Therefore the API accepts only
-//!    gRPC: a page can send that content type only with the server's permission (CORS), which the node never gives.
+//!    gRPC and JSON: a page can send these content types only with the server's permission (CORS), which the node never
+//!    gives. A wallet that is an extension of the browser needs no permission.
 //! 3. A page can also point its own host name to this computer, and then needs no permission (DNS rebinding). Therefore
 //!    a node without a token is addressed by IP address or as `localhost`, which are never names of pages.
 
@@ -128,6 +129,14 @@ impl Guard {
 
 fn hashed(token: &str) -> Hash {
     Hash::of(Domain::SEED, token.trim().as_bytes())
+}
+
+/// Whether a request posts JSON, which no page can (rule 2).
+pub(super) fn is_json(request: &Request) -> bool {
+    let kind = request.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
+    request.method() == Method::POST
+        && kind.split(';').next() == Some("application/json")
+        && !kind.contains(',')
 }
 
 /// Whether the host in a request is an IP address or `localhost`. A browser always sends a host.

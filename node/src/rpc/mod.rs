@@ -1,4 +1,4 @@
-//! The API of a node: gRPC, and the metrics at `/metrics`, on one address.
+//! The API of a node: gRPC, the [Ethereum endpoint](crate::ethereum), and the metrics at `/metrics`, on one address.
 //!
 //! Rules:
 //! 1. A read sees one committed block, in a snapshot of its own. Only the driver knows the mempool: it accepts
@@ -33,12 +33,13 @@ use crate::{
     api_error::ApiError,
     config::ApiCredentials,
     connections::ConnectionLimiter,
-    driver, proto,
+    driver, ethereum, proto,
     store::{Checkpoints, Reader, Revert, View},
     telemetry::{Metrics, Progress},
 };
 use axum::{
     Router,
+    extract::Request,
     http::{StatusCode, header::CONTENT_TYPE},
     middleware::{from_fn_with_state, map_response},
     response::{IntoResponse, Response},
@@ -182,6 +183,15 @@ async fn router(context: Arc<Context>, reader: Arc<StateReader>, history: Arc<Hi
     let development =
         development::DevelopmentService { context: Arc::clone(&context), reader: Arc::clone(&reader) };
     let links = development::LinksService { context: Arc::clone(&context) };
+    let ethereum =
+        Arc::new(ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history)));
+    let root = move |request: Request| async move {
+        if guard::is_json(&request) {
+            ethereum.serve(request.into_body()).await
+        } else {
+            not_substrate().into_response()
+        }
+    };
     let batch_room = Arc::new(Semaphore::new(driver::MAX_WAITING_REQUESTS / 2));
     let chain = chain::ChainService { context, reader, history, batch_room };
     let (reporter, health) = tonic_health::server::health_reporter();
@@ -204,7 +214,7 @@ async fn router(context: Arc<Context>, reader: Arc<StateReader>, history: Arc<Hi
     grpc.into_axum_router()
         .layer(map_response(with_detail))
         .route("/metrics", get(async move || ([(CONTENT_TYPE, OPEN_METRICS)], metrics.page())))
-        .route("/", any(not_substrate))
+        .route("/", any(root))
 }
 
 /// Adds a detail to the errors with which the gRPC library rejects a request before the service sees it: a message that
@@ -227,10 +237,11 @@ async fn with_detail(response: Response) -> Response {
 }
 
 /// The answer to clients that expect a Substrate node at this address.
-async fn not_substrate() -> impl IntoResponse {
+fn not_substrate() -> impl IntoResponse {
     let text = "This is a taonet node. It speaks gRPC (package taonet.v1; list it with reflection) and shows its \
                 metrics at /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and connect \
-                to that address. For a page that shows the network, run `taonet page`.\n";
+                to that address. For a page that shows the network, run `taonet page`. Ethereum's tools post \
+                application/json here.\n";
     (StatusCode::NOT_FOUND, text)
 }
 

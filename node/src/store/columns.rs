@@ -21,7 +21,7 @@
 
 use crate::error::StoreError;
 use borsh::{BorshDeserialize, BorshSerialize};
-use rocksdb::{ColumnFamily, DB, ErrorKind, IteratorMode, WriteBatch};
+use rocksdb::{ColumnFamily, DB, ErrorKind, IteratorMode, PrefixRange, ReadOptions, WriteBatch};
 use std::{
     fs::File,
     path::{Path, PathBuf},
@@ -102,6 +102,13 @@ pub struct Location {
     pub height: u64,
     /// Its position in the block, from 0.
     pub position: u32,
+}
+
+/// Ends an iterator with a prefix. Otherwise it would pass all removed entries up to the next key, which nobody pays.
+pub(super) fn within(prefix: &[u8]) -> ReadOptions {
+    let mut options = ReadOptions::default();
+    options.set_iterate_range(PrefixRange(prefix));
+    options
 }
 
 /// An open database.

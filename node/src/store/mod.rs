@@ -33,7 +33,7 @@ pub use reader::{Entry, Reader, View};
 
 use crate::error::StoreError;
 use cache::TableCache;
-use columns::{Column, Database, encode, meta};
+use columns::{Column, Database, encode, meta, within};
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 use snapshot::StateCopy;
 use std::{
@@ -43,7 +43,7 @@ use std::{
     sync::Arc,
 };
 use taonet_chain::{
-    AuthoritySetChange, CommittedBlock, Genesis, Head, Outcome, next_head,
+    AuthoritySetChange, CommittedBlock, Genesis, Head, Outcome, contracts, next_head,
     state::{Changes, MemoryState, StateRead, chunks::Entry as StateEntry},
 };
 use taonet_consensus::{
@@ -252,8 +252,12 @@ impl RocksStore {
             batch.put_cf(self.database.column(Column::SetChanges)?, key, encode(&set_change));
         }
         let index = self.database.column(Column::Index)?;
-        for (position, receipt) in (0u32..).zip(&outcome.receipts) {
-            batch.put_cf(index, receipt.transaction.0, encode(&Location { height, position }));
+        for (position, (receipt, transaction)) in
+            (0u32..).zip(outcome.receipts.iter().zip(&committed.block.transactions))
+        {
+            for hash in contracts::hash(transaction).into_iter().chain([receipt.transaction]) {
+                batch.put_cf(index, hash.0, encode(&Location { height, position }));
+            }
         }
         Ok(())
     }
@@ -276,6 +280,11 @@ impl RocksStore {
             batch.delete_cf(results, key);
             batch.delete_cf(heights, old.block.id().0);
             old.block.transactions.iter().for_each(|transaction| batch.delete_cf(index, transaction.id().0));
+            old.block
+                .transactions
+                .iter()
+                .filter_map(contracts::hash)
+                .for_each(|hash| batch.delete_cf(index, hash.0));
         }
         Ok(())
     }
@@ -291,7 +300,11 @@ impl RocksStore {
     fn scan_database(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = StateEntry> + '_> {
         let prefix = prefix.to_vec();
         let state = self.database.column(Column::State).unwrap_or_else(|error| fatal(error));
-        let entries = self.flushed().db.iterator_cf(state, IteratorMode::From(from, Direction::Forward));
+        let entries = self.flushed().db.iterator_cf_opt(
+            state,
+            within(&prefix),
+            IteratorMode::From(from, Direction::Forward),
+        );
         let entries = entries.map(|entry| match entry {
             Ok((key, value)) => (key.into_vec(), value.into_vec()),
             Err(error) => fatal(self.database.failed(&error)),

@@ -6,7 +6,7 @@
 //!    [`View`] returns nothing and keeps the error, and the whole read fails. So a bad disk never causes a wrong
 //!    answer.
 
-use super::columns::{Column, Database, Location, Results, meta};
+use super::columns::{Column, Database, Location, Results, meta, within};
 use crate::error::StoreError;
 use borsh::BorshDeserialize;
 use rocksdb::{Direction, IteratorMode, Snapshot};
@@ -113,10 +113,15 @@ impl View<'_> {
         self.database.decode(Column::SetChanges, &value).map(Some)
     }
 
-    /// The entries of the state from a key on, in ascending order of their keys.
-    pub fn entries_from(&self, key: &[u8]) -> Result<impl Iterator<Item = Entry> + '_, StoreError> {
+    /// The entries of the state with a prefix, from a key on, in ascending order of their keys.
+    pub fn entries_from(
+        &self,
+        prefix: &[u8],
+        key: &[u8],
+    ) -> Result<impl Iterator<Item = Entry> + '_, StoreError> {
         let state = self.database.column(Column::State)?;
-        let entries = self.snapshot.iterator_cf(state, IteratorMode::From(key, Direction::Forward));
+        let entries =
+            self.snapshot.iterator_cf_opt(state, within(prefix), IteratorMode::From(key, Direction::Forward));
         Ok(entries.map(|entry| {
             let (key, value) = entry.map_err(|error| self.database.failed(&error))?;
             Ok((key.into_vec(), value.into_vec()))
@@ -147,7 +152,7 @@ impl StateRead for View<'_> {
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        let entries = match self.entries_from(from) {
+        let entries = match self.entries_from(prefix, from) {
             Ok(entries) => entries,
             Err(error) => {
                 self.keep(error);

@@ -4,6 +4,7 @@ use super::{
     BlockState,
     events::{self, EventRecord, Signed},
 };
+pub(super) use crate::json_rpc::hex_text;
 use crate::{
     api_error::ApiError,
     rpc::{Context, History, StoredBlock},
@@ -18,11 +19,6 @@ use taonet_chain::{
 
 /// The number of the pallet for calls of governance.
 const SUDO: u8 = 12;
-
-/// Bytes as text: `0x` and hex digits.
-pub(super) fn hex_text(bytes: &[u8]) -> String {
-    format!("0x{}", hex::encode(bytes))
-}
 
 /// The height of the block with a hash, or of the last block for `None`. `None` if this node has no such block.
 pub(super) fn height(

@@ -110,7 +110,7 @@ impl Endpoint {
             }
             _ if method.starts_with("chain_") => self.chain(method, &params).await,
             _ if method.starts_with("state_") => self.state(method, &params).await,
-            _ => Err(unknown(method)),
+            _ => Err(RpcError::unknown(method)),
         }
     }
 
@@ -138,7 +138,7 @@ impl Endpoint {
                 };
                 Ok(self.read(read).await?.into())
             }
-            _ => Err(unknown(method)),
+            _ => Err(RpcError::unknown(method)),
         }
     }
 
@@ -184,7 +184,7 @@ impl Endpoint {
                 let (keys, block) = (params.keys(0)?, params.block(1)?);
                 Ok(vec![self.at(block, move |at| changes(at, &keys)).await??].into())
             }
-            _ => Err(unknown(method)),
+            _ => Err(RpcError::unknown(method)),
         }
     }
 
@@ -313,9 +313,4 @@ fn number_of(value: &Value) -> Answer<u64> {
         }
     };
     value.as_u64().or_else(from_text).ok_or_else(|| RpcError::params("a number is expected"))
-}
-
-fn unknown(method: &str) -> RpcError {
-    let method: String = method.chars().take(64).collect();
-    RpcError::new(-32601, format!("Method not found: {method}"))
 }

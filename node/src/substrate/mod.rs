@@ -16,14 +16,16 @@ mod apis;
 mod blocks;
 mod events;
 mod fork;
-mod json_rpc;
 mod metadata;
 mod methods;
 mod server;
 mod shield;
 mod storage;
 
-use crate::rpc::{Context, Guard, History, StateReader};
+use crate::{
+    json_rpc,
+    rpc::{Context, Guard, History, StateReader},
+};
 use events::EventRecord;
 use std::sync::Arc;
 use taonet_chain::{Hash, state::StateRead};

@@ -52,6 +52,8 @@ const MAX_CONNECTIONS: usize = 512;
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
 /// Bytes of a message: some thousand storage keys.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
+/// JSON values of a message. A parsed value takes up to a hundred times the bytes of its text.
+const MAX_VALUES: usize = 16_384;
 /// Bytes of a frame of an answer. A connection keeps a buffer of its longest frame.
 const MAX_FRAME_BYTES: usize = 64 << 10;
 /// Subscriptions of a connection.
@@ -180,7 +182,7 @@ impl Session {
     /// Answers a request, or a batch of them.
     async fn on_message(&mut self, text: &str) -> Result<(), Ended> {
         let _permit = self.connection.begin_request();
-        let (requests, is_batch) = match parse(text) {
+        let (requests, is_batch) = match parse(text, MAX_VALUES) {
             Ok(parsed) => parsed,
             Err(error) => return self.send(vec![response(&Value::Null, Err(error))]).await,
         };

@@ -24,6 +24,11 @@ async fn page(address: &str, path: &str) -> String {
     request(address, &format!("GET {path} HTTP/1.1\r\nhost: localhost")).await
 }
 
+/// The answer of the Ethereum endpoint to an empty message.
+async fn ethereum(address: &str, host: &str) -> String {
+    request(address, &format!("POST / HTTP/1.1\r\nhost: {host}\r\ncontent-type: application/json")).await
+}
+
 async fn request(address: &str, lines: &str) -> String {
     let mut socket = TcpStream::connect(address).await.expect("connected");
     let request = format!("{lines}\r\nconnection: close\r\n\r\n");
@@ -54,6 +59,7 @@ async fn without_the_token_every_request_is_refused() {
     assert_eq!(friend.status().await.expect("let in").name, "n0");
     friend.links().await.expect("here too");
     node.client().expect("a client").status().await.expect("it knows its own token");
+    assert!(ethereum(&address, "localhost").await.starts_with("HTTP/1.1 401 "));
     // The metrics need the token, too.
     let answer = page(&address, "/metrics").await;
     assert!(answer.starts_with("HTTP/1.1 401 "), "{answer}");
@@ -73,6 +79,8 @@ async fn a_web_page_neither_reads_nor_commands() {
     assert!(refused.starts_with("HTTP/1.1 415 "), "{refused}");
     let refused = request(&address, "GET /metrics HTTP/1.1\r\nhost: evil.example:9850").await;
     assert!(refused.starts_with("HTTP/1.1 403 ") && refused.contains("localhost"), "{refused}");
+    assert!(ethereum(&address, "evil.example").await.starts_with("HTTP/1.1 403 "));
+    assert!(ethereum(&address, "localhost").await.contains("Parse error"));
     assert!(page(&address, "/metrics").await.starts_with("HTTP/1.1 200 "));
     node.stop().await.expect("stopped");
 }

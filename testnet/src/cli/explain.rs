@@ -11,7 +11,7 @@ use super::{
 use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{fmt::Display, process::ExitCode};
-use taonet_chain::{AccountId, Event, Genesis, Network, memory::MemoryChain, query, state::StateRead};
+use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
 use taonet_node::{
     Client,
     cli::Global,
@@ -70,6 +70,12 @@ enum Topic {
     Halving,
     /// What a trade would do to a pool
     Price(OneTrade),
+    /// What a transaction did to the ledger, also through contracts, or why it failed
+    Transaction {
+        /// Its id, or the hash that a tool of Ethereum printed
+        #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash has 64 hex digits"))]
+        hash: Hash,
+    },
     /// An error: its meaning, what to do, and which calls raise it
     Error {
         /// Its number, its name or a part of it, or a kind such as rate_limited
@@ -128,6 +134,10 @@ impl Explain {
             Topic::Stake { account } => node()?.stake(account)?,
             Topic::Removal(of) => node()?.removal(&of)?,
             Topic::Emission { formulas } => node()?.emission(formulas)?,
+            Topic::Transaction { hash } => {
+                let executed = node()?.client.ask(async |client| client.transaction(&hash).await)?;
+                Output::from(global).result(&executed, || screens::executed(&executed));
+            }
             Topic::Halving => node()?.halving()?,
             Topic::Price(trade) => node()?.price(&trade)?,
         }

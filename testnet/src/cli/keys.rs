@@ -16,7 +16,7 @@ use std::{
     env, fs, io,
     path::{Path, PathBuf},
 };
-use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
+use taonet_chain::{AccountId, Code, Keypair, ethereum::Address, keys::DEV_ACCOUNTS};
 use taonet_node::{ApiError, config};
 
 /// The variable with the path of a neuron's key file, for the neuron's program.
@@ -115,6 +115,11 @@ pub(super) fn locate(text: &str) -> Result<String, ApiError> {
 
 /// The account that `text` names.
 pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
+    if text.len() == 42 && text.starts_with("0x") {
+        let invalid =
+            || ApiError::invalid(format!("invalid Ethereum address {}", quoted(text)), "Copy it again.");
+        return Address::from_hex(text).map(|address| address.account()).ok_or_else(invalid);
+    }
     match text.parse() {
         Ok(account) => Ok(account),
         // A text of this length is a misspelled address, not a name.

@@ -243,8 +243,9 @@ mod tests {
         let call = |number| Call::deserialize(&mut [&[number][..], &[0; 512]].concat().as_slice()).ok();
         let calls: Vec<Call> = (0..=u8::MAX).filter_map(call).collect();
         assert!(calls.iter().any(|call| call.name() == "set_commitment"), "all kinds are looked at");
-        // Tools that sign extrinsics make these; people make the calls one by one, and set parameters by name.
-        let for_tools = ["batch", "remark", "dev_set_moving_price", "dev_set_subnet_owner"];
+        // Tools of other networks make these; people make the calls one by one, and set parameters by name.
+        let for_tools =
+            ["batch", "remark", "ethereum_transact", "dev_set_moving_price", "dev_set_subnet_owner"];
         for call in calls.iter().filter(|call| !for_tools.contains(&call.name())) {
             for name in [call.name().to_owned(), call.name().replace('_', "-")] {
                 assert!(transactions.find_subcommand(&name).is_some(), "`taonet tx {name}` is unknown");

@@ -29,7 +29,11 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_chain::{ConsensusMode, genesis::DEV_NETUID};
+use taonet_chain::{
+    ConsensusMode,
+    ethereum::{DEV_CHAIN_ID, DEV_KEYS},
+    genesis::DEV_NETUID,
+};
 use taonet_node::proto::Production;
 use taonet_simulator::harness::setup::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
@@ -215,7 +219,7 @@ impl Up {
         screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
         let value = json!({ "ready_s": ready_s, "height": height, "hash": hash, "page": page,
-            "network": network.record });
+            "ethereum": self.ethereum(&network.record), "network": network.record });
         if output.json || self.detach {
             output.line(&value, || network.record.id.clone());
         }
@@ -295,6 +299,16 @@ impl Up {
         }
     }
 
+    /// What Ethereum's tools need; `None` without funded keys.
+    fn ethereum(&self, record: &Record) -> Option<serde_json::Value> {
+        let first = record
+            .nodes
+            .first()
+            .filter(|_| self.preset == plan::Preset::Dev && self.fork.is_none() && self.setup.is_none())?;
+        let accounts = DEV_KEYS.map(|(address, key)| json!({ "address": address, "key": key }));
+        Some(json!({ "url": first.rpc, "chain_id": DEV_CHAIN_ID, "accounts": accounts }))
+    }
+
     /// Shows what to do with the new network.
     fn introduce(&self, record: &Record, netuid: u16, subnets: &[String], screen: &mut Screen) {
         let Some(first) = record.nodes.first() else { return };
@@ -310,6 +324,11 @@ impl Up {
         screen.line(format!("\n RPC      {}      Metrics  {}", first.rpc, first.metrics));
         if let Some(url) = substrate(record) {
             screen.line(format!(" SDK      {url}         (for bittensor and btcli)"));
+        }
+        if self.ethereum(record).is_some() {
+            screen
+                .line(format!(" EVM      {}      chain id {DEV_CHAIN_ID}, and two funded keys:", first.rpc));
+            DEV_KEYS.iter().for_each(|(_, key)| screen.line(format!("          {key}")));
         }
         screen.line(format!(" Folder   {}\n Blocks   {blocks}", record.dir.display()));
         let subnet = match record.neurons.is_empty() && self.fork.is_none() {

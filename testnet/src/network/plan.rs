@@ -18,6 +18,8 @@ use std::{
 };
 use taonet_chain::{
     ConsensusMode, Genesis, Keypair, Sr25519Keypair,
+    ethereum::{self, DEV_KEYS},
+    genesis::GenesisAccount,
     genesis::{DevOptions, MainnetOptions},
     keys::DEV_ACCOUNTS,
 };
@@ -26,6 +28,7 @@ use taonet_node::config::{
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::Setup;
+use taonet_subnets::amount::Tao;
 
 /// The defaults of a new network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -308,6 +311,12 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
             development::with_subnets(genesis, &options.subnets).map_err(invalid)?
         }
     };
+    if preset == Preset::Dev && options.fork.is_none() && options.setup.is_none() {
+        let addresses = DEV_KEYS.iter().filter_map(|(address, _)| ethereum::Address::from_hex(address));
+        genesis.accounts.extend(
+            addresses.map(|one| GenesisAccount { account: one.account(), balance: Tao::whole(10_000) }),
+        );
+    }
     // Two networks of one description must not connect to each other.
     id.clone_into(&mut genesis.id);
     if preset == Preset::Mainnet {

@@ -37,12 +37,14 @@ const LICENCES: [&str; 15] = [
 const BANNED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen-cli", "protobuf-src"];
 
 /// Heavy dependencies and the crates that may use them directly.
-const USERS: [(&str, &[&str]); 9] = [
+const USERS: [(&str, &[&str]); 11] = [
     ("libp2p", &["taonet-p2p"]),
     ("rocksdb", &["taonet-node"]),
     ("tonic", &["taonet-node"]),
     ("ndarray", &["taonet-subnets"]),
     ("ed25519-dalek", &["taonet-chain"]),
+    ("evm", &["taonet-chain"]),
+    ("secp256k1", &["taonet-chain"]),
     ("schnorrkel", &["taonet-chain"]),
     ("frame-metadata", &["taonet-node"]),
     ("tokio-tungstenite", &["taonet-node"]),

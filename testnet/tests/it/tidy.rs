@@ -47,7 +47,8 @@ fn files(dir: &Path, ending: &str) -> Vec<PathBuf> {
     for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
         let path = entry.path();
         let name = entry.file_name();
-        if path.is_dir() && name != "target" && name != "vectors" && name != ".git" {
+        if path.is_dir() && name != "target" && name != "vectors" && name != ".git" && name != "node_modules"
+        {
             found.extend(files(&path, ending));
         } else if path.extension().is_some_and(|extension| extension == ending) {
             found.push(path);

@@ -311,7 +311,8 @@ macro_rules! calls {
 
         /// The name of a call in the list above; a call that is missing there does not compile here.
         pub(super) const fn name(call: &Call) -> &'static str {
-            match call { $(Call::$call { .. } => stringify!($call)),* }
+            // Only blocks execute Ethereum transactions; tests/fuzz/contracts.rs draws them.
+            match call { Call::Ethereum { .. } => "Ethereum", $(Call::$call { .. } => stringify!($call)),* }
         }
     };
 }

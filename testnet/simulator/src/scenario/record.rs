@@ -302,6 +302,10 @@ fn describe(action: &Action) -> Option<String> {
 /// The marks for the events of a block.
 pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> String) -> Vec<Mark> {
     let mut marks = Vec::new();
+    let addresses = events.iter().flat_map(Event::addresses);
+    let addresses: BTreeMap<_, _> =
+        addresses.map(|one| (one.account(), format!("{:.10}…", one.to_string()))).collect();
+    let name_of = |account: &AccountId| addresses.get(account).cloned().unwrap_or_else(|| name_of(account));
     while let Some(event) = events.split_off_first() {
         let trade = |who, verb, rao| format!("{} {verb} for {:.2} τ", name_of(who), whole(rao));
         let (netuid, kind, text) = match (event, events.first()) {
@@ -312,6 +316,26 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
             ) if (netuid, tao_out) == (to, tao_in) => {
                 events = &events[1..];
                 continue;
+            }
+            (Event::StakeAdded { coldkey, tao_in, netuid: 0, .. }, _) if addresses.contains_key(coldkey) => {
+                (None, "event", trade(coldkey, "buys root stake", tao_in.units()))
+            }
+            (Event::StakeRemoved { coldkey, tao_out, netuid: 0, .. }, _)
+                if addresses.contains_key(coldkey) =>
+            {
+                (None, "event", trade(coldkey, "sells root stake", tao_out.units()))
+            }
+            (Event::Transfer { from, to, amount }, _)
+                if addresses.contains_key(from) && amount.units() >= SMALLEST_TRADE =>
+            {
+                (
+                    None,
+                    "event",
+                    format!("{} sends {:.2} τ to {}", name_of(from), whole(amount.units()), name_of(to)),
+                )
+            }
+            (Event::ContractCreated { account, .. }, _) => {
+                (None, "event", format!("contract {} is deployed", name_of(account)))
             }
             (Event::StakeAdded { coldkey, tao_in, netuid, .. }, _) if tao_in.units() >= SMALLEST_TRADE => {
                 (Some(*netuid), "buy", trade(coldkey, "buys", tao_in.units()))
@@ -330,7 +354,7 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
             }
             (Event::NetworkAdded { netuid, .. }, _) => (None, "event", format!("subnet {netuid} is created")),
             (Event::NetworkRemoved { netuid }, _) => (None, "event", format!("subnet {netuid} is dissolved")),
-            _ => match of_governance(event, name_of) {
+            _ => match of_governance(event, &name_of) {
                 Some(text) => (None, "event", text),
                 None => continue,
             },

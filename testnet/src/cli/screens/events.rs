@@ -6,11 +6,13 @@ use crate::cli::{
     ui::{exact, wrap},
 };
 use serde_json::{Map, Value};
+use std::collections::BTreeMap;
+use taonet_chain::ethereum::{Address, keccak};
 use taonet_node::proto;
 
 /// The sentences of events, with their fields in braces. Other events, and those with an empty field, list their
 /// fields.
-const SENTENCES: [(&str, &str); 8] = [
+const SENTENCES: [(&str, &str); 11] = [
     ("Transfer", "{from} sent {amount} to {to}"),
     (
         "StakeAdded",
@@ -20,6 +22,9 @@ const SENTENCES: [(&str, &str); 8] = [
         "StakeRemoved",
         "{coldkey} sold {alpha_in} for {tao_out}, at {price}, from {hotkey} on subnet {netuid}; pool fee {fee}",
     ),
+    ("EthereumExecuted", "{from} called {to} and used {gas_used} gas. {reason}"),
+    ("ContractCreated", "{address} has the account {account}"),
+    ("ContractLog", "{address} {log}"),
     ("PricePaid", "{who} paid {amount} in addition to the fee"),
     ("NeuronRegistered", "{hotkey} got UID {uid} on subnet {netuid}"),
     ("NeuronRemoved", "{hotkey} lost UID {uid} on subnet {netuid} to {replaced_by}; its score was {score}"),
@@ -43,6 +48,29 @@ pub(in crate::cli) fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> 
 /// Whether an event is a claim of nothing. Most blocks have some.
 pub(in crate::cli) fn is_empty_claim(event: &proto::Event) -> bool {
     event.name == "RootClaimed" && fields(event).values().filter_map(Value::as_u64).all(|amount| amount == 0)
+}
+
+/// The events of a transaction, with the Ethereum addresses that they name in the place of their accounts.
+pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
+    let values = events.iter().flat_map(|event| fields(event).into_values());
+    let addresses = values.filter_map(|value| Address::from_hex(value.as_str()?));
+    let addresses: BTreeMap<_, _> =
+        addresses.map(|one| (one.account().to_string(), one.to_string())).collect();
+    let mut events = events.to_vec();
+    for event in events.iter_mut().filter(|event| event.name != "ContractCreated") {
+        let parts = event.fields_json.split('"').map(|part| addresses.get(part).map_or(part, String::as_str));
+        event.fields_json = parts.collect::<Vec<_>>().join("\"");
+    }
+    events
+}
+
+/// The text of a log that is the `Transfer` of ERC-20.
+fn token_transfer(log: &Map<String, Value>) -> Option<String> {
+    let [kind, from, to] = log.get("topics")?.as_array()?.as_slice() else { return None };
+    let units = u128::from_str_radix(log.get("data")?.as_str()?.strip_prefix("0x")?, 16).ok()?;
+    let (from, to) = (from.as_str()?.get(24..)?, to.as_str()?.get(24..)?);
+    let is_transfer = *kind == keccak(b"Transfer(address,address,uint256)").to_string();
+    is_transfer.then(|| format!("reports {units} units of its token from 0x{from} to 0x{to}"))
 }
 
 /// The symbol of a field that is an amount.
@@ -85,6 +113,7 @@ fn text(value: &Value, unit: Option<char>) -> String {
 pub(in crate::cli) fn event(label: &str, event: &proto::Event) -> String {
     let fields = fields(event);
     let field = |name: &str| match (name, traded(&fields)) {
+        ("log", _) => token_transfer(&fields),
         ("price", Some((tao, alpha))) => Some(format!("{:.4}{JOINER}τ", tao as f64 / alpha.max(1) as f64)),
         _ => fields
             .get(name)

@@ -132,7 +132,7 @@ pub(super) fn executed(executed: &proto::ExecutedTransaction) -> String {
             .add("", &error.sentence)
             .add("try", &error.remedy),
     };
-    facts.0 + &events(&executed.events)
+    facts.0 + &events(&events::with_addresses(&executed.events))
 }
 
 pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {

@@ -1,40 +1,47 @@
 //! The messages of JSON-RPC: requests with their parameters, responses, errors and notifications.
 
-use crate::api_error::ApiError;
+use crate::{api_error::ApiError, error::StoreError};
 use serde_json::{Value, json};
 use taonet_chain::Hash;
 use tokio_tungstenite::tungstenite::Bytes;
 
-/// JSON values of a message. A parsed value takes up to a hundred times the bytes of its text.
-const MAX_VALUES: usize = 16_384;
 /// Requests of a batch.
 const MAX_BATCH: usize = 1_024;
 
 /// An error as JSON-RPC has it.
 #[derive(Clone, Debug)]
-pub(super) struct RpcError {
+pub(crate) struct RpcError {
     code: i32,
     message: String,
     data: Option<String>,
 }
 
 impl RpcError {
-    pub(super) fn new(code: i32, message: impl Into<String>) -> RpcError {
+    pub(crate) fn new(code: i32, message: impl Into<String>) -> RpcError {
         RpcError { code, message: message.into(), data: None }
     }
 
+    pub(crate) fn with_data(self, data: String) -> RpcError {
+        RpcError { data: Some(data), ..self }
+    }
+
+    pub(crate) fn unknown(method: &str) -> RpcError {
+        let method: String = method.chars().take(64).collect();
+        RpcError::new(-32601, format!("Method not found: {method}"))
+    }
+
     /// The parameters are invalid.
-    pub(super) fn params(message: impl Into<String>) -> RpcError {
+    pub(crate) fn params(message: impl Into<String>) -> RpcError {
         RpcError::new(-32602, message)
     }
 
     /// An answer would exceed its limit.
-    pub(super) fn too_long() -> RpcError {
+    pub(crate) fn too_long() -> RpcError {
         RpcError::new(-32000, "the answer is too long; ask for less at a time")
     }
 
     /// A transaction is refused before it reaches a block. Clients show `data`.
-    pub(super) fn refused(error: &ApiError) -> RpcError {
+    pub(crate) fn refused(error: &ApiError) -> RpcError {
         // SDK 11 signs again with the next nonce if it finds these words of the public network.
         let public = if error.name == "NonceUsed" { "Transaction is outdated. " } else { "" };
         // A client that remembers a reverted block signs for it, and the node checks against the new one.
@@ -43,7 +50,7 @@ impl RpcError {
         RpcError { code: 1010, message: "Invalid Transaction".to_owned(), data }
     }
 
-    pub(super) fn to_json(&self) -> Value {
+    pub(crate) fn to_json(&self) -> Value {
         let mut error = json!({ "code": self.code, "message": self.message });
         if let Some(data) = &self.data {
             error["data"] = data.as_str().into();
@@ -58,32 +65,38 @@ impl From<ApiError> for RpcError {
     }
 }
 
+impl From<StoreError> for RpcError {
+    fn from(error: StoreError) -> RpcError {
+        ApiError::from(error).into()
+    }
+}
+
 fn describe(error: &ApiError) -> String {
     format!("{}: {}. {}", error.name, error.sentence.trim_end_matches('.'), error.remedy)
 }
 
-pub(super) type Answer<T = Value> = Result<T, RpcError>;
+pub(crate) type Answer<T = Value> = Result<T, RpcError>;
 
 /// The parameters of a request, by position.
-pub(super) struct Params<'a>(pub(super) &'a [Value]);
+pub(crate) struct Params<'a>(pub(crate) &'a [Value]);
 
 impl Params<'_> {
-    pub(super) fn optional(&self, index: usize) -> Option<&Value> {
+    pub(crate) fn optional(&self, index: usize) -> Option<&Value> {
         self.0.get(index).filter(|value| !value.is_null())
     }
 
-    pub(super) fn text(&self, index: usize) -> Answer<&str> {
+    pub(crate) fn text(&self, index: usize) -> Answer<&str> {
         let text = self.optional(index).and_then(Value::as_str);
         text.ok_or_else(|| RpcError::params(format!("parameter {index} must be text")))
     }
 
     /// Bytes in hex, with or without `0x`.
-    pub(super) fn bytes(&self, index: usize) -> Answer<Vec<u8>> {
+    pub(crate) fn bytes(&self, index: usize) -> Answer<Vec<u8>> {
         parse_hex(self.text(index)?)
     }
 
     /// The hash of a block; `None` for the last one.
-    pub(super) fn block(&self, index: usize) -> Answer<Option<Hash>> {
+    pub(crate) fn block(&self, index: usize) -> Answer<Option<Hash>> {
         if self.optional(index).is_none() {
             return Ok(None);
         }
@@ -92,7 +105,7 @@ impl Params<'_> {
     }
 
     /// Keys of the state, as a list of hex texts.
-    pub(super) fn keys(&self, index: usize) -> Answer<Vec<Vec<u8>>> {
+    pub(crate) fn keys(&self, index: usize) -> Answer<Vec<Vec<u8>>> {
         let list = self.optional(index).and_then(Value::as_array);
         let list =
             list.ok_or_else(|| RpcError::params(format!("parameter {index} must be a list of keys")))?;
@@ -100,15 +113,20 @@ impl Params<'_> {
     }
 }
 
-fn parse_hex(text: &str) -> Answer<Vec<u8>> {
+/// Bytes as text: `0x` and hex digits.
+pub(crate) fn hex_text(bytes: &[u8]) -> String {
+    format!("0x{}", hex::encode(bytes))
+}
+
+pub(crate) fn parse_hex(text: &str) -> Answer<Vec<u8>> {
     let digits = text.strip_prefix("0x").unwrap_or(text);
     hex::decode(digits).map_err(|_| RpcError::params("bytes must be written as hex digits"))
 }
 
 /// The requests of a message, and whether they are a batch.
-pub(super) fn parse(text: &str) -> Answer<(Vec<Value>, bool)> {
-    if text.bytes().filter(|byte| matches!(byte, b'[' | b'{' | b',' | b':')).count() > MAX_VALUES {
-        return Err(RpcError::new(-32700, format!("Parse error: a message has at most {MAX_VALUES} values")));
+pub(crate) fn parse(text: &str, max_values: usize) -> Answer<(Vec<Value>, bool)> {
+    if text.bytes().filter(|byte| matches!(byte, b'[' | b'{' | b',' | b':')).count() > max_values {
+        return Err(RpcError::new(-32700, format!("Parse error: a message has at most {max_values} values")));
     }
     match serde_json::from_str(text) {
         Ok(Value::Array(requests)) if (1..=MAX_BATCH).contains(&requests.len()) => Ok((requests, true)),
@@ -118,7 +136,7 @@ pub(super) fn parse(text: &str) -> Answer<(Vec<Value>, bool)> {
     }
 }
 
-pub(super) fn response(request: &Value, answer: Answer) -> Bytes {
+pub(crate) fn response(request: &Value, answer: Answer) -> Bytes {
     let mut response = json!({ "jsonrpc": "2.0", "id": request["id"] });
     match answer {
         Ok(result) => response["result"] = result,
@@ -134,7 +152,7 @@ pub(super) fn response(request: &Value, answer: Answer) -> Bytes {
     response.to_string().into()
 }
 
-pub(super) fn notification(method: &str, subscription: u64, result: Value) -> Bytes {
+pub(crate) fn notification(method: &str, subscription: u64, result: Value) -> Bytes {
     let params = json!({ "subscription": subscription.to_string(), "result": result });
     json!({ "jsonrpc": "2.0", "method": method, "params": params }).to_string().into()
 }

@@ -1,0 +1,131 @@
+//! Contracts: the Ethereum Virtual Machine with the rules of Cancun, on the ledger's own balances and nonces.
+//!
+//! Rules:
+//! 1. An [`Address`] has an ordinary account. A RAO is 10^9 wei; only whole RAO move, and code is told what moved.
+//! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So guards and frozen coldkeys hold for
+//!    them too. In safe mode no Ethereum transaction enters a block.
+//! 3. Gas is cost: its base price is constant, and it takes room in blocks like other calls. The gas limit must fit
+//!    into the block and is paid first. What is not used is returned, to the sender and to the block.
+//! 4. A failed transaction keeps only its fee, its nonce, and the event that says why it failed.
+
+mod abi;
+mod backend;
+mod envelope;
+mod functions;
+mod machine;
+mod precompiles;
+
+pub use crate::ethereum::{Address, Message, TransactionType};
+pub use backend::code;
+pub(crate) use envelope::verify;
+pub use envelope::{EthereumError, decode, hash, sign};
+
+use crate::{
+    Body, CallError, Event, Hash, InvalidTransaction,
+    block::BlockContext,
+    error::ensure,
+    ethereum::{GAS_PER_COST, WEI_PER_RAO},
+    ledger::{accounts, contracts::chain_id, guards, params},
+    state::{Overlay, StateRead},
+};
+use taonet_subnets::amount::Tao;
+
+/// The runs with which [`estimate_gas`] looks for a lower limit than that of a block.
+const ESTIMATES: usize = 3;
+
+/// The block in which a message runs.
+#[derive(Clone, Copy, Debug)]
+#[allow(missing_docs)]
+pub struct Environment {
+    pub block: BlockContext,
+    pub timestamp_ms: u64,
+}
+
+/// The result of a message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Execution {
+    /// Whether it succeeded.
+    pub result: Result<(), CallError>,
+    /// The receiver, or the address of the new contract.
+    pub to: Address,
+    /// What the contract returned, or the data of its revert.
+    pub output: Vec<u8>,
+    /// The gas that the sender pays for.
+    pub gas_used: u64,
+    /// Logs and changes of the ledger, in their order; none after a failure.
+    pub events: Vec<Event>,
+}
+
+impl Execution {
+    /// The text with which the contract reverted: short, printable, and empty if there is none.
+    pub fn reason(&self) -> String {
+        self.result.err().and_then(|_| abi::reason(&self.output)).unwrap_or_default()
+    }
+}
+
+/// An amount in wei.
+pub fn wei(amount: Tao) -> u128 {
+    u128::from(amount.units()) * u128::from(WEI_PER_RAO)
+}
+
+/// Runs a message without a fee and without keeping its changes, with at most the gas of a block.
+pub fn simulate(state: &dyn StateRead, environment: Environment, message: &Message) -> Execution {
+    let gas_limit = message.gas_limit.min(params::settings(state).limits.block_gas());
+    machine::run(&mut Overlay::new(state), environment, message, gas_limit)
+}
+
+/// A gas limit with which a message succeeds. It has a reserve, because the ledger changes in every block.
+///
+/// # Errors
+/// The execution, if the message fails with its own gas limit.
+pub fn estimate_gas(
+    state: &dyn StateRead,
+    environment: Environment,
+    message: &Message,
+) -> Result<u64, Execution> {
+    let most = message.gas_limit.min(params::settings(state).limits.block_gas());
+    let run = |gas| machine::run(&mut Overlay::new(state), environment, message, gas);
+    let full = run(most);
+    if full.result.is_err() {
+        return Err(full);
+    }
+    let reserve = if full.gas_used == machine::least_gas(message) { 0 } else { full.gas_used / 4 };
+    let limits = std::iter::successors(full.gas_used.checked_add(reserve), |gas| gas.checked_mul(2));
+    // With less gas an inner call can fail while the message succeeds.
+    let is_same = |other: Execution| other.result.is_ok() && other.events.len() == full.events.len();
+    Ok(limits.take(ESTIMATES).find(|gas| *gas < most && is_same(run(*gas))).unwrap_or(most))
+}
+
+/// The checks of admission that only Ethereum transactions have.
+pub(crate) fn check(state: &dyn StateRead, message: &Message) -> Result<(), CallError> {
+    let id = chain_id(state).ok_or(CallError::ContractsDisabled)?;
+    ensure(message.chain_id == id, CallError::InvalidChainId)?;
+    ensure(message.max_fee >= wei(params::settings(state).limits.gas_price()), CallError::GasPriceTooLow)?;
+    ensure(message.gas_limit >= machine::least_gas(message), CallError::OutOfGas)
+}
+
+/// Executes an admitted transaction that pays at most `prepaid`. Returns the fee and the used units of cost as well.
+pub(crate) fn transact(
+    state: &mut Overlay<'_>,
+    environment: Environment,
+    (body, message, hash): (&Body, &Message, Hash),
+    prepaid: Tao,
+) -> Result<(Execution, Tao, u64), InvalidTransaction> {
+    let balance = accounts::balance(state, &body.signer);
+    accounts::withdraw(state, &body.signer, prepaid)
+        .map_err(|_| InvalidTransaction::CannotPayFee { needed: prepaid, balance })?;
+    guards::spend(state, &body.signer, prepaid, environment.block.number);
+    let mut execution = machine::run(state, environment, message, message.gas_limit);
+    // The engine counts the transaction unless it refuses to start.
+    if accounts::nonce(state, &body.signer) == body.nonce {
+        accounts::count_transaction(state, &body.signer);
+    }
+    let Execution { to, gas_used, .. } = execution;
+    let due = message.gas_price(&params::settings(state).limits).saturating_mul(gas_used).min(prepaid);
+    // A rest that is too small to open the account again goes to the author.
+    let fee = accounts::deposit(state, &body.signer, prepaid.saturating_sub(due)).map_or(prepaid, |()| due);
+    accounts::pay_fee(state, environment.block.author, fee);
+    let reason = execution.reason();
+    execution.events.push(Event::EthereumExecuted { hash, from: message.from, to, gas_used, reason });
+    Ok((execution, fee, gas_used.div_ceil(GAS_PER_COST)))
+}

@@ -1,0 +1,119 @@
+//! The part of Solidity's encoding that precompiles need. A number that does not fit its type is an error.
+
+use crate::{AccountId, CallError, Hash, ethereum::Address};
+use taonet_subnets::amount::{Alpha, Tao};
+
+/// The selector of `Error(string)`.
+const ERROR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
+
+/// The characters of a revert's reason that its event keeps.
+const MAX_REASON: usize = 256;
+
+/// The arguments of a function.
+pub(super) struct Arguments<'a> {
+    bytes: &'a [u8],
+    next: usize,
+}
+
+impl<'a> Arguments<'a> {
+    pub(super) const fn new(bytes: &'a [u8]) -> Arguments<'a> {
+        Arguments { bytes, next: 0 }
+    }
+
+    /// The next argument.
+    pub(super) fn read<T: Argument>(&mut self) -> Result<T, CallError> {
+        T::read(self).ok_or(CallError::InvalidPrecompileCall)
+    }
+
+    fn word(&mut self) -> Option<[u8; 32]> {
+        let word = *self.bytes.get(self.next..)?.first_chunk()?;
+        self.next += 32;
+        Some(word)
+    }
+
+    /// The last bytes of a word whose others are zero.
+    fn low<const N: usize>(&mut self) -> Option<[u8; N]> {
+        let word = self.word()?;
+        let (high, low) = word.split_last_chunk()?;
+        high.iter().all(|byte| *byte == 0).then_some(*low)
+    }
+
+    /// The length of a list, and the bytes from its first item on.
+    fn list(&mut self) -> Option<(usize, &'a [u8])> {
+        let list = self.bytes.get(u32::read(self)? as usize..)?;
+        Some((u32::read(&mut Arguments::new(list))? as usize, list.get(32..)?))
+    }
+}
+
+/// A type of an argument.
+pub(super) trait Argument: Sized {
+    fn read(from: &mut Arguments<'_>) -> Option<Self>;
+}
+
+/// A type of a result.
+pub(super) trait Output {
+    fn encode(self) -> Vec<u8>;
+}
+
+macro_rules! arguments {
+    ($from:ident; $($type:ty = $read:expr;)*) => {$(
+        impl Argument for $type {
+            fn read($from: &mut Arguments<'_>) -> Option<$type> {
+                $read
+            }
+        }
+    )*};
+}
+
+arguments! { from;
+    u8 = from.low().map(u8::from_be_bytes);
+    u16 = from.low().map(u16::from_be_bytes);
+    u32 = from.low().map(u32::from_be_bytes);
+    u64 = from.low().map(u64::from_be_bytes);
+    u128 = from.low().map(u128::from_be_bytes);
+    bool = u8::read(from).filter(|number| *number < 2).map(|number| number == 1);
+    Tao = u64::read(from).map(Tao::new);
+    Alpha = u64::read(from).map(Alpha::new);
+    Address = from.low().map(Address);
+    AccountId = from.word().map(AccountId);
+    Hash = from.word().map(Hash);
+    Vec<u8> = from.list().and_then(|(length, items)| items.get(..length)).map(<[u8]>::to_vec);
+    Vec<u16> = {
+        let (length, items) = from.list()?;
+        let mut items = Arguments::new(items);
+        (0..length).map(|_| u16::read(&mut items)).collect()
+    };
+}
+
+macro_rules! outputs {
+    ($value:ident; $($($type:ty),* = $encode:expr;)*) => {$($(
+        impl Output for $type {
+            fn encode(self) -> Vec<u8> {
+                let $value = self;
+                $encode
+            }
+        }
+    )*)*};
+}
+
+outputs! { value;
+    u128 = [[0; 16], value.to_be_bytes()].concat();
+    bool, u16, u32, u64 = u128::from(value).encode();
+    Tao, Alpha = value.units().encode();
+    AccountId = value.0.to_vec();
+    [u16; 2], [u128; 6] = value.map(Output::encode).concat();
+}
+
+/// The data of a revert that tools show as this text.
+pub(super) fn error(text: &str) -> Vec<u8> {
+    let mut data = [&ERROR[..], &32u64.encode(), &(text.len() as u64).encode(), text.as_bytes()].concat();
+    data.resize(ERROR.len() + 64 + text.len().next_multiple_of(32), 0);
+    data
+}
+
+/// The text in the data of a revert. A stranger wrote it and terminals show it, so only printable ASCII is kept.
+pub(super) fn reason(data: &[u8]) -> Option<String> {
+    let text: Vec<u8> = Arguments::new(data.strip_prefix(&ERROR)?).read().ok()?;
+    let printable = |byte: u8| if matches!(byte, b' '..=b'~') { char::from(byte) } else { '?' };
+    Some(text.into_iter().take(MAX_REASON).map(printable).collect())
+}

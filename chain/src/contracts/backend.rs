@@ -1,0 +1,311 @@
+//! The ledger as the engine sees it.
+//!
+//! Rules:
+//! 1. There is no copy of the state. A frame is an attempt of the [`Overlay`], so its revert also takes back what
+//!    precompiles did in it, with their events.
+//! 2. The engine neither creates nor destroys TAO: fees are paid outside it, and a contract that destroys itself in
+//!    favor of itself leaves its TAO in its account.
+//! 3. TAO that is sent to a precompile of the ledger stays with the caller, unless the precompile transfers it.
+
+use super::{Environment, precompiles, wei};
+use crate::{
+    Call, CallError, Event, Hash, dispatch,
+    ethereum::{Address, WEI_PER_RAO, keccak},
+    ledger::{
+        accounts, blocks, contracts,
+        params::{self, Limits},
+    },
+    state::{Overlay, StateRead},
+};
+use evm::{
+    MergeStrategy,
+    backend::TransactionalBackend,
+    interpreter::{
+        ExitError, ExitException, ExitFatal,
+        runtime::{
+            Log, RuntimeBackend, RuntimeBaseBackend, RuntimeEnvironment, SetCodeOrigin, TouchKind, Transfer,
+        },
+    },
+    uint::{H160, H256, U256},
+};
+use std::collections::BTreeMap;
+use taonet_subnets::amount::Tao;
+
+/// The code of the ledger's precompiles, which never runs. Solidity does not call an address without code.
+const PRECOMPILE_CODE: [u8; 1] = [0xfe];
+
+/// The code at an address.
+pub fn code(state: &dyn StateRead, address: Address) -> Vec<u8> {
+    if precompiles::is_of_ledger(H160(address.0)) {
+        PRECOMPILE_CODE.to_vec()
+    } else {
+        contracts::code(state, address)
+    }
+}
+
+/// The whole RAO in an amount of wei. Nobody has the maximum, which stands for all higher amounts.
+pub(super) fn rao(wei: U256) -> Tao {
+    (wei / WEI_PER_RAO).try_into().map_or(Tao::MAX, Tao::new)
+}
+
+/// What lasts for one transaction, and is reverted with its frame.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Temporary {
+    Warm(H160, Option<H256>),
+    Transient(H160, H256),
+    Created(H160),
+    Destroyed(H160),
+}
+
+/// The lengths to which a revert cuts the journals and the events.
+struct Frame {
+    state: usize,
+    journal: usize,
+    events: usize,
+}
+
+pub(super) struct Backend<'a, 'b> {
+    pub(super) state: &'a mut Overlay<'b>,
+    pub(super) environment: Environment,
+    /// Why the ledger refused the last transfer that failed.
+    pub(super) refusal: Option<CallError>,
+    /// While the engine starts, it sees no code at this address, so that a simulation can be sent from a contract.
+    pub(super) sender: Option<H160>,
+    pub(super) limits: Limits,
+    chain_id: u64,
+    events: Vec<Event>,
+    frames: Vec<Frame>,
+    temporary: BTreeMap<Temporary, H256>,
+    journal: Vec<(Temporary, Option<H256>)>,
+    /// The written words of storage as they were before the transaction.
+    original: BTreeMap<(H160, H256), H256>,
+}
+
+impl<'a, 'b> Backend<'a, 'b> {
+    pub(super) fn new(state: &'a mut Overlay<'b>, environment: Environment) -> Self {
+        let (limits, chain_id) = (params::settings(state).limits, contracts::chain_id(state).unwrap_or(0));
+        let (refusal, sender, events, frames, temporary, journal, original) = Default::default();
+        Backend {
+            state,
+            environment,
+            refusal,
+            sender,
+            limits,
+            chain_id,
+            events,
+            frames,
+            temporary,
+            journal,
+            original,
+        }
+    }
+
+    /// Makes a call in the name of an address.
+    pub(super) fn dispatch(&mut self, origin: H160, call: &Call) -> Result<(), CallError> {
+        self.events.extend(dispatch(
+            self.state,
+            &self.environment.block,
+            &Address(origin.0).account(),
+            call,
+        )?);
+        Ok(())
+    }
+
+    /// Ends the transaction, and returns its events.
+    pub(super) fn finish(mut self) -> Vec<Event> {
+        // The engine leaves its frame open if it fails before the first instruction.
+        while self.pop_substate(MergeStrategy::Discard).is_ok() {}
+        for key in self.temporary.keys() {
+            let Temporary::Destroyed(address) = *key else { continue };
+            // The contract is new, so this transaction wrote all its storage.
+            for ((_, index), _) in self.original.range((address, H256::zero())..=(address, H256([0xff; 32])))
+            {
+                contracts::put_storage(self.state, Address(address.0), Hash(index.0), Hash::ZERO);
+            }
+            contracts::remove_code(self.state, Address(address.0));
+            accounts::forget_contract(self.state, &Address(address.0).account());
+        }
+        self.events
+    }
+
+    fn remember(&mut self, key: Temporary, value: H256) {
+        let before = self.temporary.insert(key, value);
+        if before != Some(value) {
+            self.journal.push((key, before));
+        }
+    }
+
+    fn code_info(&self, address: H160) -> Option<(u64, Hash)> {
+        match precompiles::is_of_ledger(address) {
+            true => Some((1, keccak(&PRECOMPILE_CODE))),
+            false => contracts::code_info(self.state, Address(address.0)),
+        }
+    }
+}
+
+impl RuntimeEnvironment for Backend<'_, '_> {
+    fn block_hash(&self, number: U256) -> H256 {
+        let (block, number) = (&self.environment.block, number.try_into().unwrap_or(u64::MAX));
+        // A simulation runs without the block step, which stores the parent.
+        let parent = (block.number.checked_sub(1) == Some(number)).then_some(block.parent_hash);
+        H256(parent.or_else(|| blocks::recent(self.state, number, block.number)).unwrap_or_default().0)
+    }
+    fn block_number(&self) -> U256 {
+        self.environment.block.number.into()
+    }
+    fn block_coinbase(&self) -> H160 {
+        H160::zero()
+    }
+    fn block_timestamp(&self) -> U256 {
+        (self.environment.timestamp_ms / 1_000).into()
+    }
+    fn block_difficulty(&self) -> U256 {
+        U256::zero()
+    }
+    fn block_randomness(&self) -> Option<H256> {
+        Some(H256(self.environment.block.parent_hash.0))
+    }
+    fn block_gas_limit(&self) -> U256 {
+        self.limits.block_gas().into()
+    }
+    fn block_base_fee_per_gas(&self) -> U256 {
+        wei(self.limits.gas_price()).into()
+    }
+    fn blob_versioned_hash(&self, _: U256) -> H256 {
+        H256::zero()
+    }
+    fn blob_base_fee_per_gas(&self) -> U256 {
+        U256::one()
+    }
+    fn chain_id(&self) -> U256 {
+        self.chain_id.into()
+    }
+}
+
+impl RuntimeBaseBackend for Backend<'_, '_> {
+    fn balance(&self, address: H160) -> U256 {
+        wei(accounts::balance(self.state, &Address(address.0).account())).into()
+    }
+    fn code_size(&self, address: H160) -> U256 {
+        self.code_info(address).filter(|_| self.sender != Some(address)).map_or(0, |(size, _)| size).into()
+    }
+    fn code_hash(&self, address: H160) -> H256 {
+        let of_no_code = || if self.exists(address) { keccak(&[]) } else { Hash::ZERO };
+        H256(self.code_info(address).map_or_else(of_no_code, |(_, hash)| hash).0)
+    }
+    fn code(&self, address: H160) -> Vec<u8> {
+        code(self.state, Address(address.0))
+    }
+    fn storage(&self, address: H160, index: H256) -> H256 {
+        H256(contracts::storage(self.state, Address(address.0), Hash(index.0)).0)
+    }
+    fn transient_storage(&self, address: H160, index: H256) -> H256 {
+        self.temporary.get(&Temporary::Transient(address, index)).copied().unwrap_or_default()
+    }
+    fn exists(&self, address: H160) -> bool {
+        // Every contract has a nonce.
+        precompiles::is_of_ledger(address)
+            || !self.nonce(address).is_zero()
+            || !self.balance(address).is_zero()
+    }
+    fn nonce(&self, address: H160) -> U256 {
+        accounts::nonce(self.state, &Address(address.0).account()).into()
+    }
+}
+
+impl RuntimeBackend for Backend<'_, '_> {
+    fn original_storage(&self, address: H160, index: H256) -> H256 {
+        self.original.get(&(address, index)).copied().unwrap_or_else(|| self.storage(address, index))
+    }
+    fn deleted(&self, address: H160) -> bool {
+        self.temporary.contains_key(&Temporary::Destroyed(address))
+    }
+    fn created(&self, address: H160) -> bool {
+        self.temporary.contains_key(&Temporary::Created(address))
+    }
+    fn is_cold(&self, address: H160, index: Option<H256>) -> bool {
+        precompiles::number(address).is_none()
+            && !self.temporary.contains_key(&Temporary::Warm(address, index))
+    }
+    fn mark_hot(&mut self, address: H160, _: TouchKind) {
+        self.remember(Temporary::Warm(address, None), H256::zero());
+    }
+    fn mark_storage_hot(&mut self, address: H160, index: H256) {
+        self.remember(Temporary::Warm(address, Some(index)), H256::zero());
+    }
+    fn set_storage(&mut self, address: H160, index: H256, value: H256) -> Result<(), ExitError> {
+        self.original.insert((address, index), self.original_storage(address, index));
+        contracts::put_storage(self.state, Address(address.0), Hash(index.0), Hash(value.0));
+        Ok(())
+    }
+    fn set_transient_storage(&mut self, address: H160, index: H256, value: H256) -> Result<(), ExitError> {
+        self.remember(Temporary::Transient(address, index), value);
+        Ok(())
+    }
+    fn log(&mut self, Log { address, topics, data }: Log) -> Result<(), ExitError> {
+        let topics = topics.into_iter().map(|topic| Hash(topic.0)).collect();
+        self.events.push(Event::ContractLog { address: Address(address.0), topics, data });
+        Ok(())
+    }
+    fn mark_delete_reset(&mut self, address: H160) {
+        // EIP-6780.
+        if self.created(address) {
+            self.remember(Temporary::Destroyed(address), H256::zero());
+        }
+    }
+    fn mark_create(&mut self, address: H160) {
+        self.remember(Temporary::Created(address), H256::zero());
+    }
+    /// An address without a nonce has no storage.
+    fn reset_storage(&mut self, _: H160) {}
+    fn set_code(&mut self, address: H160, code: Vec<u8>, _: SetCodeOrigin) -> Result<(), ExitError> {
+        let address = Address(address.0);
+        contracts::put_code(self.state, address, code);
+        self.events.push(Event::ContractCreated { address, account: address.account() });
+        Ok(())
+    }
+    /// The engine uses this and `withdrawal` only for fees (rule 2).
+    fn deposit(&mut self, _: H160, _: U256) {}
+    fn withdrawal(&mut self, _: H160, _: U256) -> Result<(), ExitError> {
+        Ok(())
+    }
+    fn transfer(&mut self, Transfer { source, target, value }: Transfer) -> Result<(), ExitError> {
+        let amount = rao(value);
+        if amount.is_zero() || precompiles::is_of_ledger(target) {
+            return Ok(());
+        }
+        self.dispatch(source, &Call::Transfer { to: Address(target.0).account(), amount }).map_err(|error| {
+            self.refusal = Some(error);
+            ExitException::OutOfFund.into()
+        })
+    }
+    fn inc_nonce(&mut self, address: H160) -> Result<(), ExitError> {
+        accounts::count_transaction(self.state, &Address(address.0).account());
+        Ok(())
+    }
+}
+
+impl TransactionalBackend for Backend<'_, '_> {
+    fn push_substate(&mut self) {
+        self.frames.push(Frame {
+            state: self.state.begin(),
+            journal: self.journal.len(),
+            events: self.events.len(),
+        });
+    }
+    fn pop_substate(&mut self, strategy: MergeStrategy) -> Result<(), ExitError> {
+        let frame = self.frames.pop().ok_or(ExitFatal::UnevenSubstate)?;
+        let keeps = matches!(strategy, MergeStrategy::Commit);
+        self.state.end(frame.state, keeps);
+        if !keeps {
+            self.events.truncate(frame.events);
+            for (key, before) in self.journal.drain(frame.journal..).rev() {
+                match before {
+                    Some(value) => self.temporary.insert(key, value),
+                    None => self.temporary.remove(&key),
+                };
+            }
+        }
+        Ok(())
+    }
+}

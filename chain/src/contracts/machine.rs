@@ -1,0 +1,220 @@
+//! Runs a message in the engine, and meters it.
+//!
+//! Rules:
+//! 1. An instruction costs Ethereum's gas, and more where that would not pay for its time here ([`extra_gas`]).
+//! 2. Clearing storage returns no gas, because it returns no time to the block.
+//! 3. A message pays at least for its bytes, at the rate of other transactions.
+//! 4. Frames are on the heap, so no contract can overflow the stack of a node.
+
+use super::{
+    Environment, Execution,
+    backend::{Backend, rao},
+    precompiles::Precompiles,
+    wei,
+};
+use crate::{
+    CallError,
+    ethereum::{Address, GAS_PER_COST, Message},
+    state::Overlay,
+    transaction::BYTES_PER_COST,
+};
+use evm::{
+    Invoker, InvokerControl, InvokerExit,
+    interpreter::{
+        Capture, Control, ExitError, ExitException, Interpreter, Opcode, etable::Etable, eval::eval_any,
+        runtime::RuntimeBaseBackend, trap::CallCreateTrap,
+    },
+    standard::{
+        self, Config, EtableResolver, GasometerState, Machine, State, TransactArgs, TransactArgsCallCreate,
+        eval_gasometer,
+    },
+    uint::{H160, H256, U256, U256Ext},
+};
+use std::convert::Infallible;
+
+static CANCUN: Config = Config::cancun();
+
+/// Ethereum's gas for a byte of stored code.
+const GAS_PER_CODE_BYTE: u64 = 200;
+
+/// The bytes of a transaction besides its message.
+const ENVELOPE_BYTES: u64 = 161;
+
+/// The gas that a message uses even if no code runs.
+pub(super) fn least_gas(message: &Message) -> u64 {
+    let start = if message.to.is_some() {
+        GasometerState::new_transact_call
+    } else {
+        GasometerState::new_transact_create
+    };
+    let meter = start(u64::MAX.into(), &message.input, &access_list(message), &CANCUN);
+    let bytes = borsh::object_length(message).unwrap_or_default() as u64 + ENVELOPE_BYTES;
+    meter.map_or(u64::MAX, |meter| meter.total_used_gas()).max(bytes / BYTES_PER_COST * GAS_PER_COST)
+}
+
+fn access_list(message: &Message) -> Vec<(H160, Vec<H256>)> {
+    let entries = message.access_list.iter();
+    entries.map(|(address, keys)| (H160(address.0), keys.iter().map(|key| H256(key.0)).collect())).collect()
+}
+
+/// Runs a message. If it fails, only the nonce of its sender can have changed.
+pub(super) fn run(
+    state: &mut Overlay<'_>,
+    environment: Environment,
+    message: &Message,
+    gas_limit: u64,
+) -> Execution {
+    let mut backend = Backend::new(state, environment);
+    let arguments = TransactArgs {
+        call_create: match message.to {
+            Some(to) => TransactArgsCallCreate::Call { address: H160(to.0), data: message.input.clone() },
+            None => TransactArgsCallCreate::Create { init_code: message.input.clone(), salt: None },
+        },
+        caller: H160(message.from.0),
+        value: message.value.into(),
+        gas_limit: gas_limit.into(),
+        gas_price: U256::from(wei(message.gas_price(&backend.limits))).into(),
+        access_list: access_list(message),
+        config: &CANCUN,
+    };
+    let resolver = EtableResolver::new(&Precompiles, &Instructions);
+    let invoker = standard::Invoker::new(&resolver);
+    let (mut to, mut output, mut used) = (message.to.unwrap_or_default(), Vec::new(), gas_limit);
+    backend.sender = Some(arguments.caller);
+    let started = invoker.new_transact(arguments, &mut backend);
+    backend.sender = None;
+    let result = started.and_then(|(invoke, first)| {
+        let exit = run_frames(&invoker, &mut backend, first);
+        to = invoke.create_address.map_or(to, |address| Address(address.0));
+        used = exit.substate.as_ref().map_or(gas_limit, |state| state.gasometer.total_used_gas());
+        output.clone_from(&exit.retval);
+        invoker.finalize_transact(&invoke, exit, &mut backend)
+    });
+    let (result, used) = match result {
+        Ok(_) if message.to.is_none() => {
+            (Ok(()), used.saturating_add(GAS_PER_CODE_BYTE * output.len() as u64))
+        }
+        Ok(_) => (Ok(()), used),
+        Err(ExitError::Reverted) => (Err(CallError::ContractReverted), used),
+        Err(ExitError::Exception(ExitException::OutOfFund)) => {
+            (Err(backend.refusal.unwrap_or(CallError::InsufficientBalance)), used)
+        }
+        Err(ExitError::Exception(ExitException::OutOfGas)) => (Err(CallError::OutOfGas), gas_limit),
+        Err(_) => (Err(CallError::ContractTrapped), gas_limit),
+    };
+    Execution {
+        result,
+        to,
+        output,
+        gas_used: used.max(least_gas(message)).min(gas_limit),
+        events: backend.finish(),
+    }
+}
+
+/// Runs a frame and all that it calls. The engine's own loop drops the output and the gas of a failed message.
+fn run_frames<H, I: Invoker<H, Interrupt = Infallible>>(
+    invoker: &I,
+    backend: &mut H,
+    mut next: InvokerControl<I::Interpreter, I::State>,
+) -> InvokerExit<I::State> {
+    let end = |frame: I::Interpreter, result| {
+        // The engine would end all callers too, which a callee could cause by creating code of an impossible length.
+        let result =
+            if let Err(ExitError::Fatal(_)) = result { Err(ExitException::OutOfGas.into()) } else { result };
+        let (state, retval) = frame.deconstruct();
+        InvokerControl::DirectExit(InvokerExit { result, substate: Some(state), retval })
+    };
+    let mut callers = Vec::new();
+    loop {
+        next = match next {
+            InvokerControl::Enter(mut frame) => match frame.run(backend) {
+                Capture::Exit(result) => end(frame, result),
+                Capture::Trap(trap) => {
+                    match invoker.enter_substack(*trap, &mut frame, backend, callers.len() + 1) {
+                        Capture::Exit(Ok((call, callee))) => {
+                            callers.push((call, frame));
+                            callee
+                        }
+                        Capture::Exit(Err(error)) => end(frame, Err(error)),
+                        Capture::Trap(never) => match *never {},
+                    }
+                }
+            },
+            InvokerControl::DirectExit(exit) => {
+                let Some((call, mut frame)) = callers.pop() else { return exit };
+                match invoker.exit_substack(call, exit, &mut frame, backend) {
+                    Ok(()) => InvokerControl::Enter(frame),
+                    Err(error) => end(frame, Err(error)),
+                }
+            }
+        };
+    }
+}
+
+/// The instructions of the engine with the prices of this network.
+struct Instructions;
+
+impl Etable<Backend<'_, '_>> for Instructions {
+    type State = State<'static>;
+    type Trap = CallCreateTrap;
+
+    fn eval(
+        &self,
+        machine: &mut Machine<'static>,
+        backend: &mut Backend<'_, '_>,
+        position: usize,
+    ) -> Control<CallCreateTrap> {
+        let opcode = Opcode(machine.code().get(position).copied().unwrap_or_default());
+        if let Control::<CallCreateTrap>::Exit(result) = eval_gasometer(machine, backend, position) {
+            return Control::Exit(result);
+        }
+        let extra = extra_gas(machine, backend, opcode);
+        match machine.state.gasometer.record_gas64(extra).and_then(|()| prepare(machine, opcode)) {
+            Ok(()) => eval_any(machine, backend, position),
+            Err(error) => Control::Exit(Err(error)),
+        }
+    }
+}
+
+/// What an instruction costs besides Ethereum's gas. `cargo bench --bench contracts` measures whether it is enough.
+fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -> u64 {
+    let operand = |index| machine.stack.peek(index).unwrap_or_default();
+    let length = |index| u64::from(operand(index).try_into().unwrap_or(u32::MAX));
+    let code = |index| backend.code_size(operand(index).to_h160()).low_u64();
+    match opcode {
+        Opcode::DIV | Opcode::SDIV | Opcode::MOD | Opcode::SMOD | Opcode::SAR => 5,
+        Opcode::MLOAD | Opcode::MSTORE | Opcode::MSTORE8 => 6,
+        Opcode::MCOPY | Opcode::CALLDATACOPY | Opcode::CODECOPY | Opcode::RETURNDATACOPY => 12,
+        Opcode::BYTE | Opcode::CALLDATALOAD => 30,
+        Opcode::ADDMOD | Opcode::MULMOD => 15,
+        Opcode::SHA3 => 10 + length(1) / 8,
+        // These read the state, even for a warm address.
+        Opcode::SLOAD | Opcode::EXTCODESIZE => 50,
+        Opcode::BALANCE | Opcode::SELFBALANCE | Opcode::BLOCKHASH => 100,
+        Opcode::EXTCODEHASH | Opcode::SSTORE => 200,
+        Opcode::EXTCODECOPY => 200 + code(0) / 16,
+        // The engine copies the input, and copies and scans the whole code. The caller pays, so that a callee can
+        // still do as much with the 2,300 gas of a transfer.
+        Opcode::CALL | Opcode::CALLCODE => 500 + (code(1) + length(4)) / 4,
+        Opcode::DELEGATECALL | Opcode::STATICCALL => 500 + (code(1) + length(3)) / 4,
+        _ => 0,
+    }
+}
+
+/// Changes what the engine will see in the next instruction.
+fn prepare(machine: &mut Machine<'_>, opcode: Opcode) -> Result<(), ExitError> {
+    match opcode {
+        Opcode::CALLVALUE => {
+            let value = &mut machine.state.runtime.context.apparent_value;
+            if !U256::is_zero(value) {
+                *value = wei(rao(*value)).into();
+                machine.state.gasometer.record_gas64(5)?;
+            }
+        }
+        // After these two the engine's `MSIZE` would differ from Ethereum's.
+        Opcode::CODECOPY => machine.memory.resize_offset(machine.stack.peek(0)?, machine.stack.peek(2)?)?,
+        Opcode::CREATE2 if machine.stack.peek(2)?.is_zero() => machine.stack.set(1, U256::zero())?,
+        _ => {}
+    }
+    Ok(())
+}

@@ -1,0 +1,54 @@
+//! The code and the storage of contracts. Their balances and nonces are those of [`accounts`](super::accounts).
+
+use super::params;
+use crate::{
+    crypto::Hash,
+    ethereum::{Address, DEV_CHAIN_ID, keccak},
+    state::{Overlay, StateRead, table::tables},
+};
+
+tables! {
+    CHAIN_ID: Table<(), u64> = 160, "The chain id of Ethereum transactions, if the genesis names one.";
+    CODES: Table<Address, Vec<u8>> = 161, "The code of each contract.";
+    CODE_INFO: Table<Address, (u64, Hash)> = 162, "The length and the hash of that code, which cost less to read.";
+    CONTRACT_STORAGE: Table<(Address, Hash), Hash> = 163, "The words that contracts store, except zeros.";
+}
+
+/// The chain id; `None` if the network has no contracts.
+pub fn chain_id(state: &dyn StateRead) -> Option<u64> {
+    let default = || params::settings(state).dev.then_some(DEV_CHAIN_ID);
+    CHAIN_ID.get(state, &()).or_else(default).filter(|id| *id != 0)
+}
+
+/// A word of a contract's storage.
+pub fn storage(state: &dyn StateRead, address: Address, index: Hash) -> Hash {
+    CONTRACT_STORAGE.read(state, &(address, index))
+}
+
+pub(crate) fn code(state: &dyn StateRead, address: Address) -> Vec<u8> {
+    CODES.read(state, &address)
+}
+
+pub(crate) fn code_info(state: &dyn StateRead, address: Address) -> Option<(u64, Hash)> {
+    CODE_INFO.get(state, &address)
+}
+
+pub(crate) fn init_chain_id(state: &mut Overlay<'_>, id: u64) {
+    CHAIN_ID.put(state, &(), &id);
+}
+
+pub(crate) fn put_storage(state: &mut Overlay<'_>, address: Address, index: Hash, value: Hash) {
+    CONTRACT_STORAGE.put_or_remove(state, &(address, index), &value);
+}
+
+pub(crate) fn put_code(state: &mut Overlay<'_>, address: Address, code: Vec<u8>) {
+    if !code.is_empty() {
+        CODE_INFO.put(state, &address, &(code.len() as u64, keccak(&code)));
+        CODES.put(state, &address, &code);
+    }
+}
+
+pub(crate) fn remove_code(state: &mut Overlay<'_>, address: Address) {
+    CODE_INFO.remove(state, &address);
+    CODES.remove(state, &address);
+}

@@ -1,0 +1,120 @@
+//! A chain with a funded Ethereum key, and the contracts that cost most for their gas; the benchmark uses them too.
+
+use taonet_chain::{
+    AccountId, DevOptions, Event, Genesis, Keypair, Transaction,
+    contracts::{self, Address, Message},
+    ethereum::{DEV_CHAIN_ID, DEV_KEYS, keccak},
+    genesis::GenesisAccount,
+    ledger::accounts,
+    memory::MemoryChain,
+};
+use taonet_subnets::amount::Tao;
+
+pub(crate) fn me() -> Address {
+    Address::from_hex(DEV_KEYS[0].0).expect("an address")
+}
+
+pub(crate) fn account(uri: &str) -> AccountId {
+    Keypair::from_uri(uri).expect("a URI").account()
+}
+
+/// Bytes from hex digits and spaces.
+pub(crate) fn bytes(text: &str) -> Vec<u8> {
+    hex::decode(text.trim_start_matches("0x").replace(' ', "")).expect("hex digits")
+}
+
+pub(crate) fn genesis() -> Genesis {
+    let mut genesis = Genesis::dev(DevOptions::default());
+    genesis.accounts.push(GenesisAccount { account: me().account(), balance: Tao::whole(10_000) });
+    genesis
+}
+
+pub(crate) fn message(to: Option<Address>, input: Vec<u8>) -> Message {
+    let (chain_id, gas_limit, max_fee) = (DEV_CHAIN_ID, 500_000, 10_000_000_000);
+    Message { chain_id, from: me(), to, input, gas_limit, max_fee, ..Message::default() }
+}
+
+pub(crate) fn raw(nonce: u64, message: Message) -> Vec<u8> {
+    contracts::sign(bytes(DEV_KEYS[0].1).try_into().expect("32 bytes"), nonce, message).expect("a key")
+}
+
+/// A transaction whose nonce is `ahead` of the next one.
+pub(crate) fn signed(chain: &MemoryChain, ahead: u64, message: Message) -> Transaction {
+    let nonce = accounts::nonce(&chain.state, &me().account()) + ahead;
+    contracts::decode(chain.genesis(), &Default::default(), &raw(nonce, message)).expect("it decodes")
+}
+
+/// Deploys code with 100 TAO.
+pub(crate) fn deploy(chain: &mut MemoryChain, code: &[u8]) -> Address {
+    let input = [&bytes(&format!("61{:04x} 80 600a 5f 39 5f f3", code.len())), code].concat();
+    let creation =
+        Message { gas_limit: 6_000_000, value: contracts::wei(Tao::whole(100)), ..message(None, input) };
+    match chain.produce(vec![signed(chain, 0, creation)]).1.events.as_slice() {
+        [.., Event::ContractCreated { address, .. }, _] => *address,
+        events => panic!("{events:?}"),
+    }
+}
+
+pub(crate) fn word(number: u64) -> [u8; 32] {
+    bytes(&format!("{number:064x}")).try_into().expect("32 bytes")
+}
+
+pub(crate) fn input(signature: &str, words: &[[u8; 32]]) -> Vec<u8> {
+    [&keccak(signature.as_bytes()).0[..4], &words.concat()].concat()
+}
+
+/// Endless loops: name, code and input.
+pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
+    // It stops if it was not called by a key. Then the input is in memory, and three long numbers are on the stack.
+    let start = format!(
+        "32 33 14 6007 57 00 5b 36 5f 5f 37 70{} 7f{} 7f{}",
+        "e7".repeat(17),
+        "d5".repeat(32),
+        "c3".repeat(32)
+    );
+    let repeat =
+        |body: &str| bytes(&format!("{start} 5b {} 60{:02x} 56", body.repeat(16), bytes(&start).len()));
+    let (mut all, hotkey) = (Vec::new(), account("//val-a").0);
+    let mut add = |name: &str, body: &str, input: Vec<u8>| all.push((name.to_owned(), repeat(body), input));
+    for opcode in (0x01..=0x07).chain([0x0a]).chain(0x10..=0x14) {
+        add(&format!("opcode {opcode:#04x}"), &format!("82 82 {opcode:02x} 50"), Vec::new());
+    }
+    let bodies = "jumpdest=5b, addmod=8282820850, mulmod=8282820950, signextend=60110b, byte=8060111a50, \
+        sar=60111d, mload=5f5151515150, mstore=805f52, calldataload=5f3535353550, \
+        callvalue=3450, empty hash=5f5f2050, \
+        long hash=6110005f2050, copy=6180005f5f39, balance=303150, cold balance=5a3150, selfbalance=4750, \
+        blockhash=5f4050, code size=303b50, code hash=5f3f50, sload=5f5450, cold sload=5a5450, sstore=5a5f55, \
+        new slots=5a5a55, tstore=5a5a5d, log=5f5fa0, long log=6110005fa0, call=5f5f5f5f305afa50, \
+        call of nobody=5f5f5f5f5f5afa50, long input=5f5f620400005f305afa50, create=61c0005f5ff050, \
+        transfer=5f5f5f5f633b9aca00325af150, caller=3350, basefee=4850, blobhash=49, \
+        mstore8=5f5f53, mcopy=60015f5f5e, short copy=5f5f5f37, jumpi=5f5f57, sha256=5f5f6110005f60025afa50";
+    for (name, body) in bodies.split(", ").filter_map(|one| one.split_once('=')) {
+        add(name, body, Vec::new());
+    }
+    let call = |precompile: u16, gas: &str| format!("5f 5f 36 5f 5f 61{precompile:04x} {gas} f1 50");
+    add("ecrecover", &call(1, "5a"), [hotkey, word(27), word(1), [0x37; 32]].concat());
+    for (precompile, signature, words) in [
+        (0x402, "verify(bytes32,bytes32,bytes32,bytes32)", vec![hotkey, hotkey, hotkey, [7; 32]]),
+        (0x802, "getConsensus(uint16,uint16)", vec![word(1), word(1)]),
+        (0x805, "getStake(bytes32,bytes32,uint256)", vec![hotkey, account("//Alice").0, word(1)]),
+        (0x805, "getTotalColdkeyStake(bytes32)", vec![account("//Alice").0]),
+        (0x805, "addStake(bytes32,uint256,uint256)", vec![hotkey, word(10_000_000), word(1)]),
+        (0x808, "simSwapTaoForAlpha(uint16,uint64)", vec![word(1), word(123_456_789_012)]),
+    ] {
+        add(signature, &call(precompile, "5a"), input(signature, &words));
+        add(
+            &format!("{signature} with too little gas"),
+            &call(precompile, "610500"),
+            input(signature, &words),
+        );
+    }
+    // Unpredictable instructions are the slowest to scan for jump destinations.
+    let filler: Vec<u8> = (0..750)
+        .flat_map(|seed| keccak(&word(seed)).0)
+        .map(|byte| [0x5b, 0x60, 1][usize::from(byte % 3)])
+        .collect();
+    for (name, body) in [("call of long code", "5f5f5f5f305afa50"), ("copy of long code", "5f5f5f303c")] {
+        all.push((name.to_owned(), [repeat(body), filler.clone()].concat(), Vec::new()));
+    }
+    all
+}

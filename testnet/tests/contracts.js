@@ -1,0 +1,284 @@
+// Ethereum's own tools, unchanged, against a running network; scripts/test-contracts.sh installs them.
+
+const assert = require('node:assert/strict');
+const { execFile } = require('node:child_process');
+const crypto = require('node:crypto');
+const fs = require('node:fs');
+const { after, before, describe, it } = require('node:test');
+const ethers = require('ethers');
+
+const root = `${__dirname}/../..`;
+const folder = fs.mkdtempSync(`${require('node:os').tmpdir()}/taonet-contracts-`);
+const project = `${folder}/examples/contracts`;
+const [TAO, RAO] = [10n ** 18n, 10n ** 9n];
+const existential = { value: 500n * RAO };
+let url, page, provider, alice, bob, hotkey;
+
+const run = (program, words, env) => new Promise((resolve, reject) =>
+  execFile(program, words, { env: { ...process.env, ...env } }, (error, out, talk) =>
+    error ? reject(new Error(`${program} failed:\n${out}${talk}`)) : resolve(out)));
+const taonet = async (...words) => JSON.parse(await run('taonet', ['--json', ...words]));
+const artifact = name => JSON.parse(fs.readFileSync(`${project}/out/${name}.sol/${name}.json`));
+const mined = async sent => (await sent).wait();
+const post = (body, headers) =>
+  fetch(url, { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } });
+const request = (method, ...params) => JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
+
+async function deploy(name, ...values) {
+  const { abi, bytecode } = artifact(name);
+  return (await new ethers.ContractFactory(abi, bytecode, alice).deploy(...values)).waitForDeployment();
+}
+
+function precompile(number, signature, ...values) {
+  const contract = new ethers.Contract(ethers.toBeHex(number, 20), [`function ${signature}`], bob);
+  return contract[signature.split('(')[0]](...values);
+}
+
+const read = (number, signature, type, ...values) =>
+  precompile(number, `${signature} view returns (${type})`, ...values);
+const accountOf = who => read(0x80c, 'addressMapping(address)', 'bytes32', who);
+const approve = (token, spender) => mined(token.approve(spender, ethers.MaxUint256));
+
+async function wrapped() {
+  const wtao = await deploy('WrappedTao', existential);
+  await mined(wtao.deposit({ value: 1000n * TAO + RAO - 1n }));
+  return wtao;
+}
+
+async function staked(validator) {
+  const wtao = await wrapped();
+  const vault = await deploy('StakedTao', wtao, validator, existential);
+  await approve(wtao, vault);
+  await mined(vault.deposit(100n * TAO, alice));
+  return [wtao, vault];
+}
+
+describe('contracts', { timeout: 900_000 }, () => {
+  before(async () => {
+    const filter = path => !/\/contracts\/(node_modules|out|cache)$/.test(path);
+    fs.cpSync(`${root}/examples/contracts`, project, { recursive: true, filter });
+    fs.symlinkSync(process.env.NODE_PATH, `${project}/node_modules`);
+    process.chdir(project);
+    Object.assign(process.env, { HOME: folder, TAONET_HOME: `${folder}/home`, NO_COLOR: '1' });
+    await run('node_modules/.bin/forge', ['build']);
+    const { ethereum, ...started } = await taonet('up', '-d', '--bare', '--nodes', '2', '--sdk-port', '0');
+    [url, page] = [ethereum.url, started.page];
+    provider = new ethers.JsonRpcProvider(url, ethereum.chain_id, { cacheTimeout: -1, pollingInterval: 100 });
+    [alice, bob] = ethereum.accounts.map(account => new ethers.Wallet(account.key, provider));
+    Object.assign(process.env, { ETH_RPC_URL: url, KEY: alice.privateKey });
+    hotkey = await read(0x802, 'getHotkey(uint16,uint16)', 'bytes32', 1, 0);
+  });
+
+  after(async () => {
+    provider?.destroy();
+    const stop = home => run('taonet', ['down'], { TAONET_HOME: `${folder}/${home}` });
+    await Promise.allSettled(['home', 'own'].map(stop));
+    fs.rmSync(folder, { recursive: true });
+  });
+
+  it('the tutorial works as it is printed, with forge and cast', async () => {
+    const page = fs.readFileSync(`${root}/docs/book/tutorial-contracts.md`, 'utf8');
+    const blocks = kind => [...page.matchAll(new RegExp(`\`{3}${kind}\n([^\`]*)`, 'g'))].map(one => one[1]).join('');
+    const script = `exec 2>&1; cd ../..\n${blocks('sh').replace(/^npm ci.*/m, '')}`;
+    const output = await run('sh', ['-ec', script], { TAONET_HOME: `${folder}/own`, ETH_RPC_URL: undefined });
+    let position = 0;
+    for (const part of blocks('text').split(/[…\n]/)) {
+      position = output.indexOf(part, position);
+      assert(position >= 0, `no "${part}" in:\n${output}`);
+    }
+    assert.equal(output.match(/^error/gim).length, 1, output);
+  });
+
+  it('wrapped TAO is backed to the RAO', async () => {
+    const wtao = await wrapped();
+    await mined(wtao.withdraw(1000n * TAO - 1n));
+    assert.deepEqual([await wtao.totalSupply(), await provider.getBalance(wtao)], [RAO, 501n * RAO]);
+  });
+
+  it('stTAO earns root dividends without a keeper, and the live page shows its stake', async () => {
+    const [wtao, vault] = await staked(hotkey);
+    await assert.rejects(vault.deposit(RAO, alice), { reason: /^AmountTooLow: / });
+    await run('taonet', ['dev', 'warp', '--epochs', '4']);
+    await mined(vault.redeem(100n * TAO, alice, alice));
+    assert(await wtao.balanceOf(alice) > 1000n * TAO);
+    const { blockNumber } = await mined(vault.deposit(20n * TAO, alice));
+    const blocks = new URL(`/api/blocks?netuid=1&from=${blockNumber}&to=${blockNumber}`, page);
+    const headers = { authorization: `Bearer ${page.split('#')[1]}` };
+    const { marks } = await (await fetch(blocks, { headers })).json();
+    assert.equal(marks.at(-1).text, `${vault.target.toLowerCase().slice(0, 10)}… buys root stake for 20.00 τ`);
+  });
+
+  it('the bank lends against stTAO, and lets others close a loan that is not covered', async () => {
+    const [wtao, vault] = await staked(hotkey);
+    const bank = await deploy('Bank', vault, 1_000_000);
+    for (const token of [wtao, vault, wtao.connect(bob)]) await approve(token, bank);
+    await mined(bank.deposit(200n * TAO, alice));
+    await mined(bank.borrow(10n * TAO, 100n * TAO));
+    await assert.rejects(bank.liquidate(alice), { reason: 'the loan is covered' });
+    await mined(bank.repay());
+    await mined(bank.borrow(7499n * TAO / 100n, 100n * TAO));
+    await mined(wtao.transfer(bob, 200n * TAO));
+    await run('taonet', ['dev', 'mine', '40']);
+    await mined(bank.connect(bob).liquidate(alice));
+    const [taken, left] = [await vault.balanceOf(bob), await vault.balanceOf(alice)];
+    assert(taken > 78n * TAO && taken + left === 100n * TAO && await bank.totalAssets() > 200n * TAO);
+  });
+
+  it('a pair trades a token within a limit, and its logs can be filtered', async () => {
+    const tokens = [await wrapped(), await deploy('Token', 'MEME', 1000n * TAO)];
+    const pair = await deploy('Pair', ...tokens);
+    for (const token of tokens) await approve(token, pair);
+    await mined(pair.provide([100n * TAO, 400n * TAO], 0));
+    const expected = 400n * TAO * 997n / 10_997n;
+    const failed = await mined(pair.sell(0, 10n * TAO, expected + 1n, { gasLimit: 1e6 })).catch(one => one.receipt);
+    assert(failed.status === 0 && failed.gasUsed < 100_000n);
+    assert.match(await run('taonet', ['explain', 'transaction', failed.hash]), /beyond\s+the\s+limit/);
+    await mined(pair.sell(0, 10n * TAO, expected));
+    const swaps = async who => (await pair.queryFilter(pair.filters.Swap(who.address))).map(log => log.args.received);
+    assert.deepEqual([await swaps(alice), await swaps(bob)], [[expected], []]);
+    await mined(pair.redeem(await pair.balanceOf(alice)));
+    assert(await pair.reserve(0) < 1000n);
+  });
+
+  it('a validator slashes the collateral of a miner that registered by a precompile', async () => {
+    const [miner, uid] = [await accountOf(bob), await read(0x802, 'getUidCount(uint16)', 'uint16', 1)];
+    await mined(precompile(0x804, 'burnedRegister(uint16,bytes32)', 1, miner));
+    const axon = [7n, 0x08080808n, 8091n, 4n, 1n];
+    await mined(precompile(0x804, 'serveAxon(uint16,uint32,uint128,uint16,uint8,uint8,uint8,uint8)', 1, ...axon, 0, 0));
+    assert.deepEqual([...await read(0x802, 'getAxon(uint16,uint16)', 'uint256[6]', 1, uid)].slice(1), axon);
+    const collateral = await deploy('Collateral', 1, 1, existential);
+    const own = collateral.connect(bob);
+    await assert.rejects(collateral.deposit.staticCall(uid), /NotOwner/);
+    await mined(own.deposit(uid, { value: 10n * TAO }));
+    await assert.rejects(own.reclaim.staticCall(miner), /NoticeNotOver/);
+    await assert.rejects(own.slash.staticCall(miner, TAO, ''), /NotValidator/);
+    await mined(own.giveNotice(miner));
+    await mined(collateral.slash(miner, 3n * TAO, 'wrong answers'));
+    const { blockNumber } = await mined(collateral.reclaim(miner));
+    assert.equal(await provider.getBalance(bob) - await provider.getBalance(bob, blockNumber - 1), 7n * TAO);
+  });
+
+  it('precompiles check signatures, transfer, and read what the ledger has', async () => {
+    const { publicKey, privateKey } = crypto.generateKeyPairSync('ed25519');
+    const [key, hash] = [Buffer.from(publicKey.export({ format: 'jwk' }).x, 'base64url'), ethers.id('text')];
+    const halves = [0, 32].map(at => crypto.sign(null, ethers.getBytes(hash), privateKey).subarray(at, at + 32));
+    const verify = signed => read(0x402, 'verify(bytes32,bytes32,bytes32,bytes32)', 'bool', signed, key, ...halves);
+    assert.deepEqual([await verify(hash), await verify(hotkey)], [true, false]);
+    const { v, r, s } = bob.signingKey.sign(hash);
+    const data = ethers.concat([hash, ethers.toBeHex(v, 32), r, s]);
+    assert.equal(BigInt(await provider.call({ to: ethers.toBeHex(1, 20), data })), BigInt(bob.address));
+    const receiver = ethers.Wallet.createRandom().address;
+    await mined(precompile(0x800, 'transfer(bytes32) payable', await accountOf(receiver), { value: TAO }));
+    await run('taonet', ['dev', 'fund', receiver, '2']);
+    assert.equal(await provider.getBalance(receiver), 3n * TAO);
+    assert.equal(await read(0x803, 'getImmunityPeriod(uint16)', 'uint16', 1), 100n);
+    assert.equal(await read(0x808, 'getAlphaPrice(uint16)', 'uint256', 0), TAO);
+  });
+
+  it('all three types of transactions come back as they were signed', async () => {
+    for (const type of [0, 1, 2]) {
+      const accessList = type ? [[bob.address, [hotkey]], [alice.address, []]] : null;
+      const { hash } = await mined(alice.sendTransaction({ type, to: bob, value: TAO, accessList }));
+      assert.equal(ethers.Transaction.from(await provider.getTransaction(hash)).hash, hash);
+    }
+    await assert.rejects(alice.sendTransaction({ to: bob, nonce: 0 }), { code: 'NONCE_EXPIRED' });
+    const poor = ethers.Wallet.createRandom(provider);
+    await assert.rejects(poor.sendTransaction({ to: bob }), { code: 'INSUFFICIENT_FUNDS' });
+  });
+
+  it('viem deploys, calls and reads events', async () => {
+    const viem = require('viem');
+    const account = require('viem/accounts').privateKeyToAccount(alice.privateKey);
+    const client = viem.createWalletClient({ account, transport: viem.http(url), pollingInterval: 100 })
+      .extend(viem.publicActions);
+    const { abi, bytecode } = artifact('Token');
+    const hash = await client.deployContract({ abi, bytecode: bytecode.object, args: ['V', 5n] });
+    const token = { abi, address: (await client.waitForTransactionReceipt({ hash })).contractAddress };
+    assert.equal((await client.getContractEvents({ ...token, fromBlock: 0n }))[0].args.value, 5n);
+    const tooMuch = client.writeContract({ ...token, functionName: 'transfer', args: [bob.address, 6n] });
+    await assert.rejects(tooMuch, /ERC20InsufficientBalance/);
+  });
+
+  it('web3.py deploys, calls and reads events', async () => {
+    const script = `
+import json, os, web3
+w3, token = web3.Web3(web3.HTTPProvider(os.environ["ETH_RPC_URL"])), json.load(open("out/Token.sol/Token.json"))
+w3.middleware_onion.inject(web3.middleware.SignAndSendRawMiddlewareBuilder.build(os.environ["KEY"]), layer=0)
+factory = w3.eth.contract(abi=token["abi"], bytecode=token["bytecode"]["object"])
+sent = factory.constructor("P", 7).transact({"from": "${alice.address}"})
+token = factory(w3.eth.wait_for_transaction_receipt(sent).contractAddress)
+print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.get_logs(from_block=0)[0].args.value)`;
+    assert.equal(await run('python', ['-c', script]), 'True P 7\n');
+  });
+
+  it('Hardhat signs and deploys', async () => {
+    const { abi, bytecode } = artifact('Token');
+    const { data } = await new ethers.ContractFactory(abi, bytecode).getDeployTransaction('H', 9);
+    fs.writeFileSync('deploy.js',
+      `network.provider.send('eth_sendTransaction', [{ data: '${data}' }]).then(console.log)`);
+    const words = ['run', '--no-compile', '--network', 'taonet', 'deploy.js'];
+    const hash = (await run('node_modules/.bin/hardhat', words)).trim();
+    const { contractAddress } = await provider.waitForTransaction(hash);
+    assert.equal(await new ethers.Contract(contractAddress, abi, provider).balanceOf(alice), 9n);
+  });
+
+  it("random programs end as they do in Hardhat's engine", async () => {
+    const other = require('hardhat').network.provider;
+    const opcodes = ('0102030405060708090a0b101112131415161718191a1b1c1d2035363738393d5152535455585959'
+      + '5c5d5e8391a1').match(/../g);
+    let returned = 0;
+    for (let seed = 0; seed < 200; seed++) {
+      let draws = 0;
+      const word = () => ethers.id(`${seed} ${draws++}`).slice(2);
+      const pick = list => list[parseInt(word().slice(0, 6), 16) % list.length];
+      const small = () => pick(['5f', '6001', '6002', '601f', '6020', '60ff', '610100']);
+      const any = () => pick([small(), '5f19', '600160ff1b', `7f${word()}`, `6f${word().slice(32)}`]);
+      // A new contract, in a delegated call, writes both kinds of storage and then stops, reverts or fails.
+      const child = () => `74 6c600760015d60076001555f5f${pick(['00', 'fd', 'fe'])}5f52600d6013f3 5f52`
+        + ' 5f5f5f5f 6015600b5ff0 61ffff f4';
+      const step = opcode => [1, 2, 3, 4].map(opcode < '20' ? any : small).join('') + opcode;
+      const call = () => `${small()}${small()}${small()}${small()} 600${pick([2, 3, 4])} 5a fa`;
+      const steps = Array.from({ length: 12 }, (_, index) =>
+        `${pick([child, call, ...Array(8).fill(() => step(pick(opcodes)))])()} 608${index.toString(16)} 5d`);
+      const results = steps.map((_, index) => `608${index.toString(16)} 5c 59 52`);
+      const data = `0x${steps.join('')}${results.join('')} 60015c5952 6001545952 5f5f53 595ff3`.replaceAll(' ', '');
+      const ask = engine => engine.send('eth_call', [{ data, gas: '0xb71b00' }, 'latest']).catch(() => 'failed');
+      const expected = await ask(other);
+      assert.equal(await ask(provider), expected, `seed ${seed}: ${data}`);
+      returned += expected !== 'failed';
+    }
+    assert(returned > 150, `${returned}`);
+  });
+
+  it('a wallet in the browser gets its answers, and a page gets none', async () => {
+    const { hash, blockHash } = await mined(alice.sendTransaction({ to: bob, value: TAO }));
+    const calls = [
+      ['eth_chainId'], ['net_version'], ['eth_blockNumber'], ['eth_getBlockByNumber', 'latest', false],
+      ['eth_getBalance', bob.address, '0x1'], ['eth_getCode', bob.address, 'latest'], ['eth_gasPrice'],
+      ['eth_feeHistory', '0x5', 'latest', [10, 20, 30]], ['eth_getTransactionCount', bob.address, 'latest'],
+      ['eth_estimateGas', { from: alice.address, to: bob.address, value: '0x0', data: '0x' }],
+      ['eth_getTransactionReceipt', hash], ['eth_getBlockByHash', blockHash, true],
+      ['eth_getStorageAt', bob.address, '0x0', { blockHash }], ['eth_getBlockByNumber', 'earliest', true],
+    ];
+    for (const call of calls) {
+      const answer = await (await post(request(...call), { origin: 'chrome-extension://wallet' })).json();
+      assert(answer.result, `${call[0]}: ${JSON.stringify(answer)}`);
+    }
+    assert.equal((await post(request('eth_chainId'), { 'content-type': 'text/plain' })).status, 404);
+    const preflight = await fetch(url, { method: 'OPTIONS', headers: { origin: 'http://evil.example' } });
+    assert.equal(preflight.headers.get('access-control-allow-origin'), null);
+  });
+
+  it('hostile requests get errors', async () => {
+    const huge = '0xffffffffffffffff';
+    for (const [body, error] of [
+      ['{', /Parse error/], [request('eth_newFilter'), /not found/], [request('eth_getBalance', 7), /hex digits/],
+      [request('eth_sendRawTransaction', '0x03c0'), /types 0, 1 and 2/],
+      [request('eth_call', { data: '0x5b5a545f56', gas: '0xfffff' }), /OutOfGas/],
+      [request('eth_call', {}, huge), /block/], [request('eth_call', { data: '00'.repeat(65_536) }), /at most/],
+    ]) assert.match((await (await post(body)).json()).error.message, error);
+    assert((await provider.send('eth_feeHistory', [huge, huge, []])).gasUsedRatio.length <= 100);
+    const long = request('eth_call', { data: '0x620800005ffd' });
+    assert.match((await (await post(`[${long},${long}]`)).json())[1].error.message, /too long/);
+  });
+});
