@@ -139,7 +139,7 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     let neuron = NeuronRecord { log: dir.join("log"), ..neuron };
     if neuron.program.is_some() {
         sdk::write_wallet(&dir, &neuron)?;
-        let (axon_port, origin) = (Some(ports.reserve(0)?), origin(&neuron)?);
+        let (axon_port, origin) = (Some(ports.reserve_plain(0)?), origin(&neuron)?);
         return Ok(NeuronRecord {
             method: None,
             policy: None,

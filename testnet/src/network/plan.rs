@@ -13,7 +13,7 @@ use super::{
 use std::{
     collections::BTreeMap,
     fs, io,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream},
     path::{Path, PathBuf},
 };
 use taonet_chain::{
@@ -189,8 +189,17 @@ impl Options {
 pub(super) struct Ports(Vec<TcpListener>);
 
 impl Ports {
-    /// The wanted port if it is free, otherwise any free one; port 0 means any.
+    /// The wanted port if it is free, otherwise any free one; port 0 means any. A closed connection stays on it for a
+    /// minute (`TIME_WAIT`), so that the system does not give it to a process that asks for any port.
     pub(super) fn reserve(&mut self, wanted: u16) -> io::Result<u16> {
+        let port = self.reserve_plain(wanted)?;
+        let _client = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
+        self.0.last().map(TcpListener::accept).transpose()?;
+        Ok(port)
+    }
+
+    /// The same without that connection, for programs that may listen without `SO_REUSEADDR`.
+    pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = bind(wanted).or_else(|_| bind(0))?;
         let port = listener.local_addr()?.port();

@@ -451,3 +451,11 @@ fn an_absent_node_is_named_with_a_remedy() {
     let fault = control.need_all().expect_err("n0 is away");
     assert_eq!(fault.sentence, "n0 does not run, and all nodes must take part");
 }
+
+#[test]
+fn a_planned_port_is_not_given_to_a_process_that_asks_for_any() {
+    let planned = [(); 20].map(|()| super::plan::Ports::default().reserve(0).expect("a port"));
+    let bind = |port| std::net::TcpListener::bind(("127.0.0.1", port))?.local_addr();
+    assert!((0..5_000).all(|_| !planned.contains(&bind(0).expect("a port").port())));
+    bind(planned[0]).expect("its owner can listen");
+}
