@@ -271,7 +271,8 @@ pub fn text(answer: &Answer, color: bool) -> String {
         let safe = |safe: &Option<u32>| safe.map_or_else(|| "     –".into(), |cabal| format!("{cabal:>5}%"));
         text.extend(map.safe_up_to.iter().map(safe));
     }
-    text + "\n"
+    text + "\n\nκ is the part of the stake that must support a weight; subnets start with 0.50.\n\
+            There, a cabal with most of the stake decides the consensus and takes most of the pay.\n"
 }
 
 fn cell_text(cabal: u32, kept: u64, color: bool) -> String {

@@ -250,9 +250,9 @@ async fn mine(
         "mined_s": mined_s, "everywhere_s": all_s,
         "mined_per_s": rate(mined_s), "everywhere_per_s": rate(all_s),
     });
-    let (all, mined) = (rate(all_s), rate(mined_s));
+    let all = rate(all_s);
     let text = format!(
-        "{blocks} blocks, now at {height} on {nodes} nodes in {all_s:.1} s: {all:.0} blocks a second ({mined:.0} mined)"
+        "{blocks} blocks, now at {height} on {nodes} nodes in {all_s:.1} s: {all:.0} blocks a second"
     );
     Ok((value, text))
 }
@@ -363,7 +363,7 @@ impl Goal {
                     let whole = minted / RAO_PER_TAO;
                     screen.line(format!(
                         "the next halving is {blocks} blocks away, but depends only on how much TAO exists:\n\
-                         minted {whole} τ for {HOLDER}, {LAST} blocks are left (not with --no-mint)"
+                         minted {whole} τ for {HOLDER}, so it comes in {LAST} blocks; --no-mint mines all of them"
                     ));
                     return Ok(Goal { blocks: LAST, minted });
                 }
