@@ -244,7 +244,8 @@ impl Mempool {
         let Entry { tip_per_kib, protected_since, arrived, .. } = *queue.entries.get(&nonce)?;
         let since = protected_since.filter(|_| position == 0).unwrap_or(height).max(queue.settled);
         let overdue = height.saturating_sub(since).saturating_sub(1);
-        let waits_since = Reverse(arrived.max(queue.settled));
+        // One block of waiting does not count: it depends on which node committed the last block first.
+        let waits_since = Reverse(arrived.max(queue.settled).min(height.saturating_sub(1)));
         Some(Next {
             overdue,
             tip_per_kib,

@@ -117,7 +117,7 @@ fn among_equal_tips_the_earlier_transaction_goes_first() {
         let mut pool = Mempool::default();
         pool.insert(&state, 1, transfer(&genesis, early, 0, 0)).expect("it is good");
         pool.insert(&state, 2, transfer(&genesis, late, 0, 0)).expect("it is good");
-        assert_eq!(places(&genesis, &offered(&mut pool, &state, 2)), [(early, 0), (late, 0)]);
+        assert_eq!(places(&genesis, &offered(&mut pool, &state, 3)), [(early, 0), (late, 0)]);
     }
 }
 
