@@ -73,7 +73,7 @@ fn main() {
 }
 
 fn transfers(network: &Network) {
-    let round = &network.run("load --seconds 20")["round"];
+    let round = &network.run("load --seconds 20 --depth 10")["round"];
     let [rate, checks, wait] = ["per_second", "signature_checks_per_second", "wait_p99_ms"]
         .map(|name| round[name].as_f64().expect("a number"));
     // Each node checks every signature, on one core.
