@@ -219,6 +219,7 @@ for (const form of document.querySelectorAll('#controls form')) {
 }
 $('#controls').oninput = render;
 $('#parameter').onchange = showParameter;
+$('#governance').onclick = () => showAnswer('Who governs, and what is proposed', 'governance list');
 $('#follow').onclick = () => state.cursor === undefined ? choose({ cursor: state.network.height }) : follow();
 $('#result button').onclick = () => $('#result').hidden = true;
 document.onvisibilitychange = () => wake();

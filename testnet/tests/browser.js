@@ -134,6 +134,15 @@ describe('the page', () => {
     await shows('#pause', 'Resume');
   });
 
+  it('shows governance and safe mode', async () => {
+    const execute = line => [`${line} --no-wait`, 'dev mine 1'].forEach(command => taonet(command));
+    execute('safe-mode enter');
+    await shows('#problem', 'Safe mode: no value moves');
+    await button('Governance').click();
+    await explains(taonet('governance list'));
+    execute('safe-mode leave');
+  });
+
   it('darkens a cut link and a killed node', async () => {
     const stroke = link => link.evaluate(group => getComputedStyle(group.lastChild).stroke);
     const lit = await stroke(button('n0 to n1: open'));

@@ -22,13 +22,14 @@ use taonet_chain::Code;
 use taonet_node::ApiError;
 use tokio::time::timeout;
 
-const READS: [&str; 6] = [
+const READS: [&str; 7] = [
     "explain epoch --netuid _ --block _",
     "explain epoch --netuid _ --block _ --uid _",
     "explain scores --netuid _",
     "explain emission --block _",
     "explain price --netuid _ --buy _",
     "query block _",
+    "governance list",
 ];
 
 const CHANGES: [&str; 17] = [

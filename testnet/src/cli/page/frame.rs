@@ -36,6 +36,7 @@ pub(super) const HELP: &str = "Keys
 arrows       choose a row; scroll
 Enter        explain the row; in Nodes: kill, restart, cut or heal it
 x, w         explain the whole epoch, or the scores behind the weights
+g            show who governs, and the proposals
 q            quit
 
 On development networks:

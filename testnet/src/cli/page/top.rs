@@ -211,7 +211,7 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
         }
         (Key::Char(letter), _) => {
             let command = if letter == '\n' { view.chosen_command()? } else { command(&view.seen, letter)? };
-            if " nech".contains(letter) || command.starts_with("explain") {
+            if " nechg".contains(letter) || command.starts_with("explain") {
                 return Some(Effect::Run(command));
             }
             view.prompt = Some(command);
@@ -225,6 +225,7 @@ fn command(seen: &Snapshot, key: char) -> Option<String> {
     let Snapshot { network, netuid, .. } = seen;
     Some(match key {
         'x' => seen.explain_command()?,
+        'g' => "governance list".to_owned(),
         'w' => format!("explain scores --netuid {netuid}"),
         ' ' if network.production == "interval" => "dev blocks manual".to_owned(),
         ' ' => "dev blocks interval".to_owned(),
