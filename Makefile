@@ -78,7 +78,7 @@ scenarios: build
 mutations:
 	@sh scripts/mutations.sh $(ARGS)
 
-# Prints the table of the README: each figure against a yardstick of the same run. It takes about ten minutes.
+# Prints a table of speeds: each figure against a yardstick of the same run. It takes about ten minutes.
 EPOCH_BENCH := bench -q --locked -p taonet-subnets --features oracle --bench epoch
 
 bench: build
