@@ -107,7 +107,7 @@ impl NodeCommand {
         config.settings.check_invariants |= self.check_invariants;
         config.settings.rpc.insecure |= self.insecure;
         config.settings.trust = self.trust.or(config.settings.trust);
-        telemetry::init_logging(&config.settings.log);
+        telemetry::init_logging(&config.settings.log, telemetry::LogFormat::Full);
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(WORKERS)
             .max_blocking_threads(BLOCKING_THREADS)

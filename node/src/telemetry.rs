@@ -23,7 +23,14 @@ use std::{
     time::Duration,
 };
 use tracing::Level;
-use tracing_subscriber::{filter::Targets, prelude::*};
+use tracing_subscriber::{
+    filter::Targets,
+    fmt::{
+        format::Writer,
+        time::{FormatTime, time},
+    },
+    prelude::*,
+};
 
 /// The variable that overrides the log filter.
 pub const LOG_VARIABLE: &str = "TAONET_LOG";
@@ -45,13 +52,40 @@ const INTERVALS: [f64; 12] = [0.1, 0.2, 0.25, 0.275, 0.3, 0.4, 0.6, 1.0, 2.0, 6.
 /// Upper bounds of the buckets of the time of a step, in seconds: a step must be much shorter than a slot.
 const WORK: [f64; 10] = [0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.25, 1.0];
 
+/// Whether `NO_COLOR` allows colors.
+pub fn wants_color() -> bool {
+    env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
+}
+
+/// What a log line has beside its level and its message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LogFormat {
+    /// The time in microseconds, and the module. A filter in the environment always gets this format.
+    Full,
+    /// The time in seconds.
+    Short,
+}
+
+impl FormatTime for LogFormat {
+    fn format_time(&self, line: &mut Writer<'_>) -> std::fmt::Result {
+        let mut now = String::new();
+        time().format_time(&mut Writer::new(&mut now))?;
+        match (self, now.split_once('.')) {
+            (LogFormat::Short, Some((seconds, _))) => write!(line, "{seconds}Z"),
+            _ => line.write_str(&now),
+        }
+    }
+}
+
 /// Starts writing logs to stderr. Only the first call of a process has an effect.
-pub fn init_logging(filter: &str) {
+pub fn init_logging(filter: &str, format: LogFormat) {
     let named = env::var(LOG_VARIABLE).ok().and_then(|named| named.parse::<Targets>().ok());
+    let format = if named.is_some() { LogFormat::Full } else { format };
     let filter =
         named.or_else(|| filter.parse().ok()).unwrap_or_else(|| Targets::new().with_default(Level::INFO));
-    let ansi = env::var_os("NO_COLOR").is_none() && io::IsTerminal::is_terminal(&io::stderr());
+    let ansi = wants_color() && io::IsTerminal::is_terminal(&io::stderr());
     let lines = tracing_subscriber::fmt::layer().with_writer(io::stderr).with_ansi(ansi);
+    let lines = lines.with_timer(format).with_target(format == LogFormat::Full);
     if tracing_subscriber::registry().with(lines.with_filter(filter)).try_init().is_ok() {
         keep_short();
     }

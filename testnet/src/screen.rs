@@ -9,6 +9,7 @@ use std::{
     path::PathBuf,
     time::Instant,
 };
+use taonet_node::telemetry::wants_color;
 
 /// The widest line, in columns.
 pub const WIDTH: usize = 100;
@@ -23,10 +24,6 @@ pub fn program() -> String {
     }
     let below = env::current_dir().ok().and_then(|dir| here.strip_prefix(dir).ok().map(PathBuf::from));
     below.unwrap_or(here).display().to_string()
-}
-
-fn wants_color() -> bool {
-    env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
 
 /// A table for stdout in which the states of processes have colors.

@@ -100,7 +100,10 @@ pub(super) async fn run(args: MinerArgs, access: &Access, task: Option<AnyTask>)
     let (listener, address) = listen(args.listen).await?;
     let (published, netuid) = (args.external.unwrap_or(address), args.role.netuid);
     let (policy, source) = args.source(&subnet_name(&chain, netuid).await, task)?;
-    tracing::info!("miner {} on subnet {netuid}: {policy} at {address}", key.account());
+    tracing::info!(
+        "hotkey {} mines on subnet {netuid} with `{policy}`, and listens on {address}",
+        key.account()
+    );
     serve(&chain, listener, &Server::new(key, netuid, published, policy, source)).await;
     Ok(())
 }
@@ -161,6 +164,10 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
 fn log_incentive(subnet: &Subnet, server: &Server) {
     let netuid = server.netuid;
     match subnet.neuron(&server.key.account()) {
+        Some(me) if me.registered_at.saturating_add(subnet.tempo) >= subnet.next_epoch => {
+            let (height, uid, next) = (subnet.height, me.uid, subnet.next_epoch);
+            tracing::info!("block {height}: UID {uid} is new; its first epoch runs in block {next}");
+        }
         Some(me) if me.incentive == 0 => {
             let (height, uid) = (subnet.height, me.uid);
             tracing::info!(
@@ -178,12 +185,12 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
 async fn collect<C: Chain>(chain: &C, server: &Server, payer: AccountId, price: u64) -> Result<(), ApiError> {
     let view = chain.channel(server.channel(payer)).await?;
     let Some(call) = locked(&server.seller).collect(&view, price) else { return Ok(()) };
-    chain.execute(call).await.inspect(|()| tracing::info!("collected the payments of {payer}"))
+    chain.execute(call).await.inspect(|()| tracing::info!("collected what customer {payer} paid"))
 }
 
 async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {
     match chain.execute(Call::ServeAxon { netuid, axon: axon_info(address) }).await {
-        Ok(()) => tracing::info!("published on chain: {address}"),
+        Ok(()) => tracing::info!("published on chain: validators can now ask it at {address}"),
         Err(error) => tracing::warn!("cannot publish {address}: {error} {}", error.remedy),
     }
 }

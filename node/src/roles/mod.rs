@@ -37,7 +37,7 @@ use crate::{
     client::Access,
     config::load_key,
     error::{Error, report},
-    telemetry::{DEFAULT_LOG, init_logging},
+    telemetry::{DEFAULT_LOG, LogFormat, init_logging},
 };
 use chain::{Chain, GrpcChain, HeadFollower};
 use std::{future::Future, path::PathBuf, process::ExitCode, time::SystemTime};
@@ -48,11 +48,12 @@ use tokio::signal::unix::{SignalKind, signal};
 /// The arguments of every role.
 #[derive(Clone, Debug, clap::Args)]
 pub struct RoleArgs {
-    /// The address of a node, such as http://127.0.0.1:9850; of several with commas between them, the first that
-    /// answers is used.
+    /// The address of a node, such as http://127.0.0.1:9850. Separate several addresses with commas to use the
+    /// first node that answers.
     #[arg(long, env = "TAONET_RPC", value_name = "URL", value_delimiter = ',', required = true)]
     pub rpc: Vec<String>,
-    /// The hotkey: a name, a //URI, or a file with its secret seed, readable by its owner only (mode 0600).
+    /// The hotkey: a name from `taonet wallet create`, a URI such as //Alice, or the path of a key file. A key file
+    /// contains the secret seed and must have mode 0600.
     #[arg(long = "key", short, alias = "key-file", env = "TAONET_KEY_FILE", value_name = "KEY")]
     pub key_file: PathBuf,
     /// The subnet.
@@ -101,7 +102,7 @@ pub fn run_neuron(task: impl Into<AnyTask>, args: impl IntoIterator<Item = Strin
 
 /// Runs a role on a runtime with one thread until it fails or a stop signal arrives.
 fn run(role: impl Future<Output = Result<(), Error>>) -> ExitCode {
-    init_logging(DEFAULT_LOG);
+    init_logging(DEFAULT_LOG, LogFormat::Short);
     match run_until_stopped(role) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

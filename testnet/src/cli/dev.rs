@@ -9,7 +9,7 @@
 
 use super::{
     networks::find,
-    ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Table, block_on, prefix},
+    ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Table, amount, block_on, prefix},
     up::Signals,
 };
 use crate::{
@@ -103,12 +103,26 @@ impl Dev {
                 mine(time_control, Until::Blocks(blocks), false, with_neurons.then_some(record), screen).await
             }
             Dev::Warp(warp) => {
-                mine(time_control, warp.until(), !warp.no_mint, warp.with_neurons.then_some(record), screen)
-                    .await
+                let with_neurons = warp.with_neurons.then_some(record);
+                let (mut value, mut text) =
+                    mine(time_control, warp.until(), !warp.no_mint, with_neurons, screen).await?;
+                if warp.length.until_halving {
+                    let emission = time_control.client().economy().await?.block_emission;
+                    let (now, before) = (amount(emission), amount(2 * emission));
+                    value["block_emission"] = emission.into();
+                    text += &format!(
+                        "\nthe halving has happened: a block now mints {now} τ instead of {before} τ"
+                    );
+                }
+                Ok((value, text))
             }
             Dev::Checkpoint { name } => {
                 let made = paused(time_control, async |_| Ok(time_control.checkpoint(&name).await?)).await?;
-                let text = format!("{name}: block {} on {} nodes", made.height, time_control.count());
+                let text = format!(
+                    "{name}: block {} on {}",
+                    made.height,
+                    counted(time_control.count() as u64, "node")
+                );
                 Ok((json!(made), text))
             }
             Dev::Revert { name } => {
@@ -250,10 +264,8 @@ async fn mine(
         "mined_s": mined_s, "everywhere_s": all_s,
         "mined_per_s": rate(mined_s), "everywhere_per_s": rate(all_s),
     });
-    let all = rate(all_s);
-    let text = format!(
-        "{blocks} blocks, now at {height} on {nodes} nodes in {all_s:.1} s: {all:.0} blocks a second"
-    );
+    let (all, blocks, nodes) = (rate(all_s), counted(blocks, "block"), counted(nodes as u64, "node"));
+    let text = format!("{blocks}, now at {height} on {nodes} in {all_s:.1} s: {all:.0} blocks a second");
     Ok((value, text))
 }
 
@@ -397,6 +409,11 @@ async fn mint(time_control: &TimeControl, amount: u64) -> Result<(), ApiError> {
     let (signer, account) = (key(DEV_ACCOUNTS[0])?, key(HOLDER)?.account());
     let call = Call::DevFund { account, amount: Tao::new(amount) };
     time_control.client().signer(signer).submit(call).await.map(drop)
+}
+
+/// `1 node`, `4 nodes`.
+fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// A time in one unit: `45 s`, `12 min`, `22 h`.

@@ -277,13 +277,17 @@ impl Node<'_> {
             let own = voter.ignored.iter().filter(|one| one.uid == neuron.uid);
             own.map(|one| json!({ "validator": voter.name, "weight": one.weight, "because": one.because }))
         });
-        let scores = if self.is_past { Vec::new() } else { self.ask_validators(netuid, hotkey) };
+        let all = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
+        let scores: Vec<_> = all.iter().filter(|(_, score)| score.hotkey == hotkey).cloned().collect();
+        let rating = scores.first().and_then(|(_, own)| screens::rating(&all, own.uid));
         let value = json!({
             "block": explained.block, "netuid": netuid, "index": explained.index, "rules": explained.rules,
             "neuron": neuron, "payments": payments, "ignored": ignored.collect::<Vec<_>>(),
-            "scores": scores_json(&scores),
+            "scores": scores_json(&scores), "rating": rating,
         });
         self.output.result(&value, || {
+            let mut explained = explained.clone();
+            explained.neurons[neuron.uid].summary.extend(rating.map(|rating| format!(" {rating}")));
             let text = screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default();
             let heading =
                 format!("What the validators see now (all miners: taonet explain scores -u {netuid})");

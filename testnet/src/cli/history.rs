@@ -44,6 +44,19 @@ enum Cell {
 /// The values of one epoch with their names.
 type Row = Vec<(&'static str, Cell)>;
 
+const NEURON_LEGEND: &str = "\
+CONSENSUS  the weight for it that the validators agree on
+INCENTIVE  its share of the miners' pay; MINED is that share in alpha
+VTRUST     the part of its own weights that the other validators agree with
+DIVIDENDS  its share of the validators' pay
+EMISSION   its pay in both roles as the chain records it; the lowest is removed first";
+
+const SUBNET_LEGEND: &str = "\
+PRICE         what one alpha costs in the pool, which holds POOL_TAO and POOL_ALPHA
+MOVING_PRICE  a slow average of the price; the subnet with the lowest is removed first
+MINED         what all miners earned in the epoch
+REGISTRATION  what a UID costs";
+
 pub(super) async fn show(session: &Session, wanted: History) -> Result<(), ApiError> {
     let (client, mut screen) = (&session.client, session.output.screen());
     let (netuid, hotkey) = match &wanted.neuron {
@@ -83,11 +96,12 @@ pub(super) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
         return Err(ApiError::not_found(format!("subnet {netuid} has had no epoch{with} yet"), &hint));
     }
     let of = hotkey.as_ref().map(|hotkey| format!("{} on ", names::of(hotkey))).unwrap_or_default();
+    let legend = if hotkey.is_some() { NEURON_LEGEND } else { SUBNET_LEGEND };
     let value =
         json!({ "netuid": netuid, "hotkey": hotkey, "epochs": rows.iter().map(object).collect::<Vec<_>>() });
     session.output.result(&value, || match wanted.csv {
         true => csv(&rows),
-        false => format!("{of}subnet {netuid} {}, after each epoch\n{}", now.name, table(&rows)),
+        false => format!("{of}subnet {netuid} {}, after each epoch\n{}\n{legend}", now.name, table(&rows)),
     });
     Ok(())
 }

@@ -17,6 +17,7 @@ use std::{
     process::ExitCode,
     sync::Mutex,
 };
+use taonet_node::telemetry::wants_color;
 use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Args)]
@@ -255,9 +256,7 @@ pub(super) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output
             CliError::new(message, "Name a file in a folder that exists.")
         })?;
     }
-    output.result(answer, || {
-        let plain = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-        lab::text(answer, stdout().is_terminal() && !plain).trim_end().to_owned()
-    });
+    output
+        .result(answer, || lab::text(answer, stdout().is_terminal() && wants_color()).trim_end().to_owned());
     Ok(())
 }

@@ -333,7 +333,7 @@ impl Up {
         screen.line(format!(" Folder   {}\n Blocks   {blocks}", record.dir.display()));
         let subnet = match record.neurons.is_empty() && self.fork.is_none() {
             true => "subnets list".to_owned(),
-            false => format!("subnets show {netuid}"),
+            false => format!("subnets show -u {netuid}"),
         };
         let sells = |name: &&String| BuiltIn::named(name).is_some() && !self.bare;
         let ask = subnets
@@ -350,7 +350,8 @@ impl Up {
         for words in ["status", &format!("wallet balance {alice}"), "logs -f"] {
             screen.line(format!("       {program} {words}"));
         }
-        screen.line(format!(" Stop: Ctrl-C, which removes it; or {program} down, if started with -d\n"));
+        let stop = if self.detach { format!("{program} down") } else { "Ctrl-C".to_owned() };
+        screen.line(format!(" Stop: {stop}, which also removes the network\n"));
     }
 }
 

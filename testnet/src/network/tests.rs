@@ -339,6 +339,13 @@ fn descriptions_that_need_a_scenario_are_refused() {
 }
 
 #[test]
+fn a_warp_keeps_a_validator_active_unless_it_is_or_will_be_offline() {
+    let stays = |policy| super::time::stays_online(Some(policy), 200);
+    assert_eq!(["lazy:3", "cabal:offline", "offline:100..200"].map(stays), [true; 3]);
+    assert_eq!(["offline", "lazy:3+offline:100..201", "offline:300..400"].map(stays), [false; 3]);
+}
+
+#[test]
 fn the_development_network_has_three_validators_and_a_miner_for_each_method() {
     let all = development::neurons(&Options::default().subnets).expect("valid keys");
     let miners = all.iter().filter(|one| one.role == "miner").count();

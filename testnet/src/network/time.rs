@@ -24,6 +24,7 @@ use taonet_node::{
     client::Client,
     proto::{Checkpoint, Control, Mined, Production, RevertRequest, mine_request::Until},
 };
+use taonet_subnets::neurons::Policy;
 use tokio::time::{Instant, sleep, timeout};
 
 /// How long all nodes may take to get to the same block, and a node to restart: many times what they need.
@@ -145,8 +146,9 @@ impl TimeControl {
                 Err(state) => absent.push(Absent { name: node.name.clone(), state }),
             }
         }
-        if !nodes.is_empty() {
-            return Ok(TimeControl { nodes, absent, validators: working_validators(record) });
+        if let Some(first) = nodes.first() {
+            let validators = working_validators(record, first.client.control().await?.height);
+            return Ok(TimeControl { nodes, absent, validators });
         }
         let sentence = format!("no node of {} answers: {}", record.id, list(&absent));
         let remedy = match absent.iter().any(|absent| absent.state != NodeState::Ended) {
@@ -359,13 +361,17 @@ impl TimeControl {
     }
 }
 
-/// The hotkeys of the validators whose process runs, unless their policy makes them fall silent.
-fn working_validators(record: &Record) -> Vec<String> {
-    let may_fall_silent = |policy: &String| policy.contains("offline") || policy.contains("lazy");
+/// The hotkeys of the validators that run, and that stay online after `height`.
+fn working_validators(record: &Record, height: u64) -> Vec<String> {
     let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
     let working =
-        running.filter(|one| one.role == "validator" && !one.policy.as_ref().is_some_and(may_fall_silent));
+        running.filter(|one| one.role == "validator" && stays_online(one.policy.as_deref(), height));
     working.map(|one| one.hotkey.clone()).collect()
+}
+
+pub(super) fn stays_online(policy: Option<&str>, height: u64) -> bool {
+    let offline = policy.and_then(|text| text.parse::<Policy<String>>().ok()?.offline);
+    offline.is_none_or(|blocks| blocks.end <= height)
 }
 
 /// A connection to a node that answers, or the state of the process of one that does not.

@@ -122,7 +122,7 @@ fn silent_stake_is_blamed_only_while_it_counts() {
     net.epoch();
     net.says(
         "explain neuron m1",
-        &["the weights for it did not count", "val-c → m1 left out: it has no validator permit"],
+        &["did not count (val-c: it has no", "val-c → m1 left out: it has no validator permit"],
     );
 }
 
@@ -222,7 +222,7 @@ fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
     net.says("stake add -u 1 -k pat -H val-a --amount 500", &["loses 9.1 %"]);
     net.says("wallet balance pat", &["IF SOLD NOW", "1 val-a", " 499.5"]);
     let moves = "stake move -u 1 -k pat --origin-hotkey val-a --dest-hotkey val-b --amount 10";
-    net.refuses(&format!("{moves} --limit-price 1.01"), &["SlippageTooHigh"]);
+    net.refuses(&format!("{moves} --limit-price 1.01"), &["SlippageTooHigh", "lower --limit-price"]);
     net.run(moves);
     net.says("stake remove -u 1 -k //Alice -H val-a --amount 5000", &["warning: this trade"]);
     net.epoch();
@@ -276,8 +276,12 @@ fn prices_are_shown_before_and_after_and_explain_the_balance() {
 #[test]
 fn the_next_to_be_removed_is_removed_and_learns_why() {
     let net = Net::new();
-    net.says("explain removal", &["only 8 of 256 slots are taken"]);
+    net.says(
+        "explain removal m1",
+        &["m1 is safe for now", "immunity ends in", "only 8 of 256 slots are taken"],
+    );
     net.set("min_allowed_uids 4; max_allowed_uids 8; immunity_period 15; min_non_immune_uids 0");
+    net.says("explain removal val-b", &["val-b is removed next", "its immunity does not help"]);
     net.all_vote("--uids m1,m2,m3,m4,m5 --weights 3,1,2,4,5");
     net.epoch();
     net.says("explain removal m3", &["m3 is number 2 in the order", "next m2, with the next registration"]);
@@ -325,6 +329,7 @@ fn a_read_of_a_past_block_gives_what_it_gave_then() {
     assert_eq!(series[1]["mined"], 0);
     net.says("history --csv --block 40", &["epoch,block,price,", " 1,20,1.25", " 2,40,1.2"]);
     net.says("explain halving", &["τ minted 1.0000 0.5000", "α for miners 0.4100 0.4100"]);
+    net.says("dev warp --until-halving", &["on 1 node in", "a block now mints 0.5000 τ instead of 1.0000 τ"]);
 }
 
 #[test]

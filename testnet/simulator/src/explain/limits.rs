@@ -35,6 +35,9 @@ pub fn advice(
         (CallError::AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
             "Sell alpha that is worth min_stake, or the whole stake with --all.".into()
         }
+        (CallError::SlippageTooHigh, Call::MoveStake { .. } | Call::TransferStake { .. }) => {
+            "Use a smaller amount, or a lower --limit-price or --min-received.".into()
+        }
         (CallError::IncorrectWeightVersionKey, _) => {
             "Use a --version-key of at least weights_version_key.".into()
         }

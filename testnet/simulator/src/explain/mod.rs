@@ -448,7 +448,7 @@ mod tests {
         let [root] = explained.unearned.as_slice() else { panic!("{:?}", explained.unearned) };
         assert!(root.because.contains("root") && root.amount == explained.pending.root && root.amount > 0);
         let text = screen::epoch(&explained, false);
-        assert!(text.contains("nobody got") && text.contains("+ nobody's + dust"), "{text}");
+        assert!(text.contains("nobody got") && text.contains("+ unearned + dust"), "{text}");
         fits(&text);
     }
 }

@@ -164,15 +164,18 @@ fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
 }
 
 fn why_no_incentive(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
-    let is_ignored = |voter: &Neuron| voter.ignored.iter().any(|one| one.uid == neuron.uid);
+    let ignored = epoch
+        .neurons
+        .iter()
+        .filter_map(|voter| Some((voter, voter.ignored.iter().find(|one| one.uid == neuron.uid)?)));
     let is_new = |voter: &Neuron| voter.vote == 0.0 || voter.last_update <= neuron.registered_at;
     if neuron.incentive > 0.0 {
         "its share of this mechanism's alpha is less than one unit".into()
     } else if neuron.support > 0.0 {
         let (support, kappa) = (percent(neuron.support), percent(epoch.rules.kappa));
         format!("only {support} of the voting stake rates it, and κ = {kappa} is needed")
-    } else if epoch.neurons.iter().any(is_ignored) {
-        "the weights for it did not count".into()
+    } else if let Some((voter, weight)) = ignored.max_by_key(|(voter, _)| voter.stake) {
+        format!("the weights for it did not count ({}: {})", voter.name, weight.because)
     } else if epoch.neurons.iter().all(|other| other.support == 0.0) {
         "no validator had weights that count".into()
     } else if epoch.neurons.iter().all(is_new) {

@@ -21,7 +21,11 @@ use taonet_subnets::{
 };
 
 /// The numbers of the events that [`removal`] reads.
-pub const EVENTS: [u8; 3] = [32, 37, 42];
+pub const EVENTS: [u8; 3] = [
+    32, // NetworkRemoved
+    37, // NetworkPruned
+    42, // NeuronRemoved
+];
 
 /// The coming and the past removals.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -21,7 +21,17 @@ use taonet_subnets::{
 };
 
 /// The numbers of the events that [`stake`] reads.
-pub const EVENTS: [u8; 9] = [10, 11, 12, 13, 15, 16, 32, 124, 135];
+pub const EVENTS: [u8; 9] = [
+    10,  // StakeAdded
+    11,  // StakeRemoved
+    12,  // StakeMoved
+    13,  // StakeTransferred
+    15,  // AlphaRecycled
+    16,  // AlphaBurned
+    32,  // NetworkRemoved
+    124, // ColdkeySwapped
+    135, // PaymentCollected
+];
 
 /// The largest trades of others that are named.
 const NAMED_TRADES: usize = 3;
@@ -31,7 +41,7 @@ const NAMED_TRADES: usize = 3;
 pub struct Stake {
     /// The name of the coldkey.
     pub name: String,
-    /// Whether all its trades are known. Otherwise older stake is among the rewards.
+    /// Whether the node still has all its trades. If not, alpha from older trades counts as a reward.
     pub complete: bool,
     /// The subnets on which it has or had stake.
     pub subnets: Vec<Position>,
@@ -46,9 +56,9 @@ pub struct Position {
     pub netuid: u16,
     /// The name of the subnet.
     pub name: String,
-    /// The alpha with each hotkey.
+    /// The name of each hotkey, and the alpha that is staked with it.
     pub hotkeys: Vec<(String, u64)>,
-    /// Its own trades, oldest first. Stake from the genesis is a purchase in block 0.
+    /// The trades of the coldkey, oldest first. Stake from the genesis is [`Kind::Received`] in block 0.
     pub trades: Vec<Trade>,
     /// The TAO of all purchases.
     pub paid: u64,

@@ -17,7 +17,6 @@ use crate::cli::{
 };
 use clap::Args;
 use std::{
-    env,
     io::{self, IsTerminal, Write},
     process::ExitCode,
     sync::{
@@ -146,7 +145,7 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     });
     let (polled, seen) = (Arc::clone(live), view.seen.clone());
     thread::spawn(move || keep_polling(&polled, seen, &chosen, &polls));
-    let has_colors = env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
+    let has_colors = taonet_node::telemetry::wants_color();
     let mut running = Vec::new();
     for message in messages {
         match message {

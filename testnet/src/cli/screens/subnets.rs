@@ -157,6 +157,27 @@ pub(in crate::cli) fn weights((weights, neurons): &(proto::Weights, Vec<proto::N
     }
 }
 
+/// Why the validators rate a miner as they do, given their scores of all miners; `None` if they have not asked it.
+pub(in crate::cli) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String> {
+    let of = |uid| scores.iter().map(|(_, miner)| miner).filter(move |miner| miner.uid == uid);
+    let mean = |uid| of(uid).map(|miner| miner.score).sum::<f64>() / of(uid).count() as f64;
+    let last = of(uid).max_by(|a, b| a.last_score.total_cmp(&b.last_score))?;
+    let (own, best) = (mean(uid), scores.iter().map(|(_, miner)| mean(miner.uid)).fold(0.0, f64::max));
+    let rank = match own {
+        _ if own < best => format!(", and the best miner's is {best:.4}"),
+        0.0 => String::new(),
+        _ => ", the best of all miners".to_owned(),
+    };
+    let cause = match last.last_score {
+        0.0 if last.why.contains("baseline") => {
+            " Its last answers scored 0, because they were no better than those of the subnet's simplest method.".into()
+        }
+        0.0 => format!(" Its last round scored 0: {}.", printable(&last.why)),
+        _ => String::new(),
+    };
+    Some(format!("Its score with the validators is {own:.4}{rank}.{cause}"))
+}
+
 /// What validators, by their names, saw of miners.
 pub(in crate::cli) fn scores(scores: &[(String, MinerScore)]) -> String {
     let name = |miner: &MinerScore| miner.hotkey.and_then(|hotkey| names::get(&hotkey.to_string()));
@@ -170,7 +191,8 @@ pub(in crate::cli) fn scores(scores: &[(String, MinerScore)]) -> String {
         .text("LAST ANSWER", |(_, miner)| printable(&miner.why));
     let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains("baseline"));
     let baseline = if has_baseline {
-        "An answer scores only if its loss is below that of the simplest method, the baseline."
+        "Loss is the error of the answers: 0 if they are sure and right, 1 if empty, 2 if sure and wrong.\n\
+         Baseline is the loss of the subnet's simplest method. A miner scores only with a lower loss."
     } else {
         ""
     };

@@ -414,3 +414,36 @@ fn a_proposer_cannot_hide_calls_with_control_codes() {
         "{screen:?}"
     );
 }
+
+#[test]
+fn a_rating_compares_a_miner_with_the_best_and_says_why_it_scored_nothing() {
+    let scores = [
+        (1, 0.0, 0.0, "2 of 16 right, loss 1.081, baseline 1.081"),
+        (2, 0.1, 0.0, "no answer in time"),
+        (3, 0.2, 0.0, "no answer in time"),
+        (3, 0.4, 0.5, "8 of 16 right, loss 0.525, baseline 0.907"),
+    ]
+    .map(|(uid, score, last_score, why)| {
+        let (method, why) = (String::new(), why.to_owned());
+        let miner = taonet_node::roles::MinerScore {
+            uid,
+            hotkey: None,
+            method,
+            score,
+            last_score,
+            why,
+            asked: 9,
+            earned: 0,
+        };
+        ("val".to_owned(), miner)
+    });
+    for (uid, end) in [
+        (1, "no better than those of the subnet's simplest method."),
+        (2, "is 0.1000, and the best miner's is 0.3000. Its last round scored 0: no answer in time."),
+        (3, "is 0.3000, the best of all miners."),
+    ] {
+        let text = rating(&scores, uid).expect("it was asked");
+        assert!(text.ends_with(end), "{text}");
+    }
+    assert_eq!(rating(&scores, 4), None);
+}

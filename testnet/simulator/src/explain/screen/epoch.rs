@@ -53,9 +53,9 @@ fn foot(page: &mut Page, epoch: &Epoch) {
         "✔ block {block} executed again: {entries} state entries and {} events and receipts are the chain's own",
         epoch.events_checked
     ));
-    let nobodys = if epoch.sums.unearned > 0 { " + nobody's" } else { "" };
+    let unearned = if epoch.sums.unearned > 0 { " + unearned" } else { "" };
     page.line(&format!(
-        "  paid + withheld{nobodys} + dust = {} α = all set aside. More: --uid NAME, --formulas, --json",
+        "  paid + withheld{unearned} + dust = {} α = all set aside. More: --uid NAME, --formulas, --json",
         exact(epoch.pending.total())
     ));
 }
@@ -325,11 +325,10 @@ fn payments(page: &mut Page, epoch: &Epoch) {
 pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     let neuron = epoch.neurons.get(uid)?;
     let mut page = Page::new(formulas);
-    head(&mut page, epoch);
-    page.line(&format!("UID {uid}: {} ({})", neuron.name, neuron.hotkey));
-    page.line("");
     page.line(&neuron.summary);
     page.line("");
+    head(&mut page, epoch);
+    page.line(&format!("UID {uid}: {} ({})", neuron.name, neuron.hotkey));
     stake_of(&mut page, epoch, neuron);
     as_miner(&mut page, epoch, neuron);
     // The missing weights of tiny stakes, such as those of other miners, explain nothing.
@@ -348,7 +347,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
         page.table(14, ["FOR", "ALPHA"], &rows);
     }
     if own().any(|paid| ["incentive", "take"].contains(&paid.reason)) {
-        step!(page, "", "its coldkey {} gets incentive and takes as stake", neuron.owner);
+        step!(page, "", "incentive and take are added to the stake of its coldkey {}", neuron.owner);
     }
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
     let takes_part =

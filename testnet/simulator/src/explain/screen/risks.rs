@@ -133,13 +133,16 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
     if let Some(all) = &removal.neurons {
         page.line(&format!("Neurons of subnet {netuid} after block {}", grouped(blocks.1)));
         let rule = format!(
-            "the lowest emission in the last epoch goes first, then the oldest. If at most {} neurons are not immune \
-             (min_non_immune_uids), they stay and an immune one goes.",
+            "in a full subnet, a newcomer replaces the neuron with the lowest emission in the last epoch, or the \
+             oldest of equal ones. Immune neurons are skipped. But while at most {} neurons are not immune \
+             (min_non_immune_uids), an immune one is replaced instead.",
             removal.min_non_immune
         );
         match netuid {
             ROOT => {
-                order(&mut page, all, ["UID", "STAKE(τ)"], "the lowest stake goes, if the newcomer has more");
+                let rule =
+                    "when root is full, a newcomer replaces the member with the lowest stake, if it has more";
+                order(&mut page, all, ["UID", "STAKE(τ)"], rule);
             }
             _ => order(&mut page, all, ["UID", "EMISSION(α)"], &rule),
         }
@@ -148,8 +151,9 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
         page.line(&format!("Subnet {netuid} does not exist."));
     }
     page.line("");
-    page.line("Subnets");
-    let rule = "of those that are not immune, the lowest moving price goes first, then the oldest";
+    page.line("Subnets: when one is removed, all its neurons lose their UIDs");
+    let rule = "in a full network, a new subnet replaces the one with the lowest moving price, or the oldest of equal \
+                ones. New subnets are immune.";
     order(&mut page, &removal.subnets, ["NETUID", "MOVING PRICE(τ)"], rule);
     past(&mut page, subnets);
     page.finish()
@@ -166,12 +170,27 @@ fn fate(removal: &Removal, hotkey: AccountId, name: &str) -> String {
             None => format!("{name} has no UID on subnet {}, and no kept block replaced it.", removal.netuid),
         };
     };
-    let (score, immunity) = (exact(one.score), grouped(one.immunity_left));
-    let standing = match one.protected_by {
-        Some(protection) => format!("cannot be removed now: {protection} protects it"),
-        None => format!("is number {place} in the order of removal, and {free} slots are free"),
+    let standing = match (one.protected_by, free, place) {
+        (Some(protection), ..) => format!("is safe for now: {protection} protects it"),
+        (None, 0, 1) => "is removed next: the subnet is full".to_owned(),
+        (None, 0, _) => format!("is number {place} in the order of removal, and the subnet is full"),
+        (None, ..) => format!(
+            "is safe for now: nobody is removed until the subnet is full (free slots: {free}). It would then be number \
+             {place} in the order of removal"
+        ),
     };
-    format!("{name} {standing}. Its score is {score}, with {immunity} blocks of immunity left.")
+    let score = match removal.netuid {
+        ROOT => format!("Its stake is {} τ", amount(one.score)),
+        _ => format!("Its emission in the last epoch was {} α", amount(one.score)),
+    };
+    let immunity = match one.immunity_left {
+        0 => "it is not immune".to_owned(),
+        _ if free == 0 && place == 1 && one.protected_by.is_none() => {
+            "its immunity does not help, because too few others can be replaced".to_owned()
+        }
+        blocks => format!("its immunity ends in {} blocks", grouped(blocks)),
+    };
+    format!("{name} {standing}. {score}, and {immunity}.")
 }
 
 fn removed(one: &Removed, netuid: u16) -> String {
@@ -195,7 +214,9 @@ fn order(page: &mut Page, order: &Order, [number, score]: [&str; 2], rule: &str)
     let (taken, slots) = (order.candidates.len(), order.slots);
     let next = match order.candidates.first().filter(|first| first.protected_by.is_none()) {
         _ if taken < slots => {
-            format!("none: only {taken} of {slots} slots are taken. By the current scores:")
+            format!(
+                "none: only {taken} of {slots} slots are taken. With today's numbers, the order would be:"
+            )
         }
         Some(first) => format!("{}, with the next registration: all {slots} slots are taken", first.name),
         None => format!("none: all {slots} slots are taken and protected, so a registration fails"),
@@ -208,13 +229,13 @@ fn order(page: &mut Page, order: &Order, [number, score]: [&str; 2], rule: &str)
             if one.protected_by.is_none() { place.to_string() } else { "–".into() },
             one.number.to_string(),
             exact(one.score),
-            grouped(one.registered_at),
+            format!("block {}", grouped(one.registered_at)),
             format!("{} blocks", grouped(one.immunity_left)),
             one.protected_by.unwrap_or_default().to_owned(),
         ]
     };
     let rows: Vec<_> = (1..).zip(&order.candidates).take(MAX_ENTRIES).map(row).collect();
-    page.table(2, ["NAME", "ORDER", number, score, "SINCE", "IMMUNE FOR", "PROTECTED BY"], &rows);
+    page.table(2, ["NAME", "ORDER", number, score, "REGISTERED", "IMMUNE FOR", "PROTECTED BY"], &rows);
     if taken > MAX_ENTRIES {
         page.line(&format!("  … {} more (--json has all)", taken - MAX_ENTRIES));
     }
