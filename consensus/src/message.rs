@@ -366,12 +366,12 @@ mod tests {
                 Message::Blocks(vec![committed(1, 0); MAX_BLOCKS_PER_RESPONSE + 1]),
             ),
             (
-                "turns",
+                "changes",
                 Message::AuthoritySetChanges(vec![set_change(1, 1); MAX_SET_CHANGES]),
                 Message::AuthoritySetChanges(vec![set_change(1, 1); MAX_SET_CHANGES + 1]),
             ),
             (
-                "certificate of a turn",
+                "certificate of a change",
                 Message::AuthoritySetChanges(vec![set_change(MAX_AUTHORITIES, 1)]),
                 Message::AuthoritySetChanges(vec![set_change(MAX_AUTHORITIES + 1, 1)]),
             ),

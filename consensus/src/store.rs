@@ -122,8 +122,8 @@ pub trait Store: StateRead {
     /// Adds a verified chunk to the snapshot.
     fn put_chunk(&mut self, chunk: &Chunk);
 
-    /// Replaces the state by the complete snapshot, the head by its header, the changes of authorities by `turns`, and
-    /// the log by `log`. All blocks are deleted. This is atomic and durable.
+    /// Replaces the state by the complete snapshot, the head by its header, the authority changes by `set_changes`,
+    /// and the log by `log`. All blocks are deleted. This is atomic and durable.
     fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]);
 }
 

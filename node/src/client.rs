@@ -158,8 +158,8 @@ requests! {
     prove(key: &[u8], height: Option<u64>) -> proto::ProvenValue
         = chain.prove_state(proto::ProveStateRequest { key: key.to_vec(), height });
     /// The changes of authorities from a height on, unverified; see [`LightClient`].
-    authority_set_changes(from_height: u64) -> proto::Turns
-        = chain.list_turns(proto::ListTurnsRequest { from_height });
+    authority_set_changes(from_height: u64) -> proto::AuthoritySetChanges
+        = chain.list_authority_set_changes(proto::ListAuthoritySetChangesRequest { from_height });
 
     /// The state of block production on a development network.
     control() -> proto::Control = development.get_control(proto::GetControlRequest {});

@@ -5,7 +5,7 @@
 //!
 //! [[link]]
 //! peer = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu"
-//! passage = "open"               # open, mute (what this node sends waits) or cut
+//! status = "open"                # open, mute (what this node sends waits) or cut
 //! latency_ms = 40
 //! jitter_ms = 10                 # more or less
 //! loss_ppm = 10000               # packets that are lost and sent again, in millionths
@@ -29,8 +29,8 @@ use taonet_p2p::{FaultControl, LinkFaults, LinkStatus, NodeFaults};
 /// The name of the file in a node's directory.
 pub const LINKS_FILE: &str = "links.toml";
 
-/// In the order of `LinkPassage` in `links.proto`.
-const PASSAGES: [LinkStatus; 3] = [LinkStatus::Open, LinkStatus::Mute, LinkStatus::Cut];
+/// In the order of `LinkStatus` in `links.proto`.
+const STATUSES: [LinkStatus; 3] = [LinkStatus::Open, LinkStatus::Mute, LinkStatus::Cut];
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -44,8 +44,8 @@ struct LinksFile {
 #[serde(deny_unknown_fields)]
 struct LinkEntry {
     peer: String,
-    #[serde(default, with = "PassageText")]
-    passage: LinkStatus,
+    #[serde(default, with = "StatusText")]
+    status: LinkStatus,
     #[serde(default)]
     latency_ms: u32,
     #[serde(default)]
@@ -56,7 +56,7 @@ struct LinkEntry {
 
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "LinkStatus", rename_all = "lowercase")]
-enum PassageText {
+enum StatusText {
     Open,
     Mute,
     Cut,
@@ -105,7 +105,7 @@ fn entries(link_faults: &NodeFaults) -> impl Iterator<Item = LinkEntry> + '_ {
     let milliseconds = |duration: Duration| u32::try_from(duration.as_millis()).unwrap_or(u32::MAX);
     link_faults.links.iter().map(move |(peer, link)| LinkEntry {
         peer: peer.to_string(),
-        passage: link.passage,
+        status: link.status,
         latency_ms: milliseconds(link.latency),
         jitter_ms: milliseconds(link.jitter),
         loss_ppm: link.loss_ppm,
@@ -119,7 +119,7 @@ fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiErro
             ApiError::invalid(sentence, "Name the SS58 account of a node.")
         })?;
         let link = LinkFaults {
-            passage: entry.passage,
+            status: entry.status,
             latency: Duration::from_millis(entry.latency_ms.into()),
             jitter: Duration::from_millis(entry.jitter_ms.into()),
             loss_ppm: entry.loss_ppm,
@@ -132,9 +132,9 @@ fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiErro
 /// The link faults as a message of the API.
 pub fn to_proto(link_faults: &NodeFaults) -> proto::LinkConditions {
     let link = |entry: LinkEntry| {
-        let LinkEntry { peer, passage, latency_ms, jitter_ms, loss_ppm } = entry;
-        let passage = PASSAGES.iter().position(|one| *one == passage).unwrap_or_default() as i32;
-        proto::LinkCondition { peer, passage, latency_ms, jitter_ms, loss_ppm }
+        let LinkEntry { peer, status, latency_ms, jitter_ms, loss_ppm } = entry;
+        let status = STATUSES.iter().position(|one| *one == status).unwrap_or_default() as i32;
+        proto::LinkCondition { peer, status, latency_ms, jitter_ms, loss_ppm }
     };
     proto::LinkConditions { seed: link_faults.seed, links: entries(link_faults).map(link).collect() }
 }
@@ -142,12 +142,12 @@ pub fn to_proto(link_faults: &NodeFaults) -> proto::LinkConditions {
 /// The link faults in a message of the API.
 pub fn from_proto(message: &proto::LinkConditions) -> Result<NodeFaults, ApiError> {
     let entry = |link: &proto::LinkCondition| {
-        let passage = usize::try_from(link.passage).ok().and_then(|number| PASSAGES.get(number).copied());
-        let passage = passage.ok_or_else(|| {
-            ApiError::invalid(format!("invalid passage {}", link.passage), "Send OPEN, MUTE or CUT.")
+        let status = usize::try_from(link.status).ok().and_then(|number| STATUSES.get(number).copied());
+        let status = status.ok_or_else(|| {
+            ApiError::invalid(format!("invalid status {}", link.status), "Send OPEN, MUTE or CUT.")
         })?;
         let proto::LinkCondition { peer, latency_ms, jitter_ms, loss_ppm, .. } = link.clone();
-        Ok(LinkEntry { peer, passage, latency_ms, jitter_ms, loss_ppm })
+        Ok(LinkEntry { peer, status, latency_ms, jitter_ms, loss_ppm })
     };
     link_faults(message.seed, message.links.iter().map(entry).collect::<Result<_, ApiError>>()?)
 }
@@ -169,8 +169,8 @@ mod tests {
             loss_ppm: 10_000,
             ..LinkFaults::default()
         };
-        let cut = LinkFaults { passage: LinkStatus::Cut, ..LinkFaults::default() };
-        let mute = LinkFaults { passage: LinkStatus::Mute, ..slow };
+        let cut = LinkFaults { status: LinkStatus::Cut, ..LinkFaults::default() };
+        let mute = LinkFaults { status: LinkStatus::Mute, ..slow };
         NodeFaults { seed: 9, links: [(peer(1), slow), (peer(2), cut), (peer(3), mute)].into() }
     }
 
@@ -193,7 +193,7 @@ mod tests {
         let table = [
             "sede = 1".to_owned(),
             "[[link]]\npeer = \"alice\"\n".to_owned(),
-            format!("[[link]]\npeer = \"{alice}\"\npassage = \"closed\"\n"),
+            format!("[[link]]\npeer = \"{alice}\"\nstatus = \"closed\"\n"),
             format!("[[link]]\npeer = \"{alice}\"\nlatency_ms = 1001\n"),
             format!("[[link]]\npeer = \"{alice}\"\nloss_ppm = 500001\n"),
         ];
@@ -223,8 +223,8 @@ mod tests {
         let good = to_proto(&link_faults());
         let mut no_account = good.clone();
         no_account.links[0].peer = "5Nobody".into();
-        let mut no_passage = good;
-        no_passage.links[0].passage = 3;
-        assert!(from_proto(&no_account).is_err() && from_proto(&no_passage).is_err());
+        let mut no_status = good;
+        no_status.links[0].status = 3;
+        assert!(from_proto(&no_account).is_err() && from_proto(&no_status).is_err());
     }
 }

@@ -40,7 +40,7 @@ pub enum LinkStatus {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkFaults {
     /// Whether it transmits bytes.
-    pub passage: LinkStatus,
+    pub status: LinkStatus,
     /// The delay of outgoing bytes.
     pub latency: Duration,
     /// The variation of the latency, up and down.

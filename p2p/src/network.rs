@@ -55,13 +55,12 @@ impl Network {
 pub enum Command {
     /// Send a transaction, proposal or vote to all nodes. Repeating it within a few seconds has no effect.
     Broadcast(Message),
-    /// Send new transactions to all nodes in as few messages as possible, and give [verdicts](Command::Verdict).
+    /// Send new transactions to all nodes in as few messages as possible, and give verdicts on received
+    /// messages. Every message that was received with an `id` needs one within five seconds; gossip forwards nothing
+    /// before it. A rejection counts as a violation of the peer.
     Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Verdict)> },
     /// Send a message to one connected node.
     Send { to: NodeId, message: Message },
-    /// The verdict about a message from this peer. Every message that was received with an `id` needs one within five
-    /// seconds; gossip forwards nothing before it. A rejection counts as a violation of the peer.
-    Verdict { from: NodeId, id: Option<GossipId>, verdict: Verdict },
     /// A peer misbehaved some time ago.
     Penalty { peer: NodeId, misbehavior: Misbehavior },
     /// Set the authorities. Their connections do not count against the limit.

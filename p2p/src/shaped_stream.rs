@@ -178,7 +178,7 @@ pub(crate) fn connect(
     let link_faults = links.watch();
     let node = node_id(&peer).unwrap_or_default();
     let state = LinkState::new(node, link_faults.clone());
-    if state.link().passage != LinkStatus::Open {
+    if state.link().status != LinkStatus::Open {
         return Err(cut());
     }
     let changes = stream::unfold(link_faults, |mut link_faults| async move {
@@ -227,7 +227,7 @@ impl LinkState {
     fn pump(&self, cx: &mut Context<'_>) -> Option<Instant> {
         self.task.register(cx.waker());
         let mut pipes = lock(&self.pipes);
-        if self.link().passage == LinkStatus::Mute {
+        if self.link().status == LinkStatus::Mute {
             pipes.retain(|pipe| !lock(pipe).abandoned);
             return None;
         }
@@ -276,7 +276,7 @@ impl StreamMuxer for ShapedConnection {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<StreamMuxerEvent>> {
         while let Poll::Ready(Some(())) = self.changes.poll_next_unpin(cx) {}
-        if self.state.link().passage == LinkStatus::Cut {
+        if self.state.link().status == LinkStatus::Cut {
             return Poll::Ready(Err(cut()));
         }
         while let Some(next) = self.state.pump(cx) {
@@ -299,7 +299,7 @@ impl ShapedStream {
     /// The link, unless it is cut.
     fn link(&self) -> io::Result<LinkFaults> {
         let link = self.state.link();
-        if link.passage == LinkStatus::Cut { Err(cut()) } else { Ok(link) }
+        if link.status == LinkStatus::Cut { Err(cut()) } else { Ok(link) }
     }
 }
 

@@ -114,7 +114,6 @@ impl SwarmLoop {
                 self.on_verdicts(&verdicts);
             }
             Command::Send { to, message } => self.send(&to, &message),
-            Command::Verdict { from, id, verdict } => self.on_verdicts(&[(from, id, verdict)]),
             Command::Penalty { peer, misbehavior } => {
                 self.on_verdicts(&[(peer, None, Verdict::Reject(misbehavior))]);
             }

@@ -169,11 +169,15 @@ impl Node {
         }
     }
 
+    pub(crate) async fn give_verdict(&self, from: NodeId, id: Option<crate::GossipId>, verdict: Verdict) {
+        self.tell(Command::Batch { transactions: Vec::new(), verdicts: vec![(from, id, verdict)] }).await;
+    }
+
     /// The next message must be this one; gives the verdict about it.
     pub(crate) async fn expect(&mut self, expected: &Message, verdict: Verdict) -> NodeId {
         let (from, message, id) = self.message().await;
         assert_eq!(message.encode(), expected.encode());
-        self.tell(Command::Verdict { from, id, verdict }).await;
+        self.give_verdict(from, id, verdict).await;
         from
     }
 
@@ -363,7 +367,7 @@ async fn everybody_hears_everybody(mut nodes: Vec<Node>) {
         let mut heard = Vec::new();
         for _ in 0..3 {
             let (from, message, id) = node.message().await;
-            node.tell(Command::Verdict { from, id, verdict: Verdict::Accept }).await;
+            node.give_verdict(from, id, Verdict::Accept).await;
             heard.push(message.encode());
         }
         heard.sort();

@@ -16,6 +16,8 @@ use std::str::FromStr;
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Deserializer, Serialize, de};
 
+use crate::ParseError;
+
 /// Base units in one whole TAO or one whole alpha (RAO per TAO).
 pub const RAO_PER_TAO: u64 = 1_000_000_000;
 
@@ -93,9 +95,9 @@ macro_rules! amount {
         }
 
         impl FromStr for $name {
-            type Err = AmountError;
+            type Err = ParseError;
 
-            fn from_str(text: &str) -> Result<Self, AmountError> {
+            fn from_str(text: &str) -> Result<Self, ParseError> {
                 parse_decimal(text).map(Self)
             }
         }
@@ -111,29 +113,6 @@ amount! {
     /// An amount of one subnet's alpha, in units of 10^-9 alpha.
     Alpha
 }
-
-/// Why a text is not a valid amount.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AmountError {
-    /// The text is not digits with at most one decimal point.
-    NotANumber,
-    /// More than nine digits follow the decimal point.
-    TooFine,
-    /// The amount exceeds 2^64 - 1 base units.
-    TooLarge,
-}
-
-impl fmt::Display for AmountError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::NotANumber => "not an amount; write digits with at most one decimal point, such as 1.5",
-            Self::TooFine => "too many decimals; the smallest unit is 0.000000001",
-            Self::TooLarge => "the amount is too large; at most 18446744073.709551615 can be written",
-        })
-    }
-}
-
-impl std::error::Error for AmountError {}
 
 fn write_decimal(f: &mut fmt::Formatter<'_>, units: u64) -> fmt::Result {
     f.pad(&format!("{}.{:0DECIMAL_PLACES$}", units / RAO_PER_TAO, units % RAO_PER_TAO))
@@ -152,17 +131,21 @@ fn deserialize_units<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, 
     }
 }
 
-fn parse_decimal(text: &str) -> Result<u64, AmountError> {
+fn parse_decimal(text: &str) -> Result<u64, ParseError> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
     if !digits(whole) || !digits(fraction) || (whole.is_empty() && fraction.is_empty()) {
-        return Err(AmountError::NotANumber);
+        return Err(ParseError(
+            "not an amount; write digits with at most one decimal point, such as 1.5".into(),
+        ));
     }
     if fraction.len() > DECIMAL_PLACES {
-        return Err(AmountError::TooFine);
+        return Err(ParseError("too many decimals; the smallest unit is 0.000000001".into()));
     }
     let all = format!("{whole}{fraction:0<DECIMAL_PLACES$}");
-    all.parse().map_err(|_| AmountError::TooLarge)
+    all.parse().map_err(|_| {
+        ParseError("the amount is too large; at most 18446744073.709551615 can be written".into())
+    })
 }
 
 #[cfg(test)]
@@ -183,17 +166,17 @@ mod tests {
     #[test]
     fn invalid_texts_are_rejected() {
         let table = [
-            ("", AmountError::NotANumber),
-            (".", AmountError::NotANumber),
-            ("-1", AmountError::NotANumber),
-            ("+1", AmountError::NotANumber),
-            ("1.2.3", AmountError::NotANumber),
-            ("1e9", AmountError::NotANumber),
-            ("0.0000000001", AmountError::TooFine),
-            ("18446744073.709551616", AmountError::TooLarge),
+            ("", "not an amount"),
+            (".", "not an amount"),
+            ("-1", "not an amount"),
+            ("+1", "not an amount"),
+            ("1.2.3", "not an amount"),
+            ("1e9", "not an amount"),
+            ("0.0000000001", "too many decimals"),
+            ("18446744073.709551616", "too large"),
         ];
         for (text, error) in table {
-            assert_eq!(text.parse::<Tao>(), Err(error), "{text:?}");
+            assert!(text.parse::<Tao>().is_err_and(|found| found.0.contains(error)), "{text:?}");
         }
         assert_eq!("18446744073.709551615".parse(), Ok(Alpha::MAX));
         assert_eq!(".5".parse(), Ok(Tao::new(500_000_000)));

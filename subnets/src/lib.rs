@@ -35,3 +35,15 @@ pub mod pool;
 pub mod registration;
 pub mod share_pool;
 pub mod yuma;
+
+/// Why a text is not a valid amount or policy, and how to write one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ParseError(String);
+
+impl std::fmt::Display for ParseError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for ParseError {}

@@ -22,7 +22,7 @@ pub mod tour;
 pub mod validator;
 
 pub use miner::{Caller, MAX_REQUESTS_PER_BLOCK, MinerRole, MinerView, RequestError};
-pub use policy::{MinerPolicy, Policy, PolicyError, Report, TraderAction, TraderPolicy, TraderView};
+pub use policy::{MinerPolicy, Policy, Report, TraderAction, TraderPolicy, TraderView};
 pub use validator::{
     Neuron, PublishedWeights, Standing, Standings, ValidatorAction, ValidatorEvent, ValidatorRole,
     ValidatorView,

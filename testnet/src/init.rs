@@ -13,6 +13,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
+use taonet_node::ApiError;
 use toml::Value;
 
 /// The files of a crate. `{{…}}` is filled in, and so is the name.
@@ -54,41 +55,6 @@ const RESERVED: &str = "abstract alloc as async await become box break const con
     serde-json static std struct super taonet test trait true try type typeof unsafe unsized use virtual where while \
     yield";
 
-/// Why a crate was not written.
-#[derive(Debug, thiserror::Error)]
-#[allow(missing_docs)]
-pub enum InitError {
-    #[error(
-        "invalid name `{0}`: the name of a subnet has 1 to {max} lower-case letters, digits and dashes, \
-         begins with a letter and does not end with a dash",
-        max = Name::MAX
-    )]
-    Name(String),
-    #[error("the name `{0}` is reserved: it is a keyword of Rust, or a crate that every subnet uses")]
-    Taken(String),
-    #[error("{} is not empty", .0.display())]
-    Occupied(PathBuf),
-    #[error("no checkout of taonet in {}", .0.display())]
-    NoCheckout(PathBuf),
-    #[error("cannot write {}: {source}", path.display())]
-    Unwritable { path: PathBuf, source: io::Error },
-}
-
-impl InitError {
-    /// A remedy.
-    pub fn remedy(&self) -> &'static str {
-        match self {
-            InitError::Name(_) => "taonet init my-subnet",
-            InitError::Taken(_) => "choose another name, such as my-subnet",
-            InitError::Occupied(_) => "name a new folder; nothing was written",
-            InitError::NoCheckout(_) => {
-                "use --path with the folder of taonet's Cargo.toml, --git with a repository, or --python"
-            }
-            InitError::Unwritable { .. } => "name a folder that you may write, on a disk with free space",
-        }
-    }
-}
-
 /// A name that works as a crate, a folder and a subnet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name(String);
@@ -101,14 +67,22 @@ impl Name {
     ///
     /// # Errors
     /// If it is invalid or reserved.
-    pub fn new(text: &str) -> Result<Name, InitError> {
+    pub fn new(text: &str) -> Result<Name, ApiError> {
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let begins = text.starts_with(|c: char| c.is_ascii_lowercase());
         if !begins || text.ends_with('-') || text.len() > Name::MAX || !text.chars().all(plain) {
-            return Err(InitError::Name(text.to_owned()));
+            let sentence = format!(
+                "invalid name `{text}`: the name of a subnet has 1 to {} lower-case letters, digits and dashes, \
+                 begins with a letter and does not end with a dash",
+                Name::MAX
+            );
+            return Err(ApiError::invalid(sentence, "taonet init my-subnet"));
         }
         if RESERVED.split_whitespace().any(|word| word == text) || text.starts_with("taonet-") {
-            return Err(InitError::Taken(text.to_owned()));
+            let sentence = format!(
+                "the name `{text}` is reserved: it is a keyword of Rust, or a crate that every subnet uses"
+            );
+            return Err(ApiError::invalid(sentence, "choose another name, such as my-subnet"));
         }
         Ok(Name(text.to_owned()))
     }
@@ -139,16 +113,20 @@ impl Origin {
     ///
     /// # Errors
     /// If there is none.
-    pub fn checkout(folder: &Path) -> Result<Origin, InitError> {
+    pub fn checkout(folder: &Path) -> Result<Origin, ApiError> {
         let found = folder.canonicalize().ok().filter(|folder| is_checkout(folder));
-        found.map(Origin::Checkout).ok_or_else(|| InitError::NoCheckout(folder.to_path_buf()))
+        found.map(Origin::Checkout).ok_or_else(|| {
+            let remedy =
+                "use --path with the folder of taonet's Cargo.toml, --git with a repository, or --python";
+            ApiError::not_found(format!("no checkout of taonet in {}", folder.display()), remedy)
+        })
     }
 
     /// The checkout that contains one of these paths, or else the one from which this program was built.
     ///
     /// # Errors
     /// If there is none.
-    pub fn around<'p>(paths: impl IntoIterator<Item = &'p Path>) -> Result<Origin, InitError> {
+    pub fn around<'p>(paths: impl IntoIterator<Item = &'p Path>) -> Result<Origin, ApiError> {
         let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(""));
         let around = paths.into_iter().flat_map(Path::ancestors).find(|folder| is_checkout(folder));
         Origin::checkout(around.unwrap_or(built_from))
@@ -226,14 +204,16 @@ pub fn prune_locks(folder: &Path) {
 ///
 /// # Errors
 /// If the folder is not empty or cannot be written.
-pub fn write(folder: &Path, files: &[File]) -> Result<(), InitError> {
+pub fn write(folder: &Path, files: &[File]) -> Result<(), ApiError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();
-        move |source| InitError::Unwritable { path, source }
+        let remedy = "name a folder that you may write, on a disk with free space";
+        move |error: io::Error| ApiError::invalid(format!("cannot write {}: {error}", path.display()), remedy)
     };
     fs::create_dir_all(folder).map_err(failed(folder))?;
     if fs::read_dir(folder).map_err(failed(folder))?.next().is_some() {
-        return Err(InitError::Occupied(folder.to_path_buf()));
+        let sentence = format!("{} is not empty", folder.display());
+        return Err(ApiError::invalid(sentence, "name a new folder; nothing was written"));
     }
     for File { path, text } in files {
         let path = folder.join(path);
@@ -258,10 +238,10 @@ mod tests {
             assert!(Name::new(name).is_ok(), "{name}");
         }
         for name in ["", "My", "2x", "-x", "x-", "a_b", "a b", "é", "../x", &"x".repeat(65)] {
-            assert!(matches!(Name::new(name), Err(InitError::Name(_))), "{name}");
+            assert!(Name::new(name).is_err_and(|error| error.sentence.contains("invalid name")), "{name}");
         }
         for name in ["test", "match", "serde", "serde-json", "taonet-chain"] {
-            assert!(matches!(Name::new(name), Err(InitError::Taken(_))), "{name}");
+            assert!(Name::new(name).is_err_and(|error| error.sentence.contains("reserved")), "{name}");
         }
     }
 
@@ -293,6 +273,6 @@ mod tests {
         assert_eq!(around.expect("a checkout"), Origin::checkout(&workspace).expect("a checkout"));
         let built_from = Origin::around([Path::new("/")]).expect("the checkout of this test");
         assert_eq!(built_from, Origin::checkout(&workspace).expect("a checkout"));
-        assert!(matches!(Origin::checkout(here), Err(InitError::NoCheckout(_))));
+        assert!(Origin::checkout(here).is_err_and(|error| error.sentence.contains("no checkout")));
     }
 }

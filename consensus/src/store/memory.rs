@@ -24,7 +24,7 @@ pub struct MemoryStore {
     head: Head,
     log: Vec<LogEntry>,
     control: Control,
-    blocks: BTreeMap<u64, Kept>,
+    blocks: BTreeMap<u64, StoredBlock>,
     history: u64,
     set_changes: BTreeMap<u64, AuthoritySetChange>,
     snapshot: Option<(SnapshotManifest, BTreeMap<u16, Vec<Entry>>)>,
@@ -34,7 +34,7 @@ pub struct MemoryStore {
 
 /// A block and the data to revert it.
 #[derive(Clone, Debug)]
-struct Kept {
+struct StoredBlock {
     block: CommittedBlock,
     undo: Changes,
     head_before: Head,
@@ -45,7 +45,7 @@ struct Kept {
 enum Operation {
     Append,
     SetControl { before: Control },
-    Commit { log_before: Vec<LogEntry>, forgotten: Option<Box<Kept>> },
+    Commit { log_before: Vec<LogEntry>, forgotten: Option<Box<StoredBlock>> },
 }
 
 impl MemoryStore {
@@ -146,7 +146,7 @@ impl Store for MemoryStore {
         let undo = self.state.undo_of(&outcome.changes);
         self.state.apply(&outcome.changes);
         let head_before = std::mem::replace(&mut self.head, next_head(&block.block, outcome));
-        self.blocks.insert(self.head.height, Kept { block: block.clone(), undo, head_before });
+        self.blocks.insert(self.head.height, StoredBlock { block: block.clone(), undo, head_before });
         if changes_authorities(&block.block.header) {
             let set_change =
                 AuthoritySetChange { certified: block.into(), authorities: outcome.authorities.clone() };

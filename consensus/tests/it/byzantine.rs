@@ -212,7 +212,7 @@ fn an_equivocator_is_jailed_burnt_freed_and_elected_again() -> Result<(), Violat
     assert_eq!(funds(&world), (free.saturating_sub(BURN), staked - burnt));
 
     // From now on it is honest.
-    world.reform(BYZANTINE);
+    world.make_honest(BYZANTINE);
     serves_its_time(&mut world, &jail_term, staked - burnt)
 }
 

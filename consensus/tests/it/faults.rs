@@ -62,7 +62,7 @@ fn crash(authorities: u16, node: usize, call: u64, survive: u64, again: u64) -> 
     if !world.is_up(node) {
         world.start(node)?;
     }
-    storm::replays_alike(&world, node)?;
+    storm::check_replay(&world, node)?;
     assert!(world.run_to_height(HEIGHT + 1, 10_000)?, "{name}: at {}", world.lowest());
     let all = (0..usize::from(authorities)).map(|node| blocks(&world, node, HEIGHT + 1));
     assert!(all.collect::<Vec<_>>().windows(2).all(|pair| pair[0] == pair[1]), "{name}");

@@ -224,7 +224,7 @@ fn a_replica_opened_from_the_log_is_the_same() -> Result<(), Violation> {
     for _ in 0..400 {
         world.run_for(random.between(1, 60))?;
         for node in 0..4 {
-            compared += usize::from(storm::replays_alike(&world, node)?);
+            compared += usize::from(storm::check_replay(&world, node)?);
         }
     }
     assert!(compared > 400, "the log was almost always empty: {compared}");

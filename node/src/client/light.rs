@@ -175,16 +175,16 @@ impl LightClient {
     /// Fetches changes of authorities from a height on, and applies those before `end`. Returns whether any was new.
     async fn fetch_changes(&mut self, from: u64, end: u64) -> Result<bool, LightClientError> {
         let mut learned = false;
-        for bytes in self.client.authority_set_changes(from).await?.turns {
-            let turn: AuthoritySetChange = decoded(&bytes)?;
+        for bytes in self.client.authority_set_changes(from).await?.changes {
+            let change: AuthoritySetChange = decoded(&bytes)?;
             let next = match (self.known.last(), self.trusted) {
                 (None, None) => break,
-                (None, Some(trusted)) => LightChain::at_header(self.network, &trusted.id, &turn)?,
-                (Some(_), _) if turn.height() >= end => break,
-                (Some(last), _) if turn.height() <= last.height() => continue,
+                (None, Some(trusted)) => LightChain::at_header(self.network, &trusted.id, &change)?,
+                (Some(_), _) if change.height() >= end => break,
+                (Some(last), _) if change.height() <= last.height() => continue,
                 (Some(last), _) => {
                     let mut next = last.clone();
-                    next.apply(&turn)?;
+                    next.apply(&change)?;
                     next
                 }
             };

@@ -29,9 +29,7 @@ use scores::{Notes, page};
 use std::{fs, net::SocketAddr, path::PathBuf, time::Duration};
 use taonet_chain::{AccountId, Call, Code, Domain, Hash, roles::Ballot};
 use taonet_subnets::neurons::registry::{AnyJudge, AnyTask, Json};
-use taonet_subnets::neurons::{
-    Policy, PolicyError, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
-};
+use taonet_subnets::neurons::{Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView};
 use tokio::sync::watch;
 
 /// The arguments of a validator.
@@ -59,7 +57,7 @@ pub struct ValidatorArgs {
 
 /// Parses a policy, and checks that its members are addresses of hotkeys.
 fn policy(text: &str) -> Result<Policy<String>, String> {
-    let policy: Policy<String> = text.parse().map_err(|error: PolicyError| error.to_string())?;
+    let policy = text.parse::<Policy<String>>().map_err(|error| error.to_string())?;
     hotkeys(policy.clone()).map(|_| policy).map_err(|address| format!("invalid hotkey address `{address}`"))
 }
 

@@ -209,21 +209,24 @@ fn require_kept(height: u64, last: u64) -> Result<(), ApiError> {
 /// The changes of authorities from a height on. The first one has the header of that height, if the block is kept.
 pub(super) fn authority_set_changes(
     view: &View<'_>,
-    request: &proto::ListTurnsRequest,
-) -> Result<proto::Turns, ApiError> {
+    request: &proto::ListAuthoritySetChangesRequest,
+) -> Result<proto::AuthoritySetChanges, ApiError> {
     let from = request.from_height;
-    let mut turns = view.authority_set_changes(from, MAX_CHANGES + 1)?;
-    if turns.first().map(AuthoritySetChange::height) != Some(from)
+    let mut changes = view.authority_set_changes(from, MAX_CHANGES + 1)?;
+    if changes.first().map(AuthoritySetChange::height) != Some(from)
         && let Some(block) = view.block(from)?
     {
-        let authorities = view.last_authority_set_change(from)?.map(|turn| turn.authorities);
-        turns.splice(
+        let authorities = view.last_authority_set_change(from)?.map(|change| change.authorities);
+        changes.splice(
             0..0,
             authorities.map(|authorities| AuthoritySetChange { certified: (&block).into(), authorities }),
         );
     }
-    let next_height = turns.get(MAX_CHANGES).map_or(0, AuthoritySetChange::height);
-    Ok(proto::Turns { turns: turns.iter().take(MAX_CHANGES).map(encoded).collect(), next_height })
+    let next_height = changes.get(MAX_CHANGES).map_or(0, AuthoritySetChange::height);
+    Ok(proto::AuthoritySetChanges {
+        changes: changes.iter().take(MAX_CHANGES).map(encoded).collect(),
+        next_height,
+    })
 }
 
 #[cfg(test)]

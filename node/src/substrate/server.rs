@@ -317,13 +317,17 @@ impl Session {
     }
 
     /// What happened from the height `next` to `height`.
-    async fn news(&mut self, next: u64, height: u64, topic: Topic) -> Answer<News> {
+    async fn news(&mut self, next: u64, height: u64, topic: Topic) -> Answer<Notifications> {
         let after = height.saturating_add(1);
         let rest = |next, topic| Some(Subscription { next, topic });
         match topic {
             Topic::Version => {
                 let results = vec![runtime_version()];
-                Ok(News { method: "state_runtimeVersion", results, rest: rest(u64::MAX, Topic::Version) })
+                Ok(Notifications {
+                    method: "state_runtimeVersion",
+                    results,
+                    rest: rest(u64::MAX, Topic::Version),
+                })
             }
             Topic::Heads(method) => {
                 let end = after.min(next.saturating_add(MAX_REPORTED));
@@ -336,7 +340,7 @@ impl Session {
                     };
                     self.headers = (next..end, self.endpoint.read(read).await?);
                 }
-                Ok(News { method, results: self.headers.1.clone(), rest: rest(end, topic) })
+                Ok(Notifications { method, results: self.headers.1.clone(), rest: rest(end, topic) })
             }
             Topic::Storage(mut known) => {
                 let read = move |at: &BlockState<'_>| {
@@ -349,7 +353,7 @@ impl Session {
                 };
                 let (result, now) = self.endpoint.at(None, read).await?;
                 let results = Vec::from_iter(result.transpose()?);
-                Ok(News { method: "state_storage", results, rest: rest(after, Topic::Storage(now)) })
+                Ok(Notifications { method: "state_storage", results, rest: rest(after, Topic::Storage(now)) })
             }
             Topic::Extrinsic(id) => {
                 // In this order, because a block is stored before its transactions leave the mempool.
@@ -363,14 +367,14 @@ impl Session {
                 };
                 let results = if is_waiting { Vec::new() } else { self.endpoint.read(read).await? };
                 let rest = if results.is_empty() { rest(after, topic) } else { None };
-                Ok(News { method: "author_extrinsicUpdate", results, rest })
+                Ok(Notifications { method: "author_extrinsicUpdate", results, rest })
             }
         }
     }
 }
 
 /// The notifications for a subscription.
-struct News {
+struct Notifications {
     method: &'static str,
     results: Vec<Value>,
     /// The subscription, if it continues.

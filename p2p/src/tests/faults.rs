@@ -5,7 +5,7 @@ use crate::{LinkFaults, LinkStatus};
 use tokio::time::Instant;
 
 const CUT: LinkFaults =
-    LinkFaults { passage: LinkStatus::Cut, latency: Duration::ZERO, jitter: Duration::ZERO, loss_ppm: 0 };
+    LinkFaults { status: LinkStatus::Cut, latency: Duration::ZERO, jitter: Duration::ZERO, loss_ppm: 0 };
 
 /// Two connected nodes; the second dials the first.
 async fn pair() -> [Node; 2] {
@@ -106,7 +106,7 @@ async fn a_cut_does_not_affect_other_links() {
 #[tokio::test]
 async fn a_mute_node_receives_and_its_messages_arrive_later() {
     let [mut mute, mut other] = pair().await;
-    link(&mute, &other, LinkFaults { passage: LinkStatus::Mute, ..LinkFaults::default() });
+    link(&mute, &other, LinkFaults { status: LinkStatus::Mute, ..LinkFaults::default() });
     mute.broadcast(&vote(1)).await;
     other.broadcast(&vote(2)).await;
     mute.expect(&vote(2), Verdict::Accept).await;
@@ -140,11 +140,7 @@ async fn latency_applies_only_in_the_given_direction() {
 async fn a_lossy_link_delays_messages_but_loses_none() {
     let [lossy, mut other] = pair().await;
     let jitter = Duration::from_millis(5);
-    link(
-        &lossy,
-        &other,
-        LinkFaults { latency: jitter, jitter, loss_ppm: 200_000, passage: LinkStatus::Open },
-    );
+    link(&lossy, &other, LinkFaults { latency: jitter, jitter, loss_ppm: 200_000, status: LinkStatus::Open });
     for n in 0..20 {
         lossy.broadcast(&vote(n)).await;
     }

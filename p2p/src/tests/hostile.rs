@@ -338,7 +338,7 @@ async fn a_flood_of_useless_messages_gets_its_sender_banned() {
     loop {
         match victim.event().await {
             NodeEvent::Received { from, id, .. } => {
-                victim.tell(Command::Verdict { from, id, verdict: Verdict::Ignore }).await;
+                victim.give_verdict(from, id, Verdict::Ignore).await;
             }
             NodeEvent::Disconnected(_) => break,
             _ => {}

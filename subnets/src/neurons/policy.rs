@@ -29,7 +29,7 @@
 use std::{collections::BTreeSet, fmt, ops::Range, str::FromStr};
 
 use super::Hotkey;
-use crate::amount::Tao;
+use crate::{ParseError, amount::Tao};
 
 /// The maximum length of a method's name.
 const MAX_METHOD: usize = 64;
@@ -240,27 +240,13 @@ impl TraderPolicy {
     }
 }
 
-/// Why a text is not a valid policy, in a sentence with the remedy.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PolicyError(String);
-
-impl PolicyError {
-    fn unknown(part: &str, known: &str) -> PolicyError {
-        PolicyError(format!("unknown policy `{part}`; use {known}"))
-    }
-
-    fn invalid(part: &str, example: &str) -> PolicyError {
-        PolicyError(format!("invalid policy `{part}`; write it like `{example}`"))
-    }
+fn unknown(part: &str, known: &str) -> ParseError {
+    ParseError(format!("unknown policy `{part}`; use {known}"))
 }
 
-impl fmt::Display for PolicyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
+fn invalid(part: &str, example: &str) -> ParseError {
+    ParseError(format!("invalid policy `{part}`; write it like `{example}`"))
 }
-
-impl std::error::Error for PolicyError {}
 
 /// A part of a policy: `late:1` has the name `late` and the value `1`.
 struct Part<'a> {
@@ -283,13 +269,13 @@ impl Part<'_> {
         field: &mut T,
         value: Option<T>,
         example: &str,
-    ) -> Result<(), PolicyError> {
+    ) -> Result<(), ParseError> {
         let unset = T::default();
         let value = value.filter(|value| *value != unset);
-        let value = value.ok_or_else(|| PolicyError::invalid(self.text, example))?;
+        let value = value.ok_or_else(|| invalid(self.text, example))?;
         if *field != unset {
             let error = format!("`{}` repeats or contradicts an earlier part; remove one of them", self.text);
-            return Err(PolicyError(error));
+            return Err(ParseError(error));
         }
         *field = value;
         Ok(())
@@ -299,7 +285,7 @@ impl Part<'_> {
         self.value?.parse().ok()
     }
 
-    fn set_offline(&self, field: &mut Option<Blocks>) -> Result<(), PolicyError> {
+    fn set_offline(&self, field: &mut Option<Blocks>) -> Result<(), ParseError> {
         let blocks = self.value.map_or(Some(0..u64::MAX), read_range);
         self.set(field, blocks.map(Some), "offline:100..200")
     }
@@ -322,9 +308,9 @@ const REPORTS: [(&str, Report<String>); 4] = [
 ];
 
 impl FromStr for Policy<String> {
-    type Err = PolicyError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<Policy<String>, PolicyError> {
+    fn from_str(text: &str) -> Result<Policy<String>, ParseError> {
         const KNOWN: &str = "honest, noisy, copier, cabal:NAME,NAME, self, lazy:TEMPOS, late:EPOCHS, \
             withhold:PERCENT, pays:ROUNDS, offline:FROM..UNTIL";
         let (mut policy, mut report) = (Policy::default(), None);
@@ -346,7 +332,7 @@ impl FromStr for Policy<String> {
                 }
                 name => {
                     let known = REPORTS.into_iter().find(|(known, _)| *known == name);
-                    let (_, known) = known.ok_or_else(|| PolicyError::unknown(part.text, KNOWN))?;
+                    let (_, known) = known.ok_or_else(|| unknown(part.text, KNOWN))?;
                     part.set(&mut report, part.value.is_none().then_some(Some(known)), name)?;
                 }
             }
@@ -378,9 +364,9 @@ impl fmt::Display for Policy<String> {
 }
 
 impl FromStr for MinerPolicy {
-    type Err = PolicyError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<MinerPolicy, PolicyError> {
+    fn from_str(text: &str) -> Result<MinerPolicy, ParseError> {
         const KNOWN: &str = "the name of a method, drift:BLOCK=METHOD, slow:MS, skips:N, price:TAO, \
             customers:METHOD, offline:FROM..UNTIL";
         let mut policy = MinerPolicy::default();
@@ -388,9 +374,7 @@ impl FromStr for MinerPolicy {
             match part.name {
                 "drift" => {
                     let phase = part.value.and_then(Phase::parse);
-                    policy
-                        .drift
-                        .push(phase.ok_or_else(|| PolicyError::invalid(part.text, "drift:100=sweep"))?);
+                    policy.drift.push(phase.ok_or_else(|| invalid(part.text, "drift:100=sweep"))?);
                 }
                 "slow" => part.set(&mut policy.slow_ms, part.number(), "slow:900")?,
                 "skips" => part.set(&mut policy.skips, part.number(), "skips:4")?,
@@ -407,7 +391,7 @@ impl FromStr for MinerPolicy {
                 method if part.value.is_none() && is_method(method) => {
                     part.set(&mut policy.method, Some(method.to_owned()), method)?;
                 }
-                _ => return Err(PolicyError::unknown(part.text, KNOWN)),
+                _ => return Err(unknown(part.text, KNOWN)),
             }
         }
         policy.drift.sort_by_key(|phase| phase.from);
@@ -443,9 +427,9 @@ impl fmt::Display for MinerPolicy {
 }
 
 impl FromStr for TraderPolicy {
-    type Err = PolicyError;
+    type Err = ParseError;
 
-    fn from_str(text: &str) -> Result<TraderPolicy, PolicyError> {
+    fn from_str(text: &str) -> Result<TraderPolicy, ParseError> {
         let read = || {
             let (tao, when) = text.trim().strip_prefix("whale:")?.split_once('@')?;
             let rao = tao.trim().parse::<Tao>().ok()?.units();
@@ -455,7 +439,7 @@ impl FromStr for TraderPolicy {
             };
             Some(TraderPolicy { rao, buys_at: start, sells_at: (end != u64::MAX).then_some(end) })
         };
-        read().ok_or_else(|| PolicyError::invalid(text, "whale:2000@100..200"))
+        read().ok_or_else(|| invalid(text, "whale:2000@100..200"))
     }
 }
 

@@ -162,7 +162,7 @@ impl Ask {
                 effect.measure(&client, payer, &report.purchases, self.wait.then_some(start)).await?;
                 report.subnets.push(effect);
             }
-            output.result(&report, || report.text(&networks::names(global)));
+            output.result(&report, || report.text(&names::all(global)));
             Ok(ExitCode::SUCCESS)
         })
     }

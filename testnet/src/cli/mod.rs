@@ -32,7 +32,7 @@ mod up;
 mod wait;
 mod watch;
 
-use crate::network::keep;
+use crate::network::wrap;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use std::{path::PathBuf, process::ExitCode};
 use taonet_node::{
@@ -114,7 +114,7 @@ enum Command {
     Validator(ValidatorArgs),
     /// Run a program that ends with its network
     #[command(hide = true)]
-    Keep {
+    Wrap {
         /// Where it starts
         folder: PathBuf,
         /// A command line for the shell
@@ -175,7 +175,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         }
         Command::Validator(mut validator) => names::for_role(&mut validator.role, global)
             .map(|()| run_validator(validator, &global.access, None)),
-        Command::Keep { folder, command } => Ok(keep(&folder, &command)),
+        Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
         Command::Node(node) => Ok(node.run()),
     }
 }

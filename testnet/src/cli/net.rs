@@ -91,13 +91,13 @@ struct LinkArgs {
     #[arg(long, value_parser = loss, value_name = "PERCENT")]
     loss: Option<u32>,
     /// Cut the connection
-    #[arg(long, group = "passage")]
+    #[arg(long, group = "status")]
     cut: bool,
     /// Hold back what the first end sends; it still receives
-    #[arg(long, group = "passage")]
+    #[arg(long, group = "status")]
     mute: bool,
     /// Neither cut nor mute
-    #[arg(long, group = "passage")]
+    #[arg(long, group = "status")]
     open: bool,
     /// Change only the direction from the first end to the other
     #[arg(long)]
@@ -244,19 +244,19 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
 }
 
 async fn change(record: &Record, args: LinkArgs) -> Result<String, CliError> {
-    let passage = match (args.cut, args.mute, args.open) {
+    let status = match (args.cut, args.mute, args.open) {
         (true, ..) => Some(LinkStatus::Cut),
         (_, true, _) => Some(LinkStatus::Mute),
         (.., true) => Some(LinkStatus::Open),
         _ => None,
     };
-    let change = Change { passage, latency: args.latency, jitter: args.jitter, loss_ppm: args.loss };
+    let change = Change { status, latency: args.latency, jitter: args.jitter, loss_ppm: args.loss };
     if change == Change::default() && args.seed.is_none() {
         let hint = "Use some of: --latency 40ms --jitter 10ms --loss 1% --cut --mute --open";
         return Err(CliError::new("nothing to change", hint));
     }
     // Muting both directions would be a cut.
-    let one_way = args.one_way || passage == Some(LinkStatus::Mute);
+    let one_way = args.one_way || status == Some(LinkStatus::Mute);
     let (from, to) = (select(record, &[args.from])?, select(record, &[args.to])?);
     if from.iter().all(|one| to == [*one]) {
         let hint = "Name two nodes: taonet net link n0 n1 --cut";
@@ -313,15 +313,15 @@ fn links(record: &Record, faults: &Faults) -> Vec<String> {
 fn describe(link: &LinkFaults) -> String {
     let (latency, jitter) = (link.latency.as_millis(), link.jitter.as_millis());
     let parts = [
-        (link.passage != LinkStatus::Open).then(|| name(link.passage).to_owned()),
+        (link.status != LinkStatus::Open).then(|| name(link.status).to_owned()),
         (latency + jitter > 0).then(|| format!("latency {latency} ms ± {jitter} ms")),
         (link.loss_ppm > 0).then(|| format!("loss {} %", f64::from(link.loss_ppm) / 10_000.0)),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-fn name(passage: LinkStatus) -> &'static str {
-    match passage {
+fn name(status: LinkStatus) -> &'static str {
+    match status {
         LinkStatus::Open => "open",
         LinkStatus::Mute => "mute",
         LinkStatus::Cut => "cut",
@@ -344,7 +344,7 @@ fn as_json(
         json!({
             "from": record.nodes.get(from).map(|node| &node.name),
             "to": record.nodes.get(to).map(|node| &node.name),
-            "passage": name(link.passage),
+            "status": name(link.status),
             "latency_ms": link.latency.as_millis() as u64,
             "jitter_ms": link.jitter.as_millis() as u64,
             "loss_ppm": link.loss_ppm,
@@ -379,6 +379,6 @@ mod tests {
         let (latency, jitter) = (Duration::from_millis(40), Duration::from_millis(10));
         let slow = LinkFaults { latency, jitter, loss_ppm: 5_000, ..LinkFaults::default() };
         assert_eq!(describe(&slow), "latency 40 ms ± 10 ms, loss 0.5 %");
-        assert_eq!(describe(&LinkFaults { passage: LinkStatus::Cut, ..LinkFaults::default() }), "cut");
+        assert_eq!(describe(&LinkFaults { status: LinkStatus::Cut, ..LinkFaults::default() }), "cut");
     }
 }

@@ -1,7 +1,5 @@
 //! The networks on this computer: which one a command means, and `taonet ls`, `status`, `logs`, `accounts` and `down`.
 
-pub(super) use super::names::all as names;
-
 use super::ui::{CliError, Outcome, Output, Table, block_on, grouped, prefix, reader_gone};
 use crate::network::{
     links::Quorum,
@@ -208,7 +206,7 @@ impl Down {
         }
         let (id, kept) = (&record.id, if self.keep { ", folder kept" } else { "" });
         Output::from(global).result(&json!({ "id": id, "stopped": stopped, "kept": self.keep }), || {
-            format!("{id}: {stopped} processes stopped{kept}")
+            format!("{id}: {stopped} {} stopped{kept}", if stopped == 1 { "process" } else { "processes" })
         });
         Ok(ExitCode::SUCCESS)
     }

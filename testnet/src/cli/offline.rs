@@ -5,7 +5,7 @@ use super::{
     ui::{CliError, EXIT_USAGE, Outcome, Output},
 };
 use crate::{
-    init::{self, InitError, Name, Origin},
+    init::{self, Name, Origin},
     screen::{Screen, program},
 };
 use clap::{Args, Subcommand};
@@ -17,7 +17,7 @@ use std::{
     process::ExitCode,
     sync::Mutex,
 };
-use taonet_node::telemetry::wants_color;
+use taonet_node::{ApiError, telemetry::wants_color};
 use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Args)]
@@ -43,9 +43,9 @@ impl Init {
     /// Writes the crate. Nothing is compiled.
     pub(super) fn run(self, output: Output) -> Outcome {
         if self.python {
-            return self.python(output).map_err(|error| CliError::new(&error, error.remedy()));
+            return self.python(output);
         }
-        let (name, origin, files) = self.write().map_err(|error| CliError::new(&error, error.remedy()))?;
+        let (name, origin, files) = self.write()?;
         let (from, value) = match &origin {
             Origin::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
             Origin::Git { url, rev } => {
@@ -71,7 +71,7 @@ impl Init {
         Ok(ExitCode::SUCCESS)
     }
 
-    fn python(&self, output: Output) -> Result<ExitCode, InitError> {
+    fn python(&self, output: Output) -> Outcome {
         let (name, folder) = (self.name()?, self.folder.display());
         let files = init::python_skeleton(&name);
         init::write(&self.folder, &files)?;
@@ -87,12 +87,12 @@ impl Init {
         Ok(ExitCode::SUCCESS)
     }
 
-    fn name(&self) -> Result<Name, InitError> {
+    fn name(&self) -> Result<Name, ApiError> {
         let folder = std::path::absolute(&self.folder).unwrap_or_default();
         Name::new(&folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy())
     }
 
-    fn write(&self) -> Result<(Name, Origin, Vec<String>), InitError> {
+    fn write(&self) -> Result<(Name, Origin, Vec<String>), ApiError> {
         let name = self.name()?;
         let origin = match (&self.path, &self.git) {
             (Some(folder), _) => Origin::checkout(folder)?,

@@ -357,11 +357,11 @@ impl Up {
 
 fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
     output.line(report, || report.to_string());
-    for complaint in &report.complaints {
+    for problem in &report.problems {
         let hint = format!("start it with -d instead of --until-epoch, then: {} explain epoch", program());
-        let _ = write!(io::stderr(), "{}", CliError::new(complaint, &hint));
+        let _ = write!(io::stderr(), "{}", CliError::new(problem, &hint));
     }
-    ExitCode::from(u8::from(!report.complaints.is_empty()))
+    ExitCode::from(u8::from(!report.problems.is_empty()))
 }
 
 #[cfg(test)]

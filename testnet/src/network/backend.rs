@@ -335,7 +335,7 @@ fn link_of(link: &Link) -> LinkFaults {
 
 fn change(link: &Link) -> Change {
     let LinkFaults { latency, jitter, loss_ppm, .. } = link_of(link);
-    Change { passage: None, latency: Some(latency), jitter: Some(jitter), loss_ppm: Some(loss_ppm) }
+    Change { status: None, latency: Some(latency), jitter: Some(jitter), loss_ppm: Some(loss_ppm) }
 }
 
 /// The end of a log.

@@ -5,7 +5,7 @@
 //!    custom programs, which may start slowly, the epochs count from when they work.
 //! 2. In a working economy, TAO went into the pool or bought alpha, at least two miners earn different amounts, and the
 //!    chain's buys have changed the price. Custom programs have earned something. Each condition that does not hold is
-//!    a complaint in the [`Report`]. In a network from a file, one miner that earns is enough.
+//!    a problem in the [`Report`]. In a network from a file, one miner that earns is enough.
 
 use super::{
     neurons::VALIDATOR,
@@ -67,7 +67,7 @@ pub struct Report {
     /// The others.
     pub more_subnets: Vec<SubnetReport>,
     /// The problems; empty if the economy works.
-    pub complaints: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// A node at the height of the epoch.
@@ -309,7 +309,7 @@ pub async fn until(
             rss_bytes: status.rss_bytes,
         });
     }
-    let complaints = subnets.iter().flat_map(|subnet| complaints(subnet, record)).collect();
+    let problems = subnets.iter().flat_map(|subnet| problems(subnet, record)).collect();
     let mut subnets = subnets.into_iter();
     let subnet =
         subnets.next().ok_or_else(|| NetworkError::of(&first.record, "the network has no neurons"))?;
@@ -322,7 +322,7 @@ pub async fn until(
         names: record.neurons.iter().map(|one| (one.hotkey.clone(), one.name.clone())).collect(),
         subnet,
         more_subnets: subnets.collect(),
-        complaints,
+        problems,
     })
 }
 
@@ -361,7 +361,7 @@ async fn follow(
     Err(NetworkError::of(&node.record, "epochs count from 1"))
 }
 
-fn complaints(subnet: &SubnetReport, record: &Record) -> Vec<String> {
+fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
     let miners: BTreeMap<&str, &NeuronRecord> = record
         .neurons
         .iter()
@@ -371,24 +371,24 @@ fn complaints(subnet: &SubnetReport, record: &Record) -> Vec<String> {
     let is_miner = |neuron: &&Neuron| miners.contains_key(neuron.hotkey.as_str());
     let paid = subnet.metagraph.iter().filter(is_miner).map(|neuron| neuron.incentive);
     let different: BTreeSet<u32> = paid.filter(|&incentive| incentive > 0).collect();
-    let mut complaints = Vec::new();
+    let mut problems = Vec::new();
     if subnet.tao_injected + subnet.tao_bought == 0 {
-        complaints.push("no TAO went into the pool and none bought alpha".to_owned());
+        problems.push("no TAO went into the pool and none bought alpha".to_owned());
     }
     let (found, expected) = (different.len(), if record.preset == plan::FILE { 1 } else { 2 });
     if found < expected {
-        complaints
+        problems
             .push(format!("the miners have {found} different incentives above zero; expected {expected}"));
     }
     for neuron in subnet.metagraph.iter().filter(|neuron| neuron.incentive == 0) {
         let own = miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some());
-        complaints.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
+        problems.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
     }
     // An injection alone keeps the price.
     if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
-        complaints.push(format!("the price has not moved: {} rao per alpha", subnet.pool_after.price));
+        problems.push(format!("the price has not moved: {} rao per alpha", subnet.pool_after.price));
     }
-    complaints.iter().map(|complaint| format!("subnet {}: {complaint}", subnet.netuid)).collect()
+    problems.iter().map(|problem| format!("subnet {}: {problem}", subnet.netuid)).collect()
 }
 
 /// One line for each node and each neuron.

@@ -171,7 +171,7 @@ fn checked(objects: Vec<Value>) -> Result<Vec<Value>, String> {
         let is_plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
         if !is_plain || name.len() > 63 || !name.starts_with(char::is_lowercase) || name.ends_with('-') {
             return Err(format!(
-                "`{name}` is no name for Kubernetes: use up to 63 of a-z, 0-9 and inner dashes"
+                "invalid Kubernetes name `{name}`: use up to 63 of a-z, 0-9 and inner dashes"
             ));
         }
         if !seen.insert((object["kind"].as_str(), name)) {
@@ -231,7 +231,7 @@ mod tests {
     fn what_kubernetes_could_not_run_is_refused() {
         for (miners, says) in [
             ("{ name = 'a', command = 'x' }", "needs --programs-image"),
-            ("{ name = 'a_' }", "`lab-a-` is no name"),
+            ("{ name = 'a_' }", "name `lab-a-`"),
             ("{ name = 'a' }, { name = 'A' }", "two members"),
         ] {
             assert!(network(miners).expect_err(miners).contains(says), "{miners}");

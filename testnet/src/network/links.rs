@@ -34,7 +34,7 @@ pub struct Faults {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Change {
     /// Whether the link is open.
-    pub passage: Option<LinkStatus>,
+    pub status: Option<LinkStatus>,
     /// The delay of everything that is sent.
     pub latency: Option<Duration>,
     /// The variation of the delay.
@@ -122,14 +122,14 @@ impl Faults {
     pub fn partition(&mut self, groups: &[Vec<usize>], nodes: usize) {
         let group = |node: &usize| groups.iter().position(|group| group.contains(node));
         for (from, to) in pairs(nodes) {
-            let passage = if group(&from) == group(&to) { LinkStatus::Open } else { LinkStatus::Cut };
-            self.change(from, to, &Change { passage: Some(passage), ..Change::default() });
+            let status = if group(&from) == group(&to) { LinkStatus::Open } else { LinkStatus::Cut };
+            self.change(from, to, &Change { status: Some(status), ..Change::default() });
         }
     }
 
     /// Opens all links; latency, jitter and loss do not change.
     pub fn open(&mut self, nodes: usize) {
-        self.change_all(nodes, &Change { passage: Some(LinkStatus::Open), ..Change::default() });
+        self.change_all(nodes, &Change { status: Some(LinkStatus::Open), ..Change::default() });
     }
 
     fn change_all(&mut self, nodes: usize, change: &Change) {
@@ -140,7 +140,7 @@ impl Faults {
     pub fn change(&mut self, from: usize, to: usize, change: &Change) {
         let link = self.link(from, to);
         let changed = LinkFaults {
-            passage: change.passage.unwrap_or(link.passage),
+            status: change.status.unwrap_or(link.status),
             latency: change.latency.unwrap_or(link.latency),
             jitter: change.jitter.unwrap_or(link.jitter),
             loss_ppm: change.loss_ppm.unwrap_or(link.loss_ppm),
@@ -211,7 +211,7 @@ impl Quorum {
             let (Some(one), Some(other)) = (position(one), position(other)) else { return false };
             [(one, other), (other, one)]
                 .iter()
-                .any(|&(from, to)| faults.link(from, to).passage == LinkStatus::Cut)
+                .any(|&(from, to)| faults.link(from, to).status == LinkStatus::Cut)
         };
         let reaches = |status: &Status| {
             let own = &status.node_id;

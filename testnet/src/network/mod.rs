@@ -29,7 +29,7 @@ mod tests;
 pub mod time;
 
 pub use fork::Fork;
-pub use neurons::keep;
+pub use neurons::wrap;
 pub use node::NetworkError;
 pub use plan::Options;
 pub use running::Running;

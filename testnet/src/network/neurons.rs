@@ -6,11 +6,11 @@
 //!    that join later need a scenario. Outside a scenario, the network refuses a description that has them.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. A name that is used on two subnets gets the number
 //!    of the subnet.
-//! 4. A custom program runs in a shell under a keeper process (`taonet keep`), in its own process group. When the
-//!    keeper is stopped, or its supervisor ends ([`super::process::follow_supervisor`]), the whole group gets SIGTERM,
-//!    and SIGKILL after [`STOP_TIMEOUT`]. When the program ends by itself, its group ends too, and the keeper returns
+//! 4. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. When the
+//!    wrapper is stopped, or its supervisor ends ([`super::process::follow_supervisor`]), the whole group gets SIGTERM,
+//!    and SIGKILL after [`STOP_TIMEOUT`]. When the program ends by itself, its group ends too, and the wrapper returns
 //!    its exit code.
-//! 5. A keeper cannot pass on SIGSTOP and SIGKILL. So SIGUSR1 pauses the group and the keeper, SIGCONT resumes both,
+//! 5. A wrapper cannot pass on SIGSTOP and SIGKILL. So SIGUSR1 pauses the group and the wrapper, SIGCONT resumes both,
 //!    and SIGUSR2 kills the group.
 
 use super::{
@@ -48,7 +48,7 @@ use tokio::{
 pub(super) const VALIDATOR: &str = "validator";
 pub(super) const MINER: &str = "miner";
 
-/// How long a program may take to end: less than its keeper has ([`super::process::STOP_TIMEOUT`]).
+/// How long a program may take to end: less than its wrapper has ([`super::process::STOP_TIMEOUT`]).
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A neuron before it has a folder. `keys` are the URIs of its hotkey and its coldkey.
@@ -88,7 +88,7 @@ pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRec
         for validator in &subnet.validators {
             all.push(NeuronRecord {
                 policy: Some(validator.policy.clone().try_map(address)?.to_string()),
-                timeout_ms: Some(subnet.patience_ms),
+                timeout_ms: Some(subnet.timeout_ms),
                 program: validator.command.clone(),
                 questions: subnet.questions.clone(),
                 sdk: validator.sdk,
@@ -184,7 +184,7 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
             }
             // Otherwise Python keeps its output until it ends, and the user's key would sign instead of the neuron's.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
-            command.envs(sdk::environment(network, neuron)).arg("keep").arg(&neuron.workdir).arg(program)
+            command.envs(sdk::environment(network, neuron)).arg("wrap").arg(&neuron.workdir).arg(program)
         }
         None => command.arg(if neuron.role == VALIDATOR { VALIDATOR } else { MINER }),
     };
@@ -220,11 +220,11 @@ fn path_with(taonet: &Path) -> Option<OsString> {
     env::join_paths(all).ok()
 }
 
-/// Sends a signal to a built-in neuron, or the signal of rule 5 to a keeper.
-fn send(neuron: &NeuronRecord, signal: Signal, to_keeper: Signal) -> Result<Process, NetworkError> {
+/// Sends a signal to a built-in neuron, or the signal of rule 5 to a wrapper.
+fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Process, NetworkError> {
     let process =
         neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))?;
-    process.signal(if neuron.program.is_some() { to_keeper } else { signal });
+    process.signal(if neuron.program.is_some() { to_wrapper } else { signal });
     Ok(process)
 }
 
@@ -249,7 +249,7 @@ pub fn kill(network: &mut Record, index: usize) -> Result<(), NetworkError> {
 /// If it does not run.
 pub fn pause(neuron: &NeuronRecord) -> Result<(), NetworkError> {
     let is_paused = || neuron.process.is_some_and(|process| process.is_paused());
-    // A paused keeper would get the signal when it is resumed.
+    // A paused wrapper would get the signal when it is resumed.
     if !is_paused() {
         send(neuron, Signal::STOP, Signal::USR1)?;
     }
@@ -283,8 +283,8 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
     Ok((client, nonce))
 }
 
-/// `taonet keep`: runs `command` in `folder` until it ends or the keeper is stopped.
-pub fn keep(folder: &Path, command: &str) -> ExitCode {
+/// `taonet wrap`: runs `command` in `folder` until it ends or the wrapper is stopped.
+pub fn wrap(folder: &Path, command: &str) -> ExitCode {
     telemetry::keep_short();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     match runtime.and_then(|runtime| runtime.block_on(run(folder, command))) {
@@ -304,7 +304,7 @@ pub fn keep(folder: &Path, command: &str) -> ExitCode {
     }
 }
 
-/// The exit status of a program that ended by itself; `None` if the keeper was stopped.
+/// The exit status of a program that ended by itself; `None` if the wrapper was stopped.
 async fn run(folder: &Path, command: &str) -> io::Result<Option<ExitStatus>> {
     let all = [Signal::TERM, Signal::INT, Signal::HUP, Signal::USR1, Signal::CONT, Signal::USR2];
     let [terminate, interrupt, hangup, pause, resume, kill] =
@@ -353,7 +353,7 @@ async fn run(folder: &Path, command: &str) -> io::Result<Option<ExitStatus>> {
 async fn received(signal: &mut io::Result<tokio::signal::unix::Signal>) {
     match signal {
         Ok(signal) => drop(signal.recv().await),
-        // Without a handler the signal ends the keeper immediately.
+        // Without a handler the signal ends the wrapper immediately.
         Err(_) => std::future::pending().await,
     }
 }

@@ -364,10 +364,10 @@ fn only_folder_errors_mention_the_folder() {
 }
 
 const SLOW: Change =
-    Change { passage: None, latency: Some(Duration::from_millis(40)), jitter: None, loss_ppm: Some(10_000) };
+    Change { status: None, latency: Some(Duration::from_millis(40)), jitter: None, loss_ppm: Some(10_000) };
 
 fn cuts(faults: &Faults) -> Vec<(usize, usize)> {
-    let cut = |(_, link): &((usize, usize), LinkFaults)| link.passage == LinkStatus::Cut;
+    let cut = |(_, link): &((usize, usize), LinkFaults)| link.status == LinkStatus::Cut;
     faults.broken().filter(cut).map(|(ends, _)| ends).collect()
 }
 

@@ -64,7 +64,7 @@ fn neurons_are_paused_killed_and_restarted_like_nodes() {
     ] {
         json(&home, line);
         assert_eq!(state(), then);
-        // The program follows its keeper.
+        // The program follows its wrapper.
         let others = || Writers::below(&dir.join("own")).others().into_iter();
         while others().any(|process| NodeState::of(Some(process)).name() != then) {
             std::thread::yield_now();

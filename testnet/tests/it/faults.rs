@@ -179,7 +179,7 @@ async fn slow_and_lossy_links_delay_blocks_and_stop_none() {
         latency: Some(Duration::from_millis(15)),
         jitter: Some(Duration::from_millis(5)),
         loss_ppm: Some(5_000),
-        passage: None,
+        status: None,
     };
     for (from, to) in (0..4).flat_map(|from| (0..4).map(move |to| (from, to))) {
         fixture.faults.change(from, to, &slow);
@@ -187,12 +187,12 @@ async fn slow_and_lossy_links_delay_blocks_and_stop_none() {
     fixture.put_links().await;
     fixture.go_on(&[0, 1, 2, 3], 3).await;
     // One link is cut and one node is muted; the other three are still connected.
-    fixture.faults.change(0, 1, &Change { passage: Some(LinkStatus::Cut), ..Change::default() });
+    fixture.faults.change(0, 1, &Change { status: Some(LinkStatus::Cut), ..Change::default() });
     fixture.put_links().await;
     fixture.go_on(&[0, 1, 2, 3], 2).await;
     fixture.heal().await;
     for to in 0..3 {
-        fixture.faults.change(3, to, &Change { passage: Some(LinkStatus::Mute), ..Change::default() });
+        fixture.faults.change(3, to, &Change { status: Some(LinkStatus::Mute), ..Change::default() });
     }
     fixture.put_links().await;
     fixture.go_on(&[0, 1, 2], 2).await;

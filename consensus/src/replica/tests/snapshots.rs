@@ -99,7 +99,7 @@ fn joining(trust: Option<(u64, Hash)>) -> Joining {
     };
     let Message::Snapshot(manifest) = ask(Message::Fetch(1)) else { panic!("an manifest") };
     let Message::AuthoritySetChanges(set_changes) = ask(Message::FetchAuthoritySetChanges(1)) else {
-        panic!("turns")
+        panic!("changes")
     };
     let first = *manifest.wanted().first().expect("not empty");
     let Message::Chunks { chunks, .. } =
@@ -332,7 +332,7 @@ fn the_chain_before_a_trusted_block_does_not_matter() {
     let mut server = TestReplica::with(4, 4, chain.store.clone(), None);
     server.step(Incoming::Connected(server.id(1)));
     server.receive(1, Message::FetchAuthoritySetChanges(95));
-    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("turns") };
+    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("changes") };
     assert_eq!(set_changes.iter().map(AuthoritySetChange::height).collect::<Vec<_>>(), [95]);
     assert_eq!(joining.node.receive(1, Message::AuthoritySetChanges(set_changes.clone())), Verdict::Accept);
     let all = joining.chunks(|_| ());
@@ -352,7 +352,7 @@ fn another_chain_than_the_trusted_one_is_refused() {
     let mut server = TestReplica::with(4, 4, joining.chain.store.clone(), None);
     server.step(Incoming::Connected(server.id(1)));
     server.receive(1, Message::FetchAuthoritySetChanges(95));
-    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("turns") };
+    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("changes") };
     let verdict = joining.node.receive(1, Message::AuthoritySetChanges(set_changes.clone()));
     joining.refused("another chain", verdict);
 }

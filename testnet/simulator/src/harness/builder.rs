@@ -9,7 +9,7 @@ use super::{
 use crate::sim::{Link, Options, World};
 use std::{collections::BTreeMap, fmt, str::FromStr};
 use taonet_chain::genesis::ParamText;
-use taonet_subnets::neurons::PolicyError;
+use taonet_subnets::ParseError;
 
 /// Makes a description: first the network, then subnet by subnet. Building it returns the first error of any step.
 #[derive(Clone, Default)]
@@ -131,7 +131,7 @@ impl Builder {
         ClusterBuilder { network: self, options: Options::calm(1), seats: BTreeMap::new() }
     }
 
-    fn policy<P: FromStr<Err = PolicyError>>(&mut self, policy: &str) -> Option<P> {
+    fn policy<P: FromStr<Err = ParseError>>(&mut self, policy: &str) -> Option<P> {
         policy.parse().map_err(|error| self.fail(HarnessError::Policy(error))).ok()
     }
 

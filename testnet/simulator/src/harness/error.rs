@@ -3,7 +3,7 @@
 use crate::{explain::ExplainError, sim::Violation as ClusterViolation};
 use taonet_chain::{CallError, GenesisError, Receipt, Violation};
 use taonet_consensus::MempoolError;
-use taonet_subnets::neurons::PolicyError;
+use taonet_subnets::ParseError;
 
 /// Why a network cannot be built, or a step of a test failed.
 #[allow(missing_docs)]
@@ -20,7 +20,7 @@ pub enum HarnessError {
     Unknown { name: String, known: String },
     /// A text is not a policy.
     #[error(transparent)]
-    Policy(#[from] PolicyError),
+    Policy(#[from] ParseError),
     /// The questions of a subnet cannot be read.
     #[error("invalid questions: {0}")]
     Questions(#[from] taonet_subnets::neurons::task::Malformed),

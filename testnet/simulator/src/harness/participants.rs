@@ -223,7 +223,7 @@ impl Neurons {
         Ok(Neurons {
             name: setup.name.clone(),
             netuid,
-            timeout_ms: setup.patience_ms,
+            timeout_ms: setup.timeout_ms,
             validators,
             miners,
             positions,

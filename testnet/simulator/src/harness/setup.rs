@@ -12,8 +12,9 @@ use serde::Deserialize;
 use std::{fmt, str::FromStr};
 use taonet_chain::genesis::{ParamText, ParamTexts};
 use taonet_subnets::{
+    ParseError,
     amount::{Alpha, Tao},
-    neurons::{MinerPolicy, Policy, PolicyError, TraderPolicy, registry::AnyTask},
+    neurons::{MinerPolicy, Policy, TraderPolicy, registry::AnyTask},
 };
 
 /// The parameters and the timing that a network starts from.
@@ -111,8 +112,8 @@ pub struct SubnetSetup {
     #[serde(default)]
     pub params: ParamTexts,
     /// How long its validators wait for an answer, in milliseconds.
-    #[serde(default = "default_patience")]
-    pub patience_ms: u64,
+    #[serde(default = "default_timeout")]
+    pub timeout_ms: u64,
     /// Its validators, which have the first uids.
     #[serde(default)]
     pub validators: Vec<ValidatorSetup>,
@@ -236,7 +237,7 @@ impl SubnetSetup {
             alpha: default_alpha(),
             started: default_started(),
             params: ParamTexts::new(),
-            patience_ms: default_patience(),
+            timeout_ms: default_timeout(),
             validators: Vec::new(),
             miners: Vec::new(),
         }
@@ -326,7 +327,7 @@ impl MinerSetup {
     ///
     /// # Errors
     /// The text is not a policy.
-    pub fn policy(mut self, policy: &str) -> Result<MinerSetup, PolicyError> {
+    pub fn policy(mut self, policy: &str) -> Result<MinerSetup, ParseError> {
         self.policy = policy.parse()?;
         Ok(self)
     }
@@ -353,7 +354,7 @@ fn default_started() -> bool {
     true
 }
 
-fn default_patience() -> u64 {
+fn default_timeout() -> u64 {
     750
 }
 

@@ -27,12 +27,12 @@ const MAX_BLOCKS: u64 = 10_000;
 #[derive(Clone)]
 pub struct Sim {
     directory: Arc<Directory>,
-    now: Moment,
+    now: SimState,
 }
 
 /// Everything on which later blocks depend.
 #[derive(Clone)]
-struct Moment {
+struct SimState {
     chain: MemoryChain,
     mempool: Mempool,
     participants: Participants,
@@ -43,7 +43,7 @@ struct Moment {
 #[derive(Clone)]
 pub struct Checkpoint {
     name: String,
-    moment: Moment,
+    saved: SimState,
 }
 
 impl Sim {
@@ -61,7 +61,7 @@ impl Sim {
         let chain = MemoryChain::new(&directory.genesis)?;
         let participants = Participants::new(&directory, tasks)?;
         let (mempool, history) = (Mempool::default(), History::default());
-        let mut now = Moment { chain, mempool, participants, history };
+        let mut now = SimState { chain, mempool, participants, history };
         now.act();
         Ok(Sim { directory: Arc::new(directory), now })
     }
@@ -187,7 +187,7 @@ impl Sim {
 
     /// Makes a checkpoint of this moment.
     pub fn checkpoint(&self, name: impl Into<String>) -> Checkpoint {
-        Checkpoint { name: name.into(), moment: self.now.clone() }
+        Checkpoint { name: name.into(), saved: self.now.clone() }
     }
 
     /// Goes back to a checkpoint.
@@ -195,10 +195,10 @@ impl Sim {
     /// # Errors
     /// The checkpoint belongs to another network.
     pub fn revert(&mut self, checkpoint: &Checkpoint) -> Result<(), HarnessError> {
-        if checkpoint.moment.chain.genesis() != self.directory.id {
+        if checkpoint.saved.chain.genesis() != self.directory.id {
             return Err(HarnessError::ForeignCheckpoint(checkpoint.name.clone()));
         }
-        self.now = checkpoint.moment.clone();
+        self.now = checkpoint.saved.clone();
         Ok(())
     }
 
@@ -280,7 +280,7 @@ impl Sim {
     }
 }
 
-impl Moment {
+impl SimState {
     /// Makes a block and shows it to the participants.
     fn make_block(&mut self) {
         let height = self.chain.head.height + 1;

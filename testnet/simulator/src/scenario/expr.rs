@@ -282,9 +282,9 @@ mod tests {
     use proptest::prelude::*;
 
     /// Two participants and a boolean.
-    struct Town;
+    struct FixedFacts;
 
-    impl Facts for Town {
+    impl Facts for FixedFacts {
         fn fact(&self, name: &str, arguments: &[Value]) -> Result<Value, String> {
             match (name, arguments) {
                 ("pay", [Value::Text(who)]) if who == "ann" => Ok(Value::Number(3.0)),
@@ -296,7 +296,7 @@ mod tests {
     }
 
     fn holds(text: &str) -> Result<bool, String> {
-        let checked = parse(text).and_then(|expr| expr.check(&Town));
+        let checked = parse(text).and_then(|expr| expr.check(&FixedFacts));
         checked.map(|account| account.holds).map_err(|error| format!("{}: {error}", error.at))
     }
 
@@ -355,7 +355,7 @@ mod tests {
     #[test]
     fn a_failure_comes_with_every_fact_that_it_rests_on() {
         let expr = parse("pay('ann') < pay('bob') && pay('ann') > 0").expect("it can be read");
-        let account = expr.check(&Town).expect("all is known");
+        let account = expr.check(&FixedFacts).expect("all is known");
         let facts: Vec<String> =
             account.facts.iter().map(|(fact, value)| format!("{fact} = {value}")).collect();
         assert!(!account.holds);
@@ -385,7 +385,7 @@ mod tests {
         /// No text makes the parser panic.
         #[test]
         fn arbitrary_text_never_panics(text in "[a-z'\"0-9.<>=!&|()+*/, é-]{0,60}") {
-            let _ = parse(&text).and_then(|expr: Expr| expr.check(&Town));
+            let _ = parse(&text).and_then(|expr: Expr| expr.check(&FixedFacts));
         }
     }
 }

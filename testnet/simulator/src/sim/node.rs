@@ -355,6 +355,6 @@ forward! {
         fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes);
         fn begin_snapshot(&mut self, manifest: &SnapshotManifest);
         fn put_chunk(&mut self, chunk: &Chunk);
-        fn install(&mut self, turns: &[AuthoritySetChange], log: &[LogEntry]);
+        fn install(&mut self, changes: &[AuthoritySetChange], log: &[LogEntry]);
     }
 }

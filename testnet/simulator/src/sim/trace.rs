@@ -84,8 +84,8 @@ fn received(from: usize, message: &Message) -> (&'static str, String) {
         Message::Blocks(blocks) => ("blocks", count(blocks.len())),
         Message::Snapshot(manifest) => ("snapshot", format!("of height {} from {from}", manifest.height())),
         Message::Chunks { height, .. } => ("snapshot", format!("of height {height} from {from}")),
-        Message::AuthoritySetChanges(turns) => {
-            ("changes", format!("{} of the authorities from {from}", turns.len()))
+        Message::AuthoritySetChanges(changes) => {
+            ("changes", format!("{} of the authorities from {from}", changes.len()))
         }
         _ => ("message", count(1)),
     }

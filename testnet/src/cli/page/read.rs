@@ -6,7 +6,7 @@
 //! 3. Amounts are in whole TAO and alpha, as in reports.
 
 use crate::{
-    cli::{explain::execute, networks::names, ui::system},
+    cli::{explain::execute, names, ui::system},
     network::{
         links::Quorum,
         node::NodeState,
@@ -178,7 +178,7 @@ impl Live {
     }
 
     fn names(&self) -> Names {
-        names(&Global { network: Some(self.record().id), ..Global::default() })
+        names::all(&Global { network: Some(self.record().id), ..Global::default() })
     }
 
     fn client(&self) -> Result<BlockingClient, ApiError> {
@@ -258,7 +258,7 @@ fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usiz
         let (own, peer) = (reached[own].as_ref()?, &nodes[other].authority);
         Some((own.faults.link(&peer.parse().ok()?), own.status.connected.contains(peer)))
     });
-    let has = |status| ends.iter().flatten().any(|(faults, _)| faults.passage == status);
+    let has = |status| ends.iter().flatten().any(|(faults, _)| faults.status == status);
     let state = match ends {
         _ if has(LinkStatus::Cut) => "cut",
         _ if has(LinkStatus::Mute) => "mute",

@@ -169,7 +169,7 @@ impl Run {
 ///
 /// # Errors
 /// [`Violation::Replay`] if the state differs.
-pub fn replays_alike(world: &World, node: usize) -> Result<bool, Violation> {
+pub fn check_replay(world: &World, node: usize) -> Result<bool, Violation> {
     let Some(replica) = world.replica(node) else { return Ok(false) };
     let store = replica.store().clone().into_memory();
     let has_log = !store.log().is_empty();

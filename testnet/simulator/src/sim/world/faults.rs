@@ -69,7 +69,7 @@ impl World {
     }
 
     /// Lets a Byzantine node follow the protocol again. Others may still accuse it.
-    pub fn reform(&mut self, node: usize) {
+    pub fn make_honest(&mut self, node: usize) {
         self.nodes[node].filter = None;
     }
 
