@@ -12,9 +12,8 @@
 use crate::{
     mempool::MempoolError,
     message::{Message, NodeId},
-    replica::control::Production,
     tendermint::Step,
-    timing::Time,
+    timing::{Production, Time},
 };
 use std::{fmt, sync::Arc};
 use taonet_chain::{

@@ -60,9 +60,9 @@ pub use mempool::{Mempool, MempoolError};
 pub use message::{DecodeError, Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
 pub use replica::{
     Replica,
-    control::{self, Control, MiningError, Production},
+    control::{self, MiningError},
 };
 pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
 pub use store::{LogEntry, MemoryStore, Store};
 pub use tendermint::{Agreement, Step};
-pub use timing::Time;
+pub use timing::{Control, Production, Time};

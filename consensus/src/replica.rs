@@ -26,11 +26,10 @@ use crate::{
     peers::Peers,
     store::{LogEntry, Store},
     tendermint::{Agreement, Step},
-    timing::{self, Time},
+    timing::{self, Control, Time},
 };
 use agreement::CurrentHeight;
 use chain::Chain;
-use control::Control;
 use messages::NextHeight;
 use restore::Restore;
 use sync::ReceivedBlocks;

@@ -17,9 +17,9 @@
 mod memory;
 
 use crate::{
-    replica::control::Control,
     snapshot::{Chunk, Snapshot, SnapshotManifest},
     tendermint::{Step, Validity},
+    timing::Control,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_chain::{

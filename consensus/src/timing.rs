@@ -13,6 +13,7 @@
 //! 4. The timeout of a step grows with the round, up to a limit, until messages arrive in time.
 
 use crate::tendermint::Step;
+use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_chain::genesis::Timing;
 
 /// Milliseconds since the Unix epoch.
@@ -59,6 +60,45 @@ const MIN_HEARTBEAT_MS: Time = 50;
 
 fn slot_after(timing: &Timing, parent: Time) -> Time {
     parent.saturating_add(timing.slot_ms)
+}
+
+/// The condition for the start of a height, besides its slot.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[allow(missing_docs)]
+pub enum Production {
+    /// None: one block per slot.
+    #[default]
+    Interval,
+    /// A command: no height after the horizon may start.
+    Manual { horizon: u64 },
+    /// A transaction that can be executed.
+    Instant,
+}
+
+/// The developer's settings.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Control {
+    /// The condition for the start of a height.
+    pub production: Production,
+    /// The offset of the clock from the system time, in milliseconds. It is negative after a return to a checkpoint.
+    pub offset_ms: i64,
+}
+
+impl Control {
+    /// The time of this clock at the system time `wall`.
+    pub fn clock(&self, wall: Time) -> Time {
+        wall.saturating_add_signed(self.offset_ms)
+    }
+
+    /// The system time at the time `clock` of this clock.
+    pub fn wall(&self, clock: Time) -> Time {
+        clock.saturating_add_signed(self.offset_ms.saturating_neg())
+    }
+
+    /// Sets the clock forward by some milliseconds.
+    pub fn forward(&mut self, by: Time) {
+        self.offset_ms = self.offset_ms.saturating_add(i64::try_from(by).unwrap_or(i64::MAX));
+    }
 }
 
 #[cfg(test)]

@@ -25,7 +25,7 @@
 //! 7. **Link faults** work below all of this: a link can be cut, mute, slow or lossy while the node runs
 //!    ([`FaultControl`]).
 //!
-//! Reading order: `network.rs` (the interface), `swarm_loop.rs` (the loop and the commands), `connections.rs`,
+//! Reading order: `network.rs` (the interface), `swarm_loop.rs` (the loop, commands and connections),
 //! `messages.rs`, and then the parts that these use.
 
 mod address;
@@ -34,7 +34,6 @@ mod batch;
 mod behaviour;
 mod codec;
 mod config;
-mod connections;
 mod dialer;
 mod faults;
 mod messages;

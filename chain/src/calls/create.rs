@@ -12,7 +12,7 @@
 //! 6. A token has a symbol from a fixed list, and each symbol belongs to at most one subnet. A new subnet gets the
 //!    symbol at its netuid if that is free, or else the first free one from number 1, or else root's.
 
-use super::{dissolve, keys, owner, prelude::*};
+use super::{dissolve, keys, prelude::*};
 use crate::{
     ledger::{identities::SubnetIdentity, registration, subnets::Creation},
     params::SubnetParams,
@@ -110,7 +110,7 @@ pub(super) fn register_network(
     issuance::stake(state, tao);
     registration::append(state, netuid, hotkey, now);
     if let Some(identity) = identity {
-        events.extend(owner::store_identity(state, netuid, identity)?);
+        events.extend(store_identity(state, netuid, identity)?);
     }
     events.extend(keys::lend_to_new_subnet(state, now, netuid, hotkey));
     events.push(Event::NetworkAdded { netuid, mechanism: 1 });
@@ -190,6 +190,13 @@ pub(crate) fn free_symbol(state: &dyn StateRead, netuid: u16) -> String {
     let is_free = |symbol: &String| !taken.contains(symbol);
     let own = symbols().nth(usize::from(netuid)).filter(is_free);
     own.or_else(|| symbols().skip(1).find(is_free)).or_else(|| symbols().next()).unwrap_or_default()
+}
+
+/// Checks and stores the identity of a subnet.
+pub(super) fn store_identity(state: &mut Overlay<'_>, netuid: u16, identity: &SubnetIdentity) -> CallResult {
+    ensure(identity.is_valid(), CallError::InvalidIdentity)?;
+    identities::set_subnet_identity(state, netuid, identity);
+    Ok(vec![Event::SubnetIdentitySet { netuid }])
 }
 
 #[cfg(test)]

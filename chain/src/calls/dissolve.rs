@@ -21,7 +21,7 @@
 //! Deviation: a lock is paid back only out of the subnet's account. The lock of a genesis subnet is the TAO of its
 //! pool, which belongs to the holders.
 
-use super::{entries::CostMeter, prelude::*};
+use super::{CostMeter, prelude::*};
 use crate::{
     ledger::{
         accounts::subnet_account,

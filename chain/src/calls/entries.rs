@@ -10,6 +10,7 @@
 //!    that limit, and the signer pays one unit for each entry that was counted.
 
 use super::{
+    CostMeter, FEW_HOTKEYS,
     create::{self, Number},
     dissolve,
     locking::MAX_CLAIMED_SUBNETS,
@@ -23,9 +24,6 @@ use std::collections::BTreeSet;
 /// The cost of reading the stakes of a signer with another hotkey.
 const PER_HOTKEY: u64 = 4;
 
-/// The number of a signer's hotkeys that the constant costs cover.
-pub(super) const FEW_HOTKEYS: usize = 16;
-
 /// The number of dividends, of all hotkeys of a signer together, that the constant costs cover.
 const FEW_DIVIDENDS: usize = 256;
 
@@ -34,39 +32,6 @@ const PER_DIVIDEND: u64 = 6;
 
 /// The cost of selling the dividends of a hotkey on a subnet.
 const PER_SALE: u64 = 60;
-
-/// A sum of costs up to a bound.
-pub(super) struct CostMeter {
-    sum: u64,
-    most: u64,
-    entries: u64,
-}
-
-impl CostMeter {
-    /// An empty bill of at most `most`.
-    pub(super) const fn new(most: u64) -> CostMeter {
-        CostMeter { sum: 0, most, entries: 0 }
-    }
-
-    /// The sum; `None` if it is above the bound.
-    pub(super) fn total(&self) -> Option<u64> {
-        (self.sum <= self.most).then_some(self.sum)
-    }
-
-    /// Adds `cost` for each entry, while the sum is within the bound.
-    pub(super) fn add<T>(&mut self, cost: u64, entries: impl IntoIterator<Item = T>) {
-        let mut entries = entries.into_iter();
-        while cost > 0 && self.sum <= self.most && entries.next().is_some() {
-            self.sum = self.sum.saturating_add(cost);
-            self.entries = self.entries.saturating_add(1);
-        }
-    }
-
-    /// Whether the sum is above the bound, so that further entries need not be read.
-    pub(super) const fn is_over(&self) -> bool {
-        self.sum > self.most
-    }
-}
 
 /// Whether the entries of a call can take a large part of a block.
 pub(crate) fn can_have_many_entries(call: &Call) -> bool {

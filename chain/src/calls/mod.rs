@@ -95,5 +95,41 @@ fn ensure_sudo(state: &dyn StateRead, origin: &AccountId) -> Result<(), CallErro
     ensure(crate::ledger::governance::governance(state).account == *origin, CallError::BadOrigin)
 }
 
+/// The number of a signer's hotkeys that the constant costs cover.
+const FEW_HOTKEYS: usize = 16;
+
+/// A sum of costs up to a bound.
+struct CostMeter {
+    sum: u64,
+    most: u64,
+    entries: u64,
+}
+
+impl CostMeter {
+    /// An empty bill of at most `most`.
+    const fn new(most: u64) -> CostMeter {
+        CostMeter { sum: 0, most, entries: 0 }
+    }
+
+    /// The sum; `None` if it is above the bound.
+    fn total(&self) -> Option<u64> {
+        (self.sum <= self.most).then_some(self.sum)
+    }
+
+    /// Adds `cost` for each entry, while the sum is within the bound.
+    fn add<T>(&mut self, cost: u64, entries: impl IntoIterator<Item = T>) {
+        let mut entries = entries.into_iter();
+        while cost > 0 && self.sum <= self.most && entries.next().is_some() {
+            self.sum = self.sum.saturating_add(cost);
+            self.entries = self.entries.saturating_add(1);
+        }
+    }
+
+    /// Whether the sum is above the bound, so that further entries need not be read.
+    const fn is_over(&self) -> bool {
+        self.sum > self.most
+    }
+}
+
 #[cfg(test)]
 mod tests;

@@ -10,7 +10,7 @@
 //! 4. The split divides the emission among the mechanisms. Its parts sum to the whole.
 
 use super::{
-    create::{symbols, taken_symbols},
+    create::{store_identity, symbols, taken_symbols},
     prelude::*,
 };
 use crate::{
@@ -54,13 +54,6 @@ pub(super) fn set_subnet_identity(
     let owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner);
     ensure(owner == Some(*origin), CallError::NotSubnetOwner)?;
     store_identity(state, netuid, identity)
-}
-
-/// Checks and stores the identity of a subnet.
-pub(super) fn store_identity(state: &mut Overlay<'_>, netuid: u16, identity: &SubnetIdentity) -> CallResult {
-    ensure(identity.is_valid(), CallError::InvalidIdentity)?;
-    identities::set_subnet_identity(state, netuid, identity);
-    Ok(vec![Event::SubnetIdentitySet { netuid }])
 }
 
 /// Changes the symbol of a subnet's token.

@@ -16,7 +16,7 @@
 //!    have named in public. If its stakes take more than half a block, the oldest move, and it stays frozen with the
 //!    others for the next swap.
 
-use super::{entries::CostMeter, prelude::*, swap_hotkey::pay};
+use super::{CostMeter, prelude::*, swap_hotkey::pay};
 use crate::ledger::{
     governance::HOLDERS,
     guards, proposals,

@@ -15,10 +15,7 @@
 //! 7. Swaps cannot fill the list of hotkeys of a staker. On all subnets the new hotkey replaces the old one there. On
 //!    one subnet the stake of a coldkey whose list is half full stays with the old hotkey.
 
-use super::{
-    entries::{CostMeter, FEW_HOTKEYS},
-    prelude::*,
-};
+use super::{CostMeter, FEW_HOTKEYS, prelude::*};
 use std::collections::BTreeSet;
 
 /// The cost of moving a stake: its share, its place in the order of shares, and the staker's list of hotkeys.

@@ -22,50 +22,10 @@ use crate::{
     interface::Outgoing,
     store::Store,
     tendermint::{Input, Step},
-    timing::{self, Time},
+    timing::{self, Control, Production, Time},
 };
-use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 use taonet_chain::{AccountId, Keypair, Vote, VoteKind, ledger::params::settings};
-
-/// The condition for the start of a height, besides its slot.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-#[allow(missing_docs)]
-pub enum Production {
-    /// None: one block per slot.
-    #[default]
-    Interval,
-    /// A command: no height after the horizon may start.
-    Manual { horizon: u64 },
-    /// A transaction that can be executed.
-    Instant,
-}
-
-/// The developer's settings.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Control {
-    /// The condition for the start of a height.
-    pub production: Production,
-    /// The offset of the clock from the system time, in milliseconds. It is negative after a return to a checkpoint.
-    pub offset_ms: i64,
-}
-
-impl Control {
-    /// The time of this clock at the system time `wall`.
-    pub fn clock(&self, wall: Time) -> Time {
-        wall.saturating_add_signed(self.offset_ms)
-    }
-
-    /// The system time at the time `clock` of this clock.
-    pub fn wall(&self, clock: Time) -> Time {
-        clock.saturating_add_signed(self.offset_ms.saturating_neg())
-    }
-
-    /// Sets the clock forward by some milliseconds.
-    pub fn forward(&mut self, by: Time) {
-        self.offset_ms = self.offset_ms.saturating_add(i64::try_from(by).unwrap_or(i64::MAX));
-    }
-}
 
 /// Why a node cannot mine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use super::{LogEntry, Store, changes_authorities};
 use crate::{
-    replica::control::Control,
     snapshot::{Chunk, Snapshot, SnapshotManifest},
+    timing::Control,
 };
 use std::collections::{BTreeMap, VecDeque};
 use taonet_chain::{

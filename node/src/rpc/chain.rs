@@ -42,7 +42,8 @@ grpc_service! {
     read get_block(GetBlockRequest) -> Block = blocks::block;
     read get_raw_block(GetBlockRequest) -> RawBlock = blocks::raw_block;
     read list_raw_events(ListRawEventsRequest) -> RawEvents = blocks::raw_events;
-    read list_authority_set_changes(ListAuthoritySetChangesRequest) -> AuthoritySetChanges = history::authority_set_changes;
+    read list_authority_set_changes(ListAuthoritySetChangesRequest) -> AuthoritySetChanges
+        = history::authority_set_changes;
 
     past get_account(GetAccountRequest) -> Account = state::account;
     past get_coldkey(GetColdkeyRequest) -> Coldkey = state::coldkey;

@@ -11,7 +11,6 @@
 //!    parts of all keys to build a page. It lists further parts only for the keys on that page.
 
 mod items;
-mod read;
 mod types;
 
 use super::BlockState;

@@ -9,8 +9,6 @@
 
 pub mod econ;
 mod record;
-#[cfg(test)]
-mod tests;
 pub mod yuma;
 
 pub use econ::econ;
@@ -201,5 +199,275 @@ fn first_difference(expected: &Value, got: &Value) -> Option<(String, String, St
             a.iter().find_map(|(name, a)| below(format!(".{name}"), a, &b[name]))
         }
         _ => (expected != got).then(|| (String::new(), expected.to_string(), got.to_string())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Report, econ, yuma};
+    use serde_json::{Value, json};
+    use std::{
+        fs, io,
+        path::{Path, PathBuf},
+    };
+
+    /// Epoch steps and items in `vectors/yuma`.
+    const YUMA_CASES: u64 = 619;
+
+    /// Cases in `vectors/econ` that are not blocks of a run.
+    const ECON_CASES: u64 = 5_042;
+
+    fn vectors(kind: &str) -> PathBuf {
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../vectors").join(kind)
+    }
+
+    /// Runs one file of this content.
+    fn report_of(run: fn(&Path) -> io::Result<Report>, content: &str) -> Report {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        fs::write(folder.path().join("any_name.json"), content).expect("a writable folder");
+        run(folder.path()).expect("the folder has a file")
+    }
+
+    #[test]
+    fn all_yuma_vectors_agree() {
+        let report = yuma(&vectors("yuma")).expect("the vectors are part of the project");
+        assert!(report.failures.is_empty(), "{report}");
+        assert_eq!(report.passed, YUMA_CASES);
+        assert_eq!(report.skipped, [""; 0], "nothing is left out");
+    }
+
+    /// Replaces `from` by `to` in the worked example of liquid alpha, and runs it. The example must contain `from`.
+    fn altered(from: &str, to: &str) -> Report {
+        let file = vectors("yuma").join("example_yuma3_liquid.json");
+        let content = fs::read_to_string(file).expect("the vectors are part of the project");
+        let compact: Value = serde_json::from_str(&content).expect("a JSON file");
+        let compact = compact.to_string();
+        assert!(compact.contains(from), "{from} does not occur");
+        report_of(yuma, &compact.replacen(from, to, 1))
+    }
+
+    #[test]
+    fn a_wrong_number_of_an_epoch_is_named_with_its_position() {
+        for (from, to, field) in [
+            (r#""dividends":[45037,"#, r#""dividends":[45038,"#, "dividends[0]"),
+            (r#""active":[1,1,"#, r#""active":[1,0,"#, "active[1]"),
+            (r#""bonds_digest":[4,"#, r#""bonds_digest":[5,"#, "bonds_digest[0]"),
+            (r#""bonds":[[2,49549"#, r#""bonds":[[2,49548"#, "bonds[0][1]"),
+            (r#""kappa":2147450879"#, r#""kappa":2147450880"#, "trace.kappa"),
+            (r#""bonds_ema":[[2,3247296208"#, r#""bonds_ema":[[2,3247296209"#, "trace.bonds_ema[0][1]"),
+            // This rate belongs to a pair that has a weight. The rates of other pairs do not matter.
+            ("3142981289", "3142981288", "trace.alphas[0][1]"),
+            (r#""110680464442257309696000000000000""#, r#""0""#, "trace.stake_filtered_i64f64[0]"),
+        ] {
+            let report = altered(from, to);
+            let fields: Vec<&str> = report.failures.iter().map(|failure| failure.field.as_str()).collect();
+            assert_eq!(fields, [field], "{report}");
+            assert_eq!((report.passed, report.failed()), (0, 1));
+            let failure = &report.failures[0];
+            assert_eq!((failure.file.as_str(), failure.case.as_str()), ("any_name.json", "epoch 0"));
+        }
+    }
+
+    #[test]
+    fn unknown_parts_of_an_epoch_are_failures() {
+        for (from, to, reason) in [
+            (r#""kind":"epoch""#, r#""kind":"riddle""#, "not known"),
+            (r#""schema":1"#, r#""schema":2"#, "schema"),
+            (r#""dividends":[45037,"#, r#""riches":[45037,"#, "riches"),
+            (r#""bonds_digest""#, r#""digest""#, "digest"),
+            (r#""set":{}"#, r#""set":{"moon":1}"#, "moon"),
+            (r#""set":{}"#, r#""set":{"alpha_stake":{"5":1}}"#, "uid"),
+            (r#""block":5000000"#, r#""block":5000000.5"#, "floating point"),
+            (r#""tempo":360"#, r#""tempo":65536"#, "65536"),
+            (r#""tao_stake":[0,"#, r#""tao_stake":["#, "length"),
+            (r#""weights":[[2,65535,"#, r#""weights":[[65535,"#, "pair"),
+        ] {
+            let report = altered(from, to);
+            assert_eq!((report.passed, report.failed()), (0, 1), "{to}: {report}");
+            assert!(report.failures[0].got.contains(reason), "{to}: {report}");
+        }
+        assert_eq!(report_of(yuma, "{").failed(), 1);
+        assert_eq!(report_of(yuma, "[1]").failed(), 1);
+    }
+
+    #[test]
+    fn a_directory_without_vectors_is_an_error() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        assert!(yuma(folder.path()).is_err_and(|error| error.to_string().starts_with("no JSON file")));
+        assert!(
+            yuma(&folder.path().join("nowhere"))
+                .is_err_and(|error| error.to_string().starts_with("cannot read"))
+        );
+    }
+
+    #[test]
+    fn all_economic_vectors_but_runs_agree() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        for entry in fs::read_dir(vectors("econ")).expect("the vectors are part of the project") {
+            let path = entry.expect("a readable folder").path();
+            let name = path.file_name().expect("a file").to_string_lossy();
+            if !name.starts_with("run_") {
+                fs::copy(&path, folder.path().join(&*name)).expect("a writable folder");
+            }
+        }
+        let report = econ(folder.path()).expect("the folder has files");
+        assert!(report.failures.is_empty() && report.skipped.is_empty(), "{report}");
+        assert_eq!(report.passed, ECON_CASES);
+    }
+
+    #[test]
+    fn malformed_files_are_failures() {
+        let table = [
+            ("{", "EOF"),
+            ("[]", "not an object"),
+            ("{}", "no list"),
+            (r#"{"unit": "rao"}"#, "no list"),
+            (r#"{"riddles": []}"#, "not known"),
+            (r#"{"cases": [{"riddle": 1}]}"#, "not known"),
+            (r#"{"price": 7}"#, "neither a list"),
+            (r#"{"steps": []}"#, "no steps"),
+            (r#"{"steps": [{}]}"#, "missing field"),
+            (r#"{"steps": [{"block": 1}, {"block": 0}]}"#, "ascending"),
+            (r#"{"steps": [{"block": 0}], "riddle": 1}"#, "neither the list of steps nor"),
+            (r#"{"price": [{}]}"#, "missing field"),
+            (r#"{"decay_factor_q32_by_half_life": [[1, 2, 3]]}"#, "invalid length"),
+            (r#"{"boundaries": [{"first_issuance_with_new_emission": 1.5}]}"#, "invalid type"),
+        ];
+        for (content, reason) in table {
+            let report = report_of(econ, content);
+            assert_eq!((report.passed, report.failures.len()), (0, 1), "{content}: {report}");
+            assert!(report.failures[0].got.contains(reason), "{content}: {report}");
+        }
+    }
+
+    #[test]
+    fn a_wrong_number_of_the_economy_is_named_with_its_position() {
+        let swap = |price: &str| {
+            json!({ "price": [
+                { "alpha_reserve": 2, "tao_reserve": 1, "quote_weight": 500_000_000_000_000_000u64,
+                  "price_bits": price },
+            ]})
+        };
+        assert_eq!(report_of(econ, &swap("9223372036854775808").to_string()).passed, 1);
+        let report = report_of(econ, &swap("9223372036854775809").to_string());
+        let failure = report.failures.first().expect("the number is wrong");
+        let place = (failure.file.as_str(), failure.case.as_str(), failure.field.as_str());
+        assert_eq!(place, ("any_name.json", "price[0]", "price_bits"));
+        assert!(failure.expected.contains("809") && failure.got.contains("808"), "{failure}");
+    }
+
+    /// Replays a run.
+    fn replay(run: &Value) -> Report {
+        report_of(econ, &run.to_string())
+    }
+
+    /// Replays a whole run, in which everything must agree.
+    fn agrees(name: &str, blocks: u64) {
+        let text =
+            fs::read_to_string(vectors("econ").join(name)).expect("the vectors are part of the project");
+        let report = report_of(econ, &text);
+        assert!(report.failures.is_empty() && report.skipped.is_empty(), "{report}");
+        // Block 0 has operations, too.
+        assert_eq!(report.passed, blocks + 1);
+    }
+
+    #[test]
+    fn injection_over_2100_blocks_and_a_halving() {
+        agrees("run_injection.json", 2_100);
+    }
+
+    #[test]
+    fn trading_over_2100_blocks() {
+        agrees("run_trading.json", 2_100);
+    }
+
+    #[test]
+    fn epochs_over_2300_blocks() {
+        agrees("run_epochs.json", 2_300);
+    }
+
+    #[test]
+    fn creation_and_dissolution_of_subnets_over_2400_blocks() {
+        agrees("run_lifecycle.json", 2_400);
+    }
+
+    /// A run of three blocks: one account, one payment that fails, and the balances after each block.
+    fn small() -> Value {
+        json!({ "description": "a remark", "steps": [
+            { "block": 0, "ops": [{ "op": "fund", "coldkey": 7, "amount": 1_000 }] },
+            { "block": 1, "ops": [
+                { "op": "start_call", "origin": 7, "netuid": 1, "result": "SubnetNotExists" },
+            ]},
+            { "block": 3, "state": { "balances": [[7, 1_000]] } },
+        ]})
+    }
+
+    #[test]
+    fn each_block_is_a_case_also_those_without_an_entry() {
+        let report = replay(&small());
+        assert_eq!((report.passed, report.failures.len(), report.skipped.len()), (4, 0, 0), "{report}");
+    }
+
+    #[test]
+    fn a_run_ends_with_the_first_block_that_differs_and_says_so() {
+        let mut run = small();
+        run["steps"][1]["ops"][0]["result"] = "Ok".into();
+        let report = replay(&run);
+        assert_eq!((report.passed, report.failures.len()), (1, 1), "{report}");
+        let failure = report.failures.first().expect("one");
+        assert_eq!((failure.case.as_str(), failure.field.as_str()), ("block 1", "ops[0] start_call result"));
+        assert_eq!((failure.expected.as_str(), failure.got.as_str()), ("\"Ok\"", "\"SubnetNotExists\""));
+        assert_eq!(report.skipped, ["any_name.json: blocks 2 to 3, as block 1 differs"]);
+    }
+
+    #[test]
+    fn rows_that_differ_are_named_by_their_key() {
+        let table = [
+            (json!([[7, 999]]), "state.balances[7][1]", "999", "1000"),
+            (json!([]), "state.balances[7]", "null", "[7,1000]"),
+            (json!([[7, 1_000], [8, 1]]), "state.balances[8]", "[8,1]", "null"),
+            (json!([[7, 1_001], [8, 0]]), "state.balances[7][1]", "1001", "1000"),
+        ];
+        for (balances, field, expected, got) in table {
+            let mut run = small();
+            run["steps"][2]["state"]["balances"] = balances;
+            let report = replay(&run);
+            let failure = report.failures.first().expect("the balances differ");
+            let found = (failure.field.as_str(), failure.expected.as_str(), failure.got.as_str());
+            assert_eq!(found, (field, expected, got));
+        }
+    }
+
+    #[test]
+    fn unknown_parts_of_a_run_are_failures_that_name_them() {
+        let table = [
+            (json!({ "op": "riddle", "origin": 1, "result": "Ok" }), "the call riddle is not known"),
+            (
+                json!({ "op": "set", "param": "riddle", "value": 1, "netuid": null }),
+                "\"riddle\" is not known",
+            ),
+            (json!({ "op": "set", "param": "tempo", "value": 1, "netuid": 7 }), "there is no subnet 7"),
+            (json!({ "op": "fund", "coldkey": 1, "amount": 1 }), "less than an account may hold"),
+            (json!({ "op": "fund", "coldkey": 1, "amount": "much" }), "amount is \"much\""),
+            (json!({ "op": "observe_state", "state": { "riddles": [] } }), "\"riddles\" is not known"),
+        ];
+        for (op, reason) in table {
+            let mut run = small();
+            run["steps"][0]["ops"][0] = op;
+            let report = replay(&run);
+            let failure = report.failures.first().expect("it cannot be run");
+            assert!(failure.got.contains(reason), "{failure}");
+        }
+    }
+
+    #[test]
+    fn an_epoch_that_was_not_recorded_is_a_difference() {
+        let mut run = small();
+        run["steps"][1]["epochs"] = json!([{
+            "netuid": 1, "drained_owner_cut": 0, "drained_root": 0, "drained_server": 0, "drained_validator": 0,
+            "epoch_output_hotkey_incentive_dividend": [],
+        }]);
+        let report = replay(&run);
+        assert_eq!(report.failures.first().map(|failure| failure.field.as_str()), Some("epochs"), "{report}");
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     keys, names, networks, session,
-    ui::{Outcome, Output, Table, amount, block_on, exact, shorten},
+    ui::{Outcome, Output, Signals, Table, amount, block_on, exact, harmless, shorten},
 };
 use crate::network::development::TOUR;
 use clap::Args;
@@ -89,7 +89,7 @@ impl Buyer {
 impl Gateway {
     pub(super) fn run(self, global: &Global) -> Outcome {
         block_on(async {
-            let mut signals = super::up::Signals::listen()?;
+            let mut signals = Signals::listen()?;
             let (_, market, payer) = self.buyer.connect(global).await?;
             let gateway = roles::Gateway::bind(market, self.listen, self.api_key.as_deref()).await?;
             let url = format!("http://{}/v1", gateway.address);
@@ -355,11 +355,6 @@ impl Report {
             likely.map(|(guess, share)| format!("{} ({} %)", harmless(guess), share * 100 / WHOLE)).collect();
         if shown.is_empty() { "no guess".to_owned() } else { shown.join("  ") }
     }
-}
-
-/// A stranger's text without the characters that control a terminal.
-pub(super) fn harmless(text: &str) -> String {
-    text.replace(char::is_control, " ")
 }
 
 /// An input for people: measurements as shades of grey, and a text as it is.

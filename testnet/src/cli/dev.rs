@@ -9,8 +9,7 @@
 
 use super::{
     networks::find,
-    ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Table, amount, block_on, prefix},
-    up::Signals,
+    ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, Table, amount, block_on, prefix},
 };
 use crate::{
     network::{

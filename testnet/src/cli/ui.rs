@@ -22,7 +22,11 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global};
-use tokio::{io::Interest, net::unix::pipe::Sender};
+use tokio::{
+    io::Interest,
+    net::unix::pipe::Sender,
+    signal::unix::{Signal, SignalKind, signal},
+};
 
 /// The error as people read it. Log lines below its first line stay as they are.
 impl Display for CliError {
@@ -313,6 +317,35 @@ pub(super) fn share(value: u32) -> String {
 pub(super) fn ratio(part: u64, whole: u64) -> String {
     let ten_thousandths = (u128::from(part) * 10_000 + u128::from(whole) / 2) / u128::from(whole.max(1));
     format!("{}.{:04}", ten_thousandths / 10_000, ten_thousandths % 10_000)
+}
+
+/// The signals that end a command. While this value exists, they do not end the process, so it can clean up.
+pub(super) struct Signals([(Signal, &'static str); 3]);
+
+impl Signals {
+    pub(super) fn listen() -> Result<Signals, CliError> {
+        let listen = |kind| signal(kind).map_err(|error| system("cannot watch for signals", &error));
+        Ok(Signals([
+            (listen(SignalKind::interrupt())?, "Ctrl-C"),
+            (listen(SignalKind::terminate())?, "terminated"),
+            (listen(SignalKind::hangup())?, "the terminal is closed"),
+        ]))
+    }
+
+    /// Waits for a signal and returns its name.
+    pub(super) async fn next(&mut self) -> &'static str {
+        let [(interrupt, ctrl_c), (terminate, terminated), (hangup, closed)] = &mut self.0;
+        tokio::select! {
+            _ = interrupt.recv() => ctrl_c,
+            _ = terminate.recv() => terminated,
+            _ = hangup.recv() => closed,
+        }
+    }
+}
+
+/// A stranger's text without the characters that control a terminal.
+pub(super) fn harmless(text: &str) -> String {
+    text.replace(char::is_control, " ")
 }
 
 #[cfg(test)]

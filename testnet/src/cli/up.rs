@@ -8,7 +8,7 @@ use super::{
     fork,
     networks::{account_line, accounts_heading, substrate},
     scenario::files::Source,
-    ui::{CliError, EXIT_USAGE, Outcome, Output, block_on, system},
+    ui::{CliError, EXIT_USAGE, Outcome, Output, Signals, block_on},
     watch,
 };
 use crate::{
@@ -37,7 +37,6 @@ use taonet_chain::{
 use taonet_node::proto::Production;
 use taonet_simulator::harness::setup::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
-use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// The hint for an error in a description.
 const CORRECT: &str = "Correct the description and run it again.";
@@ -124,30 +123,6 @@ fn own_program(text: &str) -> Result<(String, String), &'static str> {
     let parts = text.split_once('=').filter(|(name, command)| !name.is_empty() && !command.trim().is_empty());
     let (name, command) = parts.ok_or("use the neuron's name and a command: m1='python3 miner.py'")?;
     Ok((name.to_owned(), command.to_owned()))
-}
-
-/// The signals that end a command. While this value exists, they do not end the process, so it can clean up.
-pub(super) struct Signals([(Signal, &'static str); 3]);
-
-impl Signals {
-    pub(super) fn listen() -> Result<Signals, CliError> {
-        let listen = |kind| signal(kind).map_err(|error| system("cannot watch for signals", &error));
-        Ok(Signals([
-            (listen(SignalKind::interrupt())?, "Ctrl-C"),
-            (listen(SignalKind::terminate())?, "terminated"),
-            (listen(SignalKind::hangup())?, "the terminal is closed"),
-        ]))
-    }
-
-    /// Waits for a signal and returns its name.
-    pub(super) async fn next(&mut self) -> &'static str {
-        let [(interrupt, ctrl_c), (terminate, terminated), (hangup, closed)] = &mut self.0;
-        tokio::select! {
-            _ = interrupt.recv() => ctrl_c,
-            _ = terminate.recv() => terminated,
-            _ = hangup.recv() => closed,
-        }
-    }
 }
 
 impl Up {

@@ -1,9 +1,9 @@
 //! The screen of a running network: a line for each epoch and for each process that ends or returns, and a status line.
 
 use super::{
-    ask::{collections, harmless},
+    ask::collections,
     networks::statuses,
-    ui::{CliError, exact},
+    ui::{CliError, exact, harmless},
 };
 use crate::{
     network::{Running, epochs, links::Quorum, node::NodeState, record::Record},

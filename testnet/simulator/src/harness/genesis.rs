@@ -12,7 +12,7 @@ use super::{
     keys::{KeyName, cold, hot, key},
     setup::{Preset, SDK_SLOT_MS, SDK_TEMPO, Setup, SubnetSetup, default_balance},
 };
-use crate::sim::world::EPOCH_MS;
+use crate::sim::START_MS;
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId, DevOptions, Genesis, MainnetOptions, Timing,
@@ -32,7 +32,7 @@ impl Setup {
             return Err(HarnessError::Authorities(self.authorities));
         }
         let mut genesis = self.preset();
-        genesis.timestamp_ms = EPOCH_MS;
+        genesis.timestamp_ms = START_MS;
         genesis.timing.slot_ms = self.slot_ms.unwrap_or(genesis.timing.slot_ms);
         genesis.params.extend(self.params.clone());
         genesis.new_subnet.extend(self.new_subnet.clone());

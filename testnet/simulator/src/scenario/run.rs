@@ -15,13 +15,11 @@ use super::{
     file::{BackendKind, Until, When},
     read::Checked,
     record::{Recording, marks},
+    validate::MAX_BLOCKS,
 };
 use serde::Serialize;
 use std::{collections::BTreeSet, fmt};
 use taonet_chain::{Hash, query};
-
-/// The largest number of blocks of a run: a day of the public network.
-pub const MAX_BLOCKS: u64 = 7_200;
 
 /// The result of an assertion.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

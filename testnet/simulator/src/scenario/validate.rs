@@ -13,14 +13,12 @@
 //! | processes | link settings out of range, more than 32 nodes |
 
 use super::{
-    expr,
-    expr::{Call, Expr, ExprError, FUNCTIONS, Value},
+    expr::{self, Call, Expr, ExprError, FUNCTIONS, Value},
     facts::{Fact, Kind},
     file::{Action, Assertion, BackendKind, SCHEMA, Scenario, Until, When},
     read::{Checked, ScenarioError, nearest, position},
     report::plot_names,
     requests,
-    run::MAX_BLOCKS,
 };
 use crate::{
     harness::{HarnessError, Setup},
@@ -31,6 +29,9 @@ use taonet_chain::{
     params::{Param, Scope, Who},
 };
 use taonet_subnets::neurons::{Report, registry::AnyTask};
+
+/// The largest number of blocks of a run: a day of the public network.
+pub const MAX_BLOCKS: u64 = 7_200;
 
 /// The largest number of nodes as processes, also for `taonet up`.
 const MAX_PROCESSES: u16 = 32;

@@ -34,3 +34,6 @@ pub use links::Link;
 pub use node::{Disk, Options};
 pub use random::Random;
 pub use world::World;
+
+/// The time at which every simulation begins, in milliseconds since the Unix epoch.
+pub const START_MS: taonet_consensus::Time = 1_700_000_000_000;

@@ -2,7 +2,7 @@
 //!
 //! Frequent messages without consequences (transactions, statuses, most requests) are left out.
 
-use super::world::EPOCH_MS;
+use super::START_MS;
 use std::{fmt, sync::Arc};
 use taonet_chain::{BlockId, VoteKind};
 use taonet_consensus::{Message, Step, Time};
@@ -48,7 +48,7 @@ pub(super) fn is_shown(message: &Message) -> bool {
 impl fmt::Display for Line {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Line { at, node, height, event } = self;
-        let since = at.saturating_sub(EPOCH_MS);
+        let since = at.saturating_sub(START_MS);
         let (name, detail) = match event {
             Event::Received { from, message } => received(*from, message),
             Event::TimedOut { height, round, step } => {

@@ -7,9 +7,8 @@
 
 use super::read::{Network, Subnet};
 use crate::cli::{
-    ask::harmless,
     screens::safe_mode_notice,
-    ui::{grouped, shorten},
+    ui::{grouped, harmless, shorten},
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt::Write};

@@ -12,8 +12,7 @@ use super::{
 };
 use crate::cli::{
     networks::find,
-    ui::{CliError, Outcome, Output, block_on, system},
-    up::Signals,
+    ui::{CliError, Outcome, Output, Signals, block_on, system},
 };
 use clap::Args;
 use std::{

@@ -1,12 +1,29 @@
-//! The faults of a storm: crashes, lost disks, partitions, one-way cuts and bad links.
+//! The faults of a storm: crashes, lost disks, partitions, one-way cuts, bad links, and calls that change the
+//! authorities.
+//!
+//! Rule: Byzantine nodes have less than a third of the power of every set of authorities, regardless of which of these
+//! calls are executed, and in which order. In stake mode their stake never grows, no other stake falls below that at
+//! genesis, and only one authority, which the others do not need, withdraws its candidacy. A call depends on the ledger
+//! of the node it is submitted to and has the nonce of that ledger, so it is executed with exactly that stake, or not
+//! at all.
 
 use super::{
-    super::{Link, Random, Violation, World},
+    super::{Link, Random, Violation, World, load, node::observer_key},
     Plan, Run,
 };
 use std::collections::BTreeSet;
-use taonet_chain::genesis::Timing;
+use taonet_chain::{
+    AccountId, Authority, AuthoritySet, Call, ConsensusMode, Genesis, Keypair,
+    genesis::{GenesisAccount, GenesisRootStake, ParamText, Timing},
+    ledger::{
+        authorities::{appointed, candidates, era, jail_term, ranked},
+        stakes,
+        subnets::ROOT,
+    },
+    state::StateRead,
+};
 use taonet_consensus::{DoubleSignGuard, Replica};
+use taonet_subnets::amount::{Alpha, Tao};
 
 /// A planned crash happens within this number of store calls: those of a few heights.
 const MAX_CALL: u64 = 24;
@@ -141,4 +158,143 @@ fn may_wipe(run: &mut Run, node: usize) -> bool {
         .filter(|other| *other == node || plan.is_byzantine(*other) || wiped.contains(other));
     let power: u128 = suspects.map(|other| u128::from(authorities.power(&world.id(other)))).sum();
     world.height(node) > 0 && world.is_honest(node) && power * 3 < authorities.total()
+}
+
+/// The number of heights for which these calls are valid: few, so that none is executed after the faults have ended.
+const VALIDITY: u64 = 2;
+
+/// The smallest set that works with one Byzantine authority.
+const MIN_AUTHORITIES: usize = 4;
+
+/// The stake for each unit of power at genesis, in whole TAO: ten times the least stake of a candidate.
+const STAKE_PER_POWER: u64 = 10_000;
+
+/// The free balance of every node, in whole TAO.
+const BALANCE: u64 = 100_000;
+
+/// The part of a double signer's stake that is burned: an eighth, in 65,535ths.
+const BURN_SHARE: u64 = 8_192;
+
+/// Sometimes submits a call that changes the authorities.
+pub(super) fn change_authorities(run: &mut Run) -> Result<(), Violation> {
+    if run.plan.by_stake && run.random.chance(40) {
+        change_stakes(run)
+    } else if run.plan.replaces_authorities && run.random.chance(8) {
+        replace(run)
+    } else {
+        Ok(())
+    }
+}
+
+/// Governance replaces the authorities by a random set without the next proposer, unless this set would be too small or
+/// Byzantine nodes would have a third of its power.
+fn replace(run: &mut Run) -> Result<(), Violation> {
+    let Run { world, plan, random, report, .. } = run;
+    let node = random.below(world.len() as u64) as usize;
+    if !world.is_up(node) {
+        return Ok(());
+    }
+    // The call is executed in the next block at the earliest, and takes effect in the one after it.
+    let next = world.highest() + 2;
+    let removed = world.checks().agreement.authorities().proposer(&world.network().genesis, next, 0);
+    let equal = random.chance(50);
+    let (mut byzantine, mut authorities) = (0, Vec::new());
+    for node in 0..plan.singles() {
+        let id = world.id(node);
+        if removed != Some(id) && random.chance(85) {
+            let power = if equal { 1 } else { random.between(1, 5) };
+            byzantine += if plan.is_byzantine(node) { power } else { 0 };
+            authorities.push(Authority { id, power });
+        }
+    }
+    let total: u64 = authorities.iter().map(|authority| authority.power).sum();
+    if authorities.len() < MIN_AUTHORITIES || byzantine * 3 >= total {
+        return Ok(());
+    }
+    report.set_changes += 1;
+    load::replace_authorities(world, node, authorities, VALIDITY)
+}
+
+/// Changes a genesis to stake mode: its authorities are elected by stakes in proportion to their powers.
+pub(super) fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
+    genesis.consensus = ConsensusMode::Stake;
+    let stakes = genesis.authorities.iter().map(|authority| GenesisRootStake {
+        hotkey: authority.account,
+        coldkey: authority.account,
+        tao: Tao::whole(STAKE_PER_POWER * authority.power),
+    });
+    genesis.root.stakes.extend(stakes);
+    let authorities = genesis.authorities.iter().map(|authority| authority.account);
+    let observers = usize::from(plan.authorities)..plan.singles();
+    let nodes: Vec<AccountId> =
+        authorities.chain(observers.map(|index| observer_key(index).account())).collect();
+    for account in nodes {
+        if genesis.accounts.iter().all(|known| known.account != account) {
+            genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(BALANCE) });
+        }
+    }
+    let params = [
+        ("era_length", plan.era_length),
+        ("jail_blocks", plan.era_length / 2),
+        ("jail_burn_share", BURN_SHARE),
+    ];
+    genesis.params.extend(params.map(|(name, value)| (name.to_owned(), ParamText::from(value))));
+}
+
+/// A node changes its stake or its candidacy, or governance changes the mode.
+fn change_stakes(run: &mut Run) -> Result<(), Violation> {
+    let Run { world, plan, random, report, .. } = run;
+    let through = random.below(world.len() as u64) as usize;
+    let node = random.below(plan.singles() as u64) as usize;
+    let Some(ledger) = world.ledger(through).filter(|_| world.is_up(through)) else { return Ok(()) };
+    let (signer, call) = if random.chance(4) {
+        let mode = match era(ledger).next_mode {
+            ConsensusMode::Stake => ConsensusMode::Authority,
+            ConsensusMode::Authority => ConsensusMode::Stake,
+        };
+        (Keypair::from_uri("//Alice").ok(), Some(Call::SetConsensusMode { mode }))
+    } else {
+        (Some(world.key(node).clone()), candidate_call(ledger, plan, node, world.id(node), random))
+    };
+    let Some((signer, call)) = signer.zip(call) else { return Ok(()) };
+    report.set_changes += 1;
+    load::submit(world, through, &signer, call, Tao::whole(1), VALIDITY)
+}
+
+/// The next call of a node for itself. Its hotkey is its coldkey too.
+fn candidate_call(
+    ledger: &dyn StateRead,
+    plan: &Plan,
+    node: usize,
+    hotkey: AccountId,
+    random: &mut Random,
+) -> Option<Call> {
+    if plan.is_byzantine(node) {
+        return jail_term(ledger, &hotkey).map(|_| Call::UnjailAuthority { authority: hotkey });
+    }
+    let least = Alpha::whole(STAKE_PER_POWER * plan.powers.get(node).copied().unwrap_or(1)).units();
+    let stake = stakes::stake(ledger, ROOT, &hotkey, &hotkey).units();
+    let is_candidate = candidates(ledger).iter().any(|(candidate, _)| *candidate == hotkey);
+    let may_leave = node >= usize::from(plan.authorities) || plan.may_leave == Some(node);
+    let add = |units| Some(Call::AddStake { hotkey, netuid: ROOT, amount: Tao::new(units) });
+    match random.below(6) {
+        _ if stakes::owner(ledger, &hotkey).is_none() => Some(Call::TryAssociateHotkey { hotkey }),
+        _ if stake < least => add(least - stake),
+        _ if !is_candidate => Some(Call::JoinAuthorities { hotkey }),
+        0 if may_leave => Some(Call::LeaveAuthorities { hotkey }),
+        0..=3 => add(random.between(1, STAKE_PER_POWER) * Tao::whole(1).units()),
+        _ if stake > least => {
+            let amount = Alpha::new(random.between(1, stake - least));
+            Some(Call::RemoveStake { hotkey, netuid: ROOT, amount })
+        }
+        _ => None,
+    }
+}
+
+/// The authorities of the next era if nothing changes until then and nobody was jailed.
+pub(super) fn next_set(ledger: &dyn StateRead) -> AuthoritySet {
+    match era(ledger).next_mode {
+        ConsensusMode::Stake => AuthoritySet::new(ranked(ledger)),
+        ConsensusMode::Authority => appointed(ledger),
+    }
 }

@@ -12,11 +12,10 @@
 //!    the largest stakes, which change all the time; Byzantine nodes are jailed, burned, freed and elected again. Such
 //!    a storm may begin with a new authority that starts late, while others fail.
 
-mod authorities;
 mod faults;
 mod recovery;
 
-use super::{Options, Random, Violation, World, byzantine, load::Load, trace, world::EPOCH_MS};
+use super::{Options, Random, START_MS, Violation, World, byzantine, load::Load, trace};
 use faults::Faults;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -110,7 +109,7 @@ impl Run {
         (options.trace, options.late) = (storm.trace, plan.late.into_iter().collect());
         options.twins.clone_from(&plan.twins);
         if plan.by_stake {
-            authorities::elect_by_stake(&mut options.genesis, &plan);
+            faults::elect_by_stake(&mut options.genesis, &plan);
         }
         let mut world = World::new(options, storm.seed)?;
         plan.apply(&mut world);
@@ -145,7 +144,7 @@ impl Run {
             }
             faults::inject(self)?;
             if authorities_may_change {
-                authorities::change(self)?;
+                faults::change_authorities(self)?;
             }
         }
         Ok(())
@@ -153,7 +152,7 @@ impl Run {
 
     fn finish_report(&mut self) {
         let Run { world, report, .. } = self;
-        report.simulated_ms = world.now() - EPOCH_MS;
+        report.simulated_ms = world.now() - START_MS;
         report.blocks = world.highest();
         report.transactions = world.checks().validity.included.len() as u64;
         report.punished = world.checks().accountability.punished();

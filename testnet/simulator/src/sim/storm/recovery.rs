@@ -7,7 +7,7 @@
 
 use super::{
     super::{Link, Random, Violation, World},
-    Run, authorities,
+    Run, faults,
 };
 use std::collections::BTreeSet;
 use taonet_chain::{AccountId, AuthoritySet};
@@ -81,7 +81,7 @@ fn draw_quorum(
     random: &mut Random,
 ) -> Vec<usize> {
     let furthest = (0..world.len()).max_by_key(|node| world.height(*node));
-    let next = furthest.and_then(|node| world.ledger(node)).map(authorities::next_set);
+    let next = furthest.and_then(|node| world.ledger(node)).map(faults::next_set);
     let sets = [Some(world.checks().agreement.authorities().clone()), next];
     let is_authority = |node: &usize| sets.iter().flatten().any(|set| set.power(&world.id(*node)) > 0);
     let can_vote = |node: &usize| world.is_honest(*node) && !wiped.contains(node) && is_authority(node);
