@@ -5,7 +5,7 @@ import os
 import random
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from http.client import HTTPConnection, HTTPException
+from http.client import HTTPConnection
 from itertools import repeat
 from pathlib import Path
 from socket import SHUT_RDWR
@@ -37,22 +37,31 @@ def score(answer, truths):
 
 
 def ask(miner, sentences):
-    """The answer of a miner, or None."""
+    """The answer of a miner."""
     body = json.dumps({"challenge": sentences}).encode()
     headers = btauth.sign(seed, chain.hotkey, miner.hotkey, "POST", "/forward", body)
+    with closing(HTTPConnection(miner.axon, timeout=TIMEOUT_SECONDS)) as connection:
+        connection.request("POST", "/forward", body, headers)
+        # The timeout is for each read, so a miner could send one byte after another for hours.
+        deadline = Timer(TIMEOUT_SECONDS, connection.sock.shutdown, [SHUT_RDWR])
+        deadline.start()
+        try:
+            response = connection.getresponse()
+            # Python reads a chunk of negative size without a limit.
+            if response.chunked:
+                raise ValueError("the answer must not be chunked")
+            return json.loads(response.read(MAX_BODY))["answer"]
+        finally:
+            deadline.cancel()
+
+
+def judge(miner, sentences, truths):
+    """The score of a miner. Nothing that it sends may end the validator."""
     try:
-        with closing(HTTPConnection(miner.axon, timeout=TIMEOUT_SECONDS)) as connection:
-            connection.request("POST", "/forward", body, headers)
-            # The timeout is for each read, so a miner could send one byte after another for hours.
-            deadline = Timer(TIMEOUT_SECONDS, connection.sock.shutdown, [SHUT_RDWR])
-            deadline.start()
-            try:
-                return json.loads(connection.getresponse().read(MAX_BODY))["answer"]
-            finally:
-                deadline.cancel()
-    except (OSError, HTTPException, ValueError, LookupError, TypeError, RecursionError) as error:
-        print(f"uid {miner.uid} gave no answer: {error!r}")
-        return None
+        return score(ask(miner, sentences), truths)
+    except Exception as error:
+        print(f"uid {miner.uid} scores 0: {error!r}")
+        return 0
 
 
 if __name__ == "__main__":
@@ -61,8 +70,8 @@ if __name__ == "__main__":
     for metagraph in chain.blocks():
         miners = [neuron for neuron in metagraph if neuron.axon]
         sentences, truths = challenge()
-        answers = pool.map(ask, miners, repeat(sentences))
-        scores = {miner.uid: score(answer, truths) for miner, answer in zip(miners, answers)}
+        results = pool.map(judge, miners, repeat(sentences), repeat(truths))
+        scores = {miner.uid: result for miner, result in zip(miners, results)}
         print(f"block {metagraph.height}: scores by uid {scores}")
         if any(scores.values()):
             chain.set_weights(scores)

@@ -31,6 +31,16 @@ def test_the_validator_survives_a_rate_limit_and_a_miner_that_never_finishes(tao
         net.run("dev", "mine", 1)
 
 
+def test_the_validator_survives_a_chunk_of_negative_size(taonet, subnet):
+    miner = subnet / "miner.py"
+    answer = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n-ffffffffffffffffff\r\n"
+    hostile = f'if "--lazy" in sys.argv: return self.wfile.write({answer!r})\n        self.reply(200'
+    miner.write_text(miner.read_text().replace("self.reply(200", hostile))
+    net = taonet.up("subnet.toml")
+    net.epochs(2)
+    assert net["smart"].incentive == 1 and "must not be chunked" in net.logs("judge")
+
+
 def test_networks_are_separate_and_errors_have_names(taonet, monkeypatch):
     one = taonet.up(None, "--bare", "--nodes", "1")
     monkeypatch.setenv("TAONET_RPC", one.rpc)

@@ -18,11 +18,14 @@ def score(neuron, number, points):
     headers = bt.http_auth.sign(wallet, method="POST", path="/forward", body=body, receiver_ss58=neuron.hotkey)
     try:
         with urlopen(Request(f"http://{neuron.axon}/forward", body, headers), timeout=2) as answer:
-            way = json.load(answer)["answer"]
-    except OSError as error:
+            # Python reads a chunk of negative size without a limit.
+            way = [] if answer.chunked else json.loads(answer.read(32 * 1024))["answer"]
+        if sorted(way) != list(range(len(points))):
+            raise ValueError("no round trip through all points")
+        return 1 / sum(math.dist(points[way[i - 1]], points[way[i]]) for i in range(len(way))) ** 8
+    except Exception as error:
         print(neuron.uid, error, flush=True)
         return 0
-    return 1 / sum(math.dist(points[way[i - 1]], points[way[i]]) for i in range(len(way))) ** 8
 
 
 for block in client.blocks():
