@@ -12,7 +12,7 @@ CARGO := cargo
 ARGS ?=
 
 .PHONY: up test test-page test-sdk test-contracts storm scenarios mutations setup build fmt lint bench instructions load fuzz soak help
-.PHONY: wheel test-python image test-image
+.PHONY: wheel test-python image test-image test-hosts test-cluster test-neuron lint-workflows
 
 up: build
 	@$(TARGET)/release/taonet up $(ARGS)
@@ -45,6 +45,25 @@ image: wheel
 
 test-image: image
 	@sh scripts/test-image.sh
+
+# Several hosts as network namespaces.
+test-hosts: build
+	@sh scripts/test-hosts.sh
+
+# The manifests on a Kubernetes cluster that has the image; ARGS begins with its context. It needs kubectl and jq.
+test-cluster: build
+	@sh scripts/test-cluster.sh $(ARGS)
+
+# Builds the program of a new Rust subnet as its README says, which takes minutes, and runs it on a real node.
+test-neuron: build
+	@set -e; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; taonet=$(abspath $(TARGET))/release/taonet; \
+	cd "$$($$taonet --quiet init "$$work/coins")"; unset CARGO_TARGET_DIR; \
+	$(CARGO) build --locked --manifest-path neuron/Cargo.toml; \
+	TAONET_HOME=$$work $$taonet up --setup subnet.toml --until-epoch 2
+
+# This repository's workflows, and those that `taonet init` writes. It needs actionlint, which uses shellcheck.
+lint-workflows:
+	@actionlint .github/workflows/*.yml testnet/skeleton/ci.yml testnet/python/skeleton/ci.yml
 
 setup:
 	@sh scripts/setup.sh

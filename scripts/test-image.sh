@@ -33,18 +33,17 @@ awk -F'"' '/^---/ { if (text) printf "%s", text > file; text = "" } { text = tex
 
 # Podman has no Services, so each pod gets the name of its Service as an alias.
 play() { cat ConfigMap.* "Deployment.$1" | podman play kube --quiet --network "$name:alias=$1" - >/dev/null; }
-# Runs a command of taonet in the pod of a node, as soon as the node answers.
+# Runs a command of taonet in the pod of a node.
 ask() {
     container=$(podman ps -q --filter "name=-$name-$1\$")
     shift
-    timeout 60 sh -c "until podman exec $container taonet -n localhost:9850 query status; do sleep 1; done" >/dev/null 2>&1
-    podman exec "$container" taonet -n localhost:9850 "$@"
+    podman exec "$container" taonet --rpc http://localhost:9850 "$@"
 }
 
 podman network create "$name" >/dev/null
 cat PersistentVolumeClaim.* | podman play kube - >/dev/null
 for file in Deployment.*; do play "${file#*.}"; done
-ask n0 wait weights //judge//hot
+ask n0 wait weights judge
 
 say "killing the pod of n0"
 pod=$(podman pod ps -q --filter "name=$name-n0")

@@ -6,7 +6,8 @@ cd "$(dirname "$0")/.."
 env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/python"
 [ -x "$env/bin/pip" ] || python3 -m venv "$env"
 export PATH="$env/bin:$PATH" PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
-pip install --quiet pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0
+pip install --quiet pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \
+    kubernetes-validate==1.37.0
 pip install --quiet --force-reinstall "${CARGO_TARGET_DIR:-target}"/dist/taonet-*.whl
 mypy --strict --cache-dir "$env/mypy" testnet/python/taonet
 cd testnet/python/tests

@@ -213,6 +213,11 @@ def test_a_subnet_of_unchanged_programs_earns(start):
     assert (good.incentive, lazy.incentive, judge.dividends) == (1, 0, 1)
 
 
+def test_a_scenario_runs_them_and_signs_for_their_owners(localnet, tmp_path):
+    scenario = ["scenario", "run", "neurons/answers-pay.toml"]
+    localnet.run("env", "PYTHONPATH=offline", f"TAONET_HOME={tmp_path}", "taonet", *scenario)
+
+
 def test_up_says_what_to_do_without_internet(start):
     fail = "import bittensor.utils.networking as net; raise net.ExternalIPNotFound"
     with pytest.raises(AssertionError, match="to run without internet, add the file"):

@@ -6,6 +6,9 @@ import re
 import subprocess
 from pathlib import Path
 
+import kubernetes_validate
+import yaml
+
 ROOT = Path(__file__).parents[3]
 
 
@@ -28,6 +31,19 @@ def test_the_workflow_of_a_new_subnet_passes_with_the_test_of_the_readme(subnet)
 def test_the_commands_of_the_tutorial_work(subnet):
     script = "".join(code("docs/book/tutorial-python.md", "sh"))
     subprocess.run(["sh", "-exc", f"trap 'taonet down || true' EXIT\n{script}"], check=True)
+
+
+def test_the_manifests_of_the_book_match_the_schema_of_kubernetes(subnet):
+    exports = re.findall(r"taonet (export [^>|]*)", "".join(code("docs/book/many-machines.md", "text")))
+    kinds = set()
+    for words in map(str.split, exports):
+        objects = list(yaml.safe_load_all(subprocess.check_output(["taonet", *words])))
+        assert objects == json.loads(subprocess.check_output(["taonet", "--json", *words]))["items"]
+        for one in objects:
+            kinds.add(one["kind"])
+            for version in ("1.29", "1.37"):
+                kubernetes_validate.validate(one, version, strict=True)
+    assert kinds == {"ConfigMap", "Service", "PersistentVolumeClaim", "Deployment", "Job"}
 
 
 def test_the_page_on_signing_reproduces_the_vectors_and_is_accepted_by_a_node(taonet, tmp_path, monkeypatch):

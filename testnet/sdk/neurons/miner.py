@@ -16,6 +16,6 @@ def forward(synapse: Double) -> Double:
 
 axon = bt.Axon(wallet=bt.Wallet(config=config), config=config)
 axon.attach(forward)
-axon.serve(netuid=int(os.environ["NETUID"]), subtensor=bt.Subtensor(config=config))
 axon.start()
+axon.serve(netuid=int(os.environ["NETUID"]), subtensor=bt.Subtensor(config=config))
 signal.pause()

@@ -241,11 +241,12 @@ async fn mine(
     let work = async {
         let goal = Goal::new(&until, may_mint, time_control, screen).await?;
         let started = Instant::now();
-        let show =
-            |mined: &Mined| screen.long_progress(&goal.progress(mined, started.elapsed().as_secs_f64()));
+        let mut show = |mined: &Mined, waiting: Option<&str>| {
+            screen.long_progress(waiting.unwrap_or(&goal.progress(mined, started.elapsed().as_secs_f64())));
+        };
         let mined = match with_neurons {
             Some(record) => pacing::mine(time_control, record, goal.blocks.max(1), show).await?,
-            None => time_control.mine(until, show).await?,
+            None => time_control.mine(until, |mined| show(mined, None)).await?,
         };
         let mined_s = started.elapsed().as_secs_f64();
         let show =

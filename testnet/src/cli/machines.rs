@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
     collections::BTreeMap,
+    env,
     fmt::Display,
     fs, io,
     os::unix::process::CommandExt,
@@ -42,12 +43,20 @@ fn network(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), C
     Ok((options.map_err(wrong)?, source.text))
 }
 
+/// The network of the file that the environment names. A command can work without it, so an error is only a warning.
+pub(super) fn described(output: Output) -> Option<Options> {
+    let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
+    let warn =
+        |error: CliError| output.warn(format!("warning: no names from {}: {}", hosts::SETUP, error.error));
+    network(file.as_ref(), None).map(|(options, _)| options).map_err(warn).ok()
+}
+
 #[derive(Debug, Args)]
 pub(super) struct Start {
     /// A node (n0, n1, …) or a neuron of the file
     name: String,
     /// The network file, the same on every computer
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", env = hosts::SETUP, hide_env_values = true)]
     setup: PathBuf,
     /// The names or IPv4 addresses of the computers of n0, n1, …
     #[arg(long, required = true, value_delimiter = ',', value_parser = host)]
@@ -82,17 +91,22 @@ impl Start {
             ));
         }
         let (options, _) = network(&self.setup, self.workdir)?;
+        let file = self.setup.canonicalize().unwrap_or(self.setup);
         let (home, member) = (Home::find(), (self.name.as_str(), self.port.unwrap_or(0)));
         block_on(async {
             let command = hosts::command(&home, &options, &self.hosts, member, &mut output.screen()).await;
-            Err(match command.map_or_else(|error| error, |mut command| command.exec()) {
-                error if error.kind() == io::ErrorKind::InvalidInput => {
-                    usage(error, "See `taonet start --help`.")
-                }
-                error => {
-                    system(format!("cannot start {} in {}", self.name, home.path().display()), &error).into()
-                }
-            })
+            Err(
+                match command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec())
+                {
+                    error if error.kind() == io::ErrorKind::InvalidInput => {
+                        usage(error, "See `taonet start --help`.")
+                    }
+                    error => {
+                        system(format!("cannot start {} in {}", self.name, home.path().display()), &error)
+                            .into()
+                    }
+                },
+            )
         })
     }
 }

@@ -8,9 +8,13 @@
 //! 4. A command talks to one network, so its names are read once, when the first one is needed.
 //! 5. Any owner can give a subnet any name, and anybody can sign for a development key. So a command that uses such a
 //!    name signs only on a development network.
+//! 6. A network that has no record on this computer gets its names from the network file in `TAONET_SETUP`.
 
-use super::{keys, networks, ui::CliError};
-use crate::network::record::{Home, Record};
+use super::{keys, machines, networks, ui::CliError};
+use crate::network::{
+    plan,
+    record::{Home, Record},
+};
 use clap::{Arg, Command};
 use std::{
     any::TypeId,
@@ -71,7 +75,12 @@ pub(super) fn record(global: &Global) -> Option<Record> {
 }
 
 fn known(global: &Global) -> Vec<Named> {
-    let record = record(global);
+    let of_file = || {
+        let options = machines::described(global.into())?;
+        Some((plan::names(&options), options.neurons().ok()?))
+    };
+    let (uris, neurons) =
+        record(global).map(|record| (record.names(), record.neurons)).or_else(of_file).unwrap_or_default();
     let plain = |name: &str, address: &str| {
         Some(Named { name: name.into(), account: address.parse().ok()?, uri: None })
     };
@@ -80,7 +89,7 @@ fn known(global: &Global) -> Vec<Named> {
     };
     let own = keys::list().unwrap_or_default();
     let own = own.iter().filter_map(|key| plain(&key.name, &key.account));
-    let all = || record.iter().flat_map(|record| &record.neurons);
+    let all = || neurons.iter();
     let neurons = all().flat_map(|neuron| {
         // The processes of a hotkey that works on several subnets have the netuid behind its name.
         let is_shared = all().any(|other| other.hotkey == neuron.hotkey && other.netuid != neuron.netuid);
@@ -92,7 +101,7 @@ fn known(global: &Global) -> Vec<Named> {
     });
     let dev = DEV_VALIDATORS.iter().map(|one| one.0).chain(DEV_MINERS.iter().map(|one| one.0));
     let dev = dev.map(|uri| (uri.trim_start_matches('/').to_owned(), uri.to_owned()));
-    let others = record.iter().flat_map(Record::names).chain(dev).chain(typed_uris()).filter_map(of_uri);
+    let others = uris.into_iter().chain(dev).chain(typed_uris()).filter_map(of_uri);
     let keyless = [("holders", HOLDERS), ("deposits", DEPOSITS)].map(|(name, account)| Named {
         name: name.into(),
         account,

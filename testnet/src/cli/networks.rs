@@ -328,7 +328,7 @@ fn neuron_json(neuron: &NeuronRecord) -> Value {
 }
 
 fn neuron_state(neuron: &NeuronRecord) -> &'static str {
-    if neuron.killed { "killed" } else { NodeState::of(neuron.process).name() }
+    if neuron.is_killed() { "killed" } else { NodeState::of(neuron.process).name() }
 }
 
 fn method(neuron: &NeuronRecord) -> Option<&str> {

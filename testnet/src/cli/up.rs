@@ -213,7 +213,7 @@ impl Up {
         if let Some(Pace::OnRequest(_)) = self.blocks {
             let control = TimeControl::of(record).await?;
             control.hold().await?;
-            pacing::mine(&control, record, u64::MAX, |_| {}).await?;
+            pacing::mine(&control, record, u64::MAX, |_, _| {}).await?;
         }
         Ok(())
     }

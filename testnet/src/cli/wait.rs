@@ -3,24 +3,23 @@
 //! Rules:
 //! 1. It makes no blocks.
 //! 2. It fails at once if the neuron for which it waits has ended. Outside a neuron's program, waiting for an epoch
-//!    fails if any neuron has ended by itself.
+//!    fails if any neuron has ended by itself. A neuron that is restarted meanwhile has not ended.
 //! 3. After its time limit it fails with the error `Timeout`.
+//! 4. A node that `--rpc` names may start later, within that time.
 
 use super::{
     keys, names,
     networks::address,
     ui::{CliError, Outcome, Output, block_on},
 };
-use crate::network::{
-    epochs,
-    record::{NeuronRecord, Record},
-};
+use crate::network::{epochs, record::NeuronRecord};
+use crate::screen::Screen;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use std::{process::ExitCode, time::Duration};
-use taonet_chain::Code;
+use std::{env, process::ExitCode, time::Duration};
+use taonet_chain::{AccountId, Code};
 use taonet_node::{ApiError, Client, cli::Global, proto::Production};
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// How often processes and the time limit are checked while no block comes.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -29,8 +28,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct Wait {
     #[command(subcommand)]
     goal: Goal,
-    /// The subnet [default: that of the neuron, or 1]
-    #[arg(long, short = 'u', global = true, env = "TAONET_NETUID", hide_env_values = true)]
+    /// The subnet [default: that of the neuron, or TAONET_NETUID, or 1]
+    #[arg(long, short = 'u', global = true)]
     netuid: Option<u16>,
     /// Fail after this many seconds
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 300)]
@@ -69,22 +68,26 @@ impl Wait {
         let name = self.goal.neuron().map(str::to_owned);
         let known =
             record.iter().flat_map(|record| &record.neurons).find(|one| Some(&one.name) == name.as_ref());
-        let netuid = known.map(|one| one.netuid).or(self.netuid).unwrap_or(1);
-        let hotkey = match (known, &name) {
-            (Some(neuron), _) => neuron.hotkey.clone(),
-            (None, Some(name)) => keys::account(name)?.to_string(),
-            (None, None) => String::new(),
-        };
+        let netuid = self.netuid.or(known.map(|one| one.netuid));
+        let account =
+            known.map(|one| one.hotkey.as_str()).or(name.as_deref()).map(keys::account).transpose()?;
+        let hotkey = account.map(|account| account.to_string()).unwrap_or_default();
         let any_counts = name.is_none() && keys::of_neuron().is_none();
-        let counts = |one: &&NeuronRecord| one.hotkey == hotkey || any_counts && !one.killed;
         let mut screen = output.screen();
         let reached = block_on(async {
-            let client = global.access.connect(&address(global)?).await?;
-            let (started, mut heads) = (Instant::now(), client.heads(None).await?);
+            let started = Instant::now();
+            let client = self.connect(global, &mut screen).await?;
+            let netuid = match netuid {
+                Some(netuid) => netuid,
+                None => default_netuid(&client, account).await?,
+            };
+            let counts = |one: &NeuronRecord| {
+                one.hotkey == hotkey && one.netuid == netuid || any_counts && !one.is_killed()
+            };
+            let mut heads = client.heads(None).await?;
             loop {
-                record.iter_mut().for_each(Record::find_restarted);
-                if let Some(neuron) = record.iter().flat_map(epochs::ended).find(counts) {
-                    return Err(epochs::has_ended(neuron).into());
+                if let Some(record) = &mut record {
+                    epochs::none_ended(record, counts)?;
                 }
                 if let Some(reached) = self.goal.reached(&client, netuid, &hotkey).await? {
                     return Ok(reached);
@@ -108,6 +111,19 @@ impl Wait {
         Ok(ExitCode::SUCCESS)
     }
 
+    /// Rule 4.
+    async fn connect(&self, global: &Global, screen: &mut Screen) -> Result<Client, ApiError> {
+        loop {
+            let address = address(global)?;
+            let may_start = !global.rpc.is_empty() && screen.seconds() < self.timeout as f64;
+            match global.access.connect(&address).await {
+                Err(error) if may_start && error.name == "Unreachable" => sleep(POLL_INTERVAL).await,
+                result => return result,
+            }
+            screen.long_progress(&format!(" waiting for a node at {address} · {:.0} s", screen.seconds()));
+        }
+    }
+
     async fn too_late(&self, client: &Client) -> CliError {
         let remedy = match client.control().await.map(|control| control.production()) {
             Ok(Production::Manual | Production::Instant) => {
@@ -118,6 +134,16 @@ impl Wait {
         let sentence = format!("{} did not come in {} s", self.goal.text(), self.timeout);
         ApiError::new(Code::LimitExceeded, "Timeout", sentence, remedy).into()
     }
+}
+
+/// The subnet of the program that runs this command, or 1, unless the hotkey is registered only on others.
+async fn default_netuid(client: &Client, hotkey: Option<AccountId>) -> Result<u16, ApiError> {
+    let own = env::var("TAONET_NETUID").ok().and_then(|text| text.parse().ok()).unwrap_or(1);
+    let Some(hotkey) = hotkey else { return Ok(own) };
+    let slots = client.account(&hotkey).await?.registrations;
+    let netuids =
+        slots.iter().filter_map(|slot| u16::try_from(slot.netuid).ok()).filter(|netuid| *netuid > 0);
+    Ok(netuids.min_by_key(|netuid| *netuid != own).unwrap_or(own))
 }
 
 impl Goal {

@@ -88,7 +88,7 @@ impl Watch<'_> {
                 self.screen.line(format!(" ✔ {} is back", neuron.name));
             }
         }
-        for neuron in epochs::ended(self.record) {
+        for neuron in epochs::ended(self.record).filter(|neuron| !neuron.is_restarting()) {
             if self.ended_neurons.insert(neuron.name.clone()) {
                 self.screen.line(format!(" ✘ {}", epochs::has_ended(neuron)));
             }

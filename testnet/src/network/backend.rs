@@ -15,6 +15,7 @@ use crate::network::{
     links::{Change, Faults, Quorum},
     node, pacing,
     record::Home,
+    sdk,
 };
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -123,7 +124,7 @@ impl ProcessBackend {
     /// If the scenario describes an invalid network, or a process fails.
     pub fn new(scenario: &Scenario, folder: &Path) -> Result<ProcessBackend, BackendError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(BackendError::of)?;
-        let setup = scenario.setup();
+        let setup = sdk::declared(scenario.setup(), folder);
         let chain = RemoteChain::new(setup.clone()).map_err(BackendError::of)?;
         let options = Options { held: true, folder: folder.into(), sdk_port: 0, ..Options::of(setup) };
         let network = runtime.block_on(Running::start(&Home::find(), &options)).map_err(BackendError::of)?;
@@ -355,7 +356,8 @@ impl Backend for ProcessBackend {
 
     fn advance(&mut self) -> Result<(), BackendError> {
         let next = self.head.height + 1;
-        let neurons = pacing::before_block(self.client(), &self.network.record, true);
+        let client = self.client().clone();
+        let neurons = pacing::before_block(&client, &mut self.network.record, true, |_| {});
         self.runtime.block_on(neurons).map_err(BackendError::of)?;
         let node = self.produce(next)?;
         self.read_block(node, next)?;

@@ -223,6 +223,22 @@ pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
     record.neurons.iter().filter(|neuron| !neuron.process.is_some_and(|process| process.is_running()))
 }
 
+/// Checks that no neuron that `counts` has ended. One that another command restarts gets its new process in `record`.
+///
+/// # Errors
+/// The first neuron that has ended and is not restarted.
+pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), NetworkError> {
+    // The order matters: a restart writes its file before the old process ends, and removes it when the new one runs.
+    let gone: Vec<_> = ended(record).filter(|one| counts(one) && !one.is_restarting()).cloned().collect();
+    if !gone.is_empty() {
+        record.find_restarted();
+    }
+    let is_unchanged = |old: &&NeuronRecord| {
+        record.neurons.iter().any(|one| one.name == old.name && one.process == old.process)
+    };
+    gone.iter().find(is_unchanged).map_or(Ok(()), |neuron| Err(has_ended(neuron)))
+}
+
 /// The error of a neuron that has ended.
 pub fn has_ended(neuron: &NeuronRecord) -> NetworkError {
     of_program(neuron, "its program has ended")
@@ -242,7 +258,7 @@ pub async fn until_one_ends(record: &Record) -> NetworkError {
 pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> NetworkError {
     let restart = format!("while the network runs, `taonet restart {}` starts it again", neuron.name);
     let remedy = Some(match &neuron.program {
-        Some(program) if !neuron.killed => format!("correct the program `{program}`; {restart}"),
+        Some(program) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
         _ => restart,
     });
     let error = NetworkError { remedy, ..NetworkError::new(&neuron.name, check, &neuron.log) };

@@ -44,6 +44,9 @@ pub(super) const P2P_PORT: u16 = 30_333;
 /// The port of the API.
 pub(super) const RPC_PORT: u16 = 9_850;
 
+/// The variable with the path of the network file.
+pub const SETUP: &str = "TAONET_SETUP";
+
 /// What a node that waits sends on its port for peers.
 const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
 

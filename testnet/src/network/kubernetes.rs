@@ -7,13 +7,14 @@
 
 use super::{
     Options,
-    hosts::{P2P_PORT, RPC_PORT},
+    hosts::{P2P_PORT, RPC_PORT, SETUP},
     neurons::MINER,
     record::NeuronRecord,
     sdk,
 };
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use taonet_p2p::Limits;
 
 /// The port of every axon; each pod has its own address.
 const AXON_PORT: u16 = 8_091;
@@ -70,10 +71,19 @@ impl Manifests {
 
     fn node(&self, node: &str, hosts: &str) -> [Value; 3] {
         let name = self.name_of(node);
-        let mut container = container(&name, &self.image, &start(node, hosts), ("1", "512Mi"));
-        container["readinessProbe"] = json!({ "grpc": { "port": RPC_PORT }, "periodSeconds": 2 });
-        container["livenessProbe"] =
-            json!({ "grpc": { "port": RPC_PORT }, "initialDelaySeconds": 60, "timeoutSeconds": 5 });
+        // At half of this a node accepts no more strangers, and those that are connected may still need memory.
+        let memory = format!("{}Mi", 2 * (Limits::default().memory_bytes >> 20));
+        let mut container = container(&name, &self.image, &start(node, hosts), ("1", &memory));
+        let probe = |period: u32, failures: u32| {
+            json!({
+                "grpc": { "port": RPC_PORT },
+                "periodSeconds": period, "timeoutSeconds": 5, "failureThreshold": failures,
+            })
+        };
+        // A new node has no API until enough others have started, so it gets an hour.
+        container["startupProbe"] = probe(2, 1_800);
+        container["readinessProbe"] = probe(2, 3);
+        container["livenessProbe"] = probe(10, 3);
         let claim =
             json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": "2Gi" } } });
         let mut service = self.service(&name, json!({ "taonet/member": name }));
@@ -109,7 +119,10 @@ impl Manifests {
     }
 
     fn deployment(&self, name: &str, role: &str, mut container: Value, data: Value) -> Value {
-        container["env"] = json!([{ "name": "TAONET_HOME", "value": "/data" }]);
+        container["env"] = json!([
+            { "name": "TAONET_HOME", "value": "/data" },
+            { "name": SETUP, "value": "/etc/taonet/network.toml" },
+        ]);
         container["volumeMounts"] = json!([
             { "name": data["name"], "mountPath": "/data" },
             { "name": "network", "mountPath": "/etc/taonet", "readOnly": true },
@@ -141,8 +154,8 @@ impl Manifests {
     }
 }
 
-fn start<'a>(member: &'a str, hosts: &'a str) -> [&'a str; 6] {
-    ["start", member, "--setup=/etc/taonet/network.toml", "--hosts", hosts, "--insecure"]
+fn start<'a>(member: &'a str, hosts: &'a str) -> [&'a str; 5] {
+    ["start", member, "--hosts", hosts, "--insecure"]
 }
 
 fn container(name: &str, image: &str, words: &[&str], (cpu, memory): (&str, &str)) -> Value {
@@ -218,13 +231,25 @@ mod tests {
             &all.iter().find(|one| one["kind"] == kind && one["metadata"]["name"] == name).expect(name)["spec"]
         };
         let words = &spec("Deployment", "lab-big-one")["template"]["spec"]["containers"][0]["args"];
-        assert_eq!([&words[1], &words[4]], ["Big_one", "lab-n0,lab-n1"]);
+        assert_eq!([&words[1], &words[3]], ["Big_one", "lab-n0,lab-n1"]);
         for host in ["lab-n0", "lab-n1"] {
             assert_eq!(
                 spec("Service", host)["selector"],
                 spec("Deployment", host)["selector"]["matchLabels"]
             );
         }
+    }
+
+    #[test]
+    fn a_node_is_not_killed_while_it_waits_for_others_or_keeps_its_own_limits() {
+        let all = network("").expect("manifests");
+        let node = all.iter().find(|one| one["kind"] == "Deployment").expect("a node");
+        let container = &node["spec"]["template"]["spec"]["containers"][0];
+        assert_eq!(container["resources"]["limits"]["memory"], "2048Mi");
+        let probe = &container["startupProbe"];
+        let seconds: Option<u64> =
+            ["periodSeconds", "failureThreshold"].iter().map(|key| probe[key].as_u64()).product();
+        assert_eq!(seconds, Some(3_600));
     }
 
     #[test]

@@ -17,7 +17,7 @@ use super::{
     node::{NetworkError, NodeState, not_running, stuck},
     plan::Ports,
     process::{Process, stop_all, taonet, wait_until},
-    record::{NeuronRecord, NodeRecord, Record},
+    record::{KILLED, NeuronRecord, NodeRecord, RESTARTING, Record},
     sdk,
 };
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -32,7 +32,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Keypair;
-use taonet_node::{ApiError, Client, client::Access, config::save_key, telemetry};
+use taonet_node::{ApiError, Client, client::Access, config::save_key, files, telemetry};
 use taonet_simulator::harness::{
     MinerSetup, Setup,
     keys::{self, KeyName},
@@ -228,19 +228,21 @@ fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Pro
     Ok(process)
 }
 
+/// Writes [`KILLED`] or [`RESTARTING`].
+fn mark(neuron: &NeuronRecord, name: &str) -> Result<(), NetworkError> {
+    files::replace(&neuron.log.with_file_name(name), &[])
+        .map_err(|error| NetworkError::of_system("the neuron's folder cannot be written", &error))
+}
+
 /// Ends a neuron immediately, and notes that it did not end by itself.
 ///
 /// # Errors
 /// If it does not run, or does not end.
-pub fn kill(network: &mut Record, index: usize) -> Result<(), NetworkError> {
-    let neuron = &mut network.neurons[index];
+pub fn kill(neuron: &NeuronRecord) -> Result<(), NetworkError> {
+    mark(neuron, KILLED)?;
     let process = send(neuron, Signal::KILL, Signal::USR2)?;
     process.signal(Signal::CONT);
-    if !wait_until(|| !process.is_running()) {
-        return Err(stuck(&neuron.name, &neuron.log));
-    }
-    neuron.killed = true;
-    network.write().map_err(|error| NetworkError::of_system("network.json", &error))
+    if wait_until(|| !process.is_running()) { Ok(()) } else { Err(stuck(&neuron.name, &neuron.log)) }
 }
 
 /// Pauses a neuron; its connections stay open.
@@ -272,15 +274,26 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
     let node =
         node.ok_or_else(|| ApiError::not_found("no node runs", "start them too: taonet restart all"))?;
     let client = node.connect().await?;
+    mark(neuron, RESTARTING)?;
+    let nonce = replace_process(network, index, &client).await;
+    for name in [KILLED, RESTARTING] {
+        // Only a killed neuron has both.
+        let _ = fs::remove_file(network.neurons[index].log.with_file_name(name));
+    }
+    Ok((client, nonce?))
+}
+
+/// Returns the first nonce of the new process.
+async fn replace_process(network: &mut Record, index: usize, client: &Client) -> Result<u64, NetworkError> {
+    let neuron = &network.neurons[index];
     if !stop_all(neuron.process.as_slice()).is_empty() {
         return Err(stuck(&neuron.name, &neuron.log));
     }
     let nonce = client.prepare(&neuron.account()?).await?.nonce;
     let system = |error| NetworkError::of_system("a neuron could not be started", &error);
     network.neurons[index].process = Some(start(network, index).map_err(system)?);
-    network.neurons[index].killed = false;
     network.write().map_err(system)?;
-    Ok((client, nonce))
+    Ok(nonce)
 }
 
 /// `taonet wrap`: runs `command` in `folder` until it ends or the wrapper is stopped.

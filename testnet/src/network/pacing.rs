@@ -6,9 +6,10 @@
 //!    scenario this holds only for its first weights, because the scenario may cut its links.
 //! 3. From [`BLOCKS_TO_SERVE`] after its registration, a block waits until a custom miner has submitted its axon.
 //! 4. No block waits for a neuron that is paused or was killed. A neuron that has ended by itself is an error.
+//!    Other commands may pause, kill and restart neurons while a block waits.
 
 use super::{
-    epochs::{BLOCKS_TO_SERVE, SERVING_TIMEOUT, ended, has_ended, of_program},
+    epochs::{BLOCKS_TO_SERVE, SERVING_TIMEOUT, none_ended, of_program},
     neurons::VALIDATOR,
     node::{NetworkError, NodeState},
     record::{NeuronRecord, Record},
@@ -24,7 +25,7 @@ use tokio::time::{Instant, sleep};
 /// How often the mempool is asked. It has no stream.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Mines `blocks` on a held network; `progress` gets the state after each.
+/// Mines `blocks` on a held network; `progress` gets the state after each, and what a block waits for.
 ///
 /// # Errors
 /// The first neuron that has ended or does not do its work in time, or a node that fails.
@@ -32,15 +33,15 @@ pub async fn mine(
     control: &TimeControl,
     record: &Record,
     blocks: u64,
-    mut progress: impl FnMut(&Mined),
+    mut progress: impl FnMut(&Mined, Option<&str>),
 ) -> Result<Mined, NetworkError> {
-    let mut mined = Mined::default();
+    let (mut mined, mut record) = (Mined::default(), record.clone());
     for blocks in 1..=blocks {
-        before_block(control.client(), record, false).await?;
+        before_block(control.client(), &mut record, false, |text| progress(&mined, Some(text))).await?;
         mined = Mined { blocks, ..control.mine(Until::Blocks(1), |_| {}).await? };
         // Neurons use different nodes.
         control.gather(mined.height, TimeControl::time_limit(1), |_| {}).await?;
-        progress(&mined);
+        progress(&mined, None);
     }
     Ok(mined)
 }
@@ -48,30 +49,35 @@ pub async fn mine(
 /// Waits until the next block may be made. The blocks of a scenario wait for their slots anyway.
 pub(super) async fn before_block(
     client: &Client,
-    record: &Record,
+    record: &mut Record,
     in_scenario: bool,
+    mut waiting: impl FnMut(&str),
 ) -> Result<(), NetworkError> {
     let started = Instant::now();
     let slot = Duration::from_millis(if in_scenario { 0 } else { record.slot_ms });
-    let none_ended = || ended(record).find(|one| !one.killed).map_or(Ok(()), |one| Err(has_ended(one)));
-    for neuron in record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running) {
-        let missing = match neuron.program {
-            // A subnet that is dissolved needs nothing.
-            Some(_) => {
-                missing(neuron, &client.metagraph(neuron.netuid).await.unwrap_or_default(), in_scenario)
-            }
-            None => None,
-        };
+    let counts = |one: &NeuronRecord| !one.is_killed();
+    let is_excused = |one: &NeuronRecord| one.is_killed() || NodeState::of(one.process) == NodeState::Paused;
+    for (index, neuron) in record.neurons.clone().iter().enumerate() {
+        // A subnet that is dissolved needs nothing.
+        let metagraph =
+            if neuron.program.is_some() { client.metagraph(neuron.netuid).await.ok() } else { None };
+        let missing = metagraph.and_then(|metagraph| missing(neuron, &metagraph, in_scenario));
         let is_awaited = || missing.is_some() || neuron.role == VALIDATOR && started.elapsed() < slot;
-        while is_awaited() && !has_submitted(client, neuron).await? {
-            none_ended()?;
-            if let Some(missing) = missing.filter(|_| started.elapsed() > SERVING_TIMEOUT) {
-                return Err(of_program(neuron, format!("it has {missing} after {SERVING_TIMEOUT:?}")));
+        while is_awaited() && !is_excused(&record.neurons[index]) && !has_submitted(client, neuron).await? {
+            none_ended(record, counts)?;
+            if let Some(missing) = missing {
+                if started.elapsed() > SERVING_TIMEOUT {
+                    let check = format!(
+                        "it has {missing} after {SERVING_TIMEOUT:?}, and no block comes until it does"
+                    );
+                    return Err(of_program(neuron, check));
+                }
+                waiting(&format!(" waiting for {}, which has {missing}", neuron.name));
             }
             sleep(POLL_INTERVAL).await;
         }
     }
-    none_ended()
+    none_ended(record, counts)
 }
 
 /// What the next block needs from a custom program (rules 2 and 3).

@@ -137,7 +137,7 @@ impl Options {
     }
 
     /// The neurons that are started as processes, with their programs and keys.
-    pub(super) fn neurons(&self) -> Result<Vec<NeuronRecord>, String> {
+    pub(crate) fn neurons(&self) -> Result<Vec<NeuronRecord>, String> {
         let mut all = match (&self.fork, &self.setup) {
             _ if self.bare => Vec::new(),
             (Some(fork), _) => fork.neurons(&self.programs)?,
@@ -153,8 +153,8 @@ impl Options {
                 neuron.workdir =
                     folder.canonicalize().map_err(|error| format!("{}: {error}", folder.display()))?;
             }
-            sdk::choose_keys(neuron, self.held)?;
         }
+        sdk::choose_keys(&mut all, self.held)?;
         Ok(all)
     }
 
@@ -243,7 +243,7 @@ pub(super) fn make(home: &Home, id: &str, options: &Options) -> io::Result<Recor
 }
 
 /// The names and URIs of the keys in the genesis, also of neurons that are not started.
-fn names(options: &Options) -> Vec<(String, String)> {
+pub(crate) fn names(options: &Options) -> Vec<(String, String)> {
     let mut names = Vec::new();
     for neuron in (Options { bare: false, ..options.clone() }).neurons().unwrap_or_default() {
         if neuron.coldkey_uri.strip_prefix("//") == Some(&neuron.name) {
@@ -336,8 +336,8 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
             accounts: genesis.accounts.iter().map(|account| (account.account, account.balance)).collect(),
         }));
     }
-    if preset == Preset::Dev && !options.held {
-        sdk::add_to(&mut genesis, neurons).map_err(|error| invalid(error.to_string()))?;
+    if preset == Preset::Dev {
+        sdk::add_to(&mut genesis, neurons, options.held).map_err(|error| invalid(error.to_string()))?;
     }
     // The delay of a localnet is for fast blocks. With slow ones, tools start a subnet in the next block.
     if preset == Preset::Localnet && options.slot_ms > Some(genesis.timing.slot_ms) {

@@ -246,7 +246,7 @@ pub fn follow_supervisor() {
 }
 
 /// Waits until `reached` is true, for [`STOP_TIMEOUT`] at most; `false` if it is not.
-pub(super) fn wait_until(reached: impl Fn() -> bool) -> bool {
+pub fn wait_until(reached: impl Fn() -> bool) -> bool {
     let deadline = Instant::now() + STOP_TIMEOUT;
     while !reached() {
         if Instant::now() > deadline {

@@ -35,6 +35,11 @@ const FILE: &str = "network.json";
 /// The names of accounts: on each line a name, a space, and the URI of its key.
 const NAMES: &str = "names";
 
+/// Empty files in a neuron's folder, which `taonet kill` and `taonet restart` write before they end its process. They
+/// are not in the record, because commands that already run must see them.
+pub(super) const KILLED: &str = "killed";
+pub(super) const RESTARTING: &str = "restarting";
+
 /// A network on this computer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Record {
@@ -127,9 +132,12 @@ pub struct NeuronRecord {
     /// The secret URI of the coldkey.
     #[serde(default)]
     pub coldkey_uri: String,
-    /// Whether its keys are the sr25519 keys of these URIs, for a program of the official SDK.
+    /// Whether its hotkey is the sr25519 key of its URI, for a program of the official SDK.
     #[serde(default)]
     pub sdk: Option<bool>,
+    /// The same for its coldkey.
+    #[serde(default)]
+    pub sdk_coldkey: bool,
     /// A free port for the axon of a custom program.
     #[serde(default)]
     pub axon_port: Option<u16>,
@@ -153,9 +161,6 @@ pub struct NeuronRecord {
     /// What identifies the folder for which that program was planned (rule 3).
     #[serde(default)]
     pub origin: String,
-    /// Whether `taonet kill` has ended it.
-    #[serde(default)]
-    pub killed: bool,
     /// The page with a validator's scores and their reasons, an `http://` URL.
     pub scores: Option<String>,
     /// Its process, once started.
@@ -165,6 +170,16 @@ pub struct NeuronRecord {
 }
 
 impl NeuronRecord {
+    /// Whether `taonet kill` has ended it.
+    pub fn is_killed(&self) -> bool {
+        self.log.with_file_name(KILLED).exists()
+    }
+
+    /// Whether `taonet restart` is replacing its process.
+    pub fn is_restarting(&self) -> bool {
+        self.log.with_file_name(RESTARTING).exists()
+    }
+
     /// Its hotkey.
     pub(super) fn account(&self) -> Result<AccountId, ApiError> {
         self.hotkey.parse().map_err(|error| ApiError::invalid(error, "Start a new network."))

@@ -10,8 +10,8 @@
 //! 3. A program uses the SDK if its description has `sdk = true`. Without that setting, it uses the SDK if its command
 //!    names a Python file that imports `bittensor`.
 //! 4. The SDK derives other keys from `//Alice` than `taonet`: sr25519 ones. Their accounts have the same balances.
-//!
-//! In a scenario all neurons keep their ed25519 keys, because the scenario knows its neurons by them.
+//! 5. A scenario signs for the owners of its neurons, so there only the hotkey is sr25519. It has no accounts of
+//!    rule 4, so that the issuance is the same on all backends.
 
 use super::record::{NeuronRecord, Record};
 use serde_json::json;
@@ -27,6 +27,7 @@ use taonet_chain::{
     genesis::GenesisAccount,
     keys::{DEV_ACCOUNTS, UriError},
 };
+use taonet_simulator::harness::Setup;
 
 /// The port at which the SDK looks for a local network.
 pub(super) const PORT: u16 = 9944;
@@ -60,31 +61,61 @@ fn imports_sdk(command: &str, folder: &Path) -> bool {
     texts.into_iter().any(|text| text.lines().any(imports))
 }
 
-/// Decides which keys a neuron has (rules 2 and 3).
-pub(super) fn choose_keys(neuron: &mut NeuronRecord, in_scenario: bool) -> Result<(), String> {
-    let Some(program) = neuron.program.as_ref().filter(|_| !in_scenario) else {
-        return match neuron.sdk.take() {
-            Some(true) if in_scenario => {
-                Err(format!("{} has sdk = true, which needs `taonet up`", neuron.name))
+/// Writes the result of rule 3 into a description whose commands start in `folder`.
+pub(super) fn declared(mut setup: Setup, folder: &Path) -> Setup {
+    for subnet in &mut setup.subnets {
+        let validators = subnet.validators.iter_mut().map(|one| (&one.command, &mut one.sdk));
+        for (command, sdk) in
+            validators.chain(subnet.miners.iter_mut().map(|one| (&one.command, &mut one.sdk)))
+        {
+            *sdk = sdk.or_else(|| Some(imports_sdk(command.as_ref()?, folder)));
+        }
+    }
+    setup
+}
+
+/// Decides which keys the neurons have (rules 2, 3 and 5).
+pub(super) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result<(), String> {
+    for index in 0..all.len() {
+        let neuron = &mut all[index];
+        let Some(program) = &neuron.program else {
+            if neuron.sdk.take() == Some(true) {
+                return Err(format!("{} has sdk = true, but no program of its own", neuron.name));
             }
-            Some(true) => Err(format!("{} has sdk = true, but no program of its own", neuron.name)),
-            _ => Ok(()),
+            continue;
         };
-    };
-    let of_sdk = neuron.sdk.unwrap_or_else(|| imports_sdk(program, &neuron.workdir));
-    neuron.sdk = Some(of_sdk);
-    neuron.hotkey = key(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.0.to_string();
+        let of_sdk = neuron.sdk.unwrap_or_else(|| imports_sdk(program, &neuron.workdir));
+        (neuron.sdk, neuron.sdk_coldkey) = (Some(of_sdk), of_sdk && !in_scenario);
+        let new = key(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.0.to_string();
+        let old = std::mem::replace(&mut neuron.hotkey, new.clone());
+        // The policy of a validator can name other neurons.
+        for policy in all.iter_mut().filter_map(|other| other.policy.as_mut()) {
+            *policy = policy.replace(&old, &new);
+        }
+    }
+    for one in all.iter().filter(|one| one.sdk == Some(true)) {
+        if let Some(other) = all.iter().find(|other| other.uri == one.uri && other.sdk != one.sdk) {
+            let (one, other) = (&one.name, &other.name);
+            return Err(format!(
+                "{one} uses the official SDK and {other} does not, so they cannot share a hotkey"
+            ));
+        }
+    }
     Ok(())
 }
 
 /// Gives the genesis what the SDK needs: the accounts of rule 4, and the keys of the neurons with its programs.
-pub(super) fn add_to(genesis: &mut Genesis, neurons: &[NeuronRecord]) -> Result<(), UriError> {
-    for uri in DEV_ACCOUNTS {
-        copy_balance(genesis, key(uri, false)?.0, key(uri, true)?.0);
+pub(super) fn add_to(
+    genesis: &mut Genesis,
+    neurons: &[NeuronRecord],
+    in_scenario: bool,
+) -> Result<(), UriError> {
+    for uri in DEV_ACCOUNTS.into_iter().filter(|_| !in_scenario) {
+        copy_balance(genesis, account(uri)?, key(uri, true)?.0);
     }
     for neuron in neurons.iter().filter(|neuron| neuron.sdk == Some(true)) {
-        let account = |uri: &str| Ok::<_, UriError>((key(uri, false)?.0, key(uri, true)?.0));
-        let (hotkeys, coldkeys) = (account(&neuron.uri)?, account(&neuron.coldkey_uri)?);
+        let hotkeys = (account(&neuron.uri)?, key(&neuron.uri, true)?.0);
+        let coldkeys = (account(&neuron.coldkey_uri)?, key(&neuron.coldkey_uri, neuron.sdk_coldkey)?.0);
         change_keys(genesis, hotkeys, coldkeys);
         copy_balance(genesis, coldkeys.0, coldkeys.1);
     }
@@ -125,13 +156,13 @@ fn copy_balance(genesis: &mut Genesis, from: AccountId, account: AccountId) {
 
 /// Writes the wallet of a neuron into its folder.
 pub(super) fn write_wallet(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
-    let of_sdk = neuron.sdk == Some(true);
     let write = |name: &str, value: &serde_json::Value| {
         let mut file = File::options().write(true).create_new(true).mode(0o600).open(dir.join(name))?;
         file.write_all(value.to_string().as_bytes())
     };
     fs::create_dir(dir.join("hotkeys"))?;
-    for (name, uri) in [("coldkey", &neuron.coldkey_uri), (HOTKEY_FILE, &neuron.uri)] {
+    let coldkey = ("coldkey", &neuron.coldkey_uri, neuron.sdk_coldkey);
+    for (name, uri, of_sdk) in [coldkey, (HOTKEY_FILE, &neuron.uri, neuron.sdk == Some(true))] {
         let (account, secret) =
             key(uri, of_sdk).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
         let public = format!("0x{}", hex::encode(account.0));

@@ -296,9 +296,32 @@ fn a_program_of_the_sdk_has_a_wallet_whose_keys_are_registered() {
 }
 
 #[test]
-fn a_scenario_cannot_have_programs_with_other_keys() {
-    let options = Options { held: true, ..Options::of(with_program("./start.sh", Some(true))) };
-    assert!(options.check().expect_err("it needs other keys").contains("m has sdk = true"));
+fn a_scenario_knows_a_program_of_the_sdk_by_name_and_signs_for_its_owner() {
+    let own = with_program("./start.sh", Some(true));
+    let options = Options { held: true, ..Options::of(own.clone()) };
+    let genesis =
+        super::plan::genesis("a", &options, &options.neurons().expect("neurons")).expect("a genesis");
+    let registered = &genesis.subnets[0].neurons[1];
+    assert_eq!(registered.hotkey, Sr25519Keypair::from_uri("//m//hot").expect("a URI").account());
+    assert_eq!(Some(registered.coldkey), account("m", KeyName::Cold));
+    assert_eq!(genesis.accounts, own.genesis().expect("a genesis").accounts);
+    let chain = taonet_simulator::harness::RemoteChain::new(own).expect("a network");
+    let state = taonet_chain::state::MemoryState::default();
+    let view = chain.view(&state, 0);
+    assert_eq!(
+        (view.name_of(&registered.hotkey), view.account("m.hot")),
+        ("m".into(), Ok(registered.hotkey))
+    );
+}
+
+#[test]
+fn a_program_of_the_sdk_has_one_hotkey_everywhere() {
+    let mut own = with_program("./start.sh", Some(true));
+    own.subnets[0].validators[0].policy = "cabal:m".parse().expect("a policy");
+    let all = Options::of(own.clone()).neurons().expect("neurons");
+    assert!(all[0].policy.as_ref().is_some_and(|policy| policy.contains(&all[1].hotkey)), "{all:?}");
+    own.subnets.push(tour("sweep"));
+    assert!(Options::of(own).check().expect_err("two keys").contains("m-1 uses the official SDK and m-2"));
 }
 
 #[test]

@@ -4,12 +4,15 @@ use crate::home::{Home, TAONET, number, text};
 use serde_json::Value;
 use std::{
     env, fs,
-    io::{BufRead, BufReader, Read},
+    io::{BufRead, BufReader, Read, read_to_string},
     net::TcpStream,
     path::Path,
     process::{Child, Command, Stdio},
 };
-use taonet_testnet::network::{node::NodeState, process::Writers};
+use taonet_testnet::network::{
+    node::NodeState,
+    process::{Writers, wait_until},
+};
 
 /// A validator that sets weights in every block, and a miner that only publishes an axon.
 const SHELL_SUBNET: &str = r#"
@@ -66,9 +69,7 @@ fn neurons_are_paused_killed_and_restarted_like_nodes() {
         assert_eq!(state(), then);
         // The program follows its wrapper.
         let others = || Writers::below(&dir.join("own")).others().into_iter();
-        while others().any(|process| NodeState::of(Some(process)).name() != then) {
-            std::thread::yield_now();
-        }
+        assert!(wait_until(|| others().all(|process| NodeState::of(Some(process)).name() == then)), "{line}");
     }
     fails(&home, "wait axon own", &["own: its program has ended", "taonet restart own"]);
     json(&home, "kill judge");
@@ -95,12 +96,36 @@ fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
     let start = number(&json(&home, "dev warp --epochs 2"), "height");
     fails(&home, "wait weights judge", &["has ended"]);
     fails(&home, "wait epoch --timeout 0", &["only on request"]);
-    // It lets the last block that can take its weights wait for much more than a slot.
-    let late = format!("taonet wait block {}; taonet wait epoch --timeout 1; {JUDGE}", start + 2);
-    write(&home, "judge.sh", &late);
+    json(&home, "dev mine 2");
+    // The next block is the last that can take its weights.
+    write(&home, "judge.sh", "exec tail -f /dev/null");
     json(&home, "restart judge");
-    json(&home, "dev mine 3 --with-neurons");
-    assert_eq!(json(&home, "wait weights judge --timeout 0")["height"], start + 3);
+    let mut mining = Background::start(&home, "dev mine 1 --with-neurons");
+    let mut epoch = Background::start(&home, "wait epoch");
+    let mut weights = Background::start(&home, "wait weights judge");
+    for command in [&mut mining, &mut epoch, &mut weights] {
+        command.says("waiting for");
+    }
+    // Neither of these is a failure for the commands that wait.
+    json(&home, "kill own");
+    write(&home, "judge.sh", JUDGE);
+    json(&home, "restart judge");
+    assert_eq!(weights.result().trim(), format!("judge set weights in block {}", start + 3));
+    mining.result();
+    json(&home, "dev mine 1");
+    epoch.result();
+}
+
+#[test]
+fn wait_finds_the_subnet_of_a_neuron_unless_another_is_named() {
+    let home = Home::new();
+    let file =
+        "network.authorities = 1\nsubnet = [{ name = 'a' }, { name = 'b', miners = [{ name = 'm' }] }]";
+    home.up(&["--setup", &write(&home, "s.toml", file)]);
+    for neuron in ["m", "//m//hot"] {
+        json(&home, &format!("wait axon {neuron}"));
+        fails(&home, &format!("wait axon {neuron} -u a --timeout 0"), &["did not come"]);
+    }
 }
 
 #[test]
@@ -108,7 +133,7 @@ fn a_transaction_that_waits_is_told_of_a_revert() {
     let home = Home::new();
     home.up(&["--bare", "--nodes", "1", "--blocks", "manual"]);
     json(&home, "dev checkpoint start");
-    let mut sender = Background::start(&home, "--json wallet transfer --dest //Bob --amount 1", Stdio::piped);
+    let mut sender = Background::start(&home, "--json wallet transfer --dest //Bob --amount 1");
     // It says that it waits for a block.
     BufReader::new(sender.0.stderr.as_mut().expect("piped")).read_line(&mut String::new()).expect("a line");
     json(&home, "dev revert start");
@@ -161,14 +186,52 @@ fn a_task_in_rust_earns_on_real_nodes() {
     assert_eq!(report["names"][text(good, "hotkey")], "good");
 }
 
+/// This test is also the program of its neurons. `make test-neuron` builds the real one, which takes minutes.
+#[test]
+fn a_new_rust_subnet_earns_on_real_nodes() {
+    if let Ok(words) = env::var("NEURON_WORDS") {
+        let ended = taonet_node::roles::run_neuron(crate::registry(), words.split(' ').map(str::to_owned));
+        return assert_eq!(ended, std::process::ExitCode::SUCCESS);
+    }
+    let (home, this) = (Home::new(), env::current_exe().expect("a program"));
+    write(
+        &home,
+        "neuron.sh",
+        &format!("NEURON_WORDS=\"neuron $*\" exec '{}' a_new_rust_subnet", this.display()),
+    );
+    let file =
+        include_str!("../../skeleton/subnet.toml").replace("neuron/target/debug/neuron", "sh neuron.sh");
+    let file = write(&home, "subnet.toml", &file.replace("tempo = 20", "tempo = 6"));
+    let report = json(&home, &format!("up --blocks manual --until-epoch 3 --setup {file}"));
+    assert!(
+        [1, 2].iter().all(|uid| number(&report["subnet"]["metagraph"][uid], "incentive") > 0),
+        "{report}"
+    );
+}
+
 /// A command that ends with the test.
 struct Background(Child);
 
 impl Background {
-    fn start(home: &Home, line: &str, output: fn() -> Stdio) -> Background {
+    fn start(home: &Home, line: &str) -> Background {
         let mut command = Command::new(TAONET);
-        command.args(line.split(' ')).env("TAONET_HOME", home.0.path()).stdout(output()).stderr(output());
+        command.args(line.split(' ')).env("TAONET_HOME", home.0.path());
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
         Background(command.spawn().expect("taonet runs"))
+    }
+
+    /// Waits for a line with this text on stderr.
+    fn says(&mut self, text: &str) {
+        let mut lines = BufReader::new(self.0.stderr.as_mut().expect("piped")).lines();
+        assert!(lines.any(|line| line.expect("text").contains(text)), "it ended without `{text}`");
+    }
+
+    /// Waits until it has succeeded, and returns its stdout.
+    fn result(mut self) -> String {
+        let talk = read_to_string(self.0.stderr.take().expect("piped")).expect("text");
+        let result = read_to_string(self.0.stdout.take().expect("piped")).expect("text");
+        assert!(self.0.wait().expect("it ends").success(), "{talk}{result}");
+        result
     }
 }
 
@@ -192,17 +255,22 @@ fn computers_that_share_only_the_file_make_one_network() {
     let line = |name: &str| format!("start {name} --setup {file} --hosts {first},{second}");
     fails(&homes[0], &line("n0"), &["--insecure"]);
     fails(&homes[0], &(line("n2") + " --insecure"), &["only n0 n1 m"]);
-    let start = |(name, home)| Background::start(home, &(line(name) + " --insecure"), Stdio::piped);
+    let start = |(name, home)| Background::start(home, &(line(name) + " --insecure"));
     let mut members = vec![start(("n0", &homes[0]))];
-    BufReader::new(members[0].0.stderr.as_mut().expect("piped"))
-        .read_line(&mut String::new())
-        .expect("a line");
-    let alone = TcpStream::connect((first.as_str(), 30_333)).and_then(std::io::read_to_string);
+    members[0].says("waits for the other nodes");
+    let alone = TcpStream::connect((first.as_str(), 30_333)).and_then(read_to_string);
     assert_eq!(alone.expect("text"), "no blocks\n", "alone, it cannot know whether it has voted before");
     members.extend([("n1", &homes[1]), ("m", &homes[2])].map(start));
-    let log = BufReader::new(members[1].0.stderr.as_mut().expect("piped"));
-    assert!(log.lines().any(|line| line.expect("text").contains("serves clients")));
-    json(&homes[2], &format!("--rpc http://{second}:9850 wait axon //m//hot"));
+    for (line, says) in [("wait axon m", "m serves at"), ("subnets show 1", " m ")] {
+        let mut command = Command::new(TAONET);
+        command.env("TAONET_RPC", format!("http://{second}:9850")).env("TAONET_SETUP", &file);
+        let done = command
+            .env("TAONET_HOME", homes[2].0.path())
+            .args(line.split(' '))
+            .output()
+            .expect("taonet runs");
+        assert!(String::from_utf8_lossy(&done.stdout).contains(says), "{done:?}");
+    }
 }
 
 #[test]

@@ -17,3 +17,13 @@ mod scenarios;
 mod tidy;
 mod time;
 mod whole_network;
+
+// The library and the program that `taonet init` writes, under the names by which they know each other.
+extern crate self as my_subnet;
+use skeleton::{registry, task};
+#[rustfmt::skip]
+#[path = "../../skeleton/src/lib.rs"]
+pub mod skeleton;
+#[expect(dead_code, reason = "its `main` is only compiled")]
+#[path = "../../skeleton/neuron/main.rs"]
+mod neuron;

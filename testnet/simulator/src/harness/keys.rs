@@ -8,11 +8,14 @@
 //!    `alice.hot` and `alice.cold` name one of the two.
 //! 4. `n0`, `n1` and so on are the nodes, unless a participant has that name. Each has one key, with which it votes,
 //!    owns itself and signs its calls.
+//! 5. The hotkey of a program of the official SDK is the sr25519 key of its URI. Only networks of processes run such
+//!    programs, and they put that key into their genesis.
 
 use super::{HarnessError, Setup, SubnetSetup};
 use crate::explain::Names;
 use taonet_chain::{
-    AccountId, Body, Call, DevOptions, Genesis, Hash, Keypair, Transaction, keys::DEV_ACCOUNTS, params::Param,
+    AccountId, Body, Call, DevOptions, Genesis, Hash, Keypair, Sr25519Keypair, Transaction,
+    keys::DEV_ACCOUNTS, params::Param,
 };
 use taonet_subnets::amount::Tao;
 
@@ -76,8 +79,17 @@ pub(crate) fn cold(name: &str) -> Result<AccountId, HarnessError> {
     Ok(key(name, KeyName::Cold)?.account())
 }
 
-pub(crate) fn hot(name: &str) -> Result<AccountId, HarnessError> {
+pub(super) fn hot(name: &str) -> Result<AccountId, HarnessError> {
     Ok(key(name, KeyName::Hot)?.account())
+}
+
+impl Setup {
+    /// The hotkey of a participant on the running network (rule 5).
+    pub(crate) fn hotkey(&self, name: &str) -> Result<AccountId, HarnessError> {
+        let uri = uri(name, KeyName::Hot).filter(|_| self.uses_sdk(name));
+        uri.and_then(|uri| Sr25519Keypair::from_uri(&uri).ok())
+            .map_or_else(|| hot(name), |key| Ok(key.account()))
+    }
 }
 
 /// The key from which the chain expects a call.
@@ -131,7 +143,7 @@ impl Directory {
         let mut names = Names::default();
         for name in setup.participants() {
             names.add(account(name, KeyName::Cold), name);
-            names.add(account(name, KeyName::Hot), name);
+            names.add(setup.hotkey(name).ok(), name);
         }
         Ok(Directory { id: genesis.hash(), setup, genesis, names })
     }
@@ -161,7 +173,10 @@ impl Directory {
 
     /// The account of a participant or a node: its coldkey, except for names like `alice.hot`.
     pub(super) fn account(&self, who: &str) -> Result<AccountId, HarnessError> {
-        Ok(self.key(who, KeyName::Cold)?.account())
+        match who.strip_suffix(".hot") {
+            Some(name) => self.setup.hotkey(name),
+            None => Ok(self.key(who, KeyName::Cold)?.account()),
+        }
     }
 
     fn key(&self, who: &str, default: KeyName) -> Result<Keypair, HarnessError> {
@@ -181,7 +196,7 @@ impl Directory {
     pub(super) fn neuron(&self, subnet: &str, name: &str) -> Result<AccountId, HarnessError> {
         let setup = &self.setup.subnets[usize::from(self.netuid(subnet)?) - 1];
         match setup.neurons().any(|neuron| neuron == name) {
-            true => hot(name),
+            true => self.setup.hotkey(name),
             false => Err(HarnessError::unknown(name, "the neurons", setup.neurons())),
         }
     }

@@ -116,8 +116,8 @@ struct Validator {
 #[derive(Clone)]
 struct Miner {
     key: Keypair,
-    /// The key that pays for its registration, and the block after which it registers.
-    joins: Option<(Keypair, u64)>,
+    /// The key that pays for its registration, the hotkey that it registers, and after which block.
+    joins: Option<(Keypair, AccountId, u64)>,
     role: MinerRole,
     seller: Seller,
     policy: MinerPolicy,
@@ -149,11 +149,12 @@ impl Participants {
             let netuid = directory.netuid(&trade.subnet)?;
             let subnet = &subnets[usize::from(netuid) - 1];
             let with = trade.with.as_deref().or_else(|| subnet.neurons().next()).unwrap_or(&subnet.owner);
-            let (key, hotkey) = (key(&account.name, KeyName::Cold)?, hot(with)?);
+            let (key, hotkey) = (key(&account.name, KeyName::Cold)?, directory.setup.hotkey(with)?);
             traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
         }
         let neurons = |(netuid, subnet): (u16, &SubnetSetup)| {
-            Neurons::new(netuid, subnet, &tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?)
+            let task = tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?;
+            Neurons::new(&directory.setup, netuid, subnet, &task)
         };
         let subnets = (1..).zip(subnets).map(neurons).collect::<Result<_, _>>()?;
         Ok(Participants { subnets, traders, awaited: BTreeMap::new() })
@@ -210,8 +211,14 @@ impl Participants {
 }
 
 impl Neurons {
-    fn new(netuid: u16, setup: &SubnetSetup, task: &AnyTask) -> Result<Neurons, HarnessError> {
-        let miner = |(at, one): (u16, &MinerSetup)| Miner::new(FIRST_PORT.saturating_add(at), one, task);
+    fn new(
+        network: &Setup,
+        netuid: u16,
+        setup: &SubnetSetup,
+        task: &AnyTask,
+    ) -> Result<Neurons, HarnessError> {
+        let miner =
+            |(at, one): (u16, &MinerSetup)| Miner::new(network, FIRST_PORT.saturating_add(at), one, task);
         let miners: Vec<Miner> = (0..).zip(&setup.miners).map(miner).collect::<Result<_, _>>()?;
         let positions = miners.iter().enumerate().map(|(at, miner)| (miner.key.account(), at)).collect();
         let mut validators = Vec::new();
@@ -301,17 +308,17 @@ impl Market<'_> {
 }
 
 impl Miner {
-    fn new(port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, HarnessError> {
+    fn new(network: &Setup, port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, HarnessError> {
         let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
         let unknown = |name: &str| HarnessError::unknown(name, "the methods", task.methods());
         let method = |name: &str| Ok((name.to_owned(), task.miner(name).ok_or_else(|| unknown(name))?));
         let methods = setup.policy.methods().filter(|_| setup.command.is_none());
         Ok(Miner {
             key: key(&setup.name, KeyName::Hot)?,
-            joins: setup
-                .joins
-                .map(|block| key(owner, KeyName::Cold).map(|payer| (payer, block)))
-                .transpose()?,
+            joins: match setup.joins {
+                Some(block) => Some((key(owner, KeyName::Cold)?, network.hotkey(&setup.name)?, block)),
+                None => None,
+            },
             role: MinerRole::new(SocketAddr::from((Ipv4Addr::LOCALHOST, port))),
             seller: Seller::new(setup.policy.price),
             policy: setup.policy.clone(),
@@ -333,8 +340,8 @@ impl Miner {
 
     /// Its registration, if it is due after this height.
     fn registration(&self, netuid: u16, height: u64) -> Option<(Keypair, Call)> {
-        let (payer, _) = self.joins.as_ref().filter(|(_, block)| *block == height)?;
-        Some((payer.clone(), Call::BurnedRegister { netuid, hotkey: self.key.account() }))
+        let (payer, hotkey, _) = self.joins.as_ref().filter(|(.., block)| *block == height)?;
+        Some((payer.clone(), Call::BurnedRegister { netuid, hotkey: *hotkey }))
     }
 
     /// The publication of its address, if it is needed.

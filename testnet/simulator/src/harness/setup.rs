@@ -141,7 +141,7 @@ pub struct ValidatorSetup {
     pub policy: Policy<String>,
     /// A shell command that does its work instead; only networks of processes run it.
     pub command: Option<String>,
-    /// Whether this command runs a program of the official SDK, which needs other keys. By default, `taonet up` looks
+    /// Whether this command runs a program of the official SDK, which needs other keys. By default, `taonet` looks
     /// for `import bittensor` in the Python file that the command names.
     pub sdk: Option<bool>,
 }
@@ -193,6 +193,16 @@ impl Setup {
     pub(crate) fn owner<'a>(&'a self, name: &'a str) -> &'a str {
         let members = self.subnets.iter().flat_map(SubnetSetup::members);
         members.filter(|one| one.name == name).find_map(|one| one.coldkey).unwrap_or(name)
+    }
+
+    /// Whether a neuron is declared as a program of the official SDK.
+    pub(super) fn uses_sdk(&self, name: &str) -> bool {
+        self.subnets.iter().any(|subnet| {
+            let validators = subnet.validators.iter().map(|one| (&one.name, &one.command, one.sdk));
+            let mut all =
+                validators.chain(subnet.miners.iter().map(|one| (&one.name, &one.command, one.sdk)));
+            all.any(|(one, command, sdk)| sdk == Some(true) && command.is_some() && one == name)
+        })
     }
 
     /// The position of a subnet; its netuid is one more.

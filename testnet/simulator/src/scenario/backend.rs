@@ -112,7 +112,7 @@ fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, BackendE
         let index = setup.subnet(name).ok_or_else(|| BackendError(format!("unknown subnet `{name}`")))?;
         Ok::<u16, BackendError>(index as u16 + 1)
     };
-    let hot = |name: &str| keys::hot(name).map_err(BackendError::of);
+    let hot = |name: &str| setup.hotkey(name).map_err(BackendError::of);
     let (sender, call) = match action {
         Action::SetParam { subnet, name, value } => {
             let netuid = subnet.as_deref().map(netuid).transpose()?;

@@ -89,7 +89,7 @@ impl Network<'_> {
     }
 
     fn hot(&self, name: &str) -> Result<AccountId, String> {
-        keys::hot(self.name(name)?).map_err(|error| error.to_string())
+        self.setup.hotkey(self.name(name)?).map_err(|error| error.to_string())
     }
 
     fn netuid(&self, name: &str) -> Result<u16, String> {

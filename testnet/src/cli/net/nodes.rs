@@ -64,7 +64,7 @@ impl Action {
                 (Action::Pause, None) => node::pause(&record.nodes[index]),
                 (Action::Resume, None) => node::resume(&record.nodes[index]).await.map(drop),
                 (Action::Restart, None) => node::restart(record, index).await.map(drop),
-                (Action::Kill, Some(neuron)) => neurons::kill(record, neuron),
+                (Action::Kill, Some(neuron)) => neurons::kill(&record.neurons[neuron]),
                 (Action::Pause, Some(neuron)) => neurons::pause(&record.neurons[neuron]),
                 (Action::Resume, Some(neuron)) => {
                     record.neurons[neuron].process.iter().for_each(Process::resume);
