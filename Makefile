@@ -32,6 +32,11 @@ test-sdk: build
 test-contracts: build
 	@sh scripts/test-contracts.sh $(ARGS)
 
+# Runs Ethereum's state tests: FIXTURES is the folder BlockchainTests/GeneralStateTests of a clone of ethereum/tests.
+.PHONY: test-ethereum
+test-ethereum: setup
+	@$(CARGO) test --release --locked --workspace --test ethereum -- $(abspath $(FIXTURES))
+
 # The static program as a wheel and as an archive, in target/dist. This and its test need Python and PyPI.
 wheel: build
 	@sh scripts/wheel.sh
@@ -78,6 +83,7 @@ fmt:
 lint: setup
 	@$(CARGO) fmt --all --check
 	@$(CARGO) clippy --release --locked --workspace --all-targets -- -D warnings
+	@$(CARGO) clippy --release --locked --workspace --test ethereum -- -D warnings
 
 # Simulates a thousand networks of four to ten nodes for an hour of virtual time each, with crashes, partitions and
 # Byzantine nodes; then a hundred more, whose authorities are elected by stake.

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Tests the example contracts and their tutorial with Ethereum's tools: forge, cast, Hardhat, ethers, viem and web3.py.
+# Tests the example contracts and their tutorial with forge, cast, Hardhat, ethers, viem, web3.py and MetaMask.
 #
 # They are installed from npm and PyPI, once for this user. The program comes from `make build`.
 set -eu
@@ -7,10 +7,14 @@ cd "$(dirname "$0")/.."
 
 say() { printf 'test-contracts: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }
+install() (
+    mkdir -p "$2" && cp "$1/package.json" "$1/package-lock.json" "$2" && cd "$2" && shift 2 &&
+        npm ci --silent --ignore-scripts --no-audit --no-fund "$@"
+)
 
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/contracts"
 web3="web3==8.0.0"
-packages="$web3 $(cksum < examples/contracts/package-lock.json)"
+packages="$web3 $(cat examples/contracts/package-lock.json testnet/tests/metamask/package-lock.json | cksum)"
 release=$(cd "${CARGO_TARGET_DIR:-target}/release" 2>/dev/null && pwd) && [ -x "$release/taonet" ] ||
     die "the program taonet is not built" "run make test-contracts, or make build first"
 
@@ -18,8 +22,8 @@ if [ "$(cat "$cache/packages" 2>/dev/null)" != "$packages" ]; then
     say "installing the tools into $cache, once"
     command -v npm >/dev/null && python3 -m venv --clear "$cache/python" >/dev/null 2>&1 ||
         die "Node.js or Python's venv is missing" "install them (Debian: apt-get install npm python3-venv)"
-    cp examples/contracts/package.json examples/contracts/package-lock.json "$cache"
-    (cd "$cache" && npm ci --silent --ignore-scripts --no-audit --no-fund) &&
+    # MetaMask's peer dependencies are the parts of the wallet that never talk to a node.
+    install examples/contracts "$cache" && install testnet/tests/metamask "$cache/metamask" --legacy-peer-deps &&
         "$cache/python/bin/pip" install --quiet --disable-pip-version-check --retries 3 --timeout 60 "$web3" ||
         die "npm or PyPI did not deliver the packages" "check the network and run this again"
     printf '%s' "$packages" > "$cache/packages"

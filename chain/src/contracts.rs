@@ -7,28 +7,41 @@
 //! 3. Gas is cost: its base price is constant, and it takes room in blocks like other calls. The gas limit must fit
 //!    into the block and is paid first. What is not used is returned, to the sender and to the block.
 //! 4. A failed transaction keeps only its fee, its nonce, and the event that says why it failed.
+//! 5. The hash that wallets know does not cover the sender. So blocks and mempools use [`Transaction::id`].
 
 mod abi;
 mod backend;
-mod envelope;
 mod functions;
 mod machine;
 mod precompiles;
+#[cfg(test)]
+mod tests;
 
-pub use crate::ethereum::{Address, Message, TransactionType};
-pub use backend::code;
-pub(crate) use envelope::verify;
-pub use envelope::{EthereumError, decode, hash, sign};
+pub use crate::ethereum::{
+    Address, Message, TransactionType,
+    envelope::{EthereumError, sign},
+};
+pub use backend::{Rules, code};
+pub use machine::run_with_rules;
 
 use crate::{
-    Body, CallError, Event, Hash, InvalidTransaction,
+    Body, CallError, Event, Hash, InvalidTransaction, Proof, Transaction,
     block::BlockContext,
     error::ensure,
-    ethereum::{GAS_PER_COST, WEI_PER_RAO},
-    ledger::{accounts, contracts::chain_id, guards, params},
+    ethereum::{GAS_PER_COST, WEI_PER_RAO, envelope, keccak},
+    ledger::{
+        accounts,
+        contracts::chain_id,
+        guards,
+        params::{self, Limits},
+    },
     state::{Overlay, StateRead},
 };
+use backend::rao;
 use taonet_subnets::amount::Tao;
+
+/// The gas that every transaction uses.
+const TRANSACTION_GAS: u64 = 21_000;
 
 /// The runs with which [`estimate_gas`] looks for a lower limit than that of a block.
 const ESTIMATES: usize = 3;
@@ -61,6 +74,39 @@ impl Execution {
     pub fn reason(&self) -> String {
         self.result.err().and_then(|_| abi::reason(&self.output)).unwrap_or_default()
     }
+}
+
+impl Message {
+    /// What it pays for a gas: the base price and its priority fee, in whole RAO.
+    pub fn gas_price(&self, limits: &Limits) -> Tao {
+        let priority = if self.kind == TransactionType::DynamicFee {
+            rao(self.max_priority_fee.into())
+        } else {
+            Tao::MAX
+        };
+        limits.gas_price().saturating_add(priority).min(rao(self.max_fee.into())).max(limits.gas_price())
+    }
+
+    /// The priority fee that it pays in any case, by which mempools rank it.
+    pub(crate) fn tip(&self, limits: &Limits) -> Tao {
+        self.gas_price(limits).saturating_sub(limits.gas_price()).saturating_mul(TRANSACTION_GAS)
+    }
+}
+
+/// The transaction that a wallet sent to the network with this genesis hash and these limits.
+///
+/// # Errors
+/// Why the bytes are not a transaction.
+pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, EthereumError> {
+    let (nonce, message, signature) = envelope::decode(bytes)?;
+    let body = Body::ethereum(genesis, nonce, message.tip(limits), message);
+    Ok(Transaction { body, proof: Proof::Signature(signature) })
+}
+
+/// The hash by which wallets know a transaction; `None` if it is not one of Ethereum.
+pub fn hash(transaction: &Transaction) -> Option<Hash> {
+    let (message, signature) = transaction.ethereum()?;
+    Some(keccak(&envelope::encode(transaction.body.nonce, message, Some(signature))))
 }
 
 /// An amount in wei.
@@ -105,7 +151,10 @@ pub(crate) fn check(state: &dyn StateRead, message: &Message) -> Result<(), Call
 }
 
 /// Executes an admitted transaction that pays at most `prepaid`. Returns the fee and the used units of cost as well.
-pub(crate) fn transact(
+///
+/// # Errors
+/// The sender has less than `prepaid`.
+pub fn transact(
     state: &mut Overlay<'_>,
     environment: Environment,
     (body, message, hash): (&Body, &Message, Hash),

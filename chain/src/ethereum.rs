@@ -1,6 +1,9 @@
 //! The types of Ethereum that calls and events contain. [`contracts`](crate::contracts) has their rules.
 
-use crate::{AccountId, Hash, extrinsic::blake2_256};
+pub(crate) mod envelope;
+
+use crate::{AccountId, Hash};
+use blake2::{Blake2b, digest::consts::U32};
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Serialize, Serializer};
 use sha3::{Digest, Keccak256};
@@ -34,7 +37,7 @@ pub struct Address(pub [u8; 20]);
 impl Address {
     /// The account that holds its TAO and stake, as on the public network.
     pub fn account(&self) -> AccountId {
-        AccountId(blake2_256(&[b"evm:".as_slice(), &self.0].concat()).0)
+        AccountId(Blake2b::<U32>::new_with_prefix("evm:").chain_update(self.0).finalize().into())
     }
 
     /// Reads `0x` and 40 hex digits. Letters in both cases must be the checksum of EIP-55.

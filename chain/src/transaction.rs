@@ -6,13 +6,12 @@
 //! 3. It is valid on one network (the genesis hash) and in a window of heights, both ends included.
 //! 4. The tools of the public network sign an [`Extrinsic`] instead. Its bytes are kept, and its body follows from
 //!    them. Nobody can sign for the account of 32 zero bytes, so this signer marks an extrinsic.
-//! 5. If the call is an Ethereum transaction, the signature is Ethereum's ([`contracts`]).
+//! 5. If the call is an Ethereum transaction, the signature is Ethereum's, and the body follows from its message.
 
 use crate::{
     call::Call,
-    contracts,
     crypto::{AccountId, Domain, Hash, Keypair, Signature},
-    ethereum::Message,
+    ethereum::{Message, envelope},
     extrinsic::{Extrinsic, ExtrinsicError},
     ledger::accounts::BURN_ACCOUNT,
 };
@@ -47,6 +46,12 @@ pub struct Body {
 }
 
 impl Body {
+    /// The body of an Ethereum transaction. A wallet signs neither `genesis` nor `tip`, so admission checks them.
+    pub(crate) fn ethereum(genesis: Hash, nonce: u64, tip: Tao, message: Message) -> Body {
+        let (signer, call) = (message.from.account(), Call::Ethereum { message: Box::new(message) });
+        Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip, call }
+    }
+
     /// The share of a block that the transaction takes, in units of cost: the work of its call or, if that is more, its
     /// bytes.
     pub fn cost(&self) -> u64 {
@@ -112,7 +117,9 @@ impl Transaction {
     /// Whether the signature is the signer's.
     pub fn verify(&self) -> bool {
         if let Some((message, signature)) = self.ethereum() {
-            return contracts::verify(&self.body, message, signature);
+            let Body { genesis, nonce, tip, .. } = self.body;
+            return self.body == Body::ethereum(genesis, nonce, tip, message.clone())
+                && envelope::verify(nonce, message, signature);
         }
         match &self.proof {
             Proof::Signature(signature) => {

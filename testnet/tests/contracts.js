@@ -55,7 +55,7 @@ async function staked(validator) {
 
 describe('contracts', { timeout: 900_000 }, () => {
   before(async () => {
-    const filter = path => !/\/contracts\/(node_modules|out|cache)$/.test(path);
+    const filter = path => !/\/contracts\/(node_modules|out|cache|artifacts)$/.test(path);
     fs.cpSync(`${root}/examples/contracts`, project, { recursive: true, filter });
     fs.symlinkSync(process.env.NODE_PATH, `${project}/node_modules`);
     process.chdir(project);
@@ -211,15 +211,42 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
     assert.equal(await run('python', ['-c', script]), 'True P 7\n');
   });
 
-  it('Hardhat signs and deploys', async () => {
-    const { abi, bytecode } = artifact('Token');
-    const { data } = await new ethers.ContractFactory(abi, bytecode).getDeployTransaction('H', 9);
-    fs.writeFileSync('deploy.js',
-      `network.provider.send('eth_sendTransaction', [{ data: '${data}' }]).then(console.log)`);
-    const words = ['run', '--no-compile', '--network', 'taonet', 'deploy.js'];
-    const hash = (await run('node_modules/.bin/hardhat', words)).trim();
-    const { contractAddress } = await provider.waitForTransaction(hash);
-    assert.equal(await new ethers.Contract(contractAddress, abi, provider).balanceOf(alice), 9n);
+  it('Hardhat compiles, signs and deploys', async () => {
+    const hardhat = 'node_modules/.bin/hardhat';
+    assert.match(await run(hardhat, ['compile'], { ETH_RPC_URL: undefined, KEY: undefined }), /Compiled \d+ Solidity/);
+    fs.writeFileSync('deploy.js', `
+      const { BrowserProvider, ContractFactory } = require('ethers');
+      const { abi, bytecode } = artifacts.readArtifactSync('Token');
+      new BrowserProvider(network.provider).getSigner()
+        .then(signer => new ContractFactory(abi, bytecode, signer).deploy('H', 9))
+        .then(token => token.waitForDeployment())
+        .then(token => console.log(token.target));`);
+    const address = (await run(hardhat, ['run', '--network', 'taonet', 'deploy.js'])).trim();
+    assert.equal(await new ethers.Contract(address, artifact('Token').abi, provider).balanceOf(alice), 9n);
+  });
+
+  it("MetaMask's controllers pay, call a contract, and warn of a revert", async () => {
+    const [wtao, receiver] = [await deploy('WrappedTao', existential), ethers.Wallet.createRandom().address];
+    const [before, value] = [await provider.getBalance(bob), ethers.toQuantity(TAO)];
+    const requests = [
+      { to: receiver, value },
+      { ...await wtao.deposit.populateTransaction(), value },
+      { to: ethers.toBeHex(0x805, 20), data: '0x12345678' },
+    ].map(request => ({ from: bob.address, ...request }));
+    const words = [`${__dirname}/metamask/wallet.js`, url, bob.privateKey, JSON.stringify(requests)];
+    const NODE_PATH = `${process.env.NODE_PATH}/../metamask/node_modules`;
+    const { network, transactions, reason } = JSON.parse(await run('node', words, { NODE_PATH }));
+    assert.deepEqual(network, { status: 'available', EIPS: { 1559: true } });
+    assert.deepEqual(transactions.map(one => `${one.type} ${one.status}`),
+      ['simpleSend confirmed', 'contractInteraction confirmed', 'contractInteraction failed']);
+    const [payment] = transactions;
+    const shown = [payment.txParams.gas, payment.txParams.maxFeePerGas, payment.baseFeePerGas];
+    assert.deepEqual(shown.map(BigInt), [21_000n, 10n * RAO, 10n * RAO]);
+    assert.deepEqual(transactions.map(one => Boolean(one.simulationFails)), [false, false, true]);
+    assert.match(reason, /^execution reverted: InvalidPrecompileCall/);
+    const receipts = await Promise.all(transactions.map(one => provider.getTransactionReceipt(one.hash)));
+    assert.equal(before - await provider.getBalance(bob), receipts.reduce((sum, one) => sum + one.fee, 2n * TAO));
+    assert.deepEqual([await provider.getBalance(receiver), await wtao.balanceOf(bob)], [TAO, TAO]);
   });
 
   it("random programs end as they do in Hardhat's engine", async () => {
@@ -251,19 +278,17 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
   });
 
   it('a wallet in the browser gets its answers, and a page gets none', async () => {
-    const { hash, blockHash } = await mined(alice.sendTransaction({ to: bob, value: TAO }));
-    const calls = [
-      ['eth_chainId'], ['net_version'], ['eth_blockNumber'], ['eth_getBlockByNumber', 'latest', false],
-      ['eth_getBalance', bob.address, '0x1'], ['eth_getCode', bob.address, 'latest'], ['eth_gasPrice'],
-      ['eth_feeHistory', '0x5', 'latest', [10, 20, 30]], ['eth_getTransactionCount', bob.address, 'latest'],
-      ['eth_estimateGas', { from: alice.address, to: bob.address, value: '0x0', data: '0x' }],
-      ['eth_getTransactionReceipt', hash], ['eth_getBlockByHash', blockHash, true],
-      ['eth_getStorageAt', bob.address, '0x0', { blockHash }], ['eth_getBlockByNumber', 'earliest', true],
-    ];
-    for (const call of calls) {
-      const answer = await (await post(request(...call), { origin: 'chrome-extension://wallet' })).json();
-      assert(answer.result, `${call[0]}: ${JSON.stringify(answer)}`);
-    }
+    const { hash, blockHash, contractAddress } = await mined((await deploy('Token', 'W', 77)).deploymentTransaction());
+    const ask = async (...call) =>
+      (await (await post(request(...call), { origin: 'chrome-extension://wallet' })).json()).result;
+    assert.deepEqual([await ask('eth_chainId'), await ask('net_version')], ['0x539', '1337']);
+    assert.equal(BigInt(await ask('eth_getBalance', bob.address, '0x1')), 10_000n * TAO);
+    assert.equal((await ask('eth_getBlockByHash', blockHash, true)).transactions[0].hash, hash);
+    assert.equal((await ask('eth_getBlockByNumber', 'earliest', true)).number, '0x0');
+    // The third word of a token is its supply.
+    assert.equal(BigInt(await ask('eth_getStorageAt', contractAddress, '0x2', { blockHash })), 77n);
+    const { baseFeePerGas } = await ask('eth_feeHistory', '0x2', 'latest', [10, 20, 30]);
+    assert.deepEqual(baseFeePerGas.map(BigInt), Array(3).fill(10n * RAO));
     assert.equal((await post(request('eth_chainId'), { 'content-type': 'text/plain' })).status, 404);
     const preflight = await fetch(url, { method: 'OPTIONS', headers: { origin: 'http://evil.example' } });
     assert.equal(preflight.headers.get('access-control-allow-origin'), null);

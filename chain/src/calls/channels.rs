@@ -61,8 +61,7 @@ fn buy_alpha(
     limit: u64,
 ) -> Result<(Alpha, Event), CallError> {
     let bought = pools::stake_into_subnet(state, block, position, amount, Terms::up_to(DEFAULT_BUY_LIMIT))?;
-    let price =
-        market(state, position.netuid).0.price().mul(U64F64::from_int(Tao::whole(1).units())).to_u64();
+    let price = market(state, position.netuid).0.worth(Alpha::whole(1)).units();
     ensure(price <= limit, CallError::SlippageTooHigh)?;
     Ok(bought)
 }

@@ -298,9 +298,7 @@ fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha)
 fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Position) -> Option<Event> {
     let Position { coldkey, hotkey, netuid } = position;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
-    let network = params::network(state);
-    let product = u128::from(network.min_stake) * u128::from(network.nominator_min_required_stake);
-    let minimum = u64::try_from(product / 1_000_000).unwrap_or(u64::MAX);
+    let minimum = params::network(state).min_nomination();
     let price = market(state, netuid).0.price();
     let is_small = stake.units() < U64F64::from_int(minimum).div(price).to_u64();
     if stake.is_zero() || !is_small || stakes::owner(state, &hotkey) == Some(coldkey) {

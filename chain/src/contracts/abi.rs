@@ -1,4 +1,7 @@
-//! The part of Solidity's encoding that precompiles need. A number that does not fit its type is an error.
+//! The part of Solidity's encoding that precompiles need.
+//!
+//! A number that does not fit its type is an error. But amounts saturate, as on the public network, where contracts
+//! write `type(uint256).max` for "all" and for "any price".
 
 use crate::{AccountId, CallError, Hash, ethereum::Address};
 use taonet_subnets::amount::{Alpha, Tao};
@@ -38,6 +41,10 @@ impl<'a> Arguments<'a> {
         high.iter().all(|byte| *byte == 0).then_some(*low)
     }
 
+    fn amount(&mut self) -> Option<u64> {
+        self.word().map(|word| u64::read(&mut Arguments::new(&word)).unwrap_or(u64::MAX))
+    }
+
     /// The length of a list, and the bytes from its first item on.
     fn list(&mut self) -> Option<(usize, &'a [u8])> {
         let list = self.bytes.get(u32::read(self)? as usize..)?;
@@ -72,8 +79,8 @@ arguments! { from;
     u64 = from.low().map(u64::from_be_bytes);
     u128 = from.low().map(u128::from_be_bytes);
     bool = u8::read(from).filter(|number| *number < 2).map(|number| number == 1);
-    Tao = u64::read(from).map(Tao::new);
-    Alpha = u64::read(from).map(Alpha::new);
+    Tao = from.amount().map(Tao::new);
+    Alpha = from.amount().map(Alpha::new);
     Address = from.low().map(Address);
     AccountId = from.word().map(AccountId);
     Hash = from.word().map(Hash);
@@ -101,6 +108,8 @@ outputs! { value;
     bool, u16, u32, u64 = u128::from(value).encode();
     Tao, Alpha = value.units().encode();
     AccountId = value.0.to_vec();
+    Vec<AccountId> = [32, value.len() as u64].map(Output::encode).concat().into_iter()
+        .chain(value.iter().flat_map(|account| account.0)).collect();
     [u16; 2], [u128; 6] = value.map(Output::encode).concat();
 }
 

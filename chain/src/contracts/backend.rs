@@ -10,10 +10,10 @@
 use super::{Environment, precompiles, wei};
 use crate::{
     Call, CallError, Event, Hash, dispatch,
-    ethereum::{Address, WEI_PER_RAO, keccak},
+    ethereum::{Address, Message, WEI_PER_RAO, keccak},
     ledger::{
-        accounts, blocks, contracts,
-        params::{self, Limits},
+        accounts::{self, EXISTENTIAL_DEPOSIT},
+        blocks, contracts, params,
     },
     state::{Overlay, StateRead},
 };
@@ -48,6 +48,36 @@ pub(super) fn rao(wei: U256) -> Tao {
     (wei / WEI_PER_RAO).try_into().map_or(Tao::MAX, Tao::new)
 }
 
+/// What code sees of its network. Only Ethereum's state tests choose these values. Prices are in wei.
+#[derive(Clone, Copy, Debug)]
+#[allow(missing_docs)]
+pub struct Rules {
+    pub chain_id: u64,
+    pub coinbase: Address,
+    pub randomness: Hash,
+    pub block_gas: u64,
+    pub base_price: u128,
+    pub gas_price: u128,
+    /// Whether gas and amounts are Ethereum's: nothing costs extra, a wei is a unit of the ledger, and code does not
+    /// see the existential deposit.
+    pub is_ethereum: bool,
+}
+
+impl Rules {
+    pub(super) fn of(state: &dyn StateRead, environment: &Environment, message: &Message) -> Rules {
+        let limits = params::settings(state).limits;
+        Rules {
+            chain_id: contracts::chain_id(state).unwrap_or(0),
+            coinbase: Address::default(),
+            randomness: environment.block.parent_hash,
+            block_gas: limits.block_gas(),
+            base_price: wei(limits.gas_price()),
+            gas_price: wei(message.gas_price(&limits)),
+            is_ethereum: false,
+        }
+    }
+}
+
 /// What lasts for one transaction, and is reverted with its frame.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Temporary {
@@ -71,8 +101,7 @@ pub(super) struct Backend<'a, 'b> {
     pub(super) refusal: Option<CallError>,
     /// While the engine starts, it sees no code at this address, so that a simulation can be sent from a contract.
     pub(super) sender: Option<H160>,
-    pub(super) limits: Limits,
-    chain_id: u64,
+    pub(super) rules: Rules,
     events: Vec<Event>,
     frames: Vec<Frame>,
     temporary: BTreeMap<Temporary, H256>,
@@ -82,22 +111,9 @@ pub(super) struct Backend<'a, 'b> {
 }
 
 impl<'a, 'b> Backend<'a, 'b> {
-    pub(super) fn new(state: &'a mut Overlay<'b>, environment: Environment) -> Self {
-        let (limits, chain_id) = (params::settings(state).limits, contracts::chain_id(state).unwrap_or(0));
+    pub(super) fn new(state: &'a mut Overlay<'b>, environment: Environment, rules: Rules) -> Self {
         let (refusal, sender, events, frames, temporary, journal, original) = Default::default();
-        Backend {
-            state,
-            environment,
-            refusal,
-            sender,
-            limits,
-            chain_id,
-            events,
-            frames,
-            temporary,
-            journal,
-            original,
-        }
+        Backend { state, environment, refusal, sender, rules, events, frames, temporary, journal, original }
     }
 
     /// Makes a call in the name of an address.
@@ -154,7 +170,7 @@ impl RuntimeEnvironment for Backend<'_, '_> {
         self.environment.block.number.into()
     }
     fn block_coinbase(&self) -> H160 {
-        H160::zero()
+        H160(self.rules.coinbase.0)
     }
     fn block_timestamp(&self) -> U256 {
         (self.environment.timestamp_ms / 1_000).into()
@@ -163,13 +179,13 @@ impl RuntimeEnvironment for Backend<'_, '_> {
         U256::zero()
     }
     fn block_randomness(&self) -> Option<H256> {
-        Some(H256(self.environment.block.parent_hash.0))
+        Some(H256(self.rules.randomness.0))
     }
     fn block_gas_limit(&self) -> U256 {
-        self.limits.block_gas().into()
+        self.rules.block_gas.into()
     }
     fn block_base_fee_per_gas(&self) -> U256 {
-        wei(self.limits.gas_price()).into()
+        self.rules.base_price.into()
     }
     fn blob_versioned_hash(&self, _: U256) -> H256 {
         H256::zero()
@@ -178,13 +194,17 @@ impl RuntimeEnvironment for Backend<'_, '_> {
         U256::one()
     }
     fn chain_id(&self) -> U256 {
-        self.chain_id.into()
+        self.rules.chain_id.into()
     }
 }
 
 impl RuntimeBaseBackend for Backend<'_, '_> {
     fn balance(&self, address: H160) -> U256 {
-        wei(accounts::balance(self.state, &Address(address.0).account())).into()
+        let balance = accounts::balance(self.state, &Address(address.0).account());
+        match self.rules.is_ethereum {
+            true => balance.saturating_sub(EXISTENTIAL_DEPOSIT).units().into(),
+            false => wei(balance).into(),
+        }
     }
     fn code_size(&self, address: H160) -> U256 {
         self.code_info(address).filter(|_| self.sender != Some(address)).map_or(0, |(size, _)| size).into()
@@ -203,10 +223,11 @@ impl RuntimeBaseBackend for Backend<'_, '_> {
         self.temporary.get(&Temporary::Transient(address, index)).copied().unwrap_or_default()
     }
     fn exists(&self, address: H160) -> bool {
-        // Every contract has a nonce.
+        // Every contract has a nonce, except in Ethereum's tests.
         precompiles::is_of_ledger(address)
             || !self.nonce(address).is_zero()
             || !self.balance(address).is_zero()
+            || self.rules.is_ethereum && self.code_info(address).is_some()
     }
     fn nonce(&self, address: H160) -> U256 {
         accounts::nonce(self.state, &Address(address.0).account()).into()
@@ -270,7 +291,11 @@ impl RuntimeBackend for Backend<'_, '_> {
         Ok(())
     }
     fn transfer(&mut self, Transfer { source, target, value }: Transfer) -> Result<(), ExitError> {
-        let amount = rao(value);
+        let amount = match self.rules.is_ethereum {
+            true if value > self.balance(source) => Tao::MAX,
+            true => Tao::new(value.low_u64()),
+            false => rao(value),
+        };
         if amount.is_zero() || precompiles::is_of_ledger(target) {
             return Ok(());
         }
@@ -280,6 +305,10 @@ impl RuntimeBackend for Backend<'_, '_> {
         })
     }
     fn inc_nonce(&mut self, address: H160) -> Result<(), ExitError> {
+        // EIP-2681.
+        if self.nonce(address) == u64::MAX.into() {
+            return Err(ExitException::MaxNonce.into());
+        }
         accounts::count_transaction(self.state, &Address(address.0).account());
         Ok(())
     }

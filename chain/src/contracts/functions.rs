@@ -12,6 +12,7 @@ use crate::{
         epochs, neurons, params, stakes,
         subnets::{self, ROOT, SubnetState},
     },
+    query::Price,
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -22,7 +23,7 @@ use taonet_subnets::{
 /// The gas of computing a trade.
 const QUOTE_GAS: u64 = 2_000;
 
-/// The gas of checking an ed25519 signature.
+/// The gas of checking a signature.
 const VERIFY_GAS: u64 = 5_000;
 
 /// What a function does with its arguments.
@@ -59,9 +60,14 @@ macro_rules! functions {
 }
 
 functions! { state, value;
-    // Signatures.
+    // Signatures: ed25519 and sr25519.
     0x402 {
-        read "verify(bytes32,bytes32,bytes32,bytes32)" (message, key, r, s) => verify(state, message, key, [r, s])?;
+        read "verify(bytes32,bytes32,bytes32,bytes32)" (message: Hash, key: AccountId, r, s)
+            => key.verify_raw(&message.0, &signature(state, [r, s])?);
+    }
+    0x403 {
+        read "verify(bytes32,bytes32,bytes32,bytes32)" (message: Hash, key: AccountId, r, s)
+            => key.verify_sr25519(&message.0, &signature(state, [r, s])?);
     }
     // Transfers to accounts that have no address.
     0x800 {
@@ -146,10 +152,12 @@ functions! { state, value;
             => Call::RemoveStake { hotkey, amount, netuid };
         write "burnAlpha(bytes32,uint256,uint256)" (hotkey, amount, netuid)
             => Call::BurnAlpha { hotkey, amount, netuid };
-        write "addStakeLimit(bytes32,uint256,uint256,bool,uint256)" (hotkey, amount, limit, allow_partial, netuid)
-            => Call::AddStakeLimit { hotkey, amount, limit, allow_partial, netuid };
-        write "removeStakeLimit(bytes32,uint256,uint256,bool,uint256)" (hotkey, amount, limit, allow_partial, netuid)
-            => Call::RemoveStakeLimit { hotkey, amount, limit, allow_partial, netuid };
+        write "addStakeLimit(bytes32,uint256,uint256,bool,uint256)"
+            (hotkey, amount, limit: Tao, allow_partial, netuid)
+            => Call::AddStakeLimit { hotkey, amount, limit: limit.units(), allow_partial, netuid };
+        write "removeStakeLimit(bytes32,uint256,uint256,bool,uint256)"
+            (hotkey, amount, limit: Tao, allow_partial, netuid)
+            => Call::RemoveStakeLimit { hotkey, amount, limit: limit.units(), allow_partial, netuid };
         write "removeStakeFull(bytes32,uint256)" (hotkey, netuid)
             => Call::RemoveStakeFullLimit { hotkey, netuid, limit: None };
         write "removeStakeFullLimit(bytes32,uint256,uint256)" (hotkey, netuid, limit)
@@ -168,7 +176,12 @@ functions! { state, value;
             => stakes::stake(state, netuid, &hotkey, &coldkey);
         read "getTotalAlphaStaked(bytes32,uint256)" (hotkey, netuid) => stakes::hotkey_total(state, netuid, &hotkey);
         read "getTotalHotkeyStake(bytes32)" (hotkey) => stake_of_hotkey(state, &hotkey);
-        read "getTotalColdkeyStake(bytes32)" (coldkey) => stake_of_coldkey(state, &coldkey);
+        read "getTotalColdkeyStake(bytes32)" (coldkey) => stake_of_coldkey(state, &coldkey, None);
+        read "getTotalColdkeyStakeOnSubnet(bytes32,uint256)" (coldkey, netuid)
+            => stake_of_coldkey(state, &coldkey, Some(netuid));
+        read "getAlphaStakedValidators(bytes32,uint256)" (hotkey, netuid)
+            => Vec::from_iter(stakes::holders(state, netuid, &hotkey));
+        read "getNominatorMinRequiredStake()" () => params::network(state).min_nomination();
     }
     // Pools. A price is in wei for a whole alpha.
     0x808 {
@@ -197,10 +210,10 @@ functions! { state, value;
     }
 }
 
-fn verify(state: &Metered<'_>, message: Hash, key: AccountId, halves: [Hash; 2]) -> Result<bool, CallError> {
+/// Pays for the check of a signature, and joins its halves.
+fn signature(state: &Metered<'_>, halves: [Hash; 2]) -> Result<Signature, CallError> {
     state.pay(VERIFY_GAS)?;
-    let signature = halves.map(|half| half.0).concat().try_into();
-    Ok(signature.is_ok_and(|signature| key.verify_raw(&message.0, &Signature(signature))))
+    halves.map(|half| half.0).concat().try_into().map(Signature).map_err(|_| CallError::InvalidPrecompileCall)
 }
 
 fn at<T: Copy + Default>(vector: &[T], uid: u16) -> T {
@@ -230,12 +243,11 @@ fn subnet(state: &Metered<'_>, netuid: u16) -> SubnetState {
 }
 
 fn in_wei(price: U64F64) -> u128 {
-    wei(Tao::new(price.mul(U64F64::from_int(Tao::whole(1).units())).to_u64()))
+    wei(Tao::new(Price::from(price).rao))
 }
 
 fn moving_price(state: &Metered<'_>, netuid: u16) -> U64F64 {
-    let bits = u128::try_from(subnet(state, netuid).moving_price.to_bits()).unwrap_or(0);
-    if netuid == ROOT { U64F64::ONE } else { U64F64::from_bits(bits.saturating_mul(1 << 32)) }
+    if netuid == ROOT { U64F64::ONE } else { subnet(state, netuid).moving_price.convert() }
 }
 
 /// The public network leaves out prices from 1 on.
@@ -263,18 +275,20 @@ fn sell(state: &Metered<'_>, netuid: u16, alpha: Alpha) -> Result<(Tao, Tao), Ca
     Ok((sale.paid_out, pool.worth(sale.fee)))
 }
 
-/// The stake with a hotkey on all subnets, at their prices.
+/// The stake with a hotkey on all subnets, at their prices. Only the sum is rounded.
 fn stake_of_hotkey(state: &Metered<'_>, hotkey: &AccountId) -> Tao {
-    let worth =
-        |(netuid, subnet): (u16, SubnetState)| subnet.pool.worth(stakes::hotkey_total(state, netuid, hotkey));
-    subnets::states(state).into_iter().map(worth).fold(Tao::ZERO, Tao::saturating_add)
+    let worth = |(netuid, subnet): (u16, SubnetState)| {
+        subnet.pool.price().mul(U64F64::from_int(stakes::hotkey_total(state, netuid, hotkey).units()))
+    };
+    Tao::new(subnets::states(state).into_iter().map(worth).fold(U64F64::ZERO, U64F64::add).to_u64())
 }
 
 /// What the stakes of a coldkey would be sold for, each alone and before fees.
-fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId) -> Tao {
+fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Tao {
     let mut sum = Tao::ZERO;
     for hotkey in stakes::staking_hotkeys(state, coldkey) {
-        for netuid in stakes::netuids_of_stake(state, &hotkey, coldkey) {
+        let netuids = stakes::netuids_of_stake(state, &hotkey, coldkey);
+        for netuid in netuids.filter(|netuid| only.is_none_or(|only| only == *netuid)) {
             let (paid, fee) =
                 sell(state, netuid, stakes::stake(state, netuid, &hotkey, coldkey)).unwrap_or_default();
             sum = sum.saturating_add(paid).saturating_add(fee);

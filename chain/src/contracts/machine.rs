@@ -3,19 +3,21 @@
 //! Rules:
 //! 1. An instruction costs Ethereum's gas, and more where that would not pay for its time here ([`extra_gas`]).
 //! 2. Clearing storage returns no gas, because it returns no time to the block.
-//! 3. A message pays at least for its bytes, at the rate of other transactions.
+//! 3. A message pays for its bytes, and for those of its logs, at least at the rate of other transactions.
 //! 4. Frames are on the heap, so no contract can overflow the stack of a node.
+//! 5. A message reads a short value only once from the state, because the gas of a warm read does not pay for a
+//!    database.
 
 use super::{
     Environment, Execution,
-    backend::{Backend, rao},
+    backend::{Backend, Rules, rao},
     precompiles::Precompiles,
     wei,
 };
 use crate::{
     CallError,
     ethereum::{Address, GAS_PER_COST, Message},
-    state::Overlay,
+    state::{Overlay, StateRead},
     transaction::BYTES_PER_COST,
 };
 use evm::{
@@ -30,7 +32,7 @@ use evm::{
     },
     uint::{H160, H256, U256, U256Ext},
 };
-use std::convert::Infallible;
+use std::{cell::RefCell, collections::BTreeMap, convert::Infallible};
 
 static CANCUN: Config = Config::cancun();
 
@@ -40,16 +42,24 @@ const GAS_PER_CODE_BYTE: u64 = 200;
 /// The bytes of a transaction besides its message.
 const ENVELOPE_BYTES: u64 = 161;
 
+/// The longest value that [`Cached`] keeps. Longer ones are paid for by their length.
+const SHORT_VALUE: usize = 512;
+
 /// The gas that a message uses even if no code runs.
 pub(super) fn least_gas(message: &Message) -> u64 {
+    let bytes = borsh::object_length(message).unwrap_or_default() as u64 + ENVELOPE_BYTES;
+    intrinsic_gas(message).max(bytes / BYTES_PER_COST * GAS_PER_COST)
+}
+
+/// The part of [`least_gas`] that the engine counts.
+fn intrinsic_gas(message: &Message) -> u64 {
     let start = if message.to.is_some() {
         GasometerState::new_transact_call
     } else {
         GasometerState::new_transact_create
     };
     let meter = start(u64::MAX.into(), &message.input, &access_list(message), &CANCUN);
-    let bytes = borsh::object_length(message).unwrap_or_default() as u64 + ENVELOPE_BYTES;
-    meter.map_or(u64::MAX, |meter| meter.total_used_gas()).max(bytes / BYTES_PER_COST * GAS_PER_COST)
+    meter.map_or(u64::MAX, |meter| meter.total_used_gas())
 }
 
 fn access_list(message: &Message) -> Vec<(H160, Vec<H256>)> {
@@ -64,7 +74,48 @@ pub(super) fn run(
     message: &Message,
     gas_limit: u64,
 ) -> Execution {
-    let mut backend = Backend::new(state, environment);
+    let rules = Rules::of(state, &environment, message);
+    let of_bytes = least_gas(message).saturating_sub(intrinsic_gas(message)).min(gas_limit);
+    let cached = Cached { state, values: RefCell::default() };
+    let mut inner = Overlay::new(&cached);
+    let execution = run_with_rules(&mut inner, environment, rules, message, gas_limit - of_bytes);
+    let changes = inner.into_writes();
+    state.apply(changes);
+    Execution { gas_used: execution.gas_used + of_bytes, ..execution }
+}
+
+/// The state before a message (rule 5).
+struct Cached<'a> {
+    state: &'a dyn StateRead,
+    values: RefCell<BTreeMap<Vec<u8>, Option<Vec<u8>>>>,
+}
+
+impl StateRead for Cached<'_> {
+    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        if let Some(value) = self.values.borrow().get(key) {
+            return value.clone();
+        }
+        let value = self.state.get(key);
+        if value.as_ref().is_none_or(|value| value.len() <= SHORT_VALUE) {
+            self.values.borrow_mut().insert(key.to_vec(), value.clone());
+        }
+        value
+    }
+
+    fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
+        self.state.scan_from(prefix, from)
+    }
+}
+
+/// Runs a message without a fee. Blocks use the rules of their network; Ethereum's state tests bring their own.
+pub fn run_with_rules(
+    state: &mut Overlay<'_>,
+    environment: Environment,
+    rules: Rules,
+    message: &Message,
+    gas_limit: u64,
+) -> Execution {
+    let mut backend = Backend::new(state, environment, rules);
     let arguments = TransactArgs {
         call_create: match message.to {
             Some(to) => TransactArgsCallCreate::Call { address: H160(to.0), data: message.input.clone() },
@@ -73,7 +124,7 @@ pub(super) fn run(
         caller: H160(message.from.0),
         value: message.value.into(),
         gas_limit: gas_limit.into(),
-        gas_price: U256::from(wei(message.gas_price(&backend.limits))).into(),
+        gas_price: U256::from(rules.gas_price).into(),
         access_list: access_list(message),
         config: &CANCUN,
     };
@@ -102,13 +153,7 @@ pub(super) fn run(
         Err(ExitError::Exception(ExitException::OutOfGas)) => (Err(CallError::OutOfGas), gas_limit),
         Err(_) => (Err(CallError::ContractTrapped), gas_limit),
     };
-    Execution {
-        result,
-        to,
-        output,
-        gas_used: used.max(least_gas(message)).min(gas_limit),
-        events: backend.finish(),
-    }
+    Execution { result, to, output, gas_used: used.min(gas_limit), events: backend.finish() }
 }
 
 /// Runs a frame and all that it calls. The engine's own loop drops the output and the gas of a failed message.
@@ -168,8 +213,13 @@ impl Etable<Backend<'_, '_>> for Instructions {
         if let Control::<CallCreateTrap>::Exit(result) = eval_gasometer(machine, backend, position) {
             return Control::Exit(result);
         }
-        let extra = extra_gas(machine, backend, opcode);
-        match machine.state.gasometer.record_gas64(extra).and_then(|()| prepare(machine, opcode)) {
+        let extra = if backend.rules.is_ethereum { 0 } else { extra_gas(machine, backend, opcode) };
+        match machine
+            .state
+            .gasometer
+            .record_gas64(extra)
+            .and_then(|()| prepare(machine, &backend.rules, opcode))
+        {
             Ok(()) => eval_any(machine, backend, position),
             Err(error) => Control::Exit(Err(error)),
         }
@@ -188,6 +238,7 @@ fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -
         Opcode::BYTE | Opcode::CALLDATALOAD => 30,
         Opcode::ADDMOD | Opcode::MULMOD => 15,
         Opcode::SHA3 => 10 + length(1) / 8,
+        Opcode::LOG0 | Opcode::LOG1 | Opcode::LOG2 | Opcode::LOG3 | Opcode::LOG4 => 5 * length(1),
         // These read the state, even for a warm address.
         Opcode::SLOAD | Opcode::EXTCODESIZE => 50,
         Opcode::BALANCE | Opcode::SELFBALANCE | Opcode::BLOCKHASH => 100,
@@ -202,9 +253,9 @@ fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -
 }
 
 /// Changes what the engine will see in the next instruction.
-fn prepare(machine: &mut Machine<'_>, opcode: Opcode) -> Result<(), ExitError> {
+fn prepare(machine: &mut Machine<'_>, rules: &Rules, opcode: Opcode) -> Result<(), ExitError> {
     match opcode {
-        Opcode::CALLVALUE => {
+        Opcode::CALLVALUE if !rules.is_ethereum => {
             let value = &mut machine.state.runtime.context.apparent_value;
             if !U256::is_zero(value) {
                 *value = wei(rao(*value)).into();

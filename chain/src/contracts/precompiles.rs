@@ -12,14 +12,13 @@
 use super::{
     abi::{self, Arguments},
     backend::{Backend, rao},
-    envelope::recover,
     functions::{Body, FUNCTIONS},
 };
 use crate::{
     CallError, Hash, MAX_TRANSACTION_BYTES,
     calls::count_entries,
     error::ensure,
-    ethereum::{Address, GAS_PER_COST, keccak},
+    ethereum::{Address, GAS_PER_COST, envelope::recover, keccak},
     state::StateRead,
 };
 use evm::{
@@ -73,7 +72,7 @@ impl PrecompileSet<State<'_>, Backend<'_, '_>> for Precompiles {
     ) -> Option<(ExitResult, Vec<u8>)> {
         let words = input.len().div_ceil(32) as u64;
         let output = match number(address)? {
-            1 => pay(frame, 5_000)
+            1 => pay(frame, if backend.rules.is_ethereum { 3_000 } else { 5_000 })
                 .map(|()| ecrecover(input).map(|address| word(&address.0)).unwrap_or_default()),
             2 => pay(frame, 60 + 12 * words).map(|()| Sha256::digest(input).to_vec()),
             3 => pay(frame, 600 + 120 * words).map(|()| word(&Ripemd160::digest(input))),

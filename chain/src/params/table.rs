@@ -353,6 +353,12 @@ params! {
 }
 
 impl NetworkParams {
+    /// What a nomination must be worth, in RAO.
+    pub fn min_nomination(&self) -> u64 {
+        let product = u128::from(self.min_stake) * u128::from(self.nominator_min_required_stake);
+        u64::try_from(product / 1_000_000).unwrap_or(u64::MAX)
+    }
+
     /// Whether `payout_rule` is `fair`: it closes known ways to lose a claim or to take it from others.
     pub const fn pays_fairly(&self) -> bool {
         self.payout_rule == 1

@@ -17,7 +17,6 @@ use crate::{
 use serde::Serialize;
 use taonet_subnets::{
     amount::{Alpha, Tao},
-    fixed::U64F64,
     pool::DEFAULT_SELL_LIMIT,
 };
 
@@ -85,7 +84,7 @@ fn stake(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &Accou
         return None;
     }
     let pool = subnets::state_of(state, netuid)?.pool;
-    let worth = Tao::new(pool.price().mul(U64F64::from_int(alpha.units())).to_u64());
+    let worth = pool.worth(alpha);
     let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, params::subnet(state, netuid).fee_rate);
     let proceeds = sale.map_or(Tao::ZERO, |sale| sale.paid_out);
     Some(StakeInfo { netuid, hotkey: *hotkey, alpha, worth, proceeds, claimable })

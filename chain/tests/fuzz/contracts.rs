@@ -245,7 +245,7 @@ fn code_is_told_the_whole_rao_that_moved_and_the_time_of_its_block() {
 }
 
 #[test]
-fn precompiles_cut_no_number_and_missing_ones_revert() {
+fn precompiles_cut_no_netuid_and_missing_ones_revert() {
     let mut chain = chain();
     let wide = input("addStake(bytes32,uint256,uint256)", &[account("//val-a").0, word(TAO), word(1 << 16)]);
     for (number, input) in
@@ -305,13 +305,22 @@ fn used_gas_fills_a_block_and_unused_gas_does_not() {
     }
 }
 
-/// A state that counts reads, and each kilobyte as one more.
+#[test]
+fn the_bytes_of_input_and_logs_cost_as_much_as_other_bytes() {
+    let mut chain = chain();
+    let logs = deploy(&mut chain, &bytes("36 5f a0"));
+    let (result, gas, ..) =
+        send(&mut chain, Message { gas_limit: 900_000, ..message(Some(logs), vec![0; 30_000]) });
+    assert!(result.is_ok() && gas >= 60_000 / 4 * GAS_PER_COST, "{result:?} with {gas} gas");
+}
+
+/// A state that counts units of cost as a database needs them: 8 for a read, 1 for a kilobyte or an entry of a list.
 struct Counted<'a>(&'a dyn StateRead, Cell<u64>);
 
 impl StateRead for Counted<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
         let value = self.0.get(key);
-        self.1.update(|reads| reads + 1 + value.as_ref().map_or(0, Vec::len) as u64 / 1_024);
+        self.1.update(|reads| reads + 8 + value.as_ref().map_or(0, Vec::len) as u64 / 1_024);
         value
     }
 
@@ -327,7 +336,7 @@ fn the_worst_contracts_pay_for_their_reads() {
         let message = Message { gas_limit: 150_000, ..message(Some(deploy(&mut chain, &code)), input) };
         let state = Counted(&chain.state, Cell::new(0));
         assert_eq!(simulate(&state, &message).result, Err(OutOfGas), "{name}");
-        assert!(state.1.get() <= message.gas_limit / GAS_PER_COST, "{name}: {} reads", state.1.get());
+        assert!(state.1.get() <= message.gas_limit / GAS_PER_COST, "{name}: {} units", state.1.get());
     }
 }
 
@@ -379,13 +388,20 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
         input("setWeights(uint16,uint16[],uint16[],uint64)", &[1, 128, 128, 0, 1, 3].map(word)),
         input("simSwapAlphaForTao(uint16,uint64)", &[word(1), word(u64::MAX)]),
     ];
-    let (mut cases, mut staked) = (0, 0);
+    let (mut cases, mut staked, mut full) = (0, 0, 0);
+    let block_gas = genesis().limits.block_gas();
     fuzz(60, |random| {
         let (mut chain, mut known) =
             (start.clone(), [1, 0x800, 0x804, 0x805, 0x805, 0x805, 0x808].map(precompile).to_vec());
         for _ in 0..10 {
             known.push(deploy(&mut chain, &program(random, &known)));
-            let mut all = Vec::from_iter((0..5).map(|ahead| {
+            // An invalid instruction uses all gas at once. It leaves the other transactions too little room.
+            let burned = block_gas - random.below(900_000);
+            let filler =
+                random.chance(30).then(|| Message { gas_limit: burned, ..message(None, vec![0xfe]) });
+            let mut all = Vec::from_iter(filler.map(|filler| signed(&chain, 0, filler)));
+            let fillers = all.len() as u64;
+            all.extend((fillers..5).map(|ahead| {
                 let good = random.pick(&inputs).cloned().filter(|_| random.chance(80));
                 let input = good.unwrap_or_else(|| damaged(random, &inputs));
                 let (value, gas_limit) =
@@ -404,8 +420,17 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
                 Call::AddStake { hotkey, netuid: 1, amount }
             };
             all.insert(random.below(6) as usize, by_alice(&chain, call));
-            let outcome = chain.apply(&chain.build(chain.draft(all)).0).expect("others get the same result");
-            assert_eq!((outcome.receipts.len(), violations(&chain.state)), (6, Vec::new()));
+            let (block, _) = chain.build(chain.draft(all.clone()));
+            let outcome = chain.apply(&block).expect("others get the same result");
+            assert_eq!(violations(&chain.state), []);
+            // Without tips, the fees tell the used gas, also of native calls.
+            let used: u64 = outcome.receipts.iter().map(|receipt| receipt.fee.units() / 10).sum();
+            assert!(used <= block_gas, "{used}");
+            if let Some(left_out) = all.iter().find(|one| !block.transactions.contains(one)) {
+                // Each transaction rounds up by less than a unit of cost.
+                assert!(used + (left_out.body.cost() + 6) * GAS_PER_COST > block_gas, "{used}");
+                full += 1;
+            }
             assert!(
                 outcome.receipts.iter().all(|receipt| receipt.result.is_ok() || receipt.event_count <= 1)
             );
@@ -414,6 +439,7 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
         staked += known.iter().filter(|contract| stake(&chain, **contract) > 0).count();
     });
     assert!(staked >= cases / 10, "only {staked} contracts have staked");
+    assert!(full >= cases / 2, "only {full} blocks were full");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! A chain with a funded Ethereum key, and the contracts that cost most for their gas; the benchmark uses them too.
 
 use taonet_chain::{
-    AccountId, DevOptions, Event, Genesis, Keypair, Transaction,
+    AccountId, DevOptions, Event, Genesis, Keypair, Sr25519Keypair, Transaction,
     contracts::{self, Address, Message},
     ethereum::{DEV_CHAIN_ID, DEV_KEYS, keccak},
     genesis::GenesisAccount,
@@ -93,20 +93,21 @@ pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
     }
     let call = |precompile: u16, gas: &str| format!("5f 5f 36 5f 5f 61{precompile:04x} {gas} f1 50");
     add("ecrecover", &call(1, "5a"), [hotkey, word(27), word(1), [0x37; 32]].concat());
+    let point = Sr25519Keypair::from_seed([1; 32]).account().0;
     for (precompile, signature, words) in [
         (0x402, "verify(bytes32,bytes32,bytes32,bytes32)", vec![hotkey, hotkey, hotkey, [7; 32]]),
+        (0x403, "verify(bytes32,bytes32,bytes32,bytes32)", vec![hotkey, point, point, word(0x81)]),
+        (0x805, "getAlphaStakedValidators(bytes32,uint256)", vec![hotkey, word(1)]),
+        (0x805, "getTotalHotkeyStake(bytes32)", vec![hotkey]),
         (0x802, "getConsensus(uint16,uint16)", vec![word(1), word(1)]),
         (0x805, "getStake(bytes32,bytes32,uint256)", vec![hotkey, account("//Alice").0, word(1)]),
         (0x805, "getTotalColdkeyStake(bytes32)", vec![account("//Alice").0]),
         (0x805, "addStake(bytes32,uint256,uint256)", vec![hotkey, word(10_000_000), word(1)]),
         (0x808, "simSwapTaoForAlpha(uint16,uint64)", vec![word(1), word(123_456_789_012)]),
     ] {
-        add(signature, &call(precompile, "5a"), input(signature, &words));
-        add(
-            &format!("{signature} with too little gas"),
-            &call(precompile, "610500"),
-            input(signature, &words),
-        );
+        let name = format!("{precompile:#x} {signature}");
+        add(&name, &call(precompile, "5a"), input(signature, &words));
+        add(&format!("{name} with too little gas"), &call(precompile, "610500"), input(signature, &words));
     }
     // Unpredictable instructions are the slowest to scan for jump destinations.
     let filler: Vec<u8> = (0..750)

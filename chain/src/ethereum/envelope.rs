@@ -1,51 +1,36 @@
 //! Ethereum transactions as wallets sign them.
 //!
 //! Rules:
-//! 1. One becomes an ordinary [`Transaction`] whose call is its [`Message`] and whose signature is its `r` and `s`.
-//!    Nodes encode the message again to check the signature, so decoding a block recovers no key.
+//! 1. A block contains the [`Message`], the nonce, and `r` and `s` as the signature. Nodes encode the message again to
+//!    check the signature, so decoding a block recovers no key.
 //! 2. Nobody can make a second valid transaction from one: `s` is in the lower half (EIP-2), and every field that the
 //!    wallet did not sign has one valid value.
-//! 3. The hash that wallets know does not cover the sender. So blocks and mempools use [`Transaction::id`].
 
-use super::backend::rao;
-use crate::{
-    Body, Call, Hash, MAX_TRANSACTION_BYTES, Proof, Signature, Transaction,
-    error::errors,
-    ethereum::{
-        Address, Message,
-        TransactionType::{AccessList, DynamicFee, Legacy},
-        keccak,
-    },
-    ledger::params::Limits,
+use super::{
+    Address, Message,
+    TransactionType::{AccessList, DynamicFee, Legacy},
+    keccak,
 };
+use crate::{Hash, Signature, error::errors};
 use evm::uint::{H160, H256, U256, U256Ext};
 use rlp::Rlp;
 use secp256k1::{
     PublicKey, Secp256k1, SecretKey,
     ecdsa::{self, RecoverableSignature, RecoveryId},
 };
-use taonet_subnets::amount::Tao;
-
-/// The gas that every transaction uses.
-const TRANSACTION_GAS: u64 = 21_000;
 
 errors! {
     /// Why bytes are not an Ethereum transaction here.
     EthereumError {
-        TooLong "a transaction has at most {MAX_TRANSACTION_BYTES} bytes";
         Type "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
         Format "the transaction is not in canonical RLP, or names no chain id (EIP-155)";
         Signature "the signature of the transaction is invalid";
     }
 }
 
-/// The transaction that a wallet sent to the network with this genesis hash and these limits.
-///
-/// # Errors
-/// Why the bytes are not a transaction.
-pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, EthereumError> {
+/// The nonce, the message and the signature in the bytes of a wallet.
+pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), EthereumError> {
     let (kind, list) = match bytes {
-        _ if bytes.len() > MAX_TRANSACTION_BYTES => return Err(EthereumError::TooLong),
         [1, list @ ..] => (AccessList, list),
         [2, list @ ..] => (DynamicFee, list),
         [..0x80, ..] => return Err(EthereumError::Type),
@@ -57,10 +42,7 @@ pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transactio
         return Err(EthereumError::Format);
     }
     message.from = sender(nonce, &message, &signature).ok_or(EthereumError::Signature)?;
-    Ok(Transaction {
-        body: body(genesis, nonce, message.tip(limits), message),
-        proof: Proof::Signature(signature),
-    })
+    Ok((nonce, message, signature))
 }
 
 /// Signs a message as a wallet does, and returns the bytes that it sends; `None` if `secret` is not a key.
@@ -72,22 +54,15 @@ pub fn sign(secret: [u8; 32], nonce: u64, mut message: Message) -> Option<Vec<u8
     Some(encode(nonce, &message, Some(&Signature(signature))))
 }
 
-/// The hash by which wallets know a transaction; `None` if it is not one of Ethereum.
-pub fn hash(transaction: &Transaction) -> Option<Hash> {
-    let (message, signature) = transaction.ethereum()?;
-    Some(keccak(&encode(transaction.body.nonce, message, Some(signature))))
-}
-
-/// Whether the sender of `message` signed it, and `claimed` follows from it. Admission checks network and tip.
-pub(crate) fn verify(claimed: &Body, message: &Message, signature: &Signature) -> bool {
+/// Whether the sender of `message` signed all of it.
+pub(crate) fn verify(nonce: u64, message: &Message, signature: &Signature) -> bool {
     (message.kind == DynamicFee || message.max_priority_fee == 0)
         && (message.kind != Legacy || message.access_list.is_empty())
-        && *claimed == body(claimed.genesis, claimed.nonce, claimed.tip, message.clone())
-        && sender(claimed.nonce, message, signature) == Some(message.from)
+        && sender(nonce, message, signature) == Some(message.from)
 }
 
 /// The address of the key that signed a hash.
-pub(super) fn recover(hash: Hash, signature: &[u8], y_parity: bool) -> Option<Address> {
+pub(crate) fn recover(hash: Hash, signature: &[u8], y_parity: bool) -> Option<Address> {
     let id = if y_parity { RecoveryId::One } else { RecoveryId::Zero };
     let signature = RecoverableSignature::from_compact(signature, id).ok()?;
     let digest = secp256k1::Message::from_digest(hash.0);
@@ -100,11 +75,6 @@ fn sender(nonce: u64, message: &Message, signature: &Signature) -> Option<Addres
     low.normalize_s();
     let address = recover(keccak(&encode(nonce, message, None)), &signature.0, message.y_parity);
     address.filter(|_| low.serialize_compact() == signature.0)
-}
-
-fn body(genesis: Hash, nonce: u64, tip: Tao, message: Message) -> Body {
-    let (signer, call) = (message.from.account(), Call::Ethereum { message: Box::new(message) });
-    Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip, call }
 }
 
 /// Reads the fields into `message`, which has its type already. Returns the nonce and the signature.
@@ -137,7 +107,7 @@ fn read(list: &Rlp<'_>, message: &mut Message) -> Option<(u64, Signature)> {
 }
 
 /// The bytes that a wallet sends; without a signature, those that it signs.
-fn encode(nonce: u64, message: &Message, signature: Option<&Signature>) -> Vec<u8> {
+pub(crate) fn encode(nonce: u64, message: &Message, signature: Option<&Signature>) -> Vec<u8> {
     let is_typed = message.kind != Legacy;
     let mut list = rlp::RlpStream::new();
     list.begin_unbounded_list();
@@ -169,17 +139,6 @@ fn encode(nonce: u64, message: &Message, signature: Option<&Signature>) -> Vec<u
 }
 
 impl Message {
-    /// What it pays for a gas: the base price and its priority fee, in whole RAO.
-    pub fn gas_price(&self, limits: &Limits) -> Tao {
-        let priority = if self.kind == DynamicFee { rao(self.max_priority_fee.into()) } else { Tao::MAX };
-        limits.gas_price().saturating_add(priority).min(rao(self.max_fee.into())).max(limits.gas_price())
-    }
-
-    /// The priority fee that it pays in any case, by which mempools rank it.
-    pub(crate) fn tip(&self, limits: &Limits) -> Tao {
-        self.gas_price(limits).saturating_sub(limits.gas_price()).saturating_mul(TRANSACTION_GAS)
-    }
-
     /// The number `v` of its signature.
     pub fn v(&self) -> u128 {
         u128::from(self.y_parity) + if self.kind == Legacy { 35 + 2 * u128::from(self.chain_id) } else { 0 }
