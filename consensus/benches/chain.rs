@@ -23,7 +23,14 @@ fn lone_authority() -> Replica<MemoryStore> {
     let (head, changes) = genesis.build().expect("a preset builds");
     let key = Keypair::from_uri(&DevOptions::authority_uri(0)).expect("a constant");
     let network = Network { genesis: genesis.hash(), branch: 0 };
-    let config = Config { network, timing: INSTANT, key, trust_empty: false, trust: None };
+    let config = Config {
+        network,
+        timing: INSTANT,
+        key,
+        trust_empty: false,
+        trust: None,
+        chunk_bytes: taonet_consensus::snapshot::MAX_CHUNK_BYTES,
+    };
     Replica::open(config, MemoryStore::new(head, &changes, 1_000), 1, &mut Vec::new())
         .expect("the genesis is sound")
 }

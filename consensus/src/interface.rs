@@ -35,6 +35,8 @@ pub struct Config {
     /// The height and id of a block that the operator trusts. Only snapshots of a chain with this block are accepted,
     /// even if the authorities before it signed another one.
     pub trust: Option<(u64, BlockId)>,
+    /// The longest chunk of a snapshot that the node accepts.
+    pub chunk_bytes: usize,
 }
 
 /// An input of a replica.
@@ -140,7 +142,7 @@ impl fmt::Display for Misbehavior {
             Misbehavior::Proposal => "inconsistent proposal",
             Misbehavior::Transaction => "transaction that can never be valid",
             Misbehavior::Block => "undecided or unrequested block",
-            Misbehavior::Snapshot => "snapshot without a certified header",
+            Misbehavior::Snapshot => "wrong snapshot, or a chunk longer than this node's `chunk_mib`",
         })
     }
 }

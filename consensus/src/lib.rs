@@ -30,7 +30,8 @@
 //! let (head, changes) = genesis.build()?;
 //! let key = Keypair::from_uri(&DevOptions::authority_uri(0)).expect("a development key");
 //! let network = Network { genesis: genesis.hash(), branch: 0 };
-//! let config = Config { network, timing: genesis.timing(), key, trust_empty: false, trust: None };
+//! let (timing, chunk_bytes) = (genesis.timing(), taonet_consensus::snapshot::MAX_CHUNK_BYTES);
+//! let config = Config { network, timing, key, trust_empty: false, trust: None, chunk_bytes };
 //! let mut out = Vec::new();
 //! let mut replica = Replica::open(config, MemoryStore::new(head, &changes, 1_000), 1_000, &mut out)?;
 //! replica.step(1_000, Incoming::Wake(Timer::Start { height: 1 }), &mut out);

@@ -34,8 +34,8 @@ pub const LIFE: u64 = 500;
 /// The maximum number of changes of authorities in a response: with the largest sets they fill half a message.
 pub const MAX_SET_CHANGES: usize = 32;
 
-/// The longest chunk that can be received. A malicious server can make a node keep this much in memory before the
-/// chunk turns out to be wrong. Chunks are about equally long, so this is enough for a state of 50 GB.
+/// The longest chunk that a node accepts by default. A malicious server can make it keep this much in memory before the
+/// chunk turns out to be wrong. It is enough for a state of 50 GB, unless somebody chose keys of one chunk.
 pub const MAX_CHUNK_BYTES: usize = 128 * 1024 * 1024;
 
 /// The longest key in a request, which the response repeats: many times the length of any key of the state.
@@ -127,8 +127,8 @@ pub(crate) struct Pieces {
 
 impl Pieces {
     /// Adds the next entries; the first one may continue the last value. Returns `false` if they do not follow, or if
-    /// the chunk becomes longer than [`MAX_CHUNK_BYTES`].
-    pub(crate) fn add(&mut self, entries: Vec<Entry>) -> bool {
+    /// the chunk becomes longer than `limit`.
+    pub(crate) fn add(&mut self, entries: Vec<Entry>, limit: usize) -> bool {
         for (key, value) in entries {
             self.bytes = self.bytes.saturating_add(size(&key, &value) + ENTRY_MEMORY);
             match self.entries.last_mut() {
@@ -137,7 +137,7 @@ impl Pieces {
                 _ => self.entries.push((key, value)),
             }
         }
-        self.bytes <= MAX_CHUNK_BYTES
+        self.bytes <= limit
     }
 
     /// Where the next piece begins.
@@ -255,7 +255,7 @@ mod tests {
             assert!(answers < 20 && !chunks.is_empty(), "it does not end");
             assert!(!unfinished || chunks.len() == 1, "a piece travels alone");
             for chunk in chunks {
-                assert!(pieces.add(chunk.entries), "pieces follow each other");
+                assert!(pieces.add(chunk.entries, MAX_CHUNK_BYTES), "pieces follow each other");
                 if !unfinished {
                     let entries = std::mem::take(&mut pieces).into_entries();
                     arrived.push(Chunk { index: chunk.index, entries });
@@ -275,14 +275,17 @@ mod tests {
     #[test]
     fn pieces_follow_each_other_and_end() {
         let mut pieces = Pieces::default();
-        assert!(pieces.add(vec![(vec![5], vec![1])]));
-        assert!(pieces.add(vec![(vec![5], vec![2]), (vec![6], vec![])]));
+        assert!(pieces.add(vec![(vec![5], vec![1])], MAX_CHUNK_BYTES));
+        assert!(pieces.add(vec![(vec![5], vec![2]), (vec![6], vec![])], MAX_CHUNK_BYTES));
         assert_eq!(pieces.position(), Position { key: vec![6], bytes: 0 });
-        assert!(!pieces.clone().add(vec![(vec![4], vec![])]), "backwards");
-        assert!(pieces.clone().add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES - 1_000])]));
+        assert!(!pieces.clone().add(vec![(vec![4], vec![])], MAX_CHUNK_BYTES), "backwards");
+        assert!(pieces.clone().add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES - 1_000])], MAX_CHUNK_BYTES));
         let short = (8..28).map(|key| (vec![key], Vec::new()));
         let entries = [(vec![7], vec![0; MAX_CHUNK_BYTES - 1_000])].into_iter().chain(short);
-        assert!(!pieces.clone().add(entries.collect()), "short entries need more memory than bytes");
-        assert!(!pieces.add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES])]), "too long");
+        assert!(
+            !pieces.clone().add(entries.collect(), MAX_CHUNK_BYTES),
+            "short entries need more memory than bytes"
+        );
+        assert!(!pieces.add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES])], MAX_CHUNK_BYTES), "too long");
     }
 }

@@ -53,7 +53,14 @@ fn catch_up<S: Store>(genesis: &Genesis, store: S, blocks: &[CommittedBlock]) ->
     let (key, timing) = (Keypair::from_seed([7; 32]), genesis.timing());
     let peer = authority(0).account();
     let mut out = Vec::new();
-    let config = Config { network, timing, key, trust_empty: false, trust: None };
+    let config = Config {
+        network,
+        timing,
+        key,
+        trust_empty: false,
+        trust: None,
+        chunk_bytes: taonet_consensus::snapshot::MAX_CHUNK_BYTES,
+    };
     let mut replica = Replica::open(config, store, NOW, &mut out).expect("the store is sound");
     let status = Status {
         network,

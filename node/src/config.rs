@@ -24,6 +24,7 @@
 //! [storage]
 //! history = 1000                 # undo records kept, in blocks
 //! archive = false                # keep everything instead
+//! chunk_mib = 128                # the longest chunk of a snapshot that is accepted
 //! free_mib = 64                  # stop rather than leave less than this free on the disk
 //! ```
 //!
@@ -51,6 +52,7 @@ use std::{
     str::FromStr,
 };
 use taonet_chain::{Genesis, Hash, Keypair};
+use taonet_consensus::snapshot::MAX_CHUNK_BYTES;
 
 /// The name of the settings file in a node's directory.
 pub const FILE_NAME: &str = "node.toml";
@@ -139,6 +141,8 @@ pub struct StorageSettings {
     pub archive: bool,
     /// The free disk space, in MiB, below which the node stops.
     pub free_mib: u64,
+    /// The longest chunk of a snapshot that the node accepts, in MiB.
+    pub chunk_mib: usize,
 }
 
 impl Default for NodeFile {
@@ -174,7 +178,12 @@ impl Default for RpcSettings {
 
 impl Default for StorageSettings {
     fn default() -> StorageSettings {
-        StorageSettings { history: DEFAULT_HISTORY, archive: false, free_mib: DEFAULT_FREE_MIB }
+        StorageSettings {
+            history: DEFAULT_HISTORY,
+            archive: false,
+            free_mib: DEFAULT_FREE_MIB,
+            chunk_mib: MAX_CHUNK_BYTES >> 20,
+        }
     }
 }
 

@@ -204,7 +204,8 @@ fn share_address(address: IpAddr) -> Option<IpAddr> {
 #[derive(Debug)]
 pub(crate) struct Connection {
     limiter: Arc<ConnectionLimiter>,
-    address: Option<IpAddr>,
+    /// The address whose share it uses.
+    pub(crate) address: Option<IpAddr>,
     /// Requests in progress.
     in_progress: watch::Sender<usize>,
     /// Its number among the idle connections, when it was idle last.

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A block is final when it exists, so `latest`, `safe`, `finalized` and `pending` name the same one. Only the
 //!    `pending` nonce knows the mempool.
-//! 2. Nobody pays for a request, and one can run a contract for as long as a block takes. So such requests use one of
-//!    the API's readers at a time, and leave the other to everything else.
+//! 2. Nobody pays for a request, and one can run a contract for as long as a block takes. So such requests take turns
+//!    ([`StateReader::read_slow`]).
 //! 3. There are no filters and no subscriptions; tools then poll for logs.
 
 mod blocks;
@@ -12,7 +12,7 @@ mod blocks;
 use crate::{
     driver::Request,
     json_rpc::{Answer, RpcError, hex_text, parse, parse_hex, response},
-    rpc::{Context, History, MAX_ANSWER_BYTES, StateReader},
+    rpc::{AddressQueues, Context, History, MAX_ANSWER_BYTES, StateReader},
     store::View,
 };
 use axum::{
@@ -37,8 +37,8 @@ use tokio::sync::Semaphore;
 const MAX_MESSAGE_BYTES: usize = 128 << 10;
 /// Messages that are answered at the same time; further ones wait unparsed.
 const MAX_MESSAGES: usize = 64;
-/// Those of them that wait to run a contract or to search logs, so that transactions and receipts still have room.
-const MAX_SLOW: usize = 48;
+/// Those of them from one address, so that its batches cannot keep out the messages of others.
+const MAX_MESSAGES_PER_ADDRESS: usize = 4;
 /// JSON values of a message: a batch of some hundred calls.
 const MAX_VALUES: usize = 4_096;
 /// Bytes of answers after which the other requests of a batch are refused.
@@ -51,9 +51,7 @@ pub(crate) struct Endpoint {
     reader: Arc<StateReader>,
     history: Arc<History>,
     messages: Semaphore,
-    slow: Semaphore,
-    /// Rule 2.
-    reading: Arc<Semaphore>,
+    addresses: AddressQueues,
 }
 
 impl Endpoint {
@@ -63,8 +61,7 @@ impl Endpoint {
             reader,
             history,
             messages: Semaphore::new(MAX_MESSAGES),
-            slow: Semaphore::new(MAX_SLOW),
-            reading: Arc::new(Semaphore::new(1)),
+            addresses: AddressQueues::new(MAX_MESSAGES_PER_ADDRESS),
         }
     }
 
@@ -79,7 +76,7 @@ impl Endpoint {
         let bytes = to_bytes(body, MAX_MESSAGE_BYTES).await.map_err(|_| {
             RpcError::new(-32600, format!("a message has at most {MAX_MESSAGE_BYTES} bytes, sent in one go"))
         })?;
-        let _permit = self.messages.acquire().await;
+        let _permits = (self.addresses.enter().await, self.messages.acquire().await);
         let (requests, is_batch) = parse(&String::from_utf8_lossy(&bytes), MAX_VALUES)?;
         let mut text = Vec::new();
         for request in requests {
@@ -106,14 +103,9 @@ impl Endpoint {
             }
             _ => {
                 let is_slow = matches!(method, "eth_call" | "eth_estimateGas" | "eth_getLogs");
-                let busy = |_| RpcError::new(-32005, "too many calls are waiting; try again later");
-                let _waiting = is_slow.then(|| self.slow.try_acquire()).transpose().map_err(busy)?;
-                let permit =
-                    if is_slow { Arc::clone(&self.reading).acquire_owned().await.ok() } else { None };
                 let (endpoint, method, params) = (Arc::clone(self), method.to_owned(), params.clone());
-                // The read keeps the permit, because it goes on when its client leaves.
-                let read = move |view: &View<'_>| Ok((endpoint.read(view, &method, &params), permit));
-                self.reader.read(read).await?.0
+                let read = move |view: &View<'_>| Ok(endpoint.read(view, &method, &params));
+                if is_slow { self.reader.read_slow(read).await? } else { self.reader.read(read).await? }
             }
         }
     }

@@ -113,6 +113,7 @@ async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, 
         key: config.key,
         trust_empty: config.settings.trust_empty || is_new,
         trust: config.settings.trust.map(|TrustedBlock { height, id }| (height, id)),
+        chunk_bytes: config.settings.storage.chunk_mib.saturating_mul(1 << 20),
     };
     let mut ended = driver::spawn(driver::Parts {
         replica,

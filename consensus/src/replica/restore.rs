@@ -42,6 +42,7 @@ pub(super) struct Restore {
     missing: Option<BTreeSet<u16>>,
     /// The beginning of the first missing chunk, if it arrives in pieces.
     pieces: Pieces,
+    chunk_bytes: usize,
 }
 
 /// The next action for a snapshot.
@@ -128,13 +129,13 @@ impl Restore {
         let Ok([piece]) = <[Chunk; 1]>::try_from(chunks) else { return false };
         // An honest piece fills a response. Many small ones could delay this node.
         let is_full = borsh::object_length(&piece).is_ok_and(|bytes| bytes > MAX_RESPONSE_BYTES / 8 * 7);
-        is_full && self.pieces.add(piece.entries)
+        is_full && self.pieces.add(piece.entries, self.chunk_bytes)
     }
 
     /// Stores a missing chunk if it is correct.
     fn add_chunk(&mut self, store: &mut impl Store, chunk: Chunk) -> bool {
         let mut pieces = std::mem::take(&mut self.pieces);
-        if !pieces.add(chunk.entries) {
+        if !pieces.add(chunk.entries, self.chunk_bytes) {
             return false;
         }
         let chunk = Chunk { index: chunk.index, entries: pieces.into_entries() };
@@ -177,9 +178,18 @@ impl<S: Store> Replica<S> {
         let light = (!is_trusted)
             .then(|| LightChain::at(chain.network, chain.head.height, chain.head.authorities.clone()));
         let (set_changes, missing, pieces) = (Vec::new(), None, Pieces::default());
-        let start = light.as_ref().map(LightChain::height);
-        self.restore =
-            Some(Restore { since, bytes: 0, manifest, light, start, set_changes, missing, pieces });
+        let (start, chunk_bytes) = (light.as_ref().map(LightChain::height), self.config.chunk_bytes);
+        self.restore = Some(Restore {
+            since,
+            bytes: 0,
+            manifest,
+            light,
+            start,
+            set_changes,
+            missing,
+            pieces,
+            chunk_bytes,
+        });
         self.continue_restore(from)
     }
 

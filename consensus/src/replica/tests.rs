@@ -48,7 +48,14 @@ impl TestReplica {
         let keys: Vec<_> =
             (0..=count).map(|index| Keypair::from_uri(&uri(index)).expect("a constant")).collect();
         let key = keys[me].clone();
-        let config = Config { network, timing: genesis.timing(), key, trust_empty: true, trust };
+        let config = Config {
+            network,
+            timing: genesis.timing(),
+            key,
+            trust_empty: true,
+            trust,
+            chunk_bytes: crate::snapshot::MAX_CHUNK_BYTES,
+        };
         let mut out = Vec::new();
         let replica = Replica::open(config, store, NOW, &mut out).expect("the store is sound");
         TestReplica { genesis, network, keys, replica, now: NOW, out }
@@ -281,7 +288,14 @@ impl Chain {
 
     /// The configuration of a node with this key.
     fn config(&self, key: Keypair) -> Config {
-        Config { network: self.network, timing: self.genesis.timing(), key, trust_empty: false, trust: None }
+        Config {
+            network: self.network,
+            timing: self.genesis.timing(),
+            key,
+            trust_empty: false,
+            trust: None,
+            chunk_bytes: crate::snapshot::MAX_CHUNK_BYTES,
+        }
     }
 
     /// Decides one more block with these transactions.

@@ -152,10 +152,8 @@ impl Chain<'_> {
             }
             // For a block that is no longer kept, `StoredBlock` has the error.
             if let Some(results) = self.view.results(height)? {
-                let mut logs = results.events.iter().filter_map(as_log);
-                let bytes: usize = logs.clone().map(|(.., data)| data.len()).sum();
-                searched += 1 + results.receipts.len() + results.events.len() + bytes / 64;
-                if !logs.any(|log| matches(&log)) {
+                searched += results.search_cost();
+                if !results.events.iter().filter_map(as_log).any(|log| matches(&log)) {
                     continue;
                 }
             }

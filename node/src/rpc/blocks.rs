@@ -19,6 +19,7 @@ use tokio::sync::watch;
 use tonic::Status;
 
 /// Blocks, receipts and events that are read for one page of past events; the block that exceeds them is the last.
+/// 64 bytes of a contract's log count as one more.
 const MAX_SEARCHED: usize = 10_000;
 
 /// A block and its results.
@@ -167,7 +168,7 @@ pub(super) fn raw_events(
     let (mut height, mut searched, mut events) = (request.last_height, 0, Vec::new());
     while height > 0 && searched < MAX_SEARCHED {
         let Some(results) = view.results(height)? else { break };
-        searched += 1 + results.receipts.len() + results.events.len();
+        searched += results.search_cost();
         events.extend(results.events.into_iter().rev().filter(is_wanted).map(|event| (height, event)));
         height -= 1;
     }

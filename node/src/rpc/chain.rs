@@ -135,7 +135,9 @@ grpc_service! {
 
     async fn dry_run(service, request: SubmitTransactionRequest) -> proto::Forecast {
         let transaction = convert::transaction(&request.transaction)?;
-        service.reader.read(move |view| state::forecast(view, &transaction)).await
+        let (is_slow, slot_ms) = (transaction.ethereum().is_some(), service.context.genesis.timing.slot_ms);
+        let read = move |view: &View<'_>| state::forecast(view, &transaction, slot_ms);
+        if is_slow { service.reader.read_slow(read).await } else { service.reader.read(read).await }
     }
 
     async fn get_transaction(service, request: GetTransactionRequest) -> proto::ExecutedTransaction {

@@ -16,12 +16,14 @@ mod development;
 mod governance;
 mod guard;
 mod history;
+mod queues;
 mod server;
 mod state;
 
 pub(crate) use blocks::StoredBlock;
 pub(crate) use guard::{Guard, SCHEME};
 pub(crate) use history::History;
+pub(crate) use queues::AddressQueues;
 
 #[cfg(test)]
 mod fuzz;
@@ -52,6 +54,7 @@ use taonet_p2p::FaultControl;
 use tokio::{
     net::TcpListener,
     sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch},
+    time::Instant,
 };
 use tonic::{Code, Status};
 
@@ -253,6 +256,7 @@ pub(crate) struct StateReader {
     waiting: Semaphore,
     running: Arc<Semaphore>,
     streams: Arc<Semaphore>,
+    slow: queues::SlowQueue,
     limiter: Arc<ConnectionLimiter>,
 }
 
@@ -263,6 +267,7 @@ impl StateReader {
             waiting: Semaphore::new(MAX_READS),
             running: Arc::new(Semaphore::new(CONCURRENT_READS)),
             streams: Arc::new(Semaphore::new(MAX_STREAMS)),
+            slow: queues::SlowQueue::new(),
             limiter: ConnectionLimiter::new(server::CONNECTION_LIMITS),
         }
     }
@@ -277,6 +282,22 @@ impl StateReader {
             return Err(ApiError::busy("answers, because clients have not read the last ones,"));
         }
         self.read_for_stream(read).await
+    }
+
+    /// Runs a read that can take as long as a block, when its turn has come ([`queues`]).
+    pub(crate) async fn read_slow<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let permit = self.slow.enter().await?;
+        // The read keeps the permit, because it goes on when its client leaves.
+        self.read(move |view| {
+            let start = Instant::now();
+            let answer = read(view);
+            permit.release(start.elapsed());
+            answer
+        })
+        .await
     }
 
     /// Runs `read` on a snapshot, in a thread where it may block, as soon as few enough others run. Streams call

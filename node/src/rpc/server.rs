@@ -8,7 +8,7 @@
 //! 3. HTTP/2 pings detect clients that disappeared, so that their streams end.
 //! 4. A server with TLS answers plain HTTP only with an error that says so.
 
-use super::guard::Protocol;
+use super::{guard::Protocol, queues::CLIENT};
 use crate::{
     api_error::ApiError,
     connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept},
@@ -233,6 +233,7 @@ async fn handle_request(
     };
     let may_wait = request.uri().path() == WAITING_METHOD;
     let answer = router.call(request.map(|body| with_deadline(Body::new(body), timeouts.request)));
+    let answer = CLIENT.scope(connection.address, answer);
     let response = if may_wait {
         answer.await?
     } else {

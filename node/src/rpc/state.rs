@@ -10,6 +10,7 @@ use taonet_chain::{
     AccountId, AxonInfo, BlockContext, Call, CallError, RootClaimType, Transaction,
     admit::admit,
     calls::max_fee,
+    contracts::{self, Environment},
     dispatch, fees,
     ledger::{
         accounts,
@@ -81,17 +82,25 @@ to_proto! {
 }
 
 /// What a transaction would do in the next block.
-pub(super) fn forecast(view: &View<'_>, transaction: &Transaction) -> Answer<proto::Forecast> {
+pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64) -> Answer<proto::Forecast> {
     let head = view.head()?;
     let number = head.height.saturating_add(1);
     admit(view, number, transaction)?;
     let body = &transaction.body;
     let block = BlockContext { number, author: None, parent_hash: head.id };
     let settings = params::settings(view);
+    let mut state = Overlay::new(view);
+    if let Some(((message, _), hash)) = transaction.ethereum().zip(contracts::hash(transaction)) {
+        let environment = Environment { block, timestamp_ms: head.timestamp_ms.saturating_add(slot_ms) };
+        let (execution, fee, _) =
+            contracts::transact(&mut state, environment, (body, message, hash), fees::fee(&settings, body))?;
+        let (fee, events) = (fee.units(), execution.events.to_proto());
+        let error = execution.result.err().map(|error| ApiError::from(error).to_detail());
+        return Ok(proto::Forecast { fee, error, events, preview: None });
+    }
     let entries = fees::cost_of_entries(view, &block, body);
     let of_entries = settings.limits.fee_per_cost.saturating_mul(entries.units);
     let fee = fees::fee(&settings, body).saturating_add(of_entries).units();
-    let mut state = Overlay::new(view);
     let result = entries.error.map_or(Ok(()), Err);
     let (error, events) = match result.and_then(|()| dispatch(&mut state, &block, &body.signer, &body.call)) {
         Ok(events) => (None, events),

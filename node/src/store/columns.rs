@@ -95,6 +95,14 @@ pub struct Results {
     pub events: Vec<Event>,
 }
 
+impl Results {
+    /// The work of searching them: one for the block, for each receipt and event, and for 64 bytes of a contract's log.
+    pub(crate) fn search_cost(&self) -> usize {
+        let bytes = |event: &Event| if let Event::ContractLog { data, .. } = event { data.len() } else { 0 };
+        1 + self.receipts.len() + self.events.len() + self.events.iter().map(bytes).sum::<usize>() / 64
+    }
+}
+
 /// The location of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Location {

@@ -1,8 +1,16 @@
 //! Transactions from signing to their block, and everything that can stop them.
 
 use crate::{Fixture, account, balance, key, status, transfer};
-use taonet_chain::{Body, Call, CallError, Code, Hash, Proof, Signature, Transaction};
-use taonet_node::{ApiError, Client, api_error::Paid, proto::Production};
+use taonet_chain::{
+    Body, Call, CallError, Code, Hash, Proof, Signature, Transaction,
+    contracts::{self, Message},
+    ethereum::DEV_CHAIN_ID,
+};
+use taonet_node::{
+    ApiError, Client,
+    api_error::Paid,
+    proto::{ListRawEventsRequest, Production, chain_client::ChainClient},
+};
 use taonet_subnets::amount::{RAO_PER_TAO, Tao};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -227,6 +235,35 @@ async fn a_dry_run_says_what_would_happen_and_changes_nothing() {
     let executed = signer.execute(call).await.expect("executed");
     assert_eq!((forecast.error, forecast.fee), (None, executed.fee));
     assert!(forecast.fee > good.fee);
+    node.stop().await.expect("stopped");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_contract_has_a_dry_run_and_its_long_logs_end_a_page_of_events() {
+    let fixture = Fixture::new("contracts");
+    let (genesis, node) = (fixture.config().genesis, fixture.start().await);
+    let client = node.client().expect("a client");
+    let creation = |code: &str| {
+        let (input, max_fee) = (hex::decode(code).expect("hex digits"), 10_000_000_000);
+        let message =
+            Message { chain_id: DEV_CHAIN_ID, gas_limit: 12_000_000, max_fee, input, ..Message::default() };
+        let bytes = contracts::sign([1; 32], 0, message).expect("a key");
+        contracts::decode(genesis.hash(), &genesis.limits, &bytes).expect("it decodes")
+    };
+    let (reverts, logs_640_kib) = (creation("5f5ffd"), creation("620a00005fa0"));
+    let fund = Call::Transfer { to: reverts.body.signer, amount: Tao::whole(1) };
+    client.signer(key("//Alice")).execute(fund).await.expect("executed");
+    let error = client.dry_run(&reverts).await.expect("a forecast").error;
+    assert_eq!(error.map(|error| error.name), Some("ContractReverted".into()));
+    let forecast = client.dry_run(&logs_640_kib).await.expect("a forecast");
+    let id = client.submit(&logs_640_kib).await.expect("accepted");
+    let executed = client.wait_for_transaction(&id, u64::MAX).await.expect("executed");
+    assert!((forecast.error, forecast.fee, forecast.events) == (None, executed.fee, executed.events));
+
+    let mut api = ChainClient::connect(format!("http://{}", node.address())).await.expect("connected");
+    let page =
+        api.list_raw_events(ListRawEventsRequest { last_height: executed.height, numbers: Vec::new() });
+    assert_eq!(page.await.expect("a page").into_inner().first_height, executed.height);
     node.stop().await.expect("stopped");
 }
 

@@ -426,6 +426,18 @@ fn a_chunk_longer_than_a_message_keeps_nobody_from_joining() {
     assert_eq!(Tree::of(net.nodes[1].store()).root(), head.state_root);
 }
 
+#[test]
+fn the_operator_chooses_the_longest_chunk() {
+    let chain = heavy_chain();
+    for (chunk_bytes, verdict) in
+        [(1 << 20, Verdict::Reject(Misbehavior::Snapshot)), (1 << 30, Verdict::Accept)]
+    {
+        let mut download = Download::new(&chain);
+        download.newcomer.replica.config.chunk_bytes = chunk_bytes;
+        assert_eq!(download.serve(1, |_, _| {}), verdict);
+    }
+}
+
 /// A newcomer, and the honest node whose answers it gets, perhaps with changes.
 struct Download {
     newcomer: TestReplica,

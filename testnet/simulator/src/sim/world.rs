@@ -227,7 +227,14 @@ impl World {
     pub(super) fn config(&self, node: usize) -> Config {
         let key = self.nodes[node].key.clone();
         let timing = self.options.genesis.timing;
-        Config { network: self.network, timing, key, trust_empty: false, trust: None }
+        Config {
+            network: self.network,
+            timing,
+            key,
+            trust_empty: false,
+            trust: None,
+            chunk_bytes: taonet_consensus::snapshot::MAX_CHUNK_BYTES,
+        }
     }
 
     fn schedule(&mut self, at: Time, node: usize, event: Event) {

@@ -1,0 +1,113 @@
+//! Queues in which the addresses of clients take turns.
+//!
+//! Rules:
+//! 1. A slow read runs a contract or searches logs. Only one runs at a time, so that the API's other reader stays free.
+//! 2. An address has one place in their queue. So a read waits for at most one read of each other address.
+//! 3. After a long read its address waits as long again, so that whole batches of others pass meanwhile.
+//! 4. Loopback addresses have no share, as in [`crate::connections`].
+
+use crate::{api_error::ApiError, connections::locked};
+use std::{
+    collections::BTreeMap,
+    net::IpAddr,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+/// Slow reads that wait: fewer than the messages of the Ethereum endpoint, so that transactions still have room.
+const MAX_SLOW: usize = 48;
+
+/// The time from which a read is long. Calls of ordinary contracts take less.
+const LONG_READ: Duration = Duration::from_millis(10);
+
+tokio::task_local! {
+    /// The address whose share the current request uses.
+    pub(super) static CLIENT: Option<IpAddr>;
+}
+
+/// Lets each address do a few things at a time.
+pub(crate) struct AddressQueues {
+    places: usize,
+    queues: Mutex<BTreeMap<IpAddr, Arc<Semaphore>>>,
+}
+
+impl AddressQueues {
+    pub(crate) fn new(places: usize) -> AddressQueues {
+        AddressQueues { places, queues: Mutex::default() }
+    }
+
+    /// Waits for a place of the current client; `None` if it needs none.
+    pub(crate) async fn enter(&self) -> Option<OwnedSemaphorePermit> {
+        let address = CLIENT.try_with(|address| *address).ok()??;
+        let queue = {
+            let mut queues = locked(&self.queues);
+            queues.retain(|_, queue| Arc::strong_count(queue) > 1);
+            Arc::clone(queues.entry(address).or_insert_with(|| Arc::new(Semaphore::new(self.places))))
+        };
+        queue.acquire_owned().await.ok()
+    }
+}
+
+pub(super) struct SlowQueue {
+    addresses: AddressQueues,
+    waiting: Semaphore,
+    running: Arc<Semaphore>,
+}
+
+pub(super) struct SlowPermit {
+    place: Option<OwnedSemaphorePermit>,
+    _running: OwnedSemaphorePermit,
+}
+
+impl SlowQueue {
+    pub(super) fn new() -> SlowQueue {
+        let (waiting, running) = (Semaphore::new(MAX_SLOW), Arc::new(Semaphore::new(1)));
+        SlowQueue { addresses: AddressQueues::new(1), waiting, running }
+    }
+
+    /// Waits until a read of the current client may run.
+    pub(super) async fn enter(&self) -> Result<SlowPermit, ApiError> {
+        let place = self.addresses.enter().await;
+        let _waiting = self.waiting.try_acquire().map_err(|_| ApiError::busy("calls of contracts"))?;
+        let _running = Arc::clone(&self.running).acquire_owned().await.map_err(|_| ApiError::stopping())?;
+        Ok(SlowPermit { place, _running })
+    }
+}
+
+impl SlowPermit {
+    /// Ends a read that took `time`.
+    pub(super) fn release(self, time: Duration) {
+        if let Some(place) = self.place.filter(|_| time >= LONG_READ) {
+            tokio::spawn(async move {
+                tokio::time::sleep(time).await;
+                drop(place);
+            });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures::FutureExt;
+    use tokio::task::unconstrained;
+
+    #[tokio::test]
+    async fn a_read_waits_for_one_read_of_an_address_that_sends_many() {
+        let queue = SlowQueue::new();
+        let read =
+            |host| Box::pin(unconstrained(CLIENT.scope(Some([192, 0, 2, host].into()), queue.enter())));
+        for (time, must_pause) in [(Duration::ZERO, false), (Duration::from_secs(3_600), true)] {
+            let running = read(1).await.expect("nothing else runs");
+            let (mut flood, mut other) = (Vec::from_iter((0..2 * MAX_SLOW).map(|_| read(1))), read(2));
+            assert!(flood.iter_mut().chain([&mut other]).all(|read| read.now_or_never().is_none()));
+            running.release(time);
+            assert!(flood.iter_mut().all(|read| read.now_or_never().is_none()));
+            assert!(other.now_or_never().is_some_and(|permit| permit.is_ok()));
+            assert_eq!(flood.remove(0).now_or_never().is_none(), must_pause);
+        }
+        assert!(read(3).await.is_ok());
+        assert_eq!(locked(&queue.addresses.queues).len(), 2, "the second address is forgotten");
+    }
+}
