@@ -5,7 +5,8 @@
 """
 
 from ._chain import Chain, Metagraph, Neuron
+from ._governance import Governance, Guard, Proposal
 from ._network import Network, Taonet
 from ._program import TaonetError
 
-__all__ = ["Chain", "Metagraph", "Network", "Neuron", "Taonet", "TaonetError"]
+__all__ = ["Chain", "Governance", "Guard", "Metagraph", "Network", "Neuron", "Proposal", "Taonet", "TaonetError"]

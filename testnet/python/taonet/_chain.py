@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ._governance import GovernanceQueries
 from ._program import TaonetError, call
 
 # The errors of a node that restarts, and for how many seconds a neuron waits for it.
@@ -69,7 +70,7 @@ def read_metagraph(answer: Any) -> Metagraph:
     return Metagraph(subnet["height"], subnet["epochs"], subnet["pool"]["price"] / 10**9, neurons)
 
 
-class Chain:
+class Chain(GovernanceQueries):
     """The network that started this program. It signs as this neuron, and continues after a node has restarted."""
 
     def __init__(self) -> None:
@@ -110,6 +111,9 @@ class Chain:
                 raise
             return False
         return True
+
+    def _query(self, *words: object) -> Any:
+        return self._repeat(*words)
 
     @staticmethod
     def _repeat(*words: object) -> Any:

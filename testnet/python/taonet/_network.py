@@ -12,10 +12,11 @@ from pathlib import Path
 from typing import Any
 
 from ._chain import Metagraph, Neuron, read_metagraph
+from ._governance import GovernanceQueries
 from ._program import TaonetError, call
 
 
-class Network:
+class Network(GovernanceQueries):
     """A network of real processes. Every method raises `TaonetError` if its command fails."""
 
     def __init__(self, record: Any, env: Mapping[str, str]) -> None:
@@ -33,6 +34,8 @@ class Network:
         """Runs any command of `taonet` on this network, and returns its JSON result."""
         __tracebackhide__ = True
         return json.loads(call(["--json", *words], self._env))
+
+    _query = run
 
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its receipt."""
