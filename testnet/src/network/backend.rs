@@ -17,18 +17,13 @@ use crate::network::{
     record::Home,
     sdk,
 };
-use std::{
-    collections::{BTreeMap, VecDeque},
-    fs,
-    path::Path,
-    time::Duration,
-};
+use std::{collections::VecDeque, fs, path::Path, time::Duration};
 use taonet_chain::{
     AccountId, Call, Event, Hash, Keypair,
     state::{Changes, MemoryState, tree::Tree},
 };
 use taonet_node::{
-    ApiError, Client, Signer,
+    ApiError, Client,
     proto::{Production, ReadStateRequest},
 };
 use taonet_p2p::LinkFaults;
@@ -42,6 +37,7 @@ use taonet_simulator::{
     },
     sim::Link,
 };
+use taonet_subnets::amount::Tao;
 use tokio::{
     runtime::{Builder, Runtime},
     task::JoinSet,
@@ -271,21 +267,15 @@ impl ProcessBackend {
     /// Sends the registrations and trades that are due now. One that is refused has no effect, as on other backends.
     fn send_for_participants(&mut self) {
         for (key, call) in self.chain.due_calls(&self.head.state, self.head.height) {
-            if let Err(error) = self.submit(vec![(key, call)]) {
+            if let Err(error) = self.submit(key, call, Tao::ZERO) {
                 self.trace.push_back(format!("{} refused: {error}", self.head.height));
             }
         }
     }
 
-    /// Submits calls one after the other.
-    fn submit(&self, calls: Vec<(Keypair, Call)>) -> Result<(), BackendError> {
-        let client = self.client();
-        let mut signers = BTreeMap::<AccountId, Signer>::new();
-        for (key, call) in calls {
-            let signer = signers.entry(key.account()).or_insert_with(|| client.signer(key));
-            self.runtime.block_on(signer.submit(call)).map_err(BackendError::of)?;
-        }
-        Ok(())
+    fn submit(&self, key: Keypair, call: Call, tip: Tao) -> Result<(), BackendError> {
+        let signer = self.client().signer(key).with_tip(tip);
+        self.runtime.block_on(signer.submit(call)).map(drop).map_err(BackendError::of)
     }
 
     fn node(&self, name: &str) -> Result<usize, BackendError> {
@@ -365,12 +355,8 @@ impl Backend for ProcessBackend {
         Ok(())
     }
 
-    fn send(&mut self, calls: Vec<(String, Call)>) -> Result<(), BackendError> {
-        let signed = |(who, call): (String, Call)| {
-            let key = self.chain.signer(&who, &call).map_err(BackendError::of)?;
-            Ok((key, call))
-        };
-        self.submit(calls.into_iter().map(signed).collect::<Result<_, BackendError>>()?)
+    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), BackendError> {
+        self.submit(self.chain.signer(who, &call).map_err(BackendError::of)?, call, tip)
     }
 
     fn fault(&mut self, action: &Action) -> Result<(), BackendError> {

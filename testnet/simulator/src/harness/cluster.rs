@@ -24,6 +24,7 @@ use crate::{
 use std::{collections::BTreeMap, fmt};
 use taonet_chain::{Call, Event, Hash, Keypair};
 use taonet_consensus::{Replica, Store, Time};
+use taonet_subnets::amount::Tao;
 
 /// The longest time that [`Cluster::until`] waits, in slots: enough for any recovery.
 const MAX_SLOTS: Time = 2_000;
@@ -164,17 +165,23 @@ impl Cluster {
         self.seen[node] = height;
         let view = BlockView { genesis: self.directory.id, height, block: replica.head().id, state };
         for Request { actor, key, call } in self.participants.on_block(view, acts) {
-            let transaction = self.send_by(node, &key, call)?;
+            let transaction = self.send_by(node, &key, call, Tao::ZERO)?;
             self.participants.submitted(actor, transaction, height);
         }
         Ok(())
     }
 
     /// Submits a call to a node; returns `None` if the node is down or refuses it.
-    fn send_by(&mut self, node: usize, key: &Keypair, call: Call) -> Result<Option<Hash>, HarnessError> {
+    fn send_by(
+        &mut self,
+        node: usize,
+        key: &Keypair,
+        call: Call,
+        tip: Tao,
+    ) -> Result<Option<Hash>, HarnessError> {
         let Some(replica) = self.world.replica(node) else { return Ok(None) };
         let nonce = replica.mempool().next_nonce(replica.store(), &key.account());
-        let transaction = keys::sign(self.directory.id, replica.head().height, key, call, nonce);
+        let transaction = keys::sign(self.directory.id, replica.head().height, key, call, nonce, tip);
         let (id, refused) = (transaction.id(), self.world.refused(node).len());
         self.world.submit(node, transaction)?;
         Ok((self.world.refused(node).len() == refused).then_some(id))
@@ -185,9 +192,19 @@ impl Cluster {
     /// # Errors
     /// The node does not exist or is down, the name is invalid, or the node refuses the transaction.
     pub fn send(&mut self, node: &str, who: &str, call: Call) -> Result<Hash, HarnessError> {
+        self.send_with_tip(node, who, call, Tao::ZERO)
+    }
+
+    pub(crate) fn send_with_tip(
+        &mut self,
+        node: &str,
+        who: &str,
+        call: Call,
+        tip: Tao,
+    ) -> Result<Hash, HarnessError> {
         let index = self.running(node)?;
         let key = self.directory.signer(who, &call)?;
-        let transaction = self.send_by(index, &key, call)?;
+        let transaction = self.send_by(index, &key, call, tip)?;
         transaction.ok_or_else(|| match self.world.refused(index).last() {
             Some(reason) => HarnessError::Refused { who: who.to_owned(), reason: *reason },
             None => HarnessError::Node(node.to_owned(), "up"),

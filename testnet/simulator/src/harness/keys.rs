@@ -120,9 +120,16 @@ pub(crate) fn set_param(netuid: Option<u16>, name: &str, value: &str) -> Result<
 }
 
 /// Signs a call after a height. All ways to run a network use this, so that their transactions are the same.
-pub(super) fn sign(genesis: Hash, height: u64, key: &Keypair, call: Call, nonce: u64) -> Transaction {
+pub(super) fn sign(
+    genesis: Hash,
+    height: u64,
+    key: &Keypair,
+    call: Call,
+    nonce: u64,
+    tip: Tao,
+) -> Transaction {
     let (signer, valid_until) = (key.account(), height.saturating_add(VALIDITY_BLOCKS));
-    let body = Body { signer, nonce, genesis, valid_from: height, valid_until, tip: Tao::ZERO, call };
+    let body = Body { signer, nonce, genesis, valid_from: height, valid_until, tip, call };
     Transaction::sign(key, body)
 }
 

@@ -139,9 +139,13 @@ impl Sim {
     /// # Errors
     /// The name is invalid, or the mempool refuses the transaction.
     pub fn send(&mut self, who: &str, call: Call) -> Result<Hash, HarnessError> {
+        self.send_with_tip(who, call, Tao::ZERO)
+    }
+
+    pub(crate) fn send_with_tip(&mut self, who: &str, call: Call, tip: Tao) -> Result<Hash, HarnessError> {
         let key = self.directory.signer(who, &call)?;
         let refused = |reason| HarnessError::Refused { who: who.to_owned(), reason };
-        self.now.send(&key, call).map_err(refused)
+        self.now.send(&key, call, tip).map_err(refused)
     }
 
     /// Sends a call, makes a block, and returns the result of the call.
@@ -302,15 +306,15 @@ impl SimState {
         let (genesis, height) = (self.chain.genesis(), head.height);
         let view = BlockView { genesis, height, block: head.id, state };
         for Request { actor, key, call } in self.participants.on_block(view, |_| true) {
-            let transaction = self.send(&key, call).ok();
+            let transaction = self.send(&key, call, Tao::ZERO).ok();
             self.participants.submitted(actor, transaction, height);
         }
     }
 
-    fn send(&mut self, key: &Keypair, call: Call) -> Result<Hash, MempoolError> {
+    fn send(&mut self, key: &Keypair, call: Call, tip: Tao) -> Result<Hash, MempoolError> {
         let MemoryChain { head, state, .. } = &self.chain;
         let nonce = self.mempool.next_nonce(state, &key.account());
-        let transaction = keys::sign(self.chain.genesis(), head.height, key, call, nonce);
+        let transaction = keys::sign(self.chain.genesis(), head.height, key, call, nonce, tip);
         self.mempool.insert(state, head.height + 1, transaction)
     }
 }

@@ -42,8 +42,8 @@ pub trait Backend {
     /// Makes, or waits for, one more block.
     fn advance(&mut self) -> Result<(), BackendError>;
 
-    /// Sends calls in this order, each on behalf of a participant.
-    fn send(&mut self, calls: Vec<(String, Call)>) -> Result<(), BackendError>;
+    /// Sends a call on behalf of a participant.
+    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), BackendError>;
 
     /// Applies an action that changes nodes or links.
     fn fault(&mut self, action: &Action) -> Result<(), BackendError>;
@@ -81,12 +81,19 @@ pub trait Backend {
         if action.is_fault() {
             return self.fault(action);
         }
-        let calls = calls(action, self.setup())?;
-        if let Action::Try(_) = action {
-            calls.into_iter().for_each(|call| drop(self.send(vec![call])));
-            return Ok(());
+        let calls = match action {
+            Action::Send(all) | Action::Try(all) => {
+                requests::calls(all, self.setup()).map_err(BackendError)?
+            }
+            _ => calls(action, self.setup())?.into_iter().map(|(who, call)| (who, call, Tao::ZERO)).collect(),
+        };
+        for (who, call, tip) in calls {
+            let sent = self.send(&who, call, tip);
+            if !matches!(action, Action::Try(_)) {
+                sent?;
+            }
         }
-        self.send(calls)
+        Ok(())
     }
 }
 
@@ -106,7 +113,7 @@ pub fn start(checked: &Checked) -> Result<Box<dyn Backend>, BackendError> {
     }
 }
 
-/// The calls of an action, each with its sender. Faults have none.
+/// The calls of an action other than `send` and `try`, each with its sender. Faults have none.
 fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, BackendError> {
     let netuid = |name: &str| {
         let index = setup.subnet(name).ok_or_else(|| BackendError(format!("unknown subnet `{name}`")))?;
@@ -152,7 +159,6 @@ fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, BackendE
             };
             (from.as_str(), call)
         }
-        Action::Send(all) | Action::Try(all) => return requests::calls(all, setup).map_err(BackendError),
         _ => return Ok(Vec::new()),
     };
     Ok(vec![(sender.to_owned(), call)])
@@ -218,10 +224,8 @@ impl Backend for SimBackend {
         Ok(())
     }
 
-    fn send(&mut self, calls: Vec<(String, Call)>) -> Result<(), BackendError> {
-        calls
-            .into_iter()
-            .try_for_each(|(who, call)| self.sim.send(&who, call).map(drop).map_err(BackendError::of))
+    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), BackendError> {
+        self.sim.send_with_tip(who, call, tip).map(drop).map_err(BackendError::of)
     }
 
     fn fault(&mut self, _: &Action) -> Result<(), BackendError> {
@@ -302,10 +306,9 @@ impl Backend for ClusterBackend {
         self.cluster.until(has_next).map_err(BackendError::of)
     }
 
-    fn send(&mut self, calls: Vec<(String, Call)>) -> Result<(), BackendError> {
+    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), BackendError> {
         let node = self.first().0.to_owned();
-        let mut send = |(who, call): (String, Call)| self.cluster.send(&node, &who, call).map(drop);
-        calls.into_iter().try_for_each(|one| send(one).map_err(BackendError::of))
+        self.cluster.send_with_tip(&node, who, call, tip).map(drop).map_err(BackendError::of)
     }
 
     fn fault(&mut self, action: &Action) -> Result<(), BackendError> {

@@ -27,6 +27,7 @@ pub type Requests = BTreeMap<String, Vec<Request>>;
 pub enum Request {
     Transfer { to: String, tao: Amount },
     TransferAll(String),
+    Tip(Amount),
     StakeOnRoot { hotkey: String, tao: Amount },
     LockOnRoot { hotkey: String, tao: Amount },
     GiveRootStake { to: String, hotkey: String, tao: Amount },
@@ -59,13 +60,15 @@ pub enum Request {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub struct Amount(#[serde(with = "as_text")] Tao);
 
-/// The calls of all requests, each with its sender; the error describes the first unknown name or invalid value.
-pub(super) fn calls(requests: &Requests, setup: &Setup) -> Result<Vec<(String, Call)>, String> {
+/// The calls of all requests, each with its sender and tip; the error describes the first invalid name or value.
+pub(super) fn calls(requests: &Requests, setup: &Setup) -> Result<Vec<(String, Call, Tao)>, String> {
     let (network, mut calls) = (Network { setup, names: Names::of(setup) }, Vec::new());
     for (sender, requests) in requests {
         let name = network.name(sender)?;
         for request in requests {
-            calls.extend(network.calls(sender, request)?.into_iter().map(|call| (name.to_owned(), call)));
+            let tip = if let Request::Tip(tao) = request { tao.0 } else { Tao::ZERO };
+            calls
+                .extend(network.calls(sender, request)?.into_iter().map(|call| (name.to_owned(), call, tip)));
         }
     }
     Ok(calls)
@@ -102,6 +105,9 @@ impl Network<'_> {
     }
 
     fn proposal(&self, sender: &str, requests: &[Request]) -> Result<Call, String> {
+        if requests.iter().any(|request| matches!(request, Request::Tip(_))) {
+            return Err("a proposal cannot contain a tip".to_owned());
+        }
         let calls: Result<Vec<_>, _> = requests.iter().map(|request| self.calls(sender, request)).collect();
         let calls: Option<_> = calls?.into_iter().flatten().map(Inner::new).collect();
         Ok(Call::Propose { calls: calls.ok_or("a proposal cannot contain another proposal")? })
@@ -113,6 +119,7 @@ impl Network<'_> {
         let call = match request {
             Transfer { to, tao } => Call::Transfer { to: self.cold(to)?, amount: tao.0 },
             TransferAll(to) => Call::TransferAll { to: self.cold(to)?, keep_alive: false },
+            Tip(_) => Call::Remark { bytes: Vec::new() },
             StakeOnRoot { hotkey, tao } => {
                 Call::AddStake { hotkey: self.hot(hotkey)?, netuid, amount: tao.0 }
             }
