@@ -137,7 +137,7 @@ call_errors! {
         "Development calls need a genesis that says dev; a parameter that is fixed or built in cannot be set.";
     107 TooManyHotkeys LimitExceeded
         "The coldkey has owned or staked to as many hotkeys as it may: 512, half of which others can give it."
-        "Use another coldkey, or a hotkey that the coldkey has used before.";
+        "Use another coldkey, or a hotkey that it has used. For a swap, let the new coldkey accept locked stake.";
     108 TooMuchForABlock LimitExceeded
         "The call would move more stakes or locks than a block has room for."
         "Swap a hotkey subnet by subnet, or use swap_hotkey_v2 with keep_stake; unstake before you swap a coldkey.";
@@ -406,8 +406,8 @@ call_errors! {
         "Make the swap, take the announcement back, or dispute it if it is not yours.";
     823 ColdkeySwapDisputed NotAuthorized "This coldkey is frozen or its swap is disputed, so it can make no call."
         "Ask governance to reset or swap it.";
-    824 TipTooHigh LimitExceeded "While a swap of the coldkey is announced, a tip can be as high as the fee at most."
-        "Lower the tip.";
+    824 TipTooHigh LimitExceeded "The tip is too high for a coldkey that has announced a swap."
+        "Tip no more than the fee, or up to 1 TAO for a dispute or a freeze.";
 
     // Authorities; this network's own.
     900 InvalidAuthorities InvalidArgument "The list of authorities is empty, repeats an account or is too long."

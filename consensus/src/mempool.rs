@@ -19,6 +19,10 @@
 //! 9. A transaction that freezes its signer replaces all others of that account, and no other call replaces it.
 //!    So a thief cannot keep it out with transactions that wait. Another freeze replaces it only if that expires no
 //!    earlier. One that never expires replaces one that does even with the same tip.
+//! 10. A tip costs nothing if no block takes its transaction. So an account ranks below all tips if one of its
+//!     transactions needs more than a third of a block, or expires soon after it arrives. The latter replaces no other.
+//! 11. A call whose entries do not fit makes other calls with many entries wait. So in every fifth block such calls go
+//!     before all tips, as in rule 8. One that even an empty block refuses is dropped.
 
 mod queue;
 
@@ -29,8 +33,9 @@ use std::{
     fmt,
 };
 use taonet_chain::{
-    AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, admit_verified, check_body,
-    check_execution,
+    AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, admit_verified,
+    calls::can_have_many_entries,
+    check_body, check_execution,
     execute::Waiting,
     fees,
     ledger::{accounts, neurons, params::settings, swaps},
@@ -55,6 +60,12 @@ const MAX_PROTECTED_COST: u64 = 1_000;
 
 /// The most memory of such a call, so that a few hundred of them cannot fill the mempool.
 const MAX_PROTECTED_BYTES: usize = 8 * 1024;
+
+/// The distance between the blocks of rule 11.
+const OLDEST_FIRST_INTERVAL: u64 = 5;
+
+/// For how many more blocks a transaction must be valid (rule 10): enough to be overdue in a block of rule 11.
+const MIN_LIFETIME: u64 = OLDEST_FIRST_INTERVAL + 1;
 
 /// Why the mempool rejects a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -195,15 +206,19 @@ impl Mempool {
         }
         check_body(state, height, &entry.transaction).map_err(MempoolError::Invalid)?;
         self.check_gap(state, &entry)?;
-        let is_freezing = freezes(state, &entry);
+        let (body, replaced) = (&entry.transaction.body, self.get(&entry.account(), entry.nonce()));
+        let lasts = body.valid_until >= height.saturating_add(MIN_LIFETIME);
+        if !lasts && replaced.is_some() {
+            return Err(MempoolError::AccountFull);
+        }
+        let is_freezing = lasts && freezes(state, &entry);
         self.check_account(state, &entry, is_freezing)?;
-        let body = &entry.transaction.body;
-        let is_protected = body.call.is_free()
+        entry.will_pay = lasts && body.cost() <= settings(state).limits.block_cost / 3;
+        entry.is_protected = body.call.is_free()
             && body.cost() <= MAX_PROTECTED_COST
             && entry.size <= MAX_PROTECTED_BYTES
             && !neurons::registrations(state, &body.signer).is_empty();
-        entry.protected_since = is_protected.then_some(height);
-        entry.arrived = height;
+        entry.arrived = replaced.map_or(height, |replaced| replaced.arrived);
         let others = self.accounts.get(&entry.account()).filter(|_| is_freezing);
         let others: Vec<u64> = others.into_iter().flat_map(|queue| queue.entries.keys().copied()).collect();
         if others.is_empty() {
@@ -236,16 +251,19 @@ impl Mempool {
     pub fn offer<'a>(&'a self, state: &'a dyn StateRead, height: u64) -> Selection<'a> {
         let next = |account| self.next(account, accounts::nonce(state, account), 0, height);
         let next = self.accounts.keys().filter_map(next).collect();
-        Selection { pool: self, state, height, next, last: None, stale: Vec::new() }
+        Selection { pool: self, state, height, next, last: None, is_block_empty: true, stale: Vec::new() }
     }
 
     fn next(&self, account: &AccountId, nonce: u64, position: u64, height: u64) -> Option<Next> {
         let queue = self.accounts.get(account)?;
-        let Entry { tip_per_kib, protected_since, arrived, .. } = *queue.entries.get(&nonce)?;
-        let since = protected_since.filter(|_| position == 0).unwrap_or(height).max(queue.settled);
-        let overdue = height.saturating_sub(since).saturating_sub(1);
+        let Entry { tip_per_kib, is_protected, arrived, ref transaction, .. } = *queue.entries.get(&nonce)?;
+        let goes_first = is_protected
+            || height.is_multiple_of(OLDEST_FIRST_INTERVAL) && can_have_many_entries(&transaction.body.call);
+        let since = arrived.max(queue.settled);
+        let overdue =
+            if goes_first && position == 0 { height.saturating_sub(since).saturating_sub(1) } else { 0 };
         // One block of waiting does not count: it depends on which node committed the last block first.
-        let waits_since = Reverse(arrived.max(queue.settled).min(height.saturating_sub(1)));
+        let waits_since = Reverse(since.min(height.saturating_sub(1)));
         Some(Next {
             overdue,
             tip_per_kib,
@@ -422,6 +440,7 @@ pub struct Selection<'a> {
     next: BinaryHeap<Next>,
     /// The transaction that the block got last.
     last: Option<Next>,
+    is_block_empty: bool,
     /// Account and nonce of those that became invalid.
     stale: Vec<(AccountId, u64)>,
 }
@@ -435,11 +454,15 @@ impl Selection<'_> {
 
 impl Waiting for Selection<'_> {
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
-        if let Some(Next { account, nonce, position, .. }) = self.last.take().filter(|_| was_taken) {
-            let following = nonce.checked_add(1);
-            self.next.extend(
-                following.and_then(|next| self.pool.next(&account, next, position.0 + 1, self.height)),
-            );
+        if let Some(Next { account, nonce, position, .. }) = self.last.take() {
+            let has_entries = |entry: &Entry| can_have_many_entries(&entry.transaction.body.call);
+            if was_taken {
+                self.is_block_empty = false;
+                let following = |next| self.pool.next(&account, next, position.0 + 1, self.height);
+                self.next.extend(nonce.checked_add(1).and_then(following));
+            } else if self.is_block_empty && self.pool.get(&account, nonce).is_some_and(has_entries) {
+                self.stale.push((account, nonce));
+            }
         }
         while let Some(next) = self.next.pop() {
             let Some(entry) = self.pool.get(&next.account, next.nonce) else { continue };

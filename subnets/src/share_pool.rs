@@ -12,6 +12,10 @@
 //! - The denominator has as many digits as a share but is larger, so that it loses digits that the shares keep. When
 //!   nearly all stake leaves a large pool, the values of the remaining shares can differ from the value of the pool by
 //!   some units ([`SharePool::rounding`]).
+//!
+//! Deviation: each dividend to a nearly empty pool multiplies that difference, which would let stakers create alpha. So
+//! no share is worth more than its pool, and the pool also keeps the precise sum of its shares. That sum replaces the
+//! denominator when the shares are worth over [`EXCESS_TOLERANCE`] more than the pool.
 
 use std::fmt;
 
@@ -20,18 +24,26 @@ use ruint::aliases::U256;
 
 use crate::amount::Alpha;
 
+/// How much more than their pool all shares can be worth: a millionth of an alpha, far less than a fee.
+pub const EXCESS_TOLERANCE: Alpha = Alpha::new(1_000);
+
 /// What the stakers of a hotkey on a subnet own together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SharePool {
     /// The total value, `V`.
     pub value: Alpha,
-    /// The sum of all shares, `D`, up to rounding. Zero means that there are no stakers; the pool is then not stored.
+    /// The sum of all shares, `D`, up to rounding. Zero means that there are no stakers.
     pub denominator: SafeFloat,
+    shares: ShareSum,
 }
 
 impl SharePool {
     /// The value of `share`; zero in an empty pool.
     pub fn value_of(&self, share: SafeFloat) -> Alpha {
+        self.uncapped_value_of(share).min(self.value)
+    }
+
+    fn uncapped_value_of(&self, share: SafeFloat) -> Alpha {
         let value = SafeFloat::from_u64(self.value.units());
         Alpha::new(value.scaled(share, self.denominator).map_or(0, SafeFloat::to_u64))
     }
@@ -43,13 +55,14 @@ impl SharePool {
     /// denominator is 10^-4 shares.
     pub fn rounding(&self, stakers: usize) -> Alpha {
         let stakers = Alpha::new(u64::try_from(stakers).unwrap_or(u64::MAX));
-        let one_share = self.value_of(SafeFloat::from_u64(1)).saturating_add(Alpha::new(1));
+        let one_share = self.uncapped_value_of(SafeFloat::from_u64(1)).saturating_add(Alpha::new(1));
         stakers.saturating_add(one_share)
     }
 
     /// Raises the value of every share in proportion; saturates.
     pub fn distribute(&mut self, amount: Alpha) {
         self.value = self.value.saturating_add(amount);
+        self.limit_excess();
     }
 
     /// Lowers the value of every share in proportion; saturates.
@@ -66,10 +79,10 @@ impl SharePool {
     #[must_use = "the share must be stored"]
     pub fn deposit(&mut self, share: SafeFloat, amount: Alpha) -> SafeFloat {
         let is_empty = self.denominator.is_zero();
-        let added = if is_empty { SafeFloat::from_u64(amount.units()) } else { self.shares_for(amount) };
+        let added = if is_empty { self.first_shares(amount) } else { self.shares_for(amount) };
         self.value = self.value.saturating_add(amount);
         self.denominator = self.denominator.plus(added);
-        if is_empty { added } else { share.plus(added) }
+        self.replace(share, if is_empty { added } else { share.plus(added) })
     }
 
     /// Subtracts `amount` from the pool and from one staker's share, and returns the new share. Returns `None`, and
@@ -79,19 +92,100 @@ impl SharePool {
             return None;
         }
         if self.denominator.is_zero() {
-            return Some(SafeFloat::ZERO);
+            return Some(self.replace(share, SafeFloat::ZERO));
         }
         let removed = self.shares_for(amount);
         // Subtracting from zero is an error, which leaves zero.
         self.value = self.value.saturating_sub(amount);
         self.denominator = self.denominator.minus(removed).unwrap_or(self.denominator);
-        Some(share.minus(removed).unwrap_or(share))
+        Some(self.replace(share, share.minus(removed).unwrap_or(share)))
+    }
+
+    /// Takes out the value of a share, and gives up what rounding leaves of it; returns the value.
+    pub fn leave(&mut self, share: SafeFloat) -> Alpha {
+        let value = self.value_of(share);
+        let rest = self.withdraw(share, value).unwrap_or(share);
+        self.replace(rest, SafeFloat::ZERO);
+        value
+    }
+
+    /// Counts the `new` share of a staker instead of the `old` one, and returns it.
+    fn replace(&mut self, old: SafeFloat, new: SafeFloat) -> SafeFloat {
+        self.shares.subtract(old);
+        self.shares.add(new);
+        self.limit_excess();
+        new
+    }
+
+    fn limit_excess(&mut self) {
+        let sum = self.shares.to_float();
+        let excess = sum.minus(self.denominator).filter(|excess| !excess.is_zero());
+        if excess.is_some_and(|excess| self.uncapped_value_of(excess) > EXCESS_TOLERANCE) {
+            self.denominator = sum;
+        }
+    }
+
+    /// The shares of the first deposit: one for each unit, or so many that the shares of former stakers get one unit.
+    fn first_shares(&self, amount: Alpha) -> SafeFloat {
+        let (amount, left) = (SafeFloat::from_u64(amount.units()), self.shares.to_float());
+        amount.scaled(left, SafeFloat::from_u64(1)).filter(|_| left.to_u64() > 0).unwrap_or(amount)
     }
 
     /// The shares that `amount` buys or redeems: `amount * D / V`, zero in a pool without value.
     fn shares_for(&self, amount: Alpha) -> SafeFloat {
         let value = SafeFloat::from_u64(self.value.units());
         SafeFloat::from_u64(amount.units()).scaled(self.denominator, value).unwrap_or(SafeFloat::ZERO)
+    }
+}
+
+/// A sum of shares, `mantissa * 10^exponent`, with about 60 digits. If these are too few, it is rounded up.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+struct ShareSum {
+    mantissa: [u64; 4],
+    exponent: i64,
+}
+
+impl ShareSum {
+    /// The digits that it keeps beyond those of a share.
+    const MORE_DIGITS: i64 = 40;
+
+    fn of(share: SafeFloat) -> ShareSum {
+        ShareSum::new(U256::from(share.mantissa), share.exponent)
+    }
+
+    fn new(mantissa: U256, exponent: i64) -> ShareSum {
+        ShareSum { mantissa: mantissa.into_limbs(), exponent: if mantissa.is_zero() { 0 } else { exponent } }
+    }
+
+    /// The mantissa for another exponent, rounded by `divide`.
+    fn at(self, exponent: i64, divide: fn(U256, U256) -> U256) -> U256 {
+        let mantissa = U256::from_limbs(self.mantissa);
+        let factor = U256::from(10).saturating_pow(U256::from(exponent.abs_diff(self.exponent)));
+        if exponent > self.exponent { divide(mantissa, factor) } else { mantissa.saturating_mul(factor) }
+    }
+
+    fn add(&mut self, share: SafeFloat) {
+        if *self == ShareSum::default() {
+            *self = ShareSum::of(share);
+        } else if !share.is_zero() {
+            let lowest = self.to_float().exponent.max(share.exponent).saturating_sub(Self::MORE_DIGITS);
+            let exponent = self.exponent.min(share.exponent).max(lowest);
+            let [sum, share] = [*self, ShareSum::of(share)].map(|one| one.at(exponent, U256::div_ceil));
+            *self = ShareSum::new(sum.saturating_add(share), exponent);
+        }
+    }
+
+    fn subtract(&mut self, share: SafeFloat) {
+        let share = ShareSum::of(share).at(self.exponent, U256::wrapping_div);
+        *self = ShareSum::new(U256::from_limbs(self.mantissa).saturating_sub(share), self.exponent);
+    }
+
+    /// Its first 21 digits.
+    fn to_float(self) -> SafeFloat {
+        // A digit has more than three bits, so the rest fits into 128.
+        let dropped = U256::from_limbs(self.mantissa).bit_len().saturating_sub(128).div_ceil(3);
+        let exponent = self.exponent.saturating_add(dropped as i64);
+        SafeFloat::normalized(self.at(exponent, U256::wrapping_div).saturating_to(), exponent)
     }
 }
 
@@ -345,7 +439,48 @@ mod tests {
         assert_eq!((sum(&pool, &shares), pool.value.units()), (191_688_231_004, 191_688_231_003));
     }
 
+    #[test]
+    fn shares_that_are_left_in_an_empty_pool_get_one_unit_of_the_next_deposit() {
+        let left = SafeFloat::from_u64(1 << 50);
+        let mut pool = SharePool { shares: ShareSum::of(left), ..SharePool::default() };
+        let share = pool.deposit(SafeFloat::ZERO, Alpha::whole(1));
+        assert_eq!([share, left].map(|share| pool.value_of(share)), [Alpha::whole(1), Alpha::new(1)]);
+    }
+
     proptest! {
+        #[test]
+        fn the_sum_of_shares_is_exact_or_too_high(kept in any_float(), other in any_float()) {
+            let mut sum = ShareSum::of(kept);
+            sum.add(other);
+            sum.subtract(other);
+            prop_assert_eq!(kept.minus(sum.to_float()), Some(SafeFloat::ZERO));
+            prop_assert!(sum.to_float() == kept || other.exponent - kept.exponent > ShareSum::MORE_DIGITS);
+        }
+
+        /// Two keys of an attacker leave one unit in the pool before each dividend. Then a third staker comes.
+        #[test]
+        fn rounding_errors_cannot_be_multiplied(
+            deposit in 1u64 << 30..1 << 50,
+            dividends in prop::collection::vec(1u64 << 20..1 << 30, 2..16),
+        ) {
+            let (mut pool, mut shares) = (SharePool::default(), [SafeFloat::ZERO; 3]);
+            for step in [(0, 0, 1_000_000_000), (0, 3, dividends[0]), (0, 2, 700_000_000), (1, 0, deposit)] {
+                apply(&mut pool, &mut shares, step);
+            }
+            for dividend in dividends {
+                for staker in [1, 0] {
+                    let all_but_one = pool.value.units() - 1;
+                    apply(&mut pool, &mut shares, (staker, 2, all_but_one));
+                }
+                pool.distribute(Alpha::new(dividend));
+                prop_assert!(shares.iter().all(|share| pool.value_of(*share) <= pool.value));
+            }
+            for step in [(2, 0, 1 << 40), (0, 2, u64::MAX), (1, 2, u64::MAX)] {
+                apply(&mut pool, &mut shares, step);
+            }
+            prop_assert!(pool.value_of(shares[2]).min(pool.value).units() >= (1 << 40) - EXCESS_TOLERANCE.units() - 2);
+        }
+
         /// Economics.md section 5, invariant 4, up to the difference above.
         #[test]
         fn values_sum_to_the_total_up_to_rounding(

@@ -188,7 +188,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         Call::SwapColdkeyAnnounced { new_coldkey } => {
             swap_coldkey::swap_announced(state, now, origin, new_coldkey)
         }
-        Call::DisputeColdkeySwap => swap_coldkey::dispute(state, origin),
+        Call::DisputeColdkeySwap => swap_coldkey::dispute(state, now, origin),
         Call::ClearColdkeySwapAnnouncement => swap_coldkey::clear(state, now, origin),
         Call::ResetColdkeySwap { coldkey } => swap_coldkey::reset(state, origin, coldkey),
         Call::SwapColdkey { old_coldkey, new_coldkey } => {

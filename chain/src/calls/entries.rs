@@ -34,7 +34,7 @@ const PER_DIVIDEND: u64 = 6;
 const PER_SALE: u64 = 60;
 
 /// Whether the entries of a call can take a large part of a block.
-pub(crate) fn can_have_many_entries(call: &Call) -> bool {
+pub fn can_have_many_entries(call: &Call) -> bool {
     match call {
         Call::SwapHotkey { .. }
         | Call::SwapHotkeyV2 { .. }

@@ -129,8 +129,7 @@ pub(super) fn freeze(
     ensure(is_rescuer || origin == coldkey, CallError::NotRescuer)?;
     let nobody = Announcement { new_coldkey_hash: Hash::ZERO, executable_at: now, disputed: true };
     let pending = swaps::announcement(state, coldkey).unwrap_or(nobody);
-    set_disputed(state, coldkey, pending);
-    guards::keep_only_limit(state, coldkey, now);
+    set_disputed(state, now, coldkey, pending);
     Ok(vec![Event::ColdkeyFrozen { coldkey: *coldkey, by: *origin }])
 }
 

@@ -6,6 +6,7 @@
 //! 2. The successor must be unused: it has never staked, and is not a hotkey. But anybody can give stake to an account
 //!    or claim it as a hotkey, and the old coldkey is frozen until the swap. So a successor that accepts locked stake
 //!    from others (`set_reject_locked_alpha`) counts as having agreed, and gets everything even if it is in use.
+//!    Without that, an announced swap fills at most half of the successor's list of hotkeys.
 //! 3. Everything moves: identity, subnets, stakes with their watermarks, hotkeys, locks, and finally the balance. A
 //!    successor that is already in use keeps its settings. A guard ends: only the successor can choose its own.
 //! 4. The swap must fit into one block, which is checked when it is announced. From then on nobody can give stake to
@@ -132,7 +133,7 @@ pub(super) fn swap_by_root(
     swap(state, now, old, new)
 }
 
-/// Checks that `new` can replace `old` (rules 2 and 6).
+/// Checks that `new` can replace `old` (rules 2, 4 and 6).
 fn check_successor(
     state: &dyn StateRead,
     now: u64,
@@ -141,7 +142,12 @@ fn check_successor(
     is_rescue: bool,
 ) -> Result<(), CallError> {
     let hotkeys = |coldkey| stakes::staking_hotkeys(state, coldkey).len();
-    let has_agreed = swaps::announcement(state, old).is_some() && locks::accepts_locked_alpha(state, new);
+    ensure(
+        is_rescue || old == new || swaps::announcement(state, new).is_none(),
+        CallError::ColdkeySwapAnnounced,
+    )?;
+    let is_announced = swaps::announcement(state, old).is_some();
+    let has_agreed = is_announced && locks::accepts_locked_alpha(state, new);
     if old != new && (has_agreed || is_rescue) {
         // A stranger can fill the list of a known successor by a swap of their own, which must not stop a rescue.
         return ensure(
@@ -151,7 +157,8 @@ fn check_successor(
     }
     ensure(hotkeys(new) == 0, CallError::ColdKeyAlreadyAssociated)?;
     ensure(stakes::owner(state, new).is_none(), CallError::NewColdKeyIsHotkey)?;
-    ensure(!locks::has_mass(state, new, now), CallError::ActiveLockExists)
+    ensure(!locks::has_mass(state, new, now), CallError::ActiveLockExists)?;
+    ensure(!is_announced || hotkeys(old) <= MAX_HOTKEYS / 2, CallError::TooManyHotkeys)
 }
 
 /// Moves everything of `old` to `new`.
@@ -190,16 +197,18 @@ fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> boo
 }
 
 /// Freezes `origin`, because somebody else made its announcement.
-pub(super) fn dispute(state: &mut Overlay<'_>, origin: &AccountId) -> CallResult {
+pub(super) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     let pending = pending(state, origin)?;
-    set_disputed(state, origin, pending);
+    set_disputed(state, now, origin, pending);
     Ok(vec![Event::ColdkeySwapDisputed { coldkey: *origin }])
 }
 
-/// Freezes a coldkey. Its votes may be the thief's, and its owner can no longer change them, so they are taken back.
-pub(super) fn set_disputed(state: &mut Overlay<'_>, coldkey: &AccountId, pending: Announcement) {
+/// Freezes a coldkey. The thief may have chosen its votes, its rescuer and looser terms of its guard. The owner can no
+/// longer change them, so they are removed.
+pub(super) fn set_disputed(state: &mut Overlay<'_>, now: u64, coldkey: &AccountId, pending: Announcement) {
     swaps::set_announcement(state, coldkey, Some(&Announcement { disputed: true, ..pending }));
     proposals::take_back_votes(state, coldkey);
+    guards::keep_only_limit(state, coldkey, now);
 }
 
 /// Withdraws the announcement of `origin`.

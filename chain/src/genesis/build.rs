@@ -257,7 +257,7 @@ impl GenesisSubnet {
         let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);
         let uid = registration::append(state, self.netuid, &neuron.hotkey, registered_at);
         match &neuron.history {
-            Some(history) => neuron.restore(state, self.netuid, uid, history),
+            Some(history) => neuron.restore(state, self.netuid, uid, history, field)?,
             None => epochs::set_permit(state, self.netuid, uid, neuron.permit),
         }
         Ok(())

@@ -28,6 +28,7 @@ use crate::{
 };
 use borsh::BorshSerialize;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::I96F32,
@@ -205,7 +206,22 @@ impl GenesisSubnet {
 
 impl GenesisNeuron {
     /// Restores the history of the neuron.
-    pub(super) fn restore(&self, state: &mut Overlay<'_>, netuid: u16, uid: u16, history: &NeuronHistory) {
+    pub(super) fn restore(
+        &self,
+        state: &mut Overlay<'_>,
+        netuid: u16,
+        uid: u16,
+        history: &NeuronHistory,
+        field: &str,
+    ) -> Result<(), GenesisError> {
+        for (name, row) in [("weights", &history.weights), ("bonds", &history.bonds)] {
+            let mut seen = BTreeSet::new();
+            if let Some((twice, _)) = row.iter().find(|(uid, _)| !seen.insert(*uid)) {
+                let (field, sentence) =
+                    (format!("{field}.history.{name}"), format!("UID {twice} is listed twice"));
+                return Err(GenesisError::new(field, sentence, "List each UID once."));
+            }
+        }
         let slot = Slot {
             last_update: history.last_update,
             incentive: history.incentive,
@@ -225,6 +241,7 @@ impl GenesisNeuron {
         if history.childkey_take > 0 {
             children::set_take(state, netuid, &self.hotkey, history.childkey_take);
         }
+        Ok(())
     }
 }
 

@@ -189,6 +189,14 @@ fn an_invalid_genesis_names_the_field() {
             genesis.subnets[0].params.insert("max_allowed_uids".to_owned(), ParamText::from(3));
         }),
         ("subnets[0].stakes[0]", |genesis| genesis.subnets[0].stakes[0].hotkey = account("//nobody")),
+        ("subnets[0].neurons[0].history.weights", |genesis| {
+            genesis.subnets[0].neurons[0].history.get_or_insert_default().weights =
+                vec![(3, 1), (4, 1), (3, 2)];
+        }),
+        ("subnets[0].neurons[0].history.bonds", |genesis| {
+            genesis.subnets[0].neurons[0].history.get_or_insert_default().bonds =
+                vec![(3, 1), (4, 1), (3, 2)];
+        }),
         ("subnets[0].history.identity", |genesis| {
             let identity = SubnetIdentity { subnet_name: "x".repeat(257), ..SubnetIdentity::default() };
             let history = SubnetHistory { identity: Some(identity), ..SubnetHistory::default() };

@@ -43,7 +43,7 @@ use crate::{crypto::AccountId, error::errors, state::StateRead};
 use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, MAX_SUPPLY, Tao},
-    share_pool::SharePool,
+    share_pool::{EXCESS_TOLERANCE, SharePool},
 };
 
 errors! {
@@ -123,7 +123,7 @@ fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Violation> {
         let stakers = stakes::stakers(state, netuid, &hotkey);
         let owned = stakers.iter().fold(Alpha::ZERO, |sum, (_, stake)| sum.saturating_add(*stake));
         let (total, rounding) = (pool.value, pool.rounding(stakers.len()));
-        if owned > total.saturating_add(rounding) {
+        if owned > total.saturating_add(rounding.min(EXCESS_TOLERANCE.saturating_add(Alpha::new(1)))) {
             return Some(Violation::Shares { netuid, hotkey, owned, total });
         }
         // Dividends of a hotkey without stakers wait for its next staker.

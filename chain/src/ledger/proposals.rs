@@ -17,7 +17,7 @@ use crate::{
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, mem};
 use taonet_subnets::{amount::Tao, locks::Lock};
 
 tables! {
@@ -36,7 +36,7 @@ const MAX_ENDED_PROPOSALS: usize = 16;
 /// The maximum number of hotkeys that vote for their lockers on a proposal: as many as root has members.
 pub const MAX_DELEGATES: usize = 64;
 
-/// All that a block reads in which no phase ends.
+/// The list of proposals. Unless a phase ends, the block step reads only this entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Agenda {
     /// The number of the last proposal; the first has 1.
@@ -97,6 +97,19 @@ pub(super) enum Voter {
     Voted { aye: Option<bool>, voice: Tao },
 }
 
+impl Voter {
+    fn voice(self, state: &dyn StateRead, opened_at: u64) -> Tao {
+        match self {
+            Voter::WithoutLock => Tao::ZERO,
+            Voter::Voted { voice, .. } => voice,
+            Voter::Locked { hotkey, lock, perpetual } => {
+                let terms = locks::terms(state, ROOT, &hotkey, perpetual);
+                Tao::new(lock.rolled(opened_at, &terms).conviction.to_u64())
+            }
+        }
+    }
+}
+
 impl Proposal {
     fn direct_mut(&mut self, aye: Option<bool>) -> &mut Tao {
         &mut self.direct[aye.map_or(2, usize::from)]
@@ -113,8 +126,8 @@ impl Proposal {
         self.direct.into_iter().fold(total(&self.delegates), Tao::saturating_add)
     }
 
-    /// The ayes that it needs: a fifth of the whole voice and of the needed one; against a veto, more than half of
-    /// the whole voice.
+    /// The ayes that it needs: a fifth of the whole voice, or a fifth of `needed` if that is more. After a veto it also
+    /// needs more than half of the whole voice.
     pub fn quorum(&self) -> Tao {
         let voice = self.voice().units();
         let fifth = voice.max(self.needed.units()).div_ceil(5);
@@ -245,9 +258,8 @@ pub(crate) fn vote(
     let voice = match voters.get(&number).copied().unwrap_or(Voter::WithoutLock) {
         Voter::WithoutLock => Tao::ZERO,
         Voter::Voted { aye, voice } => take(proposal.direct_mut(aye), voice),
-        Voter::Locked { hotkey, lock, perpetual } => {
-            let terms = locks::terms(state, ROOT, &hotkey, perpetual);
-            let voice = Tao::new(lock.rolled(proposal.opened_at, &terms).conviction.to_u64());
+        voter @ Voter::Locked { hotkey, .. } => {
+            let voice = voter.voice(state, proposal.opened_at);
             let delegate = proposal.delegates.iter_mut().find(|delegate| delegate.hotkey == hotkey);
             delegate.map_or(voice, |delegate| take(&mut delegate.voice, voice))
         }
@@ -282,18 +294,22 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
 }
 
 /// Gives the proposal, the delegates and the votes of a swapped coldkey to the new one, so that a thief loses them.
-/// Where both coldkeys had a lock, each keeps its own vote.
+/// Where both coldkeys had a lock, only the larger one can vote itself.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
+    let (mut from, mut to) = (voters(state, old), voters(state, new));
     for (number, mut proposal) in open(state) {
         let owners = proposal.delegates.iter_mut().filter_map(|delegate| delegate.owner.as_mut());
         owners.chain([&mut proposal.proposer]).filter(|key| *key == old).for_each(|key| *key = *new);
+        if let Some((from, to)) = from.get_mut(&number).zip(to.get_mut(&number)).filter(|_| old != new) {
+            if from.voice(state, proposal.opened_at) > to.voice(state, proposal.opened_at) {
+                mem::swap(from, to);
+            }
+            if let Voter::Voted { aye, voice } = mem::replace(from, Voter::WithoutLock) {
+                let side = proposal.direct_mut(aye);
+                *side = side.saturating_sub(voice);
+            }
+        }
         put(state, number, &proposal);
-    }
-    let (mut from, mut to) = (voters(state, old), voters(state, new));
-    for (from, to) in
-        from.values_mut().zip(to.values_mut()).filter(|(_, to)| matches!(to, Voter::WithoutLock))
-    {
-        std::mem::swap(from, to);
     }
     if !from.is_empty() {
         VOTERS.put(state, old, &from);

@@ -287,9 +287,7 @@ pub(crate) fn decrease(
 /// Takes out the whole stake of a coldkey; returns its worth.
 pub(crate) fn leave(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Alpha {
     let (mut pool, share) = (share_pool(state, netuid, hotkey), share(state, netuid, hotkey, coldkey));
-    let worth = pool.value_of(share);
-    // The share that remains is a rounding error.
-    let _ = pool.withdraw(share, worth);
+    let worth = pool.leave(share);
     put(state, (netuid, *hotkey, *coldkey), &pool, SafeFloat::ZERO);
     worth
 }

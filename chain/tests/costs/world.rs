@@ -497,7 +497,9 @@ fn swaps() -> Vec<Row> {
         row("//Ferdie", Call::SwapHotkey { hotkey, new_hotkey, netuid }),
         row("//Ferdie", Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake: false }),
         row("//Two", announce()),
-        row("//Two", Call::SwapColdkeyAnnounced { new_coldkey }).after("//Two", announce()),
+        row("//Two", Call::SwapColdkeyAnnounced { new_coldkey })
+            .after("//Two", announce())
+            .after("//next", Call::SetRejectLockedAlpha { enabled: false }),
         row("//Two", Call::DisputeColdkeySwap).after("//Two", announce()),
         row("//Two", Call::ClearColdkeySwapAnnouncement).after("//Two", announce()),
         row("//Alice", Call::ResetColdkeySwap { coldkey }).after("//Two", announce()),

@@ -13,9 +13,11 @@ pub(super) struct Entry {
     /// Tip in RAO per 1,024 bytes; 0 for free calls. Validators have no TAO for tips, so tips must not delay their
     /// calls.
     pub(super) tip_per_kib: u64,
-    /// For a small free call of a neuron: the height at which it arrived.
-    pub(super) protected_since: Option<u64>,
-    /// The height at which it arrived.
+    /// Whether it is a small free call of a neuron.
+    pub(super) is_protected: bool,
+    /// Whether any block that is not busy would take it before it expires, so that its tip is really paid.
+    pub(super) will_pay: bool,
+    /// The height at which it arrived, or the transaction that it replaced.
     pub(super) arrived: u64,
 }
 
@@ -24,7 +26,7 @@ impl Entry {
         let (id, size) = (transaction.id(), transaction.size() + transaction.body.call.extra_memory());
         let tip = if transaction.body.call.is_free() { 0 } else { transaction.body.tip.units() };
         let tip_per_kib = tip.saturating_mul(1_024).checked_div(size as u64).unwrap_or(0);
-        Entry { transaction, id, size, tip_per_kib, protected_since: None, arrived: 0 }
+        Entry { transaction, id, size, tip_per_kib, is_protected: false, will_pay: false, arrived: 0 }
     }
 
     pub(super) fn account(&self) -> AccountId {
@@ -58,6 +60,8 @@ pub(super) struct Rank {
     is_gapless: bool,
     /// Whether its only transaction is a small free call of a neuron.
     is_protected: bool,
+    /// Whether [`Entry::will_pay`] holds for all of them.
+    will_pay: bool,
     /// The lowest of their tips. A high tip on a later transaction does not count, because the earlier ones must enter
     /// a block first.
     tip_per_kib: u64,
@@ -72,18 +76,28 @@ impl Rank {
     pub(super) fn of<'a>(next: u64, waiting: impl Iterator<Item = &'a Entry> + Clone) -> Option<Rank> {
         let last = waiting.clone().max_by_key(|entry| entry.nonce())?;
         let tip_per_kib = waiting.clone().map(|entry| entry.tip_per_kib).min()?;
+        let will_pay = waiting.clone().all(|entry| entry.will_pay);
         let (count, account, last_nonce) = (waiting.count(), last.account(), last.nonce());
         // Used nonces do not wait, so counting is enough to find a gap.
         let is_gapless =
             last_nonce.checked_sub(next).is_some_and(|gap| gap.saturating_add(1) == count as u64);
-        let is_protected = count == 1 && last.protected_since.is_some();
-        Some(Rank { is_gapless, is_protected, tip_per_kib, count: Reverse(count), account, last_nonce })
+        let is_protected = count == 1 && last.is_protected;
+        Some(Rank {
+            is_gapless,
+            is_protected,
+            will_pay,
+            tip_per_kib,
+            count: Reverse(count),
+            account,
+            last_nonce,
+        })
     }
 
     /// Whether this account loses its last transaction to a new one whose account would get the rank `other`. Among
     /// equal tips it does so only if it still has at least as many transactions afterwards.
     pub(super) fn gives_way_to(&self, other: &Rank) -> bool {
-        let value = |rank: &Rank| (rank.is_gapless, rank.is_protected, rank.tip_per_kib, rank.count);
+        let value =
+            |rank: &Rank| (rank.is_gapless, rank.is_protected, rank.will_pay, rank.tip_per_kib, rank.count);
         self.account != other.account && value(self) < value(other)
     }
 }
@@ -91,12 +105,12 @@ impl Rank {
 /// A transaction that a block could take next; the greatest is the best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Next {
-    /// For a small free call of a neuron: how many blocks it has waited too long. Otherwise 0.
+    /// For a call that goes before all tips (rules 8 and 11): how many blocks it has waited too long. Otherwise 0.
     pub(super) overdue: u64,
     pub(super) tip_per_kib: u64,
     /// How many transactions of its account come before it.
     pub(super) position: Reverse<u64>,
-    /// The height since which it has waited, and no block has had a transaction of its account.
+    /// The height of its arrival, or the height after its account's last executed transaction if that is later.
     pub(super) waits_since: Reverse<u64>,
     pub(super) account: AccountId,
     pub(super) nonce: u64,

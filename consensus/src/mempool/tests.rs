@@ -5,11 +5,11 @@ use proptest::prelude::*;
 use taonet_chain::{
     BatchMode, Body, Call, Inner, Keypair, Proof,
     call::{AxonInfo, Field, Identity},
-    genesis::{DevOptions, Genesis},
+    genesis::{DevOptions, Genesis, GenesisStake},
     memory::MemoryChain,
     state::MemoryState,
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::amount::{Alpha, Tao};
 
 fn ledger() -> (Genesis, MemoryState) {
     let genesis = Genesis::dev(DevOptions::default());
@@ -622,4 +622,98 @@ fn neither_tips_nor_other_free_calls_keep_out_the_weights_of_a_validator() {
     assert_eq!(full.insert(&state, 1, weights("//val-a", 1)), Err(MempoolError::Full));
     full.insert(&state, 1, transfer(&genesis, 2, 0, 9_000)).expect("a higher tip");
     assert!(full.contains(&first));
+}
+
+#[test]
+fn a_free_call_that_needs_much_memory_is_not_protected() {
+    let (genesis, state) = ledger();
+    for (fields, is_protected) in [(1, true), (MAX_PROTECTED_BYTES / size_of::<Field>(), false)] {
+        let call = Call::SetCommitment { netuid: 1, fields: vec![Field::Raw(Vec::new()); fields] };
+        let (free, mut pool) = (signed(&genesis, "//m1", 1, call), bounded(1, MAX_BYTES));
+        assert!(free.body.cost() <= MAX_PROTECTED_COST);
+        let id = pool.insert(&state, 1, free).expect("it is not checked before its nonce is the next one");
+        pool.settle([&signed(&genesis, "//m1", 0, Call::AcceptGovernance)], 1);
+        let _ = pool.insert(&state, 1, transfer(&genesis, 0, 0, 900));
+        assert_eq!(pool.contains(&id), is_protected);
+    }
+}
+
+fn tipped(genesis: &Genesis, uri: &str, call: Call, tip: u64, valid_until: u64) -> Transaction {
+    let body = Body { tip: Tao::new(tip), valid_until, ..signed(genesis, uri, 0, call).body };
+    Transaction::sign(&Keypair::from_uri(uri).expect("a constant"), body)
+}
+
+#[test]
+fn tips_that_may_never_be_paid_hold_no_place_in_a_full_pool() {
+    let (genesis, state) = ledger();
+    let honest = transfer(&genesis, 1, 0, 0);
+    let unstake = Call::UnstakeAll { hotkey: AccountId([7; 32]), min_received: Tao::ZERO };
+    let large =
+        Call::Batch { calls: vec![Inner::new(unstake).expect("an ordinary call"); 3], mode: BatchMode::All };
+    for (call, valid_until) in [(large, u64::MAX), (honest.body.call.clone(), 1)] {
+        let (mut pool, first) =
+            (bounded(2, MAX_BYTES), tipped(&genesis, "//Alice", call, 9_000, valid_until));
+        for transaction in
+            [first.clone(), transfer(&genesis, 0, 1, 9_000), honest.clone(), transfer(&genesis, 2, 0, 0)]
+        {
+            pool.insert(&state, 1, transaction).expect("there is room, or a lower rank");
+        }
+        assert_eq!(pool.insert(&state, 1, first), Err(MempoolError::Full));
+    }
+}
+
+#[test]
+fn a_transaction_that_expires_at_once_cancels_no_other() {
+    let (genesis, state) = ledger();
+    let body = transfer(&genesis, 0, 0, 0).body;
+    for call in [body.call, Call::FreezeColdkey { coldkey: body.signer }] {
+        for nonce in [0, 1] {
+            let mut pool = Mempool::default();
+            let waiting = pool.insert(&state, 1, transfer(&genesis, 0, nonce, 100)).expect("it is good");
+            let _ = pool.insert(&state, 1, tipped(&genesis, "//Alice", call.clone(), 900, 1));
+            assert!(pool.contains(&waiting));
+        }
+    }
+}
+
+#[test]
+fn a_call_whose_entries_never_fit_does_not_keep_out_a_swap() {
+    let (mut genesis, hotkey) = (ledger().0, Keypair::from_uri("//val-b").expect("a URI").account());
+    let stake = |byte| GenesisStake { hotkey, coldkey: AccountId([byte; 32]), alpha: Alpha::whole(1) };
+    genesis.subnets[0].stakes.extend((1..100).map(stake));
+    let swap = Call::SwapHotkey { hotkey, new_hotkey: AccountId([200; 32]), netuid: None };
+    // With its entries, the swap fits only into an empty block.
+    let mut trial = MemoryChain::new(&genesis).expect("it builds");
+    let fee = trial.produce(vec![signed(&genesis, "//Ferdie", 0, swap.clone())]).1.receipts[0].fee;
+    genesis.limits.block_cost = fee.units() / genesis.limits.fee_per_cost.units() + 50;
+    let (mut chain, mut pool) = (MemoryChain::new(&genesis).expect("it builds"), Mempool::default());
+    let honest = signed(&genesis, "//Eve", 0, Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO });
+    let (eve, id) = (honest.body.signer, pool.insert(&chain.state, 1, honest).expect("it is good"));
+    for height in 1..=6 {
+        assert!(pool.contains(&id));
+        // A new tip does not save the attacker from its turn.
+        let _ =
+            pool.insert(&chain.state, height, tipped(&genesis, "//Ferdie", swap.clone(), 100 << height, 50));
+        pool.insert(&chain.state, height, transfer(&genesis, 0, height - 1, 1_000_000)).expect("it is good");
+        let (block, _) = chain.build_from(chain.draft(Vec::new()), &mut pool.offer(&chain.state, height));
+        pool.settle(&chain.produce(block.transactions).0.transactions, height + 1);
+    }
+    assert!(swaps::announcement(&chain.state, &eve).is_some());
+}
+
+#[test]
+fn a_call_with_entries_that_an_empty_block_refuses_is_dropped() {
+    let (genesis, state) = ledger();
+    let claim = signed(&genesis, "//Eve", 0, Call::ClaimRoot { subnets: [1].into() });
+    let mut pool = Mempool::default();
+    for transaction in [transfer(&genesis, 0, 0, 900), claim] {
+        pool.insert(&state, 1, transaction).expect("it is good");
+    }
+    for (takes_transfer, dropped) in [(true, 0), (false, 1)] {
+        let mut offer = pool.offer(&state, 1);
+        for was_taken in [true, takes_transfer, false] {
+            offer.next(was_taken, &|_| true);
+        }
+        assert_eq!(offer.into_stale().len(), dropped);
+    }
 }

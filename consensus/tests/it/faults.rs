@@ -171,7 +171,7 @@ fn a_seed_has_one_digest() {
         assert_eq!(first, second, "seed {seed}");
         first.digest
     });
-    assert_eq!(digests, [0xbc26_25fd_e2fe_197d, 0x0d6a_db42_6677_6c11], "they are {digests:#x?} now");
+    assert_eq!(digests, [0x7d0f_2b02_be7d_df40, 0x61ff_4a56_d174_dd10], "they are {digests:#x?} now");
 }
 
 /// The ledger of a genesis, and the same without an account that holds TAO.

@@ -91,11 +91,13 @@ impl StateRead for StateAt<'_> {
 impl History {
     /// The difference between the state after `height` and that of `view`, whose last block is `last`.
     fn changes(&self, view: &View<'_>, height: u64, last: u64) -> Result<Arc<Changes>, ApiError> {
-        let known = self.take(height, last);
-        let mut past = known.unwrap_or(PastState { height, merged: height, changes: Arc::default() });
+        let new = PastState { height, merged: height, changes: Arc::default() };
+        let mut past = self.nearest(height, last).unwrap_or(new);
         let records = past.height.saturating_sub(height) + last.saturating_sub(past.merged);
         let permit = (records > MAX_BACK).then(|| self.long_merge.try_lock()).transpose();
         let _permit = permit.map_err(|_| ApiError::busy("reads of old states"))?;
+        // With no other reference to them, the changes are extended without a copy.
+        self.lock().retain(|other| other.height != height);
         let changes = Arc::make_mut(&mut past.changes);
         for block in (height.saturating_add(1)..=past.height).rev() {
             changes.extend(view.undo(block)?.ok_or_else(|| not_kept(height))?);
@@ -116,12 +118,10 @@ impl History {
         Ok(changes)
     }
 
-    /// The kept state at `height`, or a copy of the next later one: a series goes back epoch by epoch.
-    fn take(&self, height: u64, last: u64) -> Option<PastState> {
-        let mut kept = self.lock();
-        let usable = kept.iter().enumerate().filter(|(_, past)| past.height >= height && past.merged <= last);
-        let (index, past) = usable.min_by_key(|(_, past)| past.height)?;
-        Some(if past.height == height { kept.remove(index) } else { past.clone() })
+    /// The kept state at `height`, or the next later one: a series goes back epoch by epoch.
+    fn nearest(&self, height: u64, last: u64) -> Option<PastState> {
+        let is_usable = |past: &&PastState| past.height >= height && past.merged <= last;
+        self.lock().iter().filter(is_usable).min_by_key(|past| past.height).cloned()
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<PastState>> {
@@ -248,7 +248,8 @@ mod tests {
         assert_eq!(merge(0, MAX_BACK + 1).expect_err("refused").name, "Busy");
         assert_eq!(merge(0, MAX_BACK), Err(not_kept(0)));
         history.lock().push(PastState { height: 5, merged: 2 * MAX_BACK, changes: Arc::default() });
-        assert_eq!(merge(5, 2 * MAX_BACK), Ok(()), "an old state that is kept needs no merge");
+        assert_eq!(merge(5, 4 * MAX_BACK).expect_err("refused").name, "Busy");
+        assert_eq!(merge(5, 2 * MAX_BACK), Ok(()), "the old state is still kept, and needs no merge");
         drop(running);
         assert_eq!(merge(0, MAX_BACK + 1), Err(not_kept(0)));
     }

@@ -215,6 +215,12 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
     if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/')) {
         role.key_file = keys::locate(name)?.into();
     }
+    // A role that uses no name of rule 5 can start before its nodes.
+    if UNTRUSTED.get().is_some() {
+        let status = |address: &String| BlockingClient::connect(address, &global.access)?.ask(Client::status);
+        let first = status(&role.rpc[0]);
+        require_trusted(&role.rpc[1..].iter().fold(first, |found, next| found.or_else(|_| status(next)))?)?;
+    }
     Ok(())
 }
 

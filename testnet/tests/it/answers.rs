@@ -301,7 +301,7 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
     net.run("dev set-param subnet_limit 2; dev set-param network_immunity_period 0");
     net.says("explain removal", &["next young, with the next registration"]);
     net.run("subnets create -k //Bob -H //b --name tour");
-    net.says("explain removal -u 2", &["subnet 2 (young) made room for one of //Bob"]);
+    net.says("explain removal -u 2", &["subnet 2 (young) was removed when //Bob created a subnet"]);
     net.refuses("subnets show -u tour", &["several subnets have this name"]);
 }
 
@@ -419,6 +419,11 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
         refuses(&format!("{line} --amount 1"), "secret is public");
     }
     net.refuses(&format!("ask 1 -k bob -y {rpc}"), &["secret is public"]);
+    // The invalid option ends a role that starts by mistake.
+    for role in ["miner --method none", "validator --questions none"] {
+        net.refuses(&format!("{role} -u 1 -k val-a {rpc}"), &["secret is public"]);
+        refuses(&format!("{role} -u tour"), "any owner can name a subnet `tour`");
+    }
     net.run("wallet create m1");
     asks("wallet transfer --to m1 --amount 1");
 

@@ -108,9 +108,9 @@ fn links_out_of_range_are_refused_with_their_line() {
 
 /// A bundled scenario, and the state root of its network after 1,000 blocks.
 const ROOTS: [(&str, &str); 3] = [
-    ("authority-to-stake", "65e435f55c7411cc997af08fca1faee4fa7dce918fdf0350b9d822bddab26ed9"),
-    ("copier-against-commit-reveal", "ec1b898236aadf5d31ebb3b889e8b3204d2e12fa3dc4e90e429fc44ab7a527c5"),
-    ("late-mover", "dd04c45f51d57efe8539c4ed2567b27de7bfccbc7db3152e10bb42c6d22fcea4"),
+    ("authority-to-stake", "137fb380276de38b6d0f6a4f010ba21e4135e658d144729a396094dfa6cf5a26"),
+    ("copier-against-commit-reveal", "2fb151f77d51ec7c972531d339a48ca03ba915762981a42984334262e28207e0"),
+    ("late-mover", "97ac98e93963cec9a6f9455cf8a3ef5d1c6db7de2ada15ce0a7f4f598eab7dc7"),
 ];
 
 #[test]

@@ -270,6 +270,10 @@ fn a_subnet_with_too_many_holders_is_dissolved_over_many_blocks() {
     let (hotkey, amount) = (account("//val-b"), Alpha::new(1_000_000));
     let sell = Call::RemoveStakeLimit { hotkey, netuid: 1, amount, limit: 1, allow_partial: true };
     assert_eq!(call(&mut state, 60, "//Ferdie", &sell), Err(CallError::SubtokenDisabled), "with a limit too");
+    subnets::update(&mut state, 1, |subnet| subnet.first_emission_block = None);
+    let owner = subnets::subnet(&state, 1).and_then(|subnet| subnet.owner).expect("an owner");
+    let start = dispatch(&mut state, &block(60), &owner, &Call::StartCall { netuid: 1 });
+    assert_eq!(start, Err(CallError::SubnetNotExists), "a start would allow trades again");
     let events: Vec<Vec<Event>> = (0..10)
         .map(|_| {
             let events = continue_dissolution(&mut state);

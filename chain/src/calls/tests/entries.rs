@@ -131,6 +131,32 @@ fn an_announced_swap_is_admitted_without_counting_and_then_succeeds() {
 }
 
 #[test]
+fn a_coldkey_swap_fills_only_half_the_list_of_a_successor_that_has_not_agreed() {
+    let (base, half) = (dev_state(), MAX_HOTKEYS / 2);
+    let refused = Err(CallError::TooManyHotkeys);
+    for (hotkeys, agrees, expected) in
+        [(half, false, Ok(())), (half + 1, false, refused), (MAX_HOTKEYS, true, Ok(()))]
+    {
+        let mut state = Overlay::new(&base);
+        (0..hotkeys).for_each(|number| stakes::own(&mut state, &stranger(number), &account("//old")));
+        call(&mut state, 1, "//Eve", &pay("//old", 1_000_000_000)).expect("works");
+        call(&mut state, 1, "//old", &announce("//fresh")).expect("works");
+        locks::set_accepts_locked_alpha(&mut state, &account("//fresh"), agrees);
+        assert_eq!(call(&mut state, 36_001, "//old", &swap_to("//fresh")).map(drop), expected, "{hotkeys}");
+    }
+}
+
+#[test]
+fn a_swap_gives_nothing_to_a_coldkey_whose_own_swap_is_announced() {
+    let base = dev_state();
+    let mut state = Overlay::new(&base);
+    locks::set_accepts_locked_alpha(&mut state, &account("//Two"), true);
+    call(&mut state, 1, "//Eve", &announce("//Two")).expect("works");
+    call(&mut state, 2, "//Two", &announce("//fresh")).expect("works");
+    assert_eq!(call(&mut state, 36_001, "//Eve", &swap_to("//Two")), Err(CallError::ColdkeySwapAnnounced));
+}
+
+#[test]
 fn swaps_of_a_hotkey_do_not_fill_the_lists_of_its_stakers() {
     let base = dev_state();
     let (old, eve, amount) = (account("//val-b"), account("//Eve"), Tao::whole(10));

@@ -317,6 +317,26 @@ fn swapped_keys_lose_their_votes() {
 }
 
 #[test]
+fn a_swapped_coldkey_keeps_no_vote_if_its_successor_has_a_lock_too() {
+    for (old, new, has_voted) in
+        [("//Two", "//Ferdie", false), ("//Ferdie", "//Two", false), ("//Ferdie", "//Two", true)]
+    {
+        let mut chain = proposed([set_kappa()]);
+        if has_voted {
+            chain.ok(old, vote(true));
+        }
+        chain.ok(old, super::swap::announce(new));
+        chain.ok(new, Call::SetRejectLockedAlpha { enabled: false });
+        chain.run(2);
+        chain.ok(old, super::swap::swap_to(new));
+        chain.fails(old, vote(true), NoVoice);
+        chain.ok(new, vote(false));
+        chain.run(1);
+        assert_eq!(chain.tally(), [0, 11], "the larger lock counts");
+    }
+}
+
+#[test]
 fn stake_without_a_lock_raises_the_quorum_only_to_a_fiftieth_of_it() {
     let mut chain = governed();
     chain.ok(

@@ -151,6 +151,19 @@ fn a_rescuer_stops_a_swap_and_a_looser_guard_once() {
 }
 
 #[test]
+fn every_way_to_freeze_cancels_a_looser_guard() {
+    for (signer, freezing) in [(OWNER, Call::DisputeColdkeySwap), (OWNER, freeze()), ("//Dave", freeze())] {
+        let mut chain = guarded();
+        chain.ok(OWNER, guard(None, None));
+        chain.ok(OWNER, super::swap::announce("//thief"));
+        chain.ok(signer, freezing);
+        chain.block.number = 36_001;
+        chain.ok("//Alice", Call::ResetColdkeySwap { coldkey: account(OWNER) });
+        chain.fails(OWNER, steal(101), GuardLimitExceeded);
+    }
+}
+
+#[test]
 fn trades_and_locks_count_but_staking_on_root_does_not() {
     let (mut chain, hotkey) = (guarded(), account("//val-b"));
     let (amount, alpha) = (Tao::whole(101), Alpha::whole(101));

@@ -74,6 +74,12 @@ fn an_empty_stake_is_not_stored() {
 /// Sequences of deposits, withdrawals and dividends as the public network's code computed them.
 const VECTORS: &str = include_str!("../../../../vectors/econ/share_pool.json");
 
+fn pool_of(value: Alpha, denominator: SafeFloat) -> SharePool {
+    let mut pool = SharePool::default();
+    (pool.value, pool.denominator) = (value, denominator);
+    pool
+}
+
 fn safe_float(json: &Value) -> SafeFloat {
     let mantissa = json[0].as_str().expect("a mantissa").parse().expect("an integer");
     SafeFloat::new(mantissa, json[1].as_i64().expect("an exponent")).expect("in range")
@@ -127,13 +133,8 @@ fn a_dissolution_pays_holders_and_deletes_entries() {
     increase(&mut state, 1, &empty, &coldkey, Alpha::new(1_000));
     let share = share(&state, 1, &full, &coldkey);
     // Stakers of a pool worth one unit: each share is worth nothing, so its own number is the claim.
-    put(
-        &mut state,
-        (1, full, coldkey),
-        &SharePool { value: Alpha::new(1), denominator: SafeFloat::from_u64(9_999) },
-        share,
-    );
-    let worthless = SharePool { value: Alpha::ZERO, ..share_pool(&state, 1, &empty) };
+    put(&mut state, (1, full, coldkey), &pool_of(Alpha::new(1), SafeFloat::from_u64(9_999)), share);
+    let worthless = pool_of(Alpha::ZERO, share_pool(&state, 1, &empty).denominator);
     put(&mut state, (1, empty, coldkey), &worthless, share);
     assert_eq!(final_claims(&state, 1), [(coldkey, Alpha::new(1_000))]);
     forget_subnet(&mut state, 1);
@@ -165,10 +166,11 @@ fn a_pool_that_differs_from_its_stakers_by_more_than_rounding_is_a_violation() {
     let mut state = Overlay::new(&base);
     increase(&mut state, 1, &HOT, &A, staked);
     let share = share(&state, 1, &HOT, &A);
-    // A unit for the one staker, a unit more than the floor of what a share is worth.
-    let denominators = [(1_000_002, true), (1_000_003, false), (999_997, true), (999_996, false)];
+    increase(&mut state, 1, &HOT, &B, staked);
+    // A unit for each staker, and a unit more than the floor of what a share is worth.
+    let denominators = [(2_000_002, true), (2_000_004, false), (1_999_996, true), (1_999_994, false)];
     for (denominator, holds) in denominators {
-        let pool = SharePool { value: staked, denominator: SafeFloat::from_u64(denominator) };
+        let pool = pool_of(staked.saturating_add(staked), SafeFloat::from_u64(denominator));
         put(&mut state, (1, HOT, A), &pool, share);
         let is_of_shares =
             |found: &Violation| matches!(found, Violation::Shares { .. } | Violation::Short { .. });

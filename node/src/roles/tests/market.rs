@@ -216,6 +216,52 @@ async fn a_miner_that_is_busy_with_customers_keeps_its_score_in_a_paid_round() {
 }
 
 #[tokio::test]
+async fn a_validator_pays_no_miner_without_incentive() {
+    let ((listener, address), vouchers) = (listener().await, Cell::new(0));
+    let only_take = async |request: HttpRequest| {
+        vouchers.set(vouchers.get() + u16::from(request.headers().contains_key(PAYMENT)));
+        Json(json!({ "accepts": [{ "amount": "1000" }] })).into_response()
+    };
+    let miners = [0, 0, 1].map(|incentive| Neuron { axon: Some(address), incentive, ..Neuron::default() });
+    let chain = World::new(Vec::new()).0.seen_by(&key(0));
+    let mut query = Query::new(key(0), NETUID, CONNECTION_TIME);
+    query.is_dev = true;
+    let question = Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME);
+    tokio::select! {
+        () = protocol::serve(&listener, CONNECTION_TIME, only_take) => panic!("it serves forever"),
+        _ = query.send_all(question, miners.into(), Some(Customer::of_neuron(&chain, &key(0)))) => (),
+    }
+    assert_eq!(vouchers.get(), 1);
+}
+
+#[tokio::test]
+async fn a_customer_who_waits_in_vain_for_the_model_pays_nothing() {
+    let (model, axon) = (listener().await, listener().await);
+    let base = format!("http://{}/v1", model.1);
+    let source = Source::Endpoint(Endpoint { base, model: "any".to_owned(), api_key: None, subnet: None });
+    let server = Server::new(key(0), NETUID, axon.1, MinerPolicy::by("any"), source);
+    let miner = Neuron { axon: Some(axon.1), ..neuron(0, &key(0), false) };
+    let chain = World::new(Vec::new()).0.seen_by(&key(0));
+    let buy = async |customer: u8, time| {
+        let question = Question::new("beliefs", NETUID, r#"[{"input":"?","options":[]}]"#, time);
+        Customer::of_neuron(&chain, &key(customer)).buy_from(&miner, &question, DEFAULT_PRICE).await
+    };
+    let second = async {
+        let _unanswered = model.0.accept().await.expect("the first customer's prompt");
+        for _ in 0..2 {
+            let purchase = buy(2, protocol::MAX_WORK_TIME / 4).await;
+            assert!(purchase.error.is_some_and(|error| error.contains("it serves another customer")));
+            assert_eq!(purchase.voucher.map(|voucher| voucher.total), Some(DEFAULT_PRICE));
+        }
+    };
+    tokio::select! {
+        () = miner::serve(&chain, axon.0, &server) => panic!("it serves forever"),
+        _ = buy(1, protocol::MAX_WORK_TIME) => panic!("the model never answers"),
+        () = second => (),
+    }
+}
+
+#[tokio::test]
 async fn a_model_works_for_one_customer_at_a_time() {
     let (model, axon, prompts) = (listener().await, listener().await, RefCell::new(Vec::new()));
     let note = async |request: HttpRequest| {
@@ -241,7 +287,7 @@ async fn a_model_works_for_one_customer_at_a_time() {
 }
 
 #[tokio::test]
-async fn a_permit_with_little_stake_does_not_make_a_miner_buy() {
+async fn neither_a_permit_with_little_stake_nor_a_moved_epoch_makes_a_miner_buy() {
     let (listener, address) = listener().await;
     let (world, mut calls) = World::new((0..3).map(|uid| neuron(uid.into(), &key(uid), uid > 0)).collect());
     let row = |(uid, stake)| PublishedWeights { uid, stake, weights: Vec::new() };
@@ -249,14 +295,15 @@ async fn a_permit_with_little_stake_does_not_make_a_miner_buy() {
     let (task, policy) = (TaskRegistry::<AnyJson>::new(Echo).method("buy", Reseller), MinerPolicy::by("buy"));
     let source = Source::methods(&task.into(), &policy).expect("a method");
     let (server, chain) = (Server::new(key(0), NETUID, address, policy, source), world.seen_by(&key(0)));
+    world.subnet().tempo = 26;
     world.block();
     let asking = async {
         calls.recv().await.expect("the miner publishes its address");
         let mut answered = [0; 3];
-        for uid in [1, 2].repeat(12) {
-            world.subnet().height += 1;
+        for uid in [1, 2].repeat(14) {
+            world.subnet().next_epoch += 1;
+            world.block();
             let (subnet, mut query) = (world.subnet().clone(), Query::new(key(uid), NETUID, CONNECTION_TIME));
-            server.update(&subnet);
             query.is_dev = true;
             let question = Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME);
             let responses = query.send_all::<View>(question, subnet.neurons[..1].into(), None).await;
@@ -266,7 +313,7 @@ async fn a_permit_with_little_stake_does_not_make_a_miner_buy() {
     };
     tokio::select! {
         () = miner::serve(&chain, listener, &server) => panic!("it serves forever"),
-        answered = asking => assert_eq!(answered, [0, 10, 0]),
+        answered = asking => assert_eq!(answered, [0, 11, 0], "a quota of ten, and one answer after a tempo"),
     }
 }
 

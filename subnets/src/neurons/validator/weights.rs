@@ -188,6 +188,16 @@ mod tests {
     }
 
     #[test]
+    fn one_bad_paid_round_does_not_limit_the_score_but_two_do() {
+        let mut standing = Standing::new(0);
+        let scores = [(900, false), (0, true), (0, true)].map(|(score, is_paid)| {
+            standing.record(Verdict::new(Score(score), ""), is_paid);
+            standing.score().0
+        });
+        assert_eq!(scores, [900, 450, 150]);
+    }
+
+    #[test]
     fn the_average_is_a_mean_first_and_moves_later() {
         assert_eq!(after(&[]), 0);
         assert_eq!(after(&[1_000]), 1_000);

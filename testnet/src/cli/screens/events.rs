@@ -30,7 +30,7 @@ const SENTENCES: [(&str, &str); 11] = [
     ("NeuronRemoved", "{hotkey} lost UID {uid} on subnet {netuid} to {replaced_by}; its score was {score}"),
     (
         "NetworkPruned",
-        "subnet {netuid} ({name}) made room for one of {by}; its moving price was {moving_price}",
+        "subnet {netuid} ({name}) was removed when {by} created a subnet; its moving price was {moving_price}",
     ),
     ("RootClaimed", "{coldkey} got {tao} of root stake and kept {alpha}"),
 ];

@@ -203,8 +203,8 @@ fn removed(one: &Removed, netuid: u16) -> String {
         ),
         (Some(_), None) => format!("{name} lost UID {number} by a trim in block {block}, with an {own}"),
         (None, Some(by)) => format!(
-            "subnet {number} ({name}) made room for one of {by} in block {block}: its moving price of {score} τ was \
-             the lowest of those that could go"
+            "subnet {number} ({name}) was removed when {by} created a subnet in block {block}: \
+             its moving price of {score} τ was the lowest of those that could go"
         ),
         (None, None) => format!("subnet {number} was dissolved by governance in block {block}"),
     }
