@@ -24,6 +24,12 @@ test-page: build
 	@sh scripts/test-page.sh install
 	@sh scripts/test-page.sh $(ARGS)
 
+# Measures the page's frames per second, and what an open page costs the network.
+.PHONY: bench-page
+bench-page: build
+	@sh scripts/test-page.sh install
+	@PAGE_SCRIPT=testnet/benches/page.js sh scripts/test-page.sh
+
 test-sdk: build
 	@sh scripts/test-sdk.sh $(ARGS)
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Tests the live page and the reports in a headless Chromium; CHROMIUM may name its file.
 #
-# With `install`, it only installs what is missing: Chromium and Node.js with apt-get, and two packages of npm once for
+# With `install`, it only installs what is missing: Chromium and Node.js with apt-get, and some packages of npm once for
 # this user. Otherwise it runs the tests, or says why it cannot. The program comes from `make build`.
 set -eu
 cd "$(dirname "$0")/.."
@@ -10,7 +10,8 @@ say() { printf 'test-page: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }
 
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/page"
-packages="playwright-core@1.48.2 axe-core@4.10.3"
+# They drive the browser, check accessibility, simulate colour blindness, and sign for a contract.
+packages="playwright-core@1.48.2 axe-core@4.10.3 culori@4.0.2 ethers@6.17.0"
 
 browser() { command -v "${CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome; }
 has_packages() { [ "$(cat "$cache/packages" 2>/dev/null)" = "$packages" ]; }
@@ -32,7 +33,7 @@ if [ "${1:-}" = install ]; then
     printf '%s' "$packages" > "$cache/packages"
 elif CHROMIUM=$(browser) && command -v node >/dev/null && has_packages; then
     CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
-        node --test-reporter=spec "$@" testnet/tests/browser.js
+        node --test-reporter=spec "$@" "${PAGE_SCRIPT:-testnet/tests/browser.js}"
 else
     say "SKIPPED: Chromium, Node.js or Playwright is missing; make test-page installs them"
 fi

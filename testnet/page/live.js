@@ -65,8 +65,8 @@ async function poll() {
   const network = await api('network');
   // While no node tells the height, as during a revert, the last picture stays.
   const answers = network.height > 0;
-  const { height, branch, subnets } = answers ? network : before;
-  state.network = { ...network, height, branch, subnets };
+  const { height, branch, subnets, proposals, holders_govern } = answers ? network : before;
+  state.network = { ...network, height, branch, subnets, proposals, holders_govern };
   if (!shownSubnet()) state.netuid = subnets[0]?.netuid ?? 1;
   forgetOtherPast();
   render();
@@ -92,7 +92,7 @@ async function readPast(wanted) {
   if (from <= height) {
     const news = await read('blocks', { from, to: height });
     Object.keys(news).forEach(list => keep(list, [...state[list], ...news[list]]));
-    wanted.hasParameters &&= news.marks.every(isTrade);
+    wanted.hasParameters &&= news.marks.every(mark => mark.kind !== 'event');
   }
   if (dev && last !== undefined && !wanted.hasParameters) {
     parameters = (await read('parameters')).parameters.filter(parameter => parameter.who !== 'fixed');
@@ -194,10 +194,27 @@ async function watch() {
   }
 }
 
+PANELS.governance = {
+  title: 'Governance', hint: 'Who changes the rules, and what stops a theft.', plot: bars,
+  needs: () => [state.network],
+  data() {
+    const { holders_govern: byHolders, safe_mode_until: until, proposals } = state.network;
+    const row = (name, text, command) => ({ name, note: '', text, click: () => showAnswer(name, command) });
+    return [
+      row('Who governs', byHolders ? 'the holders' : 'one key', 'governance list'),
+      row('Safe mode', until ? `until block ${number(until)}` : 'off', 'safe-mode show'),
+      ...proposals.map(({ number: index, status, calls, ayes, nays }) => ({
+        ...row(`Proposal ${index}`, status, `governance show ${index}`),
+        note: `${calls.join(', ')}: ${number(Math.round(ayes))}\u00a0τ for, ${number(Math.round(nays))}\u00a0τ against`,
+      })),
+    ];
+  },
+};
+
 source = {
   run,
-  async explain(epoch, neuron) {
-    return (neuron ?? epoch).explanation ??= await run(explainCommand(epoch, neuron));
+  async explain(epoch, topic) {
+    return (epoch.texts ??= {})[topic] ??= await run(explainCommand(epoch, topic));
   },
   changed() {
     forgetOtherPast();
@@ -219,11 +236,15 @@ for (const form of document.querySelectorAll('#controls form')) {
 }
 $('#controls').oninput = render;
 $('#parameter').onchange = showParameter;
-$('#governance').onclick = () => showAnswer('Who governs, and what is proposed', 'governance list');
 $('#follow').onclick = () => state.cursor === undefined ? choose({ cursor: state.network.height }) : follow();
 $('#result button').onclick = () => $('#result').hidden = true;
 document.onvisibilitychange = () => wake();
 document.body.classList.add('is-live');
 updates.push(showStatus, showControls);
-USUAL_PANELS.forEach(addPanel);
+[...USUAL_PANELS, 'events', 'governance'].forEach(name => addPanel(name));
+$('#panel-governance').append($('#guard').content);
+$('#panel-governance form').onsubmit = event => {
+  event.preventDefault();
+  showAnswer('The guard of a coldkey', `guard show ${event.target[0].value.trim()}`);
+};
 watch();

@@ -7,7 +7,7 @@
 
 const state = {
   /** The answer of /api/network. */
-  network: { height: 0, nodes: [], links: [], subnets: [], participants: {} },
+  network: { height: 0, nodes: [], links: [], subnets: [], proposals: [], participants: {} },
   /** The chosen subnet, and its past. These lists are replaced, never changed. */
   netuid: 1, epochs: [], prices: [], marks: [], blocks: [],
   /** The chosen block; undefined for the newest. */
@@ -16,7 +16,7 @@ const state = {
   range: undefined,
 };
 
-/** Where the data comes from: `{changed(), explain(epoch, neuron), run(command)}`. A recording cannot run commands. */
+/** Where the data comes from: `{changed(), explain(epoch, topic), run(command)}`. A recording cannot run commands. */
 let source;
 
 const shownBlock = () => state.cursor ?? state.network.height;
@@ -28,7 +28,7 @@ const isValidator = neuron => neuron.rates || state.network.participants[neuron.
 const isMiner = neuron => neuron.rated || neuron.mined > 0 || !isValidator(neuron);
 const minersOf = epoch => epoch?.neurons.filter(isMiner).sort((a, b) => b.mined - a.mined) ?? [];
 const validatorsOf = epoch => epoch?.neurons.filter(isValidator).sort((a, b) => b.vote - a.vote) ?? [];
-const isTrade = mark => mark.kind !== 'event';
+const isTrade = mark => ['buy', 'sell'].includes(mark.kind);
 
 const NO_CELL = { weight: 0, clipped: 0, bond: 0 };
 const cellOf = (validator, miner) => validator.cells?.[miner.uid] ?? NO_CELL;
@@ -58,15 +58,38 @@ async function showAnswer(title, command, answer = source.run(command)) {
   $('#why pre').replaceChildren(text);
   $('#why').showModal();
   text.data = await answer.catch(error => error.message);
+  if ($('#why pre').scrollWidth > $('#why pre').clientWidth) text.replaceWith(...reflowed(text.data));
 }
 
-const explainCommand = (epoch, neuron) =>
-  `explain epoch --netuid ${state.netuid} --block ${epoch.block}${neuron ? ` --uid ${neuron.uid}` : ''}`;
-
-function explain(epoch, neuron, title = neuron ? `Why ${neuron.name} earns this` : 'How this epoch paid') {
-  if (epoch) showAnswer(title, explainCommand(epoch, neuron), source.explain(epoch, neuron));
+/** A text of 100 columns for a narrow screen: labels become headings, sentences wrap, and only tables scroll. */
+function reflowed(text) {
+  const parts = [];
+  let table, indent, previous = '';
+  for (const line of text.split('\n')) {
+    const [start, words] = [line.search(/\S/), line.trim()];
+    if (!words.includes('  ') || start < indent) table = undefined;
+    if (!table && /^[^a-z]*[A-Z)]  +[A-Z][^a-z]*$/.test(line)) {
+      [table, indent] = [element('span', { className: 'table', tabIndex: 0 }), words[0] === '#' ? 0 : start];
+      parts.push(table);
+    }
+    const label = start < 2 && /^( \d .{10} |.{12}  )(?=\S)/.exec(line)?.[0];
+    const isWrapped = words && previous.length + words.split(/ (?![%ατ])/)[0].length >= 100;
+    if (table) table.append(`${line.slice(indent)}\n`);
+    else if (label) parts.push(element('b', {}, label.trim()), element('span', {}, line.slice(label.length)));
+    else if (isWrapped && previous) parts.at(-1).append(` ${words}`);
+    else parts.push(element('span', {}, words));
+    previous = table ? '' : line;
+  }
+  return parts;
 }
 
+/** A topic is what follows `taonet explain`: `epoch`, `neuron 4`, `weight 0 4`, `bond 0 4` or `payment owner`. */
+const explainCommand = (epoch, topic) => `explain ${topic} --netuid ${state.netuid} --block ${epoch.block}`;
+const explain = (epoch, topic, title) =>
+  epoch && showAnswer(title, explainCommand(epoch, topic), source.explain(epoch, topic));
+const explainNeuron = (epoch, neuron) =>
+  neuron && explain(epoch, `neuron ${neuron.uid}`, `Why ${neuron.name} earns this`);
+const openMark = ({ text, command, block }) => source.run ? showAnswer(text, command) : choose({ cursor: block });
 const explainEmission = block => showAnswer(`What block ${block} emitted`, `explain emission --block ${block}`);
 
 /** A panel with lines over blocks. A click goes to the block, unless `options` returns another `click`. */
@@ -75,7 +98,7 @@ const overBlocks = (title, hint, series, needs = () => [], options = () => ({}))
   needs: () => [state.cursor, state.marks, ...needs()],
   data: () => ({
     series: series(), range: state.range, cursor: state.cursor, click: cursor => choose({ cursor }),
-    marks: state.marks.filter(mark => state.range || !isTrade(mark)), ...options(),
+    marks: state.marks.filter(mark => state.range || mark.kind === 'event'), ...options(),
   }),
 });
 
@@ -95,62 +118,71 @@ function overEpochs(title, hint, field, isShown) {
     return [...byHotkey.values()].filter(line => line.isShown);
   };
   const click = (block, line) =>
-    explain(epochAt(block), epochAt(block).neurons.find(neuron => neuron.hotkey === line.hotkey));
+    explainNeuron(epochAt(block), epochAt(block).neurons.find(neuron => neuron.hotkey === line.hotkey));
   return overBlocks(title, hint, series, () => [state.epochs], () => ({ fromZero: true, click }));
 }
 
 const ofEpoch = (title, hint, plot, data) =>
   ({ title, hint, plot, needs: () => [shownEpoch()], data: () => data(shownEpoch()) });
 
-const matrix = (title, hint, values, sentence) => ofEpoch(title, hint, heatMap, epoch => {
+const matrix = (topic, title, hint, values, sentence) => ofEpoch(title, hint, heatMap, epoch => {
   const describe = (validator, miner) => sentence(validator.name, miner.name, cellOf(validator, miner));
   return epoch && {
     rows: epoch.neurons.filter(isValidator),
     columns: epoch.neurons.filter(isMiner),
     cell: (validator, miner) => values(cellOf(validator, miner)),
     describe,
-    click: (validator, miner) => explain(epoch, validator, describe(validator, miner)),
+    click: (validator, miner) => explain(epoch, `${topic} ${validator.uid} ${miner.uid}`,
+      `The ${topic} from ${validator.name} to ${miner.name}`),
   };
 });
 
 const neuronRow = (epoch, neuron) =>
-  ({ name: neuron.name, colour: neuron.colour, click: () => explain(epoch, neuron) });
+  ({ name: neuron.name, colour: neuron.colour, click: () => explainNeuron(epoch, neuron) });
 
 /** The panels by their names in scenario files. `data()` feeds the plot whenever a value of `needs()` has changed. */
 const PANELS = {
   miners: ofEpoch('Miners', 'What each earned in this epoch. Choose one to see why.', bars, epoch =>
     minersOf(epoch).map((miner, _, [best]) => ({
       ...neuronRow(epoch, miner), text: alpha(miner.mined), share: miner.mined / best.mined,
-      note: miner.withheld ? 'withheld: a hotkey of the owner' : methodOf(miner),
+      note: miner.withheld ? 'withheld: a hotkey of the owner' : methodOf(miner) && `method: ${methodOf(miner)}`,
     }))),
   earnings: overEpochs('Earnings', 'Alpha for each miner, epoch by epoch.', 'mined', isMiner),
   weights: {
-    ...matrix('Weights', 'How validators rate miners. Orange stripes do not count.',
+    ...matrix('weight', 'Weights', 'How validators rate miners. The striped part does not count.',
       cell => [cell.weight, cell.clipped],
       (from, to, cell) => `${from} gives ${to} ${cell.weight.toFixed(4)}, of which ${cell.clipped.toFixed(4)} counts`),
     why: () => showAnswer('What the validators see now', `explain scores --netuid ${state.netuid}`),
   },
-  bonds: matrix('Bonds', 'Each validator’s share in a miner. Dividends follow bonds.',
+  bonds: matrix('bond', 'Bonds', 'Each validator’s share in a miner. Dividends follow bonds.',
     cell => [cell.bond, cell.bond], (from, to, cell) => `${from} has ${percent(cell.bond)} of the bonds with ${to}`),
-  validators: ofEpoch('Validators', 'Trust is the part of their weights that was not clipped.', bars, epoch =>
+  validators: ofEpoch('Validators', 'Their votes follow stake. Trust falls when weights are clipped.', bars, epoch =>
     validatorsOf(epoch).map(validator => ({
-      ...neuronRow(epoch, validator), note: `${percent(validator.vote)} of the vote`,
-      text: `trust ${validator.validator_trust.toFixed(4)}`, share: validator.validator_trust,
+      ...neuronRow(epoch, validator), note: `trust ${validator.validator_trust.toFixed(4)}`,
+      text: `${percent(validator.vote)} of the vote`, share: validator.vote,
     }))),
-  payments: ofEpoch('Payments', 'Where the alpha of this epoch went.', bars, epoch => {
-    const total = sum(epoch?.paid.map(part => part[1]) ?? []);
-    return epoch?.paid.map(([name, amount]) => ({
-      name, note: percent(amount / total || 0), text: alpha(amount), share: amount / total, click: () => explain(epoch),
-    })) ?? [];
-  }),
+  payments: {
+    ...ofEpoch('Payments', 'Where the alpha of this epoch went.', bars, epoch => {
+      const total = sum(epoch?.paid.map(part => part[1]) ?? []);
+      return epoch?.paid.map(([name, amount, kind]) => ({
+        name, note: percent(amount / total || 0), text: alpha(amount), share: amount / total,
+        click: () => explain(epoch, `payment ${kind}`, `Payment: ${name}`),
+      })) ?? [];
+    }),
+    why: () => explain(shownEpoch(), 'epoch', 'How this epoch paid'),
+    isWhyRecorded: true,
+  },
   alpha_price: {
-    ...overBlocks('Price', 'TAO for one alpha in the pool. ▲ a purchase, ▼ a sale.',
+    ...overBlocks('Price', 'TAO for one alpha in the pool. ▲\u00a0purchase, ▼\u00a0sale.',
       () => [{ name: 'price', colour: 'accent', points: state.prices }], () => [state.prices],
-      () => ({ trades: state.marks.filter(isTrade) })),
+      () => ({
+        trades: state.marks.filter(isTrade),
+        click: (cursor, _, mark) => mark ? openMark(mark) : choose({ cursor }),
+      })),
     why: () => showAnswer('How a trade moves the price', `explain price --netuid ${state.netuid} --buy 100`),
   },
   subnets: {
-    title: 'Emission by subnet', hint: 'The new TAO of one block. Choose a subnet to show it.', plot: bars,
+    title: 'Emission by subnet', hint: 'New TAO in each block. Choose one to show it.', plot: bars,
     needs: () => [state.network, state.netuid],
     data() {
       const most = largest(state.network.subnets.map(subnet => subnet.emission));
@@ -160,6 +192,12 @@ const PANELS = {
       }));
     },
     why: () => explainEmission(state.network.height),
+  },
+  events: {
+    title: 'Events', hint: 'Trades, contracts and changes. Choose one to see what it did.', plot: bars,
+    needs: () => [state.marks],
+    data: () => (state.range ? state.marks : state.marks.toReversed())
+      .map(mark => ({ name: `Block ${number(mark.block)}`, note: mark.text, click: () => openMark(mark) })),
   },
   dividends: overEpochs('Dividends', 'Each validator’s share of what validators earn.', 'dividends', isValidator),
   validator_trust: overEpochs('Validator trust', 'The part of each validator’s weights that was not clipped.',
@@ -173,16 +211,16 @@ const USUAL_PANELS = ['miners', 'earnings', 'weights', 'alpha_price', 'payments'
   'validator_trust', 'bonds', 'dividends'];
 
 /** The functions that update the parts of the page. */
-const updates = [showHeader, showNodes, showBlocks, showEvents];
+const updates = [showHeader, showNodes, showBlocks];
 
-function addPanel(name) {
-  const { title, hint, plot, needs, data, why } = PANELS[name];
-  const section = element('section', { id: `panel-${name}` }, element('h2', {}, title),
+function addPanel(name, parent = $('#panels')) {
+  const { title, hint, plot, needs, data, why, isWhyRecorded } = PANELS[name];
+  const section = element('section', { id: `panel-${name}`, ariaLabel: title }, element('h2', {}, title),
     element('p', { className: 'hint' }, hint));
-  if (why && source.run) {
+  if (why && (source.run || isWhyRecorded)) {
     section.append(element('button', { className: 'why', ariaLabel: `${title}: why?`, onclick: why }, 'Why?'));
   }
-  const show = plot($('#panels').appendChild(section), title);
+  const show = plot(parent.appendChild(section), title);
   let shown;
   updates.push(() => {
     const needed = needs();
@@ -217,7 +255,8 @@ function showHeader() {
   setOptions($('#subnet'), subnets.map(({ netuid, name }) => [netuid, `${netuid} ${name}`]));
   if ($('#subnet').value !== String(state.netuid)) $('#subnet').value = state.netuid;
   const [min, max] = state.range ?? [state.epochs[0]?.block ?? 0, state.blocks.at(-1)?.height ?? height];
-  setAttributes($('#slider'), { min, max }).value = shownBlock();
+  // A screen reader would speak each new value of the focused slider.
+  if (document.activeElement !== $('#slider')) setAttributes($('#slider'), { min, max }).value = shownBlock();
   setText($('#moment'), epoch ? `Epoch ${epoch.index}, paid in block ${number(epoch.block)}` : 'No epoch yet');
 }
 
@@ -273,16 +312,6 @@ function showBlocks() {
     setAttributes(button, { title: `Block ${height}, transactions: ${transactions}`, class: epoch ? 'epoch' : '' });
     button.style.height = `${Math.min(100, 30 + 16 * Math.log2(1 + transactions))}%`;
   });
-}
-
-function showEvents() {
-  const marks = state.range ? state.marks : state.marks.toReversed();
-  $('#timeline').hidden = !marks.length;
-  setButtons($('#events'), marks.map(mark => ({ ...mark, click: () => choose({ cursor: mark.block }) })),
-    () => element('button', {}, element('b'), element('small')), (button, { block, text }) => {
-      setText(button.firstChild, `Block ${number(block)}`);
-      setText(button.lastChild, text);
-    });
 }
 
 function chooseSubnet(netuid) {

@@ -65,14 +65,15 @@ function setOptions(select, options) {
   });
 }
 
-/** Shows rows of `{name, note, text, share, colour, isCurrent, click}`. */
+/** Shows rows of `{name, note, text, share, colour, isCurrent, click}`. A row without a share has no bar. */
 function bars(parent) {
   const list = parent.appendChild(element('div', { className: 'rows' }));
   const create = () => element('button', {}, element('b'), element('small'), element('span', { className: 'value' }),
     element('span', { className: 'bar' }, element('i')));
   return rows => setButtons(list, rows, create, (button, row) => {
-    [row.name, row.note, row.text].forEach((text, index) => setText(button.children[index], text));
+    [row.name, row.note, row.text ?? ''].forEach((text, index) => setText(button.children[index], text));
     setAttributes(button, { 'aria-current': !!row.isCurrent });
+    button.lastChild.hidden = row.share === undefined;
     const { style } = button.lastChild.firstChild;
     style.transform = `scaleX(${(row.share || 0).toFixed(3)})`;
     style.background = `var(--${row.colour ?? 'accent'})`;
@@ -84,15 +85,18 @@ function bars(parent) {
  * box(column, row), describe(column, row), click(column, row)}`, or nothing if there is no data.
  */
 function canvasPlot(parent, title, paint) {
-  const canvas = setAttributes(element('canvas'), { tabindex: 0, role: 'application', 'aria-label': title });
+  const canvas = setAttributes(element('canvas'), { tabindex: 0, role: 'gridcell', 'aria-label': title });
   const readout = setAttributes(element('p', { className: 'readout' }), { 'aria-live': 'polite' });
-  parent.append(element('div', { className: 'plot' }, canvas, readout));
+  // Screen readers pass the arrow keys on in a grid. Orca keeps them for a canvas with the role `application`.
+  const table = element('div', { role: 'grid', ariaLabel: 'Plot' }, element('div', { role: 'row' }, canvas));
+  parent.append(element('div', { className: 'plot' }, table, readout));
   let data, grid, target, pen;
   const draw = () => {
     if (!pen?.width) return;
     pen.context.clearRect(0, 0, pen.width, pen.height);
     grid = data && paint(pen, data);
-    setAttributes(canvas, { 'aria-label': `${title}. ${grid?.summary ?? 'Nothing yet'}` });
+    // A screen reader would speak each new name of the focused element.
+    if (document.activeElement !== canvas) canvas.ariaLabel = `${title}. ${grid?.summary ?? 'Nothing yet'}`;
     if (!grid) return pen.text('Nothing yet', pen.width / 2, pen.height / 2, 'center');
     target &&= inGrid(target);
     if (target) pen.frame(...grid.box(...target));
@@ -197,8 +201,8 @@ function ticks(low, high, count) {
 const valueAt = (points, block) => points.findLast(point => point[0] <= block)?.[1];
 
 /**
- * Shows `{series: [{name, colour, points}], range, marks, trades, cursor, fromZero, click(block, series)}` over blocks.
- * The highest lines have their colours and labels; if there are too many, the others are grey.
+ * Shows `{series: [{name, colour, points}], range, marks, trades, cursor, fromZero, click(block, series, mark)}` over
+ * blocks. The highest lines have their colours and labels; if there are too many, the others are grey.
  */
 function lines(parent, title) {
   return canvasPlot(parent, title, (pen, { series, range, marks, trades = [], cursor, fromZero, click }) => {
@@ -236,7 +240,7 @@ function lines(parent, title) {
       box: (column, row) => [x(blocks[column]) - 4, y(value(column, row)) - 4, 8, 8],
       describe: (column, row) => [`${series[row].name}: ${number(value(column, row))} at block ${blocks[column]}`,
         ...events(blocks[column]).map(mark => mark.text)].join(' · '),
-      click: (column, row) => click(blocks[column], series[row]),
+      click: (column, row) => click(blocks[column], series[row], events(blocks[column])[0]),
     };
   });
 }
@@ -338,7 +342,8 @@ function paintCells(pen, cells, highest, box) {
   const stripes = pen.stripes();
   cells.forEach((values, row) => values.forEach(([value, kept], column) => {
     const [x, y, width, height] = box(column, row).map((side, index) => side + (index < 2 ? 1 : -2));
-    const solid = value ? width * kept / value : width;
+    const isClipped = value - kept >= .001;
+    const solid = isClipped ? Math.min(width * kept / value, width - 4) : width;
     pen.use('well').fillRect(x, y, width, height);
     context.globalAlpha = value / highest;
     pen.use('heat').fillRect(x, y, solid, height);
@@ -347,8 +352,13 @@ function paintCells(pen, cells, highest, box) {
     context.fillRect(x + solid, y, width - solid, height);
     if (width < em * 2.6 || height < em * 1.3) return;
     const [middle, centre] = [x + width / 2, y + height / 2];
-    if (solid < width / 2 + em * 1.2) pen.use('card').fillRect(middle - em * 1.3, centre - em * .7, em * 2.6, em * 1.4);
-    pen.text(value ? value.toFixed(2) : '0', middle, centre, 'center', value ? 'text' : 'muted');
+    const hasRoom = width > em * 7 && height > em * 3;
+    const texts = [value ? value.toFixed(hasRoom ? 3 : 2) : '0'];
+    if (hasRoom && isClipped) texts.push(`${kept.toFixed(3)} counts`);
+    const [side, half] = [pen.measure(texts) / 2 + 2, texts.length * em * .65];
+    if (solid < width / 2 + side - 6) pen.use('card').fillRect(middle - side, centre - half, 2 * side, 2 * half);
+    texts.forEach((text, line) =>
+      pen.text(text, middle, centre - half + (line + .5) * em * 1.3, 'center', value ? 'text' : 'muted'));
   }));
 }
 

@@ -72,8 +72,11 @@ function networkAt(height) {
 }
 
 source = {
-  async explain(epoch, neuron) {
-    return (neuron ?? epoch).explanation ?? 'This report is long, so it explains only its last epochs.';
+  async explain(epoch, topic) {
+    const texts = recording.subnets[state.netuid].explanations[epoch.block] ?? {};
+    const [, validator, miner] = topic.split(' ');
+    const wider = texts[miner ? `neuron ${validator}` : 'epoch'] ?? '';
+    return texts[topic] ?? `This report has no room for a text about this number alone.\n\n${wider}`;
   },
   changed() {
     const { epochs = [], price: prices = [] } = recording.subnets[state.netuid] ?? {};
@@ -89,6 +92,7 @@ $('#checks').append(...report.findings.map(({ held, expr, about, missed, block, 
   element('code', {}, expr),
   element('small', {}, missed ?? `Block ${block}: ${facts.map(fact => fact.join(' = ')).join(', ')}`))));
 const usual = [...factPanels(), ...subnets.length ? USUAL_PANELS : [], ...nodeNames.length ? ['height', 'lag'] : []];
-new Set(plots.length ? plots : usual).forEach(addPanel);
+new Set(plots.length ? plots : usual).forEach(name => addPanel(name));
+if (recording.marks.length) addPanel('events', $('#side'));
 $('#panels section')?.classList.add('first');
 choose({ cursor: report.height, range: [0, report.height] });

@@ -1,6 +1,7 @@
 // The live page and the reports in a real browser, on real networks. `scripts/test-page.sh` runs this file.
 //
-// The tests share one network, whose blocks are made manually. Each test waits for conditions, never for a time.
+// The tests share one network, whose blocks are made manually, so their order matters.
+// Each test waits for conditions, never for a time.
 
 const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
@@ -10,15 +11,20 @@ const http = require('node:http');
 const os = require('node:os');
 const { after, afterEach, before, describe, it } = require('node:test');
 const axe = require('axe-core');
+const culori = require('culori');
+const ethers = require('ethers');
 const { chromium } = require('playwright-core');
 
 const home = fs.mkdtempSync(`${os.tmpdir()}/taonet-page-`);
 const options = { env: { ...process.env, TAONET_HOME: home }, encoding: 'utf8', stdio: 'pipe' };
 const taonet = (line, ...more) => execFileSync(process.env.TAONET, [...line.split(' '), ...more], options).trimEnd();
 const json = line => JSON.parse(taonet(`--json ${line}`));
+const execute = line => [`${line} --no-wait`, 'dev mine 1'].forEach(command => taonet(command));
+/** How long the page stays open in virtual time. */
+const HOURS = Number(process.env.HOURS ?? 2);
 const HOSTILE = '</script><img src=x>';
 
-let browser, page, url;
+let browser, page, url, ethereum, network;
 const errors = [];
 
 const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor({ state: 'attached' });
@@ -41,6 +47,38 @@ async function explains(text) {
   await page.keyboard.press('Escape');
 }
 
+/** Goes to a cell of a heat map with the keyboard. */
+async function goToCell(panel, row, column) {
+  await page.focus('#subnet');
+  await page.focus(`#panel-${panel} canvas`);
+  const keys = [...Array(row + 1).fill('ArrowDown'), ...Array(column).fill('ArrowRight')];
+  for (const key of keys) await page.keyboard.press(key);
+}
+
+/** The bonds of the validators of subnet 1 by miner, from the storage `SubtensorModule.Bonds`. */
+async function storedBonds(validators) {
+  const node = new ethers.WebSocketProvider(network.nodes[0].substrate, 1, { staticNetwork: true });
+  const prefix = '0x658faa385070e074c85bf6b568cf05555641285262b8f970e4cbaafbff8d6ab00100';
+  const rows = await Promise.all(validators.map(uid => node.send('state_getStorage', [`${prefix}0${uid}00`])))
+    .finally(() => node.destroy());
+  const pair = digits => [0, 2].map(at => Buffer.from(digits, 'hex').readUInt16LE(at));
+  return rows.map(row => Object.fromEntries(row.slice(4).match(/.{8}/g).map(pair)));
+}
+
+/** What a screen reader gets. */
+async function accessibilityTree() {
+  const session = await page.context().newCDPSession(page);
+  const { nodes } = await session.send('Accessibility.getFullAXTree');
+  await session.detach();
+  const text = value => value?.value.replace(/\s+/g, ' ').trim() ?? '';
+  const spoken = node => text(node.name) || node.childIds.map(id => nodes.find(one => one.nodeId === id))
+    .filter(Boolean).map(spoken).join(' ');
+  return nodes.filter(node => !node.ignored).map(node => ({
+    ...Object.fromEntries(node.properties.map(({ name, value }) => [name, value.value])),
+    line: `${node.role.value}: ${text(node.name)}`, description: text(node.description), content: () => spoken(node),
+  }));
+}
+
 async function isReadable(width, colorScheme) {
   await page.setViewportSize({ width, height: 900 });
   await page.emulateMedia({ colorScheme });
@@ -52,10 +90,15 @@ async function isReadable(width, colorScheme) {
 
 describe('the page', () => {
   before(async () => {
-    url = json('up -d --subnets tour --bare --nodes 2 --blocks manual').page;
+    ({ page: url, ethereum, network } =
+      json('up -d --subnets tour,see --bare --nodes 2 --blocks manual --sdk-port 0'));
     const weights = { a: '3,4 --weights .75,.25', b: '3,4 --weights .75,.25', c: '3,7 --weights .5,.5' };
     for (const [name, row] of Object.entries(weights)) taonet(`weights set 1 -k //val-${name} --no-wait --uids ${row}`);
     taonet('subnets set-identity 1 --no-wait --name', HOSTILE);
+    // The moving prices, and so the emissions, differ. No claim of root dividends takes TAO from a pool.
+    for (const setting of ['2 ema_price_halving 1', 'network subnet_moving_alpha 0.1', 'network num_root_claims 0']) {
+      taonet(`dev set-param ${setting}`);
+    }
     taonet('dev warp --epochs 2');
     browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu'] });
     page = await browser.newPage({ reducedMotion: 'reduce' });
@@ -85,27 +128,93 @@ describe('the page', () => {
     assert.equal(await page.locator('img').count(), 0);
   });
 
-  it('explains a neuron, a payment and a cell as the command does, also by keyboard', async () => {
+  it('shows the bonds that the chain stores, and the TAO that each pool got', async () => {
+    const bonds = await storedBonds([0, 1, 2]);
+    for (const uid of [3, 4]) {
+      const column = bonds.map(row => row[uid] ?? 0);
+      for (const [row, bond] of column.entries()) {
+        await goToCell('bonds', row, uid - 3);
+        const share = (100 * bond / column.reduce((a, b) => a + b)).toFixed(1);
+        await shows('#panel-bonds .readout', `val-${'abc'[row]} has ${share} % of the bonds with m${uid - 2}`);
+      }
+    }
+    assert.equal(new Set(await page.locator('#panel-subnets .value').allTextContents()).size, 2);
+    const { height } = json('query status');
+    for (const netuid of [1, 2]) {
+      const tao = block => json(`query metagraph ${netuid} --block ${block}`).subnet.pool.tao / 1e9;
+      await shows(`#panel-subnets .rows > :nth-child(${netuid}) .value`, (tao(height) - tao(height - 1)).toFixed(4));
+    }
+  });
+
+  it('explains a neuron, a payment, a weight and a bond as the command does, also by keyboard', async () => {
     await button(/^m2/).click();
-    await explains(taonet('explain epoch --uid 4'));
+    await explains(taonet('explain neuron m2'));
     await button(/^Owner/).click();
+    await explains(taonet('explain payment owner'));
+    await button('Payments: why?').click();
     await explains(taonet('explain epoch'));
-    await page.focus('#panel-weights canvas');
-    for (const key of 'Down Down Down Right Right Right Right'.split(' ')) await page.keyboard.press(`Arrow${key}`);
-    await shows('#panel-weights .readout', 'val-c gives m5 0.5000, of which 0.0000 counts');
+    await page.click('#panel-bonds canvas', { position: { x: 60, y: 30 } });
+    await explains(taonet('explain bond val-a m1'));
+    await goToCell('weights', 2, 4);
     await page.keyboard.press('Enter');
-    await explains(taonet('explain epoch --uid 2'));
+    await explains(taonet('explain weight val-c m5'));
+  });
+
+  it('gives a screen reader names, numbers and announcements', async () => {
+    await goToCell('weights', 2, 4);
+    const tree = await accessibilityTree();
+    assert.deepEqual(tree.filter(node => node.focusable && node.line.endsWith(': ')), []);
+    for (const line of [
+      /^main:/, /^heading: Miners$/, /^region: Bonds$/, /^slider: Block$/, /^button: m1 \d\.\d{4} α$/,
+      /^gridcell: Earnings. Latest: m1 \d/, /^button: Link n0 to n1: open. Runs: taonet net link n0 n1 --cut$/,
+    ]) assert.ok(tree.some(node => line.test(node.line)), `${line}`);
+    assert.ok(!tree.some(node => node.line.startsWith('progressbar')), 'its every change would be spoken');
+    assert.equal(tree.find(node => node.line === 'button: Mine a block').description, 'taonet dev mine 1');
+    const announced = tree.filter(node => node.live).map(node => node.content()).filter(Boolean);
+    assert.deepEqual(announced, ['val-c gives m5 0.5000, of which 0.0000 counts']);
+    await button(/^m2/).press('Enter');
+    await shows('#why pre', 'm2 mined');
+    const dialog = await accessibilityTree();
+    assert.equal(dialog.find(node => node.modal).line, 'dialog: Why m2 earns this');
+    assert.match(dialog.find(node => node.live).content(), /m2 mined/);
+    await page.keyboard.press('Escape');
+    assert.match((await accessibilityTree()).findLast(node => node.focused).line, /^button: m2/);
+  });
+
+  it('has colours that differ without red, green or blue cones', async () => {
+    const series = Array.from({ length: 8 }, (_, index) => `series-${index}`);
+    const pairs = [['good', 'bad'], ['heat', 'bad'], ['accent', 'bad'],
+      ...series.flatMap((one, index) => series.slice(0, index).map(other => [one, other]))];
+    for (const colorScheme of ['dark', 'light']) {
+      await page.emulateMedia({ colorScheme });
+      const colours = await page.evaluate(names => Object.fromEntries(names.map(name =>
+        [name, getComputedStyle(document.body).getPropertyValue(`--${name}`)])), ['card', ...pairs.flat()]);
+      assert.deepEqual(series.filter(name => culori.wcagContrast(colours[name], colours.card) < 3), []);
+      for (const [kind, severity] of [['Prot', 0], ['Prot', 1], ['Deuter', 1], ['Trit', 1]]) {
+        // The matrices of Machado's model apply to linear values.
+        const filter = culori[`filterDeficiency${kind}`](severity);
+        const seen = name =>
+          culori.clampRgb({ ...filter({ ...culori.lrgb(colours[name]), mode: 'rgb' }), mode: 'lrgb' });
+        const alike = pairs.filter(pair => culori.differenceCiede2000()(...pair.map(seen)) < 12);
+        assert.deepEqual(alike, [], `${colorScheme}, ${kind} ${severity}: ${alike.join(' ')}`);
+      }
+    }
   });
 
   it('tells one epoch in five steps, at 360 and 2,560 pixels, dark and light', async () => {
     await button('Who earns').click();
     await isReadable(360, 'dark');
-    for (const text of ['0.750 to m1 and 0.250 to m2', 'val-c has', 'val-c gave 0.500 to m5, and 0.000', '× 0.750']) {
+    for (const text of ['0.750 to m1 and 0.250 to m2', 'val-c has', 'val-c gave 0.500 to m5, but only', '× 0.750']) {
       await shows('#story', text);
       await page.keyboard.press('Enter');
     }
     await button('rated it higher').click();
     await shows('#story .held', 'Yes');
+    await button('Show every number').click();
+    await shows('#why .table', 'VOTER');
+    const [text, fits] = await page.$eval('#why pre', pre => [pre.innerText, pre.scrollWidth <= pre.clientWidth]);
+    assert.deepEqual([text.trim().split(/\s+/), fits], [taonet('explain neuron m1').split(/\s+/), true]);
+    await page.keyboard.press('Escape');
     await isReadable(2560, 'light');
     await page.keyboard.press('Escape');
     await page.setViewportSize({ width: 1280, height: 900 });
@@ -123,24 +232,61 @@ describe('the page', () => {
     await press('Set');
     await shows('#parameter-doc', 'now 40000');
     await press('Next epoch');
-    for (const text of ['buys for 100.00 τ', 'sells for', 'kappa = 40000']) await shows('#events', text);
+    for (const text of ['buys for 100.00 τ', 'sells for', 'kappa = 40000']) await shows('#panel-events', text);
     await shows('#moment', `paid in block ${height + 20}`);
     await press('Go back');
     await shows('#moment', `paid in block ${height}`);
-    await page.locator('#timeline').waitFor({ state: 'hidden' });
+    await button('kappa = 40000').waitFor({ state: 'detached' });
     await press('Resume');
     taonet(`query block ${height + 1} --wait`);
     await press('Pause');
     await shows('#pause', 'Resume');
   });
 
-  it('shows governance and safe mode', async () => {
-    const execute = line => [`${line} --no-wait`, 'dev mine 1'].forEach(command => taonet(command));
+  it('shows what a contract did', async () => {
+    const wallet = new ethers.Wallet(ethereum.accounts[0].key);
+    const send = async fields => {
+      const node = new ethers.JsonRpcProvider(ethereum.url, ethereum.chain_id, { staticNetwork: true });
+      const { hash } = await wallet.connect(node).sendTransaction({ gasLimit: 1e6, ...fields });
+      taonet('dev mine 1');
+      return hash;
+    };
+    // The contract passes what it gets on to the address 0xbeef. The first 9 bytes deploy the other 10.
+    await send({ data: '0x600a8060095f395ff35f5f5f5f3461beef5af1', value: ethers.parseEther('1') });
+    const to = ethers.getCreateAddress({ from: wallet.address, nonce: 0 }).toLowerCase();
+    await shows('#panel-events', `contract ${to.slice(0, 10)}… is deployed`);
+    for (const [fields, text] of [
+      [{ value: ethers.parseEther('5') }, `${to.slice(0, 10)}… sends 5.00 τ`],
+      [{ gasLimit: 21_005 }, `calls ${to.slice(0, 10)}… and fails`],
+    ]) {
+      const hash = await send({ to, ...fields });
+      await button(text).click();
+      await explains(taonet(`explain transaction ${hash}`));
+    }
+  });
+
+  it('shows a guard, safe mode and proposals', async () => {
+    execute('guard set -k //Eve --daily 100 --rescuer //Dave');
+    await button('//Eve sets its guard').click();
+    await explains(taonet('guard show //Eve'));
+    await page.getByLabel('Coldkey').fill('//Eve');
+    await button('Show its guard').click();
+    await explains(taonet('guard show //Eve'));
     execute('safe-mode enter');
     await shows('#problem', 'Safe mode: no value moves');
-    await button('Governance').click();
-    await explains(taonet('governance list'));
+    await page.click('#panel-governance button:has-text("until block")');
+    await explains(taonet('safe-mode show'));
     execute('safe-mode leave');
+    taonet('dev set-param network maturity_rate 1');
+    execute('lock add -k //Ferdie -H //val-b -u 0 --amount 29000');
+    taonet('dev mine 5');
+    execute('governance hand-over holders');
+    taonet('governance propose -k //Ferdie --no-wait -- set-param kappa 40000 -u 1');
+    taonet('dev mine 1');
+    await button(/^Proposal 1 .* voting$/).click();
+    await explains(taonet('governance show 1'));
+    await button('Who governs the holders').click();
+    await explains(taonet('governance list'));
   });
 
   it('darkens a cut link and a killed node', async () => {
@@ -191,27 +337,37 @@ describe('the page', () => {
     assert.equal(requests, 0);
   });
 
-  it('does not grow', async () => {
-    // The answers are repeated with higher blocks, many more of them than the page keeps.
-    const sizes = await page.evaluate(async () => {
+  it(`does not grow in ${HOURS} hours`, async context => {
+    // Real answers are repeated with higher blocks: two blocks and a trade for each poll, and an epoch for every tenth.
+    await page.evaluate(async () => {
       const network = await api('network');
       const epoch = await api(`epoch?netuid=1&block=${network.subnets[0].last_epoch}`);
       const parameters = await api('parameters?netuid=1');
       api = async path => {
-        const block = network.subnets[0].last_epoch = network.height += path === 'network' ? 20 : 0;
-        const marks = [{ block, kind: 'buy', text: 'a trade' }];
-        const blocks = { blocks: [{ height: block, transactions: 1 }], prices: [[block, 1]], marks };
-        const answers = { network, parameters, blocks, epoch: { ...epoch, block, previous: 0 } };
-        return structuredClone(answers[path.split('?')[0]]);
+        const block = network.height += path === 'network' ? 2 : 0;
+        const last = network.subnets[0].last_epoch = block - block % 20;
+        const marks = [{ block, kind: 'buy', text: `a trade in block ${block}` }];
+        const blocks = [block - 1, block].map(height => ({ height, transactions: 1 }));
+        const answers = { network, parameters, blocks: { blocks, prices: [[block, 1]], marks } };
+        return JSON.parse(JSON.stringify(answers[path.split('?')[0]] ?? { ...epoch, block: last, previous: 0 }));
       };
-      const size = async () => {
-        for (let count = 0; count < 1000; count++) await poll();
-        updates.forEach(update => update());
-        return [document.querySelectorAll('*'), ...Object.values(state).filter(Array.isArray)].map(all => all.length);
-      };
-      return [await size(), await size()];
     });
-    assert.deepEqual(sizes[0], sizes[1]);
+    const session = await page.context().newCDPSession(page);
+    const sizeAfter = async hours => {
+      const lists = await page.evaluate(async hours => {
+        for (let count = 1; count <= hours * 3_600_000 / POLL_MS; count++) {
+          await poll();
+          if (count % 600 === 0) updates.forEach(update => update());
+        }
+        return [document.querySelectorAll('*'), ...Object.values(state).filter(Array.isArray)].map(all => all.length);
+      }, hours);
+      await session.send('HeapProfiler.collectGarbage');
+      return { lists, heap: (await session.send('Runtime.getHeapUsage')).usedSize };
+    };
+    const [first, last] = [await sizeAfter(1), await sizeAfter(HOURS - 1)];
+    context.diagnostic(`heap: ${first.heap} bytes after an hour, ${last.heap} at the end`);
+    assert.deepEqual(last.lists, first.lists);
+    assert.ok(last.heap < first.heap + 1e6, `from ${first.heap} to ${last.heap} bytes`);
   });
 
   it('opens reports from their index: the telling plot first, with losers, events and a slider', async () => {
@@ -224,10 +380,12 @@ describe('the page', () => {
     await shows('.first canvas[aria-label^="Incentive. Latest: crony 1, best 0"]');
     await button(/^best/).click();
     await explains(/UID \d: best/);
+    await page.press('#panel-weights canvas', 'Enter');
+    await explains('too little stake gave more');
     await page.goBack();
     await page.getByRole('link', { name: 'minority-partition' }).click();
     await shows('.first h2', 'Height of each node');
-    await shows('#events', 'links are cut');
+    await shows('#panel-events', 'links are cut');
     assert.equal(await page.locator('#nodes .open').count(), 6);
     await page.fill('#slider', '30');
     await shows('#nodes .alone', 'n0');

@@ -8,7 +8,7 @@ use super::{
     screens,
     ui::{CliError, Outcome, Output},
 };
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, builder::PossibleValuesParser};
 use serde_json::json;
 use std::{fmt::Display, process::ExitCode};
 use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
@@ -20,7 +20,10 @@ use taonet_node::{
     roles::{MinerScore, read_scores},
 };
 use taonet_simulator::explain::{
-    self, BlockTrace, ExplainError, Record, epoch::epoch, price::Order, removal, screen, stake,
+    self, BlockTrace, ExplainError, Record,
+    epoch::{Epoch, Neuron, epoch},
+    price::Order,
+    removal, screen, stake,
 };
 use taonet_subnets::amount::Tao;
 
@@ -50,6 +53,19 @@ enum Topic {
         uid: Option<String>,
         #[command(flatten)]
         epoch: OneEpoch,
+    },
+    /// How much of a validator's weight for a miner counted in the last epoch, and why
+    Weight(Pair),
+    /// How the last epoch changed a validator's bond with a miner, and what it earned
+    Bond(Pair),
+    /// One kind of payment of the last epoch: its rule, and who got it
+    Payment {
+        /// The kind
+        #[arg(value_parser = PossibleValuesParser::new(screen::PAYMENT_KINDS.map(|kind| kind.word)))]
+        kind: String,
+        /// The subnet
+        #[arg(long, short = 'u', default_value_t = 1)]
+        netuid: u16,
     },
     /// How the built-in validators of this computer score the miners, and why
     Scores(Neurons),
@@ -97,6 +113,16 @@ struct OneEpoch {
 }
 
 #[derive(Debug, Args)]
+struct Pair {
+    /// The name or UID of the validator
+    validator: String,
+    /// The name or UID of the miner
+    miner: String,
+    #[command(flatten)]
+    epoch: OneEpoch,
+}
+
+#[derive(Debug, Args)]
 struct Neurons {
     /// The name or UID of a neuron [default: all]
     neuron: Option<String>,
@@ -130,6 +156,9 @@ impl Explain {
             Topic::Error { word } => error(&word, global.into())?,
             Topic::Neuron { neuron, epoch } => node()?.epoch(&epoch, Some(&neuron))?,
             Topic::Epoch { uid, epoch } => node()?.epoch(&epoch, uid.as_deref())?,
+            Topic::Weight(pair) => node()?.pair(&pair, screen::weight)?,
+            Topic::Bond(pair) => node()?.pair(&pair, screen::bond)?,
+            Topic::Payment { kind, netuid } => node()?.payment(&kind, netuid)?,
             Topic::Scores(of) => node()?.scores(&of)?,
             Topic::Stake { account } => node()?.stake(account)?,
             Topic::Removal(of) => node()?.removal(&of)?,
@@ -236,21 +265,59 @@ impl Node<'_> {
         Ok(events?)
     }
 
-    fn epoch(&self, wanted: &OneEpoch, neuron: Option<&str>) -> Result<(), CliError> {
-        let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
-        let netuid = netuid.unwrap_or(1);
+    fn last_epoch(&self, netuid: u16, mechanism: usize) -> Result<(proto::Subnet, Epoch), CliError> {
         let subnet = self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?;
         if subnet.last_epoch_block <= subnet.registered_at {
             let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
             return Err(CliError::new(message, &wait_for_epoch(&subnet)));
         }
         let (before, trace) = execute(&self.client, subnet.last_epoch_block)?;
-        let explained = epoch(&trace, &before, netuid, wanted.mechanism, &names::all(self.global));
+        let explained = epoch(&trace, &before, netuid, mechanism, &names::all(self.global));
         before.finish()?;
         let explained = explained.map_err(|error| match error {
             ExplainError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism for the first one."),
             _ => disagreement(error),
         })?;
+        Ok((subnet, explained))
+    }
+
+    fn pair(&self, pair: &Pair, text: fn(&Epoch, &Neuron, &Neuron, bool) -> String) -> Result<(), CliError> {
+        let (netuid, miner) = self.find(pair.epoch.netuid, Some(&pair.miner))?;
+        let (netuid, validator) = self.find(netuid, Some(&pair.validator))?;
+        let (_, epoch) = self.last_epoch(netuid.unwrap_or(1), pair.epoch.mechanism)?;
+        let neuron = |hotkey: Option<AccountId>| {
+            let (address, netuid) = (hotkey.unwrap_or_default().to_string(), epoch.netuid);
+            epoch.neurons.iter().find(|neuron| neuron.hotkey == address).ok_or_else(|| {
+                let message =
+                    format!("{} had no UID in the last epoch of subnet {netuid}", names::of(&address));
+                CliError::new(message, &format!("`taonet explain epoch -u {netuid}` shows who took part."))
+            })
+        };
+        let (validator, miner) = (neuron(validator)?, neuron(miner)?);
+        let value = json!({
+            "block": epoch.block, "netuid": epoch.netuid, "rules": epoch.rules, "validator": validator, "miner": miner,
+            "weight": validator.weights.iter().find(|weight| weight.uid == miner.uid),
+        });
+        self.output.result(&value, || text(&epoch, validator, miner, pair.epoch.formulas));
+        Ok(())
+    }
+
+    fn payment(&self, word: &str, netuid: u16) -> Result<(), CliError> {
+        let (_, epoch) = self.last_epoch(netuid, 0)?;
+        for kind in screen::PAYMENT_KINDS.iter().filter(|kind| kind.word == word) {
+            let value = json!({
+                "block": epoch.block, "netuid": netuid, "pending": epoch.pending, "sum": (kind.sum)(&epoch.sums),
+                "payments": kind.payments(&epoch), "unearned": epoch.unearned,
+            });
+            self.output.result(&value, || screen::payment(&epoch, kind));
+        }
+        Ok(())
+    }
+
+    fn epoch(&self, wanted: &OneEpoch, neuron: Option<&str>) -> Result<(), CliError> {
+        let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
+        let netuid = netuid.unwrap_or(1);
+        let (subnet, explained) = self.last_epoch(netuid, wanted.mechanism)?;
         let Some(address) = hotkey.map(|hotkey| hotkey.to_string()) else {
             self.output.result(&explained, || screen::epoch(&explained, wanted.formulas));
             return Ok(());

@@ -10,6 +10,7 @@
 mod commands;
 mod frame;
 mod read;
+mod tabs;
 mod top;
 
 pub(super) use top::Top;

@@ -69,6 +69,13 @@ pub struct Epoch {
     pub events_checked: usize,
 }
 
+impl Epoch {
+    /// Whether the incentive of a neuron was withheld, because it belongs to the subnet's owner.
+    pub fn is_withheld(&self, uid: usize) -> bool {
+        self.payments.iter().any(|paid| paid.uid == Some(uid) && paid.reason.starts_with("withheld"))
+    }
+}
+
 /// The alpha that was set aside for an epoch, by recipients.
 #[allow(missing_docs)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -201,9 +208,13 @@ pub struct Weight {
     pub weight: f64,
     /// The weight, clipped at the consensus.
     pub clipped: f64,
-    /// The validator's part of the neuron's bonds before the epoch.
+    /// The bond before the epoch.
     pub bond_before: f64,
-    /// The same after the epoch.
+    /// The value towards which the epoch moved the bond.
+    pub bond_target: f64,
+    /// The part of that way which it moved.
+    pub bond_rate: f64,
+    /// The validator's part of the neuron's bonds after the epoch.
     pub bond: f64,
 }
 
@@ -474,11 +485,17 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
     let bonds = steps.row(Step::BondsEmaNorm, validator);
     let bonds_only = bonds.iter().filter(|(uid, _)| !weights.iter().any(|(other, _)| other == uid));
     let all = weights.iter().copied().chain(bonds_only.map(|(uid, _)| (*uid, 0.0)));
+    let is_relative = steps.rows.contains_key(&Step::BondsDeltaNorm);
+    let targets =
+        steps.row(if is_relative { Step::BondsDeltaNorm } else { Step::WeightsForBonds }, validator);
+    let (rate, own_rates) = (steps.scalar(Step::BondsAlpha), steps.row(Step::Alphas, validator));
     all.map(|(uid, weight)| Weight {
         uid,
         weight,
         clipped: entry(steps.row(Step::WeightsClipped, validator), uid),
         bond_before: entry(steps.row(Step::BondsPrev, validator), uid),
+        bond_target: entry(targets, uid),
+        bond_rate: if own_rates.is_empty() { rate } else { entry(own_rates, uid) },
         bond: entry(bonds, uid),
     })
     .collect()

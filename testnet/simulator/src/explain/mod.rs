@@ -20,6 +20,7 @@ pub mod reasons;
 pub mod removal;
 pub mod screen;
 pub mod stake;
+pub mod story;
 pub mod trace;
 
 pub use trace::{BlockTrace, ExplainError, Record, trace};
@@ -276,6 +277,17 @@ mod tests {
         let explained = run_without_draws(20).epoch();
         insta::assert_snapshot!(screen::epoch(&explained, true));
         insta::assert_snapshot!(screen::neuron(&explained, 1, false).expect("a validator"));
+    }
+
+    #[test]
+    fn a_weight_a_bond_and_a_payment_have_explanations_of_their_own() {
+        let epoch = run_without_draws(40).epoch();
+        let cells = [(0, 4), (2, 7), (2, 3)].map(|(from, to)| (&epoch.neurons[from], &epoch.neurons[to]));
+        let weights = cells.map(|(from, to)| screen::weight(&epoch, from, to, false)).join("\n");
+        let bonds = cells.map(|(from, to)| screen::bond(&epoch, from, to, false)).join("\n");
+        let text = [weights, bonds, screen::payment(&epoch, &screen::PAYMENT_KINDS[1])].join("\n");
+        fits(&text);
+        insta::assert_snapshot!("parts", text);
     }
 
     #[test]

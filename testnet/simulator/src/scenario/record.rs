@@ -8,11 +8,12 @@ use super::file::{Action, AlphaAction};
 use crate::{
     explain::{
         epoch::{Epoch, Neuron},
-        screen,
+        screen::{self, PAYMENT_KINDS},
+        story::{Story, story},
     },
     harness::Setup,
 };
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
 use taonet_chain::{AccountId, Event, ledger::governance::HOLDERS, params::Param, query::SubnetInfo};
 
@@ -25,7 +26,10 @@ pub const MAX_EPOCHS: usize = 500;
 /// The largest number of marks; later ones are dropped.
 const MAX_MARKS: usize = 1_000;
 
-/// The bytes of a subnet's explanations, besides those of its last epoch; the oldest are dropped.
+/// The last epochs of a subnet that a report can explain.
+const MAX_EXPLAINED_EPOCHS: usize = 30;
+
+/// The bytes of a subnet's explanations of epochs and neurons, and again of its weights, bonds and payments.
 const MAX_EXPLAINED_BYTES: usize = 150_000;
 
 /// Smaller trades, in rao, get no mark: every payment to a miner is one.
@@ -57,6 +61,8 @@ pub struct Mark {
     pub kind: &'static str,
     /// What, in a few words.
     pub text: String,
+    /// The command that tells more on a running network.
+    pub command: Option<String>,
 }
 
 /// The faults of a network from a block on.
@@ -99,6 +105,9 @@ pub struct SubnetRecord {
     pub last_block: u64,
     /// Its epochs, oldest first.
     pub epochs: Vec<EpochRecord>,
+    /// The last of them in full. A report gets their texts.
+    #[serde(serialize_with = "serialize_texts")]
+    pub explanations: Vec<Epoch>,
 }
 
 /// An epoch. Shares are those of its first mechanism, and amounts those of all.
@@ -112,15 +121,14 @@ pub struct EpochRecord {
     pub previous: u64,
     /// The share of the vote that must support a weight.
     pub kappa: f64,
-    /// The alpha for each kind of recipient.
-    pub paid: Vec<(&'static str, f64)>,
+    /// For each kind of payment its title, its alpha, and its name in `taonet explain payment`.
+    pub paid: Vec<(&'static str, f64, &'static str)>,
     /// The results of each neuron, by UID.
     pub neurons: Vec<NeuronRecord>,
     /// The UIDs of a validator and a miner, the weight, the clipped weight, and the share of the miner's bonds.
     pub cells: Vec<(usize, usize, f32, f32, f32)>,
-    /// The text of `taonet explain epoch`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub explanation: Option<String>,
+    /// The epoch in five steps.
+    pub story: Option<Story>,
 }
 
 /// The results of an epoch for a neuron. Amounts are in alpha, all other numbers from 0 to 1.
@@ -141,8 +149,6 @@ pub struct NeuronRecord {
     pub emission: f64,
     pub mined: f64,
     pub withheld: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub explanation: Option<String>,
 }
 
 /// Points in ascending order.
@@ -191,18 +197,14 @@ impl Recording {
 
     /// Records an epoch with its explanations.
     pub(super) fn epoch(&mut self, epoch: &Epoch) {
-        let mut record = EpochRecord { explanation: Some(screen::epoch(epoch, false)), ..epoch.into() };
-        record.neurons.iter_mut().for_each(|one| one.explanation = screen::neuron(epoch, one.uid, false));
-        let epochs = &mut self.subnets.entry(epoch.netuid).or_default().epochs;
+        let SubnetRecord { epochs, explanations, .. } = self.subnets.entry(epoch.netuid).or_default();
         epochs.drain(..epochs.len().saturating_sub(MAX_EPOCHS - 1));
-        let mut bytes = 0;
-        for old in epochs.iter_mut().rev() {
-            for text in old.neurons.iter_mut().map(|one| &mut one.explanation).chain([&mut old.explanation]) {
-                bytes += text.as_ref().map_or(0, String::len);
-                text.take_if(|_| bytes > MAX_EXPLAINED_BYTES);
-            }
+        epochs.push(epoch.into());
+        explanations.drain(..explanations.len().saturating_sub(MAX_EXPLAINED_EPOCHS - 1));
+        explanations.push(epoch.clone());
+        if let Some(old) = epochs.iter_mut().nth_back(MAX_EXPLAINED_EPOCHS) {
+            old.story = None;
         }
-        epochs.push(record);
     }
 
     /// Records the value of a fact after a block.
@@ -221,7 +223,7 @@ impl Recording {
 
     /// Marks something that is no event of the chain.
     pub(super) fn note(&mut self, block: u64, text: String) {
-        self.add_marks([Mark { block, netuid: None, kind: "event", text }]);
+        self.add_marks([Mark { block, netuid: None, kind: "event", text, command: None }]);
     }
 
     /// Marks the neurons whose policies change their behavior at a block.
@@ -267,6 +269,41 @@ impl Recording {
         node.height.push(seconds, height as f64);
         node.behind.push(seconds, behind as f64);
     }
+}
+
+fn serialize_texts<S: Serializer>(epochs: &[Epoch], serializer: S) -> Result<S::Ok, S::Error> {
+    texts(epochs).serialize(serializer)
+}
+
+/// The newest texts of `taonet explain`, by block and topic. All neurons of the last epoch have theirs.
+fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
+    let (mut all, mut general_bytes, mut part_bytes) = (BTreeMap::new(), 0, 0);
+    let fits = |bytes: &mut usize, text: &str| {
+        *bytes += text.len();
+        *bytes <= MAX_EXPLAINED_BYTES
+    };
+    for epoch in epochs.iter().rev() {
+        let neuron = |uid| Some((format!("neuron {uid}"), screen::neuron(epoch, uid, false)?));
+        let general =
+            [("epoch".to_owned(), screen::epoch(epoch, false))].into_iter().chain((0..).map_while(neuron));
+        let general = general.take_while(|(_, text)| all.is_empty() || fits(&mut general_bytes, text));
+        let payments =
+            PAYMENT_KINDS.map(|kind| (format!("payment {}", kind.word), screen::payment(epoch, &kind)));
+        let validators = epoch.neurons.iter().filter(|one| !one.weights.is_empty());
+        let miners = epoch.neurons.iter().filter(|one| one.weights.is_empty() || one.support > 0.0);
+        let cells =
+            validators.flat_map(|from| miners.clone().map(move |to| (from, to))).flat_map(|(from, to)| {
+                [
+                    ("weight", screen::weight(epoch, from, to, false)),
+                    ("bond", screen::bond(epoch, from, to, false)),
+                ]
+                .map(|(topic, text)| (format!("{topic} {} {}", from.uid, to.uid), text))
+            });
+        let parts = payments.into_iter().chain(cells).take_while(|(_, text)| fits(&mut part_bytes, text));
+        let texts = general.chain(parts).collect();
+        all.insert(epoch.block, texts);
+    }
+    all
 }
 
 /// An action in a few words; `None` if an event of the chain marks it.
@@ -359,7 +396,7 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
                 None => continue,
             },
         };
-        marks.push(Mark { block, netuid, kind, text });
+        marks.push(Mark { block, netuid, kind, text, command: command_for(event) });
     }
     marks
 }
@@ -378,9 +415,22 @@ fn of_governance(event: &Event, name_of: &dyn Fn(&AccountId) -> String) -> Optio
         Event::SafeModeLeft { .. } => "safe mode ends".to_owned(),
         Event::ColdkeySwapAnnounced { who, .. } => format!("a swap of {} is announced", name_of(who)),
         Event::ColdkeySwapped { old_coldkey, .. } => format!("{} is swapped", name_of(old_coldkey)),
+        Event::GuardSet { coldkey, .. } => format!("{} sets its guard", name_of(coldkey)),
         Event::ColdkeyFrozen { coldkey, .. } => format!("{} is frozen", name_of(coldkey)),
         _ => return None,
     })
+}
+
+fn command_for(event: &Event) -> Option<String> {
+    match event {
+        Event::Proposed { proposal, .. }
+        | Event::ProposalAccepted { proposal, .. }
+        | Event::ProposalEnded { proposal, .. } => Some(format!("governance show {proposal}")),
+        Event::GuardSet { coldkey, .. } | Event::ColdkeyFrozen { coldkey, .. } => {
+            Some(format!("guard show {coldkey}"))
+        }
+        _ => None,
+    }
 }
 
 /// Base units as whole TAO or alpha.
@@ -404,35 +454,24 @@ impl From<&Epoch> for EpochRecord {
             dividends: neuron.dividends,
             emission: whole(neuron.mined + neuron.validated),
             mined: whole(neuron.mined),
-            withheld: epoch
-                .payments
-                .iter()
-                .any(|paid| paid.uid == Some(neuron.uid) && paid.reason.starts_with("withheld")),
-            explanation: None,
+            withheld: epoch.is_withheld(neuron.uid),
         };
         let cells = epoch.neurons.iter().flat_map(|from| {
             let row = from.weights.iter();
             row.map(|to| (from.uid, to.uid, to.weight as f32, to.clipped as f32, to.bond as f32))
         });
-        let sums = &epoch.sums;
-        let usual = [
-            ("Miners", sums.miners),
-            ("Validators’ takes", sums.takes),
-            ("Stakers of alpha", sums.stakers),
-            ("Stakers on root", sums.root),
-            ("Owner", sums.owner),
-        ];
-        let rare = [("Withheld", sums.withheld), ("Earned by nobody", sums.unearned)];
-        let paid = usual.into_iter().chain(rare.into_iter().filter(|(_, units)| *units > 0));
+        let paid = PAYMENT_KINDS.iter().map(|kind| (kind.title, whole((kind.sum)(&epoch.sums)), kind.word));
         EpochRecord {
             block: epoch.block,
             index: epoch.index,
             previous: epoch.since.saturating_sub(1),
             kappa: epoch.rules.kappa,
-            paid: paid.map(|(name, units)| (name, whole(units))).collect(),
+            paid: paid
+                .filter(|(_, alpha, word)| *alpha > 0.0 || !["withheld", "unearned"].contains(word))
+                .collect(),
             neurons: epoch.neurons.iter().map(record).collect(),
             cells: cells.collect(),
-            explanation: None,
+            story: story(epoch),
         }
     }
 }
@@ -465,7 +504,9 @@ mod tests {
         let [friend, crony] =
             ["friend", "crony"].map(|name| epoch.neurons.iter().find(|one| one.name == name).expect(name));
         assert!(epoch.cells.contains(&(friend.uid, crony.uid, 1.0, 0.0, 0.0)), "{:?}", epoch.cells);
-        assert!(crony.explanation.as_ref().is_some_and(|text| text.contains("friend")));
+        let texts = &texts(&recording.subnets[&1].explanations)[&epoch.block];
+        assert!(texts[&format!("neuron {}", crony.uid)].contains("friend"));
+        assert!(texts[&format!("weight {} {}", friend.uid, crony.uid)].contains("Only 0.0000 counts"));
         assert_eq!(recording.facts[0].0, "consensus('crony')");
     }
 
@@ -493,6 +534,6 @@ mod tests {
         (0..=MAX_EPOCHS as u64).for_each(|block| recording.epoch(&Epoch { block, ..Epoch::default() }));
         let epochs = &recording.subnets[&0].epochs;
         assert_eq!((epochs.len(), epochs[0].block), (MAX_EPOCHS, 1));
-        assert!(epochs[0].explanation.is_none() && epochs[MAX_EPOCHS - 2].explanation.is_some());
+        assert_eq!(texts(&recording.subnets[&0].explanations).len(), MAX_EXPLAINED_EPOCHS);
     }
 }

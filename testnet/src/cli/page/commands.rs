@@ -22,14 +22,22 @@ use taonet_chain::Code;
 use taonet_node::ApiError;
 use tokio::time::timeout;
 
-const READS: [&str; 7] = [
+const READS: [&str; 15] = [
     "explain epoch --netuid _ --block _",
-    "explain epoch --netuid _ --block _ --uid _",
+    "explain neuron _ --netuid _ --block _",
+    "explain weight _ _ --netuid _ --block _",
+    "explain bond _ _ --netuid _ --block _",
+    "explain payment _ --netuid _ --block _",
+    "explain transaction _",
     "explain scores --netuid _",
     "explain emission --block _",
     "explain price --netuid _ --buy _",
     "query block _",
     "governance list",
+    "governance show _",
+    "safe-mode show",
+    "guard show _",
+    "guard show //_",
 ];
 
 const CHANGES: [&str; 17] = [
@@ -93,6 +101,11 @@ pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
     let output = block_on(async { Ok(work.await.map_err(failed)?) }).map_err(|error| error.error)?;
     let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).trim_end().to_owned();
     Ok(Printed { ok: output.status.success(), text })
+}
+
+/// Whether a command line is allowed and changes nothing.
+pub(super) fn only_reads(line: &str) -> bool {
+    check(line, false).is_ok()
 }
 
 fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {

@@ -21,7 +21,7 @@ use std::{
     sync::{Mutex, OnceLock, PoisonError},
     time::Duration,
 };
-use taonet_chain::{Code, Event, ledger::subnets, query::Price};
+use taonet_chain::{AccountId, Code, Event, Receipt, ledger::subnets, query::Price};
 use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, config::load_genesis, proto};
 use taonet_p2p::{LinkStatus, NodeFaults};
 use taonet_simulator::{
@@ -57,6 +57,8 @@ pub(super) struct Network {
     /// Why no blocks can be made.
     pub(super) problem: Option<String>,
     pub(super) safe_mode_until: Option<u64>,
+    pub(super) holders_govern: bool,
+    pub(super) proposals: Vec<Proposal>,
     pub(super) checkpoints: Vec<String>,
     pub(super) nodes: Vec<Node>,
     pub(super) links: Vec<Link>,
@@ -93,6 +95,15 @@ pub(super) struct Subnet {
     pub(super) tempo: u32,
     pub(super) last_epoch: u64,
     pub(super) next_epoch: Option<u64>,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Proposal {
+    pub(super) number: u32,
+    pub(super) status: String,
+    pub(super) calls: Vec<String>,
+    pub(super) ayes: f64,
+    pub(super) nays: f64,
 }
 
 /// Some blocks, with the prices and marks of one subnet.
@@ -203,8 +214,9 @@ impl Live {
                 .iter()
                 .any(|one| matches!(one, Event::EpochRan { netuid: of, .. } if *of == netuid));
             all.blocks.push(Block { height, transactions: raw.receipts.len(), epoch });
-            all.marks.extend(marks(height, &raw.events, &|account| names.of(account)));
-            all.marks.retain(|mark| mark.netuid.is_none_or(|of| of == netuid));
+            all.marks.extend(block_marks(netuid, height, &raw.receipts, &raw.events, &|account| {
+                names.of(account)
+            }));
             all.marks.drain(..all.marks.len().saturating_sub(MAX_MARKS));
         }
         let regular = (from..=to).filter(|height| height % PRICE_STEP == 0).chain([to]);
@@ -230,6 +242,33 @@ impl Live {
     pub(super) fn parameters(&self, netuid: u16) -> Result<proto::Parameters, ApiError> {
         self.client()?.ask(|client| client.parameters(Some(netuid)))
     }
+}
+
+/// The marks of a block for one subnet, each with a command. Every Ethereum transaction has at least one.
+fn block_marks(
+    netuid: u16,
+    block: u64,
+    receipts: &[Receipt],
+    events: &[Event],
+    name_of: &dyn Fn(&AccountId) -> String,
+) -> Vec<Mark> {
+    let of_events = |events: &[Event], command: String, has_failed: bool| {
+        let mut marks = marks(block, events, name_of);
+        marks.retain(|mark| mark.netuid.is_none_or(|of| of == netuid));
+        if let (true, Some(Event::EthereumExecuted { from, to, .. })) = (marks.is_empty(), events.last()) {
+            let outcome = if has_failed { " and fails" } else { "" };
+            let text = format!("{:.10}… calls {:.10}…{outcome}", from.to_string(), to.to_string());
+            marks.push(Mark { block, netuid: None, kind: "call", text, command: None });
+        }
+        marks
+            .into_iter()
+            .map(move |mark| Mark { command: mark.command.or_else(|| Some(command.clone())), ..mark })
+    };
+    let own = receipts.first().and_then(|first| events.get(..first.first_event as usize)).unwrap_or(events);
+    let of_transactions = receipts.iter().flat_map(|one| {
+        of_events(one.events(events), format!("explain transaction {}", one.transaction), one.result.is_err())
+    });
+    of_events(own, format!("query block {block}"), false).chain(of_transactions).collect()
 }
 
 fn reach(node: &NodeRecord) -> Option<Reached> {
@@ -288,6 +327,16 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
             next_epoch: subnet.next_epoch_block,
         })
     };
+    let proposal = |proto::ProposalSummary { number, status, calls, ayes, nays, .. }| Proposal {
+        number,
+        status,
+        calls,
+        ayes: whole(ayes),
+        nays: whole(nays),
+    };
+    let governance = client.ask(Client::governance)?;
+    network.holders_govern = governance.holders_govern;
+    network.proposals = governance.proposals.into_iter().map(proposal).collect();
     let all = client.ask(Client::subnets)?;
     (network.height, network.subnets) = (all.height, all.subnets.into_iter().filter_map(subnet).collect());
     Ok(())

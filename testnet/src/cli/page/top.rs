@@ -7,8 +7,9 @@
 
 use super::{
     commands,
-    frame::{HELP, Snapshot, TABS, View},
+    frame::{HELP, View},
     read::{Live, MAX_BLOCKS},
+    tabs::{Snapshot, TABS},
 };
 use crate::cli::{
     networks::find,
@@ -34,7 +35,7 @@ use termion::{
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const KEPT_EPOCHS: usize = 12;
 const KEPT_PRICES: usize = 60;
-const KEPT_MARKS: usize = 2;
+const KEPT_MARKS: usize = 100;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Top {
@@ -149,7 +150,7 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     for message in messages {
         match message {
             Message::End => break,
-            Message::Polled(seen) => view.seen = *seen,
+            Message::Polled(seen) => view.update(*seen),
             Message::Printed(command, text) => {
                 running.retain(|other| *other != command);
                 view.show_result(&command, &text);
@@ -159,6 +160,9 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
                 Some(Effect::Show(netuid)) => drop(choose.send(netuid)),
                 // A key that is held down starts its command once.
                 Some(Effect::Run(command)) if !running.contains(&command) => {
+                    if !commands::only_reads(&command) {
+                        view.follow();
+                    }
                     view.show_result(&command, "…");
                     running.push(command.clone());
                     let (live, sender) = (Arc::clone(live), sender.clone());
@@ -180,6 +184,16 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
 }
 
 fn press(view: &mut View, key: Key) -> Option<Effect> {
+    if let Some((step, answer)) = view.step.as_mut().filter(|_| key != Key::Ctrl('c')) {
+        match (key, *step) {
+            (Key::Char('\n') | Key::Right, step) => view.tell(step + 1),
+            (Key::Left, step) => view.tell(step.saturating_sub(1)),
+            (Key::Char(letter @ 'a'..='c'), _) => *answer = Some(letter as usize - 'a' as usize),
+            (Key::Esc | Key::Char('q' | 'l'), _) => view.follow(),
+            _ => {}
+        }
+        return None;
+    }
     match (key, &mut view.prompt) {
         (Key::Ctrl('c'), _) => return Some(Effect::Quit),
         (Key::Char('\n'), Some(_)) => {
@@ -197,8 +211,12 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
         _ if view.pager.take().is_some() => {}
         (Key::Char('q'), _) => return Some(Effect::Quit),
         (Key::Char('?'), _) => view.pager = Some((HELP.to_owned(), (0, 0))),
+        (Key::Char('i'), _) => view.tell(0),
+        (Key::Char(','), _) => view.move_epoch(-1),
+        (Key::Char('.'), _) => view.move_epoch(1),
+        (Key::Char('l'), _) => view.follow(),
         (Key::Char('\t'), _) => (view.tab, view.cursor) = ((view.tab + 1) % TABS.len(), (0, 0)),
-        (Key::Char(digit @ '1'..='5'), _) => {
+        (Key::Char(digit @ '1'..='8'), _) => {
             (view.tab, view.cursor) = (digit as usize - '1' as usize, (0, 0));
         }
         (Key::Char(letter @ ('[' | ']')), _) => {
@@ -209,7 +227,7 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
         }
         (Key::Char(letter), _) => {
             let command = if letter == '\n' { view.chosen_command()? } else { command(&view.seen, letter)? };
-            if " nechg".contains(letter) || command.starts_with("explain") {
+            if " nech".contains(letter) || commands::only_reads(&command) {
                 return Some(Effect::Run(command));
             }
             view.prompt = Some(command);
@@ -222,8 +240,8 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
 fn command(seen: &Snapshot, key: char) -> Option<String> {
     let Snapshot { network, netuid, .. } = seen;
     Some(match key {
-        'x' => seen.explain_command()?,
-        'g' => "governance list".to_owned(),
+        'x' => seen.explain_command("epoch")?,
+        'g' => "guard show ".to_owned(),
         'w' => format!("explain scores --netuid {netuid}"),
         ' ' if network.production == "interval" => "dev blocks manual".to_owned(),
         ' ' => "dev blocks interval".to_owned(),
@@ -256,25 +274,67 @@ fn command(seen: &Snapshot, key: char) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{super::frame::tests::view, *};
+    use super::{
+        super::{frame::tests::view, read::Proposal},
+        *,
+    };
+    use taonet_simulator::scenario::{self, backend, bundled};
+
+    fn keys(view: &mut View, text: &str) -> Vec<Effect> {
+        let key = |letter| match letter {
+            '↓' => Key::Down,
+            '→' => Key::Right,
+            '⎋' => Key::Esc,
+            letter => Key::Char(letter),
+        };
+        text.chars().filter_map(|letter| press(view, key(letter))).collect()
+    }
 
     #[test]
-    fn keys_explain_the_chosen_row_and_ask_before_they_destroy() {
+    fn keys_explain_what_is_chosen_and_ask_before_they_destroy() {
         let mut view = view();
-        let run = |command: &str| vec![Effect::Run(command.to_owned())];
-        let mut keys = |text: &str| -> Vec<Effect> {
-            let key = |letter| match letter {
-                '↓' => Key::Down,
-                '⎋' => Key::Esc,
-                letter => Key::Char(letter),
-            };
-            text.chars().filter_map(|letter| press(&mut view, key(letter))).collect()
-        };
-        assert_eq!(keys("↓\n"), run("explain epoch --netuid 1 --block 20 --uid 254"));
-        assert_eq!(keys("n"), run("dev mine 1"));
-        assert_eq!(keys("5\n⎋"), []);
-        assert_eq!(keys("↓↓\n\n"), run("net kill n0"));
-        assert_eq!(keys("bq1\n"), run("dev revert q1"));
-        assert_eq!(keys("?qq"), [Effect::Quit]);
+        view.seen.network.proposals = vec![Proposal { number: 7, ..Proposal::default() }];
+        view.seen.epochs[0].paid = vec![("Owner", 1.0, "owner")];
+        for (pressed, command) in [
+            ("↓\n", "explain neuron 254 --netuid 1 --block 20"),
+            ("2→→\n", "explain weight 0 3 --netuid 1 --block 20"),
+            ("3\n", "explain bond 0 1 --netuid 1 --block 20"),
+            ("4\n", "explain payment owner --netuid 1 --block 20"),
+            ("8\n", "governance list"),
+            ("↓\n", "safe-mode show"),
+            ("↓\n", "governance show 7"),
+            ("g//Bob\n", "guard show //Bob"),
+            ("6\n⎋n", "dev mine 1"),
+            ("↓↓\n\n", "net kill n0"),
+            ("bq1\n", "dev revert q1"),
+        ] {
+            assert_eq!(keys(&mut view, pressed), [Effect::Run(command.to_owned())]);
+        }
+        assert_eq!(keys(&mut view, "?qq"), [Effect::Quit]);
+    }
+
+    #[test]
+    fn a_past_epoch_and_its_story_stay_while_new_epochs_come() {
+        let checked = scenario::read(bundled("clipping").expect("bundled")).expect("it is valid");
+        let mut backend = backend::start(&checked).expect("it starts");
+        let recording = scenario::run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording;
+        let mut view = view();
+        let newer = view.seen.clone();
+        view.seen.epochs.clone_from(&recording.subnets[&1].epochs);
+        for (pressed, texts) in [
+            (",,,,,,,,,,,,", ["epoch 1, not live", "[1:Neurons]"]),
+            (".i", ["In epoch 2,", "[2:Weights]"]),
+            ("\n", ["2 of 5", "VOTE"]),
+            ("\n", ["friend gave 1.000 to crony", "1.00>0.00"]),
+            ("\n", ["4 of 5", "EARNED"]),
+            ("\na", ["✘ Stake gives", "Owner"]),
+            ("b", ["✔ Yes", "5 of 5"]),
+            ("⎋", ["epoch 0, no next", "q quit"]),
+        ] {
+            assert_eq!(keys(&mut view, pressed), []);
+            view.update(newer.clone());
+            let screen = view.screen(false);
+            assert!(texts.iter().all(|text| screen.contains(text)), "{texts:?}: {screen:?}");
+        }
     }
 }

@@ -8,7 +8,7 @@ use crate::explain::{
 use std::cmp::Reverse;
 
 /// Smaller weights are left out.
-const VISIBLE: f64 = 0.000_05;
+pub(super) const VISIBLE: f64 = 0.000_05;
 
 /// Voters with a smaller share of the stake are listed for a neuron only if they have weights.
 const NOTABLE: f64 = 0.01;
@@ -33,7 +33,7 @@ pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
     page.finish()
 }
 
-fn head(page: &mut Page, epoch: &Epoch) {
+pub(super) fn head(page: &mut Page, epoch: &Epoch) {
     let Epoch { index, netuid, name, mechanism, mechanisms, .. } = epoch;
     let (since, block, total) = (grouped(epoch.since), grouped(epoch.block), exact(epoch.pending.total()));
     page.line(&format!("Epoch {index} of subnet {netuid} {name} (blocks {since}–{block}), {total} α to pay"));
@@ -146,7 +146,7 @@ fn by_reason<'e>(pairs: impl Iterator<Item = (&'e String, &'e String)>) -> Vec<(
 }
 
 /// Why weights of these validators did not count: those for all neurons, or for one.
-fn not_counted<'e>(
+pub(super) fn not_counted<'e>(
     page: &mut Page,
     epoch: &'e Epoch,
     voters: impl Iterator<Item = &'e Neuron>,
@@ -330,7 +330,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     head(&mut page, epoch);
     page.line(&format!("UID {uid}: {} ({})", neuron.name, neuron.hotkey));
     stake_of(&mut page, epoch, neuron);
-    as_miner(&mut page, epoch, neuron);
+    as_miner(&mut page, " 2 as miner", epoch, neuron);
     // The missing weights of tiny stakes, such as those of other miners, explain nothing.
     let others = epoch
         .neurons
@@ -373,16 +373,16 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
 }
 
 /// The weights for a neuron, highest first, with the stake that supports each: how its consensus follows from them.
-fn as_miner(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
+pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neuron) {
     let voters = voters(epoch).filter(|voter| voter.vote >= NOTABLE || voter.rates_anybody());
     let mut voters: Vec<(&Neuron, Weight)> =
         voters.map(|voter| (voter, voter.weight_for(neuron.uid))).collect();
     voters.sort_by(|(_, a), (_, b)| b.weight.total_cmp(&a.weight));
     if voters.iter().all(|(_, weight)| weight.weight == 0.0) {
-        page.step(" 2 as miner", "it has no weight that counts, so its incentive is 0");
+        page.step(label, "it has no weight that counts, so its incentive is 0");
         return;
     }
-    page.step(" 2 as miner", "the weights that it received, the highest first:");
+    page.step(label, "the weights that it received, the highest first:");
     let kappa = epoch.rules.kappa;
     let mut support = 0.0;
     let row = |(voter, weight): &(&Neuron, Weight)| {

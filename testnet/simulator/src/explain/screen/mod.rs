@@ -18,9 +18,11 @@ macro_rules! step {
 }
 
 mod epoch;
+mod part;
 mod risks;
 
 pub use epoch::{epoch, neuron};
+pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 pub use risks::{halving, removal, stake};
 
 /// The most columns of a line.

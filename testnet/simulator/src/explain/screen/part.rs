@@ -1,0 +1,263 @@
+//! The texts about one number of an epoch: a weight, a bond, or one kind of payment.
+//!
+//! Rule: each text gives its answer in one sentence, and then the steps that lead to it.
+
+use super::{
+    MAX_ENTRIES, Page, amount,
+    epoch::{VISIBLE, as_miner, head, not_counted},
+    exact, percent, share,
+};
+use crate::explain::{
+    epoch::{Epoch, Neuron, Paid, Sums, Weight},
+    ratio,
+    reasons::no_vote,
+};
+use std::cmp::Reverse;
+
+/// One kind of payment.
+#[derive(Clone, Copy, Debug)]
+pub struct PaymentKind {
+    /// Its name on the command line.
+    pub word: &'static str,
+    /// Its name in a table.
+    pub title: &'static str,
+    /// Its total in an epoch.
+    pub sum: fn(&Sums) -> u64,
+    /// How the [`Paid::reason`] of its payments begins.
+    reason: &'static str,
+    rule: &'static str,
+}
+
+/// All kinds. With the dust, they add up to the alpha of an epoch.
+pub const PAYMENT_KINDS: [PaymentKind; 7] = [
+    PaymentKind {
+        word: "miners",
+        title: "Miners",
+        sum: |sums| sums.miners,
+        reason: "incentive",
+        rule: "miners get half of what the owner's cut leaves, and share it by their incentives",
+    },
+    PaymentKind {
+        word: "takes",
+        title: "Validators’ takes",
+        sum: |sums| sums.takes,
+        reason: "take",
+        rule: "validators share the alpha for validators and for root by their dividends; each keeps the part that \
+               it has set as its take, and its stakers get the rest",
+    },
+    PaymentKind {
+        word: "stakers",
+        title: "Stakers of alpha",
+        sum: |sums| sums.stakers,
+        reason: "dividends",
+        rule: "validators share their alpha by the dividends that stake in alpha earned; what the take leaves \
+               raises every stake with that validator in proportion",
+    },
+    PaymentKind {
+        word: "root",
+        title: "Stakers on root",
+        sum: |sums| sums.root,
+        reason: "root",
+        rule: "TAO on root adds to a validator's vote, so it earns dividends too; the validator's stakers on root \
+               can claim what its take leaves",
+    },
+    PaymentKind {
+        word: "owner",
+        title: "Owner",
+        sum: |sums| sums.owner,
+        reason: "owner",
+        rule: "if owner_cut_enabled is set, the subnet's owner gets subnet_owner_cut of this alpha, whatever the \
+               weights are; it becomes stake with the owner's hotkey",
+    },
+    PaymentKind {
+        word: "withheld",
+        title: "Withheld",
+        sum: |sums| sums.withheld,
+        reason: "withheld",
+        rule: "the subnet's owner cannot mine: the incentive of its hotkeys is burned or recycled",
+    },
+    PaymentKind {
+        word: "unearned",
+        title: "Earned by nobody",
+        sum: |sums| sums.unearned,
+        reason: "unearned",
+        rule: "alpha that was set aside is not paid if nobody qualifies for it",
+    },
+];
+
+impl PaymentKind {
+    /// Its payments in an epoch, the largest first.
+    pub fn payments<'e>(&self, epoch: &'e Epoch) -> Vec<&'e Paid> {
+        let mut own: Vec<_> =
+            epoch.payments.iter().filter(|paid| paid.reason.starts_with(self.reason)).collect();
+        own.retain(|paid| paid.amount > 0);
+        own.sort_by_key(|paid| Reverse(paid.amount));
+        own
+    }
+}
+
+fn begin(epoch: &Epoch, formulas: bool, answer: &str) -> Page {
+    let mut page = Page::new(formulas);
+    page.line(answer);
+    page.line("");
+    head(&mut page, epoch);
+    page
+}
+
+/// The text about the weight of a validator for a miner.
+pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -> String {
+    let (from, to, cell) = (&validator.name, &miner.name, validator.weight_for(miner.uid));
+    let [weight, clipped, lost] = [cell.weight, cell.clipped, cell.weight - cell.clipped].map(share);
+    let counts = cell.weight > 0.0 && validator.vote > 0.0;
+    let answer = match counts {
+        false => format!("{from} gave {to} no weight that counts."),
+        true if cell.weight - cell.clipped < VISIBLE => {
+            format!("{from} gave {weight} to {to}. All of it counts: enough stake gave as much.")
+        }
+        true => format!("{from} gave {weight} to {to}. Only {clipped} counts: too little stake gave more."),
+    };
+    let mut page = begin(epoch, formulas, &answer);
+    let block = validator.last_update;
+    match no_vote(epoch, validator) {
+        Some(because) => step!(page, " 1 weight", "{from} does not vote: {because}"),
+        None if counts => step!(
+            page,
+            " 1 weight",
+            "{weight} of all weights of {from}; its last update was in block {block}"
+        ),
+        None => step!(page, " 1 weight", "the stake of {from} votes for a weight of 0"),
+    }
+    not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
+    as_miner(&mut page, " 2 the miner", epoch, miner);
+    if counts {
+        let [consensus, vote, added, rank, trust] = [
+            miner.consensus,
+            validator.vote,
+            validator.vote * cell.clipped,
+            miner.rank,
+            validator.validator_trust,
+        ]
+        .map(share);
+        step!(page, " 3 clipped", "{clipped} is the lower of weight {weight} and consensus {consensus}");
+        step!(page, " 4 effect", "{to} has rank {rank}; this weight adds {clipped} × stake {vote} = {added}");
+        step!(page, "", "{from} has vtrust {trust}; this weight costs it {lost}");
+    }
+    page.finish()
+}
+
+/// A bond after the epoch, before it is divided by the sum of all bonds with its miner.
+fn moved(cell: &Weight) -> f64 {
+    cell.bond_rate * cell.bond_target + (1.0 - cell.bond_rate) * cell.bond_before
+}
+
+/// The text about the bond of a validator with a miner.
+pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -> String {
+    let (from, to, cell) = (&validator.name, &miner.name, validator.weight_for(miner.uid));
+    let earns = |cell: &Weight| cell.bond * epoch.neurons.get(cell.uid).map_or(0.0, |rated| rated.incentive);
+    let all_earn = validator.weights.iter().fold(0.0, |sum, cell| sum + earns(cell));
+    let holds = format!("{from} holds {} of the bonds with {to}", percent(cell.bond));
+    let answer = match (cell.bond > 0.0, earns(&cell) * validator.dividends > 0.0) {
+        (false, _) => format!("{from} has no bond with {to}: a bond grows only from a weight that counts."),
+        (true, false) => format!("{holds}, which earn it nothing now."),
+        (true, true) => format!("{holds}, which earn {} of its dividends.", percent(earns(&cell) / all_earn)),
+    };
+    let mut page = begin(epoch, formulas, &answer);
+    let [weight, clipped, target, rate, old, new] =
+        [cell.weight, cell.clipped, cell.bond_target, cell.bond_rate, cell.bond_before, moved(&cell)]
+            .map(share);
+    step!(page, " 1 weight", "{from} gave {weight} to {to}, and the consensus leaves {clipped}");
+    not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
+    let by_stake =
+        if epoch.rules.bond_formula == 2 { "" } else { ", times the stake, as a share of all validators" };
+    let penalty = percent(epoch.rules.bond_penalty);
+    step!(
+        page,
+        " 2 target",
+        "{target}: the weight less {penalty} (bonds_penalty) of what was cut off{by_stake}"
+    );
+    if cell.bond > 0.0 {
+        let all = share(epoch.neurons.iter().map(|holder| moved(&holder.weight_for(miner.uid))).sum());
+        let [bond, incentive, earned, all_earn] =
+            [cell.bond, miner.incentive, earns(&cell), all_earn].map(share);
+        step!(page, " 3 bond", "it moves {rate} of the way from {old} to the target, and is now {new}");
+        page.formula("bond = rate × target + (1 − rate) × old bond");
+        step!(page, " 4 share", "{bond} = {new} / {all}, the sum of all bonds with {to}");
+        step!(
+            page,
+            " 5 earns",
+            "{earned} = {bond} × incentive {incentive}; all bonds of {from} earn {all_earn}"
+        );
+    }
+    page.finish()
+}
+
+/// The text about one kind of payment.
+pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
+    let (sum, pending) = ((kind.sum)(&epoch.sums), epoch.pending);
+    let part = percent(ratio(sum, pending.total()));
+    let mut page = begin(
+        epoch,
+        false,
+        &format!("{}: {} α, which is {part} of this epoch's alpha.", kind.title, amount(sum)),
+    );
+    let parts = [
+        ("owner", pending.owner),
+        ("miners", pending.miners),
+        ("validators", pending.validators),
+        ("root", pending.root),
+    ];
+    page.list(" 1 set aside", &parts.map(|(name, units)| format!("{name} {} α", amount(units))));
+    page.step(" 2 rule", kind.rule);
+    if epoch.neurons.iter().all(|neuron| neuron.mined == 0) {
+        page.step("", "← no miner earned anything, so validators get the miners' half too");
+    }
+    for unearned in &epoch.unearned {
+        step!(page, "", "← nobody got {} α: {}", exact(unearned.amount), unearned.because);
+    }
+    step!(page, " 3 in all", "{} α", exact(sum));
+    let row = |paid: &&Paid| {
+        [paid.name.clone(), percent(ratio(paid.amount, sum)), exact(paid.amount), paid.reason.to_owned()]
+    };
+    let payments = kind.payments(epoch);
+    if !payments.is_empty() {
+        let rows: Vec<_> = payments.iter().take(MAX_ENTRIES).map(row).collect();
+        page.table(14, ["HOTKEY", "SHARE", "ALPHA", "FOR"], &rows);
+    }
+    if payments.len() > MAX_ENTRIES {
+        step!(page, "", "… {} more (--json has all)", payments.len() - MAX_ENTRIES);
+    }
+    page.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::{backend, bundled, read, run};
+
+    #[test]
+    fn the_steps_lead_to_the_bonds_and_payments_of_the_chain_under_every_formula() {
+        let mut formulas = std::collections::BTreeSet::new();
+        for param in ["yuma3_enabled = false", "bonds_penalty = 30000", "liquid_alpha_enabled = true"] {
+            let text = bundled("late-mover")
+                .expect("bundled")
+                .replace("tempo = 20", &format!("tempo = 20\nparams.{param}"));
+            let checked = read(&text).expect("it is valid");
+            let mut backend = backend::start(&checked).expect("it starts");
+            let recording = run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording;
+            for epoch in recording.subnets.values().flat_map(|subnet| &subnet.explanations) {
+                formulas.insert((epoch.rules.bond_formula, epoch.rules.liquid));
+                for cell in epoch.neurons.iter().flat_map(|validator| &validator.weights) {
+                    let all: f64 =
+                        epoch.neurons.iter().map(|holder| moved(&holder.weight_for(cell.uid))).sum();
+                    assert!((moved(cell) - cell.bond * all).abs() < 1e-6, "{param}: {cell:?} of {all}");
+                }
+                let listed = PAYMENT_KINDS
+                    .map(|kind| kind.payments(epoch).iter().map(|paid| paid.amount).sum::<u64>());
+                let sums = PAYMENT_KINDS.map(|kind| (kind.sum)(&epoch.sums));
+                assert_eq!(listed[..6], sums[..6]);
+                assert_eq!(sums.iter().sum::<u64>() + epoch.sums.dust, epoch.pending.total());
+            }
+        }
+        assert_eq!(formulas.len(), 3, "{formulas:?}");
+    }
+}

@@ -1,0 +1,125 @@
+//! One epoch in five steps, for a newcomer: why one miner earned more than another. The page and `taonet top` show it.
+//!
+//! Rule: each step explains the words that it introduces, and then gives the numbers of this epoch.
+
+use super::{
+    epoch::{Epoch, Neuron},
+    screen::amount,
+};
+use serde::Serialize;
+
+/// Smaller differences do not show in three decimals.
+const VISIBLE: f64 = 0.001;
+
+/// The steps, of which the last ends with a question.
+#[derive(Clone, Debug, Serialize)]
+pub struct Story {
+    /// The miner that earned most.
+    pub uid: usize,
+    /// For each step the panel of the page that shows its numbers, its title, and its paragraphs.
+    pub steps: [(&'static str, &'static str, Vec<String>); 5],
+    /// Answers to the question, each with its reply.
+    pub answers: [(&'static str, &'static str); 3],
+}
+
+const ANSWERS: [(&str, &str); 3] = [
+    ("It has more stake.", "✘ Stake gives a validator its vote. A miner needs none."),
+    ("Validators with enough stake rated it higher.", "✔ Yes. This rule is called Yuma consensus."),
+    ("The chain checked its answers.", "✘ The chain sees only the weights of validators."),
+];
+
+/// The story of an epoch; `None` unless it paid two miners differently.
+pub fn story(epoch: &Epoch) -> Option<Story> {
+    let (best, other) = rivals(epoch)?;
+    let mut voters: Vec<_> =
+        epoch.neurons.iter().filter(|one| one.vote > 0.0 && one.rates_anybody()).collect();
+    voters.sort_by(|a, b| b.vote.total_cmp(&a.vote));
+    let judge = voters.iter().find(|voter| voter.weight_for(best.uid).weight > 0.0)?;
+    let given = |miner: &Neuron| format!("{:.3} to {}", judge.weight_for(miner.uid).weight, miner.name);
+    let rated = vec![
+        "Miners answer questions. Validators test them, and publish a rating for each, called a weight. An honest \
+         validator gives more weight for better answers. The chain sees only the weights, and pays at regular \
+         intervals, called epochs."
+            .to_owned(),
+        format!("In epoch {}, the validator {} gave {} and {}.", epoch.index, judge.name, given(best), given(other)),
+    ];
+    let votes = some(voters.iter().map(|voter| format!("{} has {}", voter.name, percent(voter.vote))), ", ");
+    let silent = (epoch.silent_stake >= VISIBLE)
+        .then(|| format!(" The other {} rated nobody.", percent(epoch.silent_stake)));
+    let staked = vec![
+        "Anybody can deposit tokens with a validator. They are its stake. Its share of all stake is its vote: how \
+         much its weights count.".to_owned(),
+        format!("{votes}.{}", silent.unwrap_or_default()),
+    ];
+    let ranks: f64 = epoch.neurons.iter().map(|neuron| neuron.rank).sum();
+    let rank = |miner: &Neuron| {
+        let term =
+            |voter: &&Neuron| format!("{} × {:.3}", percent(voter.vote), voter.weight_for(miner.uid).clipped);
+        let (terms, share) = (some(voters.iter().map(term), " + "), percent(miner.incentive));
+        format!("{}: {terms} = {:.3}, a share of {share}.", miner.name, miner.rank)
+    };
+    let sum = format!(
+        "The chain multiplies what counts of each weight by the validator’s vote, and adds the results. All miners \
+         together have {ranks:.3}."
+    );
+    let [all, first, second] = [epoch.sums.miners, best.mined, other.mined].map(amount);
+    let paid = vec![
+        format!(
+            "The subnet pays in new tokens of its own, called alpha (α). Miners divide {all}\u{a0}α by their shares: \
+             {} gets {first}\u{a0}α, and {} gets {second}\u{a0}α. Validators, stakers and the subnet’s owner \
+             are paid too.",
+            best.name, other.name
+        ),
+        format!("Why did {} earn more?", best.name),
+    ];
+    let steps = [
+        ("weights", "Validators rate the miners", rated),
+        ("validators", "Stake decides whose rating counts", staked),
+        ("weights", "Weights above the consensus are clipped", clipping(epoch, &voters)?),
+        ("miners", "What counts becomes each miner’s share", vec![sum, rank(best), rank(other)]),
+        ("payments", "The epoch pays", paid),
+    ];
+    Some(Story { uid: best.uid, steps, answers: ANSWERS })
+}
+
+/// The best miner, and one that earned less: if possible one that earned something.
+fn rivals(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
+    let is_miner = |one: &&Neuron| (one.support > 0.0 || !one.rates_anybody()) && !epoch.is_withheld(one.uid);
+    let mut miners: Vec<_> = epoch.neurons.iter().filter(is_miner).collect();
+    miners.sort_by(|a, b| b.incentive.total_cmp(&a.incentive).then(a.stake.cmp(&b.stake)));
+    let best = *miners.first()?;
+    miners.retain(|miner| miner.incentive < best.incentive - VISIBLE && miner.mined < best.mined);
+    Some((best, miners.iter().rfind(|miner| miner.incentive > 0.01).or(miners.first())?))
+}
+
+/// The rule of the consensus, and the weight that lost most by it.
+fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
+    let cells = voters.iter().flat_map(|voter| voter.weights.iter().map(|cell| (&voter.name, cell)));
+    let (from, cell) =
+        cells.max_by(|(_, a), (_, b)| (a.weight - a.clipped).total_cmp(&(b.weight - b.clipped)))?;
+    let to = &epoch.neurons.get(cell.uid)?.name;
+    let rule = format!(
+        "A miner’s consensus is the highest weight that validators with at least {} of the vote give or exceed. \
+         Anything above it is clipped: it does not count. So a minority cannot overpay a friend.",
+        percent(epoch.rules.kappa)
+    );
+    let example = match cell.weight - cell.clipped < VISIBLE {
+        true => "The validators agreed in this epoch, and next to nothing was clipped.".to_owned(),
+        false => format!(
+            "{from} gave {:.3} to {to}, but only the consensus of {:.3} counts.",
+            cell.weight, cell.clipped
+        ),
+    };
+    Some(vec![rule, example])
+}
+
+fn percent(share: f64) -> String {
+    format!("{:.1}\u{a0}%", share * 100.0)
+}
+
+/// The first four items.
+fn some(mut items: impl Iterator<Item = String>, separator: &str) -> String {
+    let mut first: Vec<_> = items.by_ref().take(4).collect();
+    first.extend(items.next().map(|_| "…".to_owned()));
+    first.join(separator)
+}
