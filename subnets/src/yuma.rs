@@ -42,7 +42,7 @@ pub use stake::activity_cutoff;
 
 use crate::fixed::I32F32;
 use bonds::{BondRule, OldBonds};
-use matrix::{normalize, pay, product, proportion_from_u16, proportion_to_u16, sum};
+use matrix::{normalize, pay, plus, product, proportion_from_u16, proportion_to_u16, sum};
 use stake::Voters;
 
 /// Runs one epoch of one mechanism in `block`, distributing `emission` RAO.
@@ -81,18 +81,18 @@ pub fn epoch_traced(
     let ballots: Vec<&Ballot> = (0..n).map(|uid| ballots.get(uid).unwrap_or(&missing)).collect();
     let voters = Voters::new(subnet, &ballots, block, trace);
 
-    let weights = consensus::in_force(subnet, &ballots, &voters.permit, trace);
+    let mut weights = consensus::in_force(subnet, &ballots, &voters.permit, trace);
     let kappa = proportion_from_u16(subnet.params.kappa);
     let consensus = consensus::consensus(&weights, &voters.active_stake, n, kappa);
     trace.scalar(Step::Kappa, kappa);
     trace.vector(Step::Consensus, &consensus);
 
-    let (validator_trust, incentive) = trust_and_incentive(&weights, &consensus, &voters.active_stake, trace);
+    let (validator_trust, incentive) =
+        apply_consensus(subnet, &mut weights, &consensus, &voters.active_stake, trace);
 
-    let for_bonds = weights_for_bonds(subnet, weights, &consensus, trace);
     let old = OldBonds::new(subnet, &ballots, block);
     let rule = BondRule { subnet, voters: &voters, consensus: &consensus, incentive: &incentive };
-    let (bonds, dividends) = rule.apply(for_bonds, &old, trace);
+    let (bonds, dividends) = rule.apply(weights, &old, trace);
     trace.vector(Step::Dividends, &dividends);
 
     let shares = shares(&incentive, &dividends, &voters, trace);
@@ -114,26 +114,38 @@ pub fn epoch_traced(
     }
 }
 
-/// Validator trust: the sum of each row of clipped weights (E7). And I: for each neuron, the clipped weights times the
-/// stake behind them, as a share of the sum (E8).
-fn trust_and_incentive(
-    weights: &Rows,
+/// Returns the validator trust, which is the sum of each row of clipped weights (E7), and I: for each neuron, the
+/// clipped weights times the stake behind them, as a share of the sum (E8).
+///
+/// Turns W into V, the weights that make bonds (E9). Without a penalty these are the weights themselves, with the full
+/// one the clipped weights.
+fn apply_consensus(
+    subnet: &Subnet,
+    weights: &mut Rows,
     consensus: &[I32F32],
     active_stake: &[I32F32],
     trace: &mut impl Trace,
 ) -> (Vec<I32F32>, Vec<I32F32>) {
     if trace.is_enabled() {
         let mut clipped = weights.clone();
-        consensus::clip(&mut clipped, consensus);
+        clipped.0.iter_mut().for_each(|row| consensus::clip(row, consensus, |_, _| ()));
         trace.rows(Step::WeightsClipped, &clipped);
     }
+    let penalty = proportion_from_u16(subnet.params.bonds_penalty);
     let (mut trust, mut ranks) = (Vec::new(), vec![I32F32::ZERO; consensus.len()]);
-    for (row, &stake) in weights.0.iter().zip(active_stake) {
+    for (row, &stake) in weights.0.iter_mut().zip(active_stake) {
         let mut supported = I32F32::ZERO;
-        for (j, weight) in row.pairs() {
-            let clipped = weight.min(consensus[j]);
-            supported = supported.add(clipped);
-            ranks[j] = ranks[j].add(product(stake, clipped));
+        let mut count = |j: usize, clipped| {
+            supported = plus(supported, clipped);
+            ranks[j] = plus(ranks[j], product(stake, clipped));
+        };
+        if penalty == I32F32::ONE {
+            consensus::clip(row, consensus, count);
+        } else {
+            row.pairs().for_each(|(j, weight)| count(j, weight.min(consensus[j])));
+            if penalty != I32F32::ZERO {
+                consensus::interpolate(row, consensus, penalty);
+            }
         }
         trust.push(supported);
     }
@@ -141,26 +153,9 @@ fn trust_and_incentive(
     trace.vector(Step::RanksRaw, &ranks);
     normalize(&mut ranks);
     trace.vector(Step::Incentive, &ranks);
-    (trust, ranks)
-}
-
-/// V: the weights that make bonds (E9). Without a penalty these are the weights themselves, with the full one the
-/// clipped weights.
-fn weights_for_bonds(
-    subnet: &Subnet,
-    mut weights: Rows,
-    consensus: &[I32F32],
-    trace: &mut impl Trace,
-) -> Rows {
-    let penalty = proportion_from_u16(subnet.params.bonds_penalty);
     trace.scalar(Step::BondsPenalty, penalty);
-    match subnet.params.bonds_penalty {
-        0 => {}
-        u16::MAX => consensus::clip(&mut weights, consensus),
-        _ => consensus::interpolate(&mut weights, consensus, penalty),
-    }
-    trace.rows(Step::WeightsForBonds, &weights);
-    weights
+    trace.rows(Step::WeightsForBonds, weights);
+    (trust, ranks)
 }
 
 /// Each neuron's share of the emission as a miner, as a validator, and in total (section 8).

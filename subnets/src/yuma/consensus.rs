@@ -1,8 +1,43 @@
 //! Which weights count, and the consensus on them (yuma.md section 6, steps E5 to E7 and E9).
 
-use super::matrix::{SparseRow, normalize, sum};
+use std::borrow::Cow;
+
+use super::matrix::{Divisor, SparseRow, normalize, plus, sum};
 use super::{Ballot, Rows, Step, Subnet, Trace};
 use crate::fixed::I32F32;
+
+/// When the neurons registered. An older weight or bond was meant for an earlier holder of the UID.
+pub(super) struct Registrations {
+    by_uid: Vec<u64>,
+    latest: u64,
+}
+
+impl Registrations {
+    pub(super) fn new(subnet: &Subnet) -> Self {
+        let by_uid: Vec<u64> = subnet.neurons.iter().map(|neuron| neuron.registered_at).collect();
+        Self { latest: by_uid.iter().copied().max().unwrap_or(0), by_uid }
+    }
+
+    /// The entries for neurons that registered before `block`, except for one UID. Most rows lose no entry, and are
+    /// not copied.
+    pub(super) fn before<'a>(
+        &self,
+        block: u64,
+        row: &'a [(u16, u16)],
+        except: Option<u16>,
+    ) -> Cow<'a, [(u16, u16)]> {
+        let end = u16::try_from(self.by_uid.len()).unwrap_or(u16::MAX);
+        // Without a lookup or an early exit, the loop checks several entries at a time.
+        let is_other = |uid| (uid < end) & (uid != except.unwrap_or(end));
+        if self.latest < block && row.iter().fold(true, |all, &(uid, _)| all & is_other(uid)) {
+            return row.into();
+        }
+        let is_older = |uid| self.by_uid.get(usize::from(uid)).is_some_and(|&since| since < block);
+        let mut kept = row.to_vec();
+        kept.retain(|&(uid, _)| is_older(uid) && Some(uid) != except);
+        kept.into()
+    }
+}
 
 /// W: the rows of validators with a permit, masked and normalized (E5). Dropped are weights for oneself except the
 /// owner's, and weights that are not newer than the registration of their target. Explicit zeros are kept.
@@ -12,44 +47,54 @@ pub(super) fn in_force(
     permit: &[bool],
     trace: &mut impl Trace,
 ) -> Rows {
-    let registered: Vec<u64> = subnet.neurons.iter().map(|neuron| neuron.registered_at).collect();
-    let mut weights = Rows(vec![SparseRow::default(); ballots.len()]);
-    for (i, ballot) in ballots.iter().enumerate().filter(|&(i, _)| permit[i]) {
-        let itself = if subnet.is_owner(i) { usize::MAX } else { i };
-        let is_older = |j| registered.get(j).is_some_and(|&since: &u64| since < ballot.last_update);
-        weights.0[i].load(&ballot.weights, |j| is_older(j) && j != itself);
-    }
-    if trace.is_enabled() {
-        trace.rows(Step::WeightsMasked, &weights.to_integers());
-    }
-    for (row, ballot) in weights.0.iter_mut().zip(ballots) {
+    let registrations = Registrations::new(subnet);
+    let (mut weights, mut unscaled) = (Rows(Vec::with_capacity(ballots.len())), Rows::default());
+    for (i, ballot) in ballots.iter().enumerate() {
+        let itself = u16::try_from(i).ok().filter(|_| !subnet.is_owner(i));
+        let row =
+            registrations.before(ballot.last_update, if permit[i] { &ballot.weights } else { &[] }, itself);
+        unscaled
+            .0
+            .extend(trace.is_enabled().then(|| SparseRow::new(&row, |_, weight| I32F32::from_int(weight))));
         // E5.4: a hidden weight may have been decided before the current holder of the target's UID registered.
-        if let Some(commit) = ballot.oldest_commit.filter(|_| subnet.params.commit_reveal) {
-            row.retain(|j, _| registered[j] <= commit);
-        }
-        normalize(&mut row.values);
+        let row = match ballot.oldest_commit.filter(|_| subnet.params.commit_reveal) {
+            Some(commit) => registrations.before(commit.saturating_add(1), &row, None),
+            None => row,
+        };
+        let raw = |weight: u16| I32F32::from_bits(weight.into());
+        let total = Divisor::new(row.iter().map(|&(_, weight)| raw(weight)).fold(I32F32::ZERO, plus));
+        weights.0.push(SparseRow::new(&row, |_, weight| total.share(raw(weight))));
     }
+    trace.rows(Step::WeightsMasked, &unscaled);
     trace.rows(Step::WeightsNorm, &weights);
     weights
 }
 
-/// Reduces every weight to at most the consensus, which turns W into W̄ (E7). An entry above a consensus of 0 is
-/// dropped; other zeros are kept.
-pub(super) fn clip(weights: &mut Rows, consensus: &[I32F32]) {
-    for row in &mut weights.0 {
-        row.retain(|j, weight| consensus[j] != I32F32::ZERO || weight == I32F32::ZERO);
-        row.update(|j, weight| weight.min(consensus[j]));
+/// Reduces every weight of a row to at most the consensus, which turns W into W̄ (E7), and passes it to `count`. An
+/// entry above a consensus of 0 is dropped; other zeros are kept.
+#[inline]
+pub(super) fn clip(row: &mut SparseRow, consensus: &[I32F32], mut count: impl FnMut(usize, I32F32)) {
+    let mut drops = false;
+    row.update(|j, weight| {
+        if consensus[j] == I32F32::ZERO {
+            drops = true;
+            return weight;
+        }
+        let clipped = weight.min(consensus[j]);
+        count(j, clipped);
+        clipped
+    });
+    if drops {
+        row.retain(|j, weight| weight <= consensus[j]);
     }
 }
 
-/// Turns W into V for a penalty strictly between 0 and 1: `w + penalty * (clipped - w)`, in ascending order and without
+/// Turns a row of W into one of V for a penalty strictly between 0 and 1: `w + penalty * (clipped - w)`, in ascending order and without
 /// zeros (E9). The product is not positive, and it is floored.
-pub(super) fn interpolate(weights: &mut Rows, consensus: &[I32F32], penalty: I32F32) {
-    for row in &mut weights.0 {
-        row.update(|j, weight| weight.add(penalty.mul(weight.min(consensus[j]).sub(weight))));
-        row.drop_zeros();
-        row.sort();
-    }
+pub(super) fn interpolate(row: &mut SparseRow, consensus: &[I32F32], penalty: I32F32) {
+    row.update(|j, weight| weight.add(penalty.mul(weight.min(consensus[j]).sub(weight))));
+    row.drop_zeros();
+    row.sort();
 }
 
 /// The bins of a column's histogram.
@@ -79,12 +124,12 @@ pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa:
     let histograms = &mut vec![[I32F32::ZERO; BINS]; columns][..];
     for_each_vote(&rows, |j, score, stake| {
         let bin = &mut histograms[j][ranges[j].bin(score)];
-        *bin = bin.add(stake);
+        *bin = plus(*bin, stake);
     });
 
     let (mut medians, mut passed) = (vec![I32F32::ZERO; columns], vec![I32F32::ZERO; columns]);
     for (j, (range, histogram)) in ranges.iter_mut().zip(histograms).enumerate() {
-        passed[j] = total.sub(sum(histogram));
+        passed[j] = total.sub(histogram.iter().copied().fold(I32F32::ZERO, plus));
         if range.votes == voters.len() || passed[j] <= minority {
             medians[j] = I32F32::from_bits(range.max as i64);
             let bin = first_above(minority, &mut passed[j], histogram.iter().copied());

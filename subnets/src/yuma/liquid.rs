@@ -4,13 +4,15 @@
 //! consensus while its bond grows, or far below its bond while the bond falls.
 
 use super::Params;
-use super::matrix::{SparseRow, product, proportion_from_u16};
+use super::matrix::{SparseRow, plus, product, proportion_from_u16};
 use crate::fixed::I32F32;
 
 /// The middle of the sigmoid.
 const HALF: I32F32 = I32F32::from_bits(1 << 31);
 /// The number of exponentials that are computed together.
 const LANES: usize = 4;
+/// From an exponent of 7 on, the series has all its terms.
+const MAGNITUDES: usize = 8;
 
 /// The sigmoid of a subnet.
 #[derive(Clone, Debug)]
@@ -53,8 +55,8 @@ impl LiquidAlpha {
     /// The rate, from `exp(exponent(distance))`.
     fn rate_from(&self, exponential: I32F32) -> I32F32 {
         // exp is positive, so this is `ONE.saturating_div(ONE.add(exponential))`.
-        let sigmoid = I32F32::from_bits(reciprocal(I32F32::ONE.add(exponential).to_bits() as u64) as i64);
-        self.low.add(product(sigmoid, self.range))
+        let sigmoid = I32F32::from_bits(reciprocal(plus(I32F32::ONE, exponential).to_bits() as u64) as i64);
+        plus(self.low, product(sigmoid, self.range))
     }
 }
 
@@ -66,48 +68,64 @@ pub(super) struct LiquidAverage<'a> {
     consensus: &'a [I32F32],
     /// By UID: the old bond in the current row, and what it counts as for the rate.
     held: Vec<(I32F32, I32F32)>,
-    rates: SparseRow,
+    /// Positions in the current row with their exponents, by the integer part of the exponent's magnitude.
+    exponents: [Vec<(usize, I32F32)>; MAGNITUDES],
 }
 
 impl<'a> LiquidAverage<'a> {
     pub(super) fn new(sigmoid: LiquidAlpha, consensus: &'a [I32F32]) -> Self {
         let (at_zero, held) = (sigmoid.rate(I32F32::ZERO), vec![Default::default(); consensus.len()]);
-        Self { sigmoid, at_zero, consensus, held, rates: SparseRow::default() }
+        Self { sigmoid, at_zero, consensus, held, exponents: Default::default() }
     }
 
     /// Turns a row of V into one of E: each weight averaged with its old bond at its own rate, at most 1. Zeros and
     /// bonds without a weight are dropped. Returns the rates.
-    pub(super) fn average(&mut self, weights: &mut SparseRow, bonds: &SparseRow) -> &SparseRow {
-        let held = &mut self.held[..];
-        for ((j, seen), &bond) in ascending(bonds.pairs()).zip(&bonds.values) {
-            held[j] = (bond, seen);
+    pub(super) fn average(&mut self, weights: &mut SparseRow, stored: &[(u16, u16)]) -> Vec<I32F32> {
+        let distance =
+            |((j, weight), bond): ((usize, _), _)| LiquidAlpha::distance(self.consensus[j], weight, bond);
+        let mut bonds = SparseRow::new(stored, |_, bond| proportion_from_u16(bond));
+        let mut rates: Vec<I32F32>;
+        if weights.uids == bonds.uids && weights.is_ascending() {
+            // The usual case: weights for the same neurons as in the last epoch.
+            rates = weights.pairs().zip(bonds.values.iter().copied()).map(distance).collect();
+        } else {
+            let held = &mut self.held[..];
+            for ((j, seen), &bond) in ascending(bonds.pairs()).zip(&bonds.values) {
+                held[j] = (bond, seen);
+            }
+            rates = ascending(weights.pairs()).map(|pair| distance((pair, held[pair.0].1))).collect();
+            bonds.values = weights.pairs().map(|(j, _)| held[j].0).collect();
+            bonds.uids.iter().for_each(|&uid| held[usize::from(uid)] = Default::default());
         }
-        let distance = |(j, weight): (usize, _)| LiquidAlpha::distance(self.consensus[j], weight, held[j].1);
-        self.rates.uids.clone_from(&weights.uids);
-        self.rates.values.clear();
-        self.rates.values.extend(ascending(weights.pairs()).map(distance));
-        to_rates(&self.sigmoid, self.at_zero, &mut self.rates.values);
-        for ((j, rate), weight) in self.rates.pairs().zip(&mut weights.values) {
-            *weight = product(I32F32::ONE.sub(rate), held[j].0).add(product(rate, *weight)).min(I32F32::ONE);
+        self.replace_by_rates(&mut rates);
+        for ((weight, &bond), &rate) in weights.values.iter_mut().zip(&bonds.values).zip(&rates) {
+            *weight = plus(product(I32F32::ONE.sub(rate), bond), product(rate, *weight)).min(I32F32::ONE);
         }
         weights.drop_zeros();
-        bonds.pairs().for_each(|(j, _)| held[j] = Default::default());
-        &self.rates
+        rates
     }
-}
 
-/// Replaces every distance by its [`LiquidAlpha::rate`].
-fn to_rates(sigmoid: &LiquidAlpha, at_zero: I32F32, distances: &mut [I32F32]) {
-    let positive = distances.iter().filter(|&&distance| distance != I32F32::ZERO);
-    let mut exponents = Vec::with_capacity(distances.len().next_multiple_of(LANES));
-    exponents.extend(positive.map(|&distance| sigmoid.exponent(distance)));
-    exponents.resize(exponents.len().next_multiple_of(LANES), I32F32::ZERO);
-    for group in exponents.as_chunks_mut::<LANES>().0 {
-        *group = exps(*group);
-    }
-    let mut rates = exponents.into_iter().map(|exponential| sigmoid.rate_from(exponential));
-    for distance in distances {
-        *distance = if *distance == I32F32::ZERO { at_zero } else { rates.next().unwrap_or(at_zero) };
+    /// Replaces every distance by its [`LiquidAlpha::rate`]. Exponents of similar magnitude are computed together,
+    /// because their series end at about the same term.
+    fn replace_by_rates(&mut self, distances: &mut [I32F32]) {
+        for (position, distance) in distances.iter_mut().enumerate() {
+            if *distance != I32F32::ZERO {
+                let exponent = self.sigmoid.exponent(*distance);
+                let magnitude = (exponent.to_bits().unsigned_abs() / ONE) as usize;
+                self.exponents[magnitude.min(MAGNITUDES - 1)].push((position, exponent));
+            }
+            *distance = self.at_zero;
+        }
+        for similar in &mut self.exponents {
+            let Some(&last) = similar.last() else { continue };
+            similar.resize(similar.len().next_multiple_of(LANES), last);
+            for group in similar.as_chunks::<LANES>().0 {
+                for (&(position, _), exponential) in group.iter().zip(exps(group.map(|(_, x)| x))) {
+                    distances[position] = self.sigmoid.rate_from(exponential);
+                }
+            }
+            similar.clear();
+        }
     }
 }
 
@@ -163,10 +181,13 @@ fn series<const LANES: usize>(a: [u64; LANES], divide: impl Fn(u64, usize) -> u6
     let mut sums = a.map(|a| ONE + a);
     // Terms are below 2^58 and `a` below 2^37. Shifted by 32 bits in total, their product is the upper 64 bits.
     let factors = a.map(|a| u128::from(a << 27));
-    for i in 2..LAST_TERM + 1 {
+    // Two terms at a time, with one check for the end.
+    for pair in 1..LAST_TERM / 2 + 1 {
         for lane in 0..LANES {
-            terms[lane] = divide(((u128::from(terms[lane] << 5) * factors[lane]) >> 64) as u64, i);
-            sums[lane] = sums[lane].wrapping_add(terms[lane]);
+            let next = |term: u64, i| divide(((u128::from(term << 5) * factors[lane]) >> 64) as u64, i);
+            let even = next(terms[lane], 2 * pair);
+            terms[lane] = next(even, 2 * pair + 1);
+            sums[lane] = sums[lane].wrapping_add(even).wrapping_add(terms[lane]);
         }
         // All terms after a 0 are 0.
         if terms.iter().fold(0, |any, term| any | term) == 0 {
@@ -214,7 +235,7 @@ mod tests {
             let liquid = sigmoid(steepness);
             let mut values: Vec<I32F32> = raw.into_iter().map(I32F32::from_bits).collect();
             let expected: Vec<I32F32> = values.iter().map(|&distance| liquid.rate(distance)).collect();
-            to_rates(&liquid, liquid.rate(I32F32::ZERO), &mut values);
+            LiquidAverage::new(liquid, &[]).replace_by_rates(&mut values);
             prop_assert_eq!(values, expected);
         }
     }

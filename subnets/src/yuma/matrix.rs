@@ -1,6 +1,5 @@
 //! Vectors and sparse matrices of fixed-point numbers (yuma.md section 2).
 
-use super::Row;
 use crate::fixed::I32F32;
 
 /// The exact sum; saturates, which no valid input reaches.
@@ -27,13 +26,16 @@ pub(super) fn product(a: I32F32, b: I32F32) -> I32F32 {
     I32F32::from_bits(((scaled(a) * scaled(b)) >> 64) as i64)
 }
 
+/// `a + b` for proportions and their sums. Equals [`I32F32::add`], without its check for overflow.
+#[inline]
+pub(super) fn plus(a: I32F32, b: I32F32) -> I32F32 {
+    I32F32::from_bits(a.to_bits().wrapping_add(b.to_bits()))
+}
+
 /// A proportion as a stored u16: `x * 65535`, **truncated** and clamped. So 0.99999999977 becomes 65534.
 #[inline]
 pub fn proportion_to_u16(x: I32F32) -> u16 {
-    match u32::try_from(x.to_bits()) {
-        Ok(raw) => ((u64::from(raw) * u64::from(u16::MAX)) >> I32F32::FRACTION_BITS) as u16,
-        Err(_) => u16::from(x > I32F32::ZERO) * u16::MAX,
-    }
+    ((x.clamp(I32F32::ZERO, I32F32::ONE).to_bits() * i64::from(u16::MAX)) >> I32F32::FRACTION_BITS) as u16
 }
 
 /// A stored u16 as a proportion: `k / 65535`, truncated.
@@ -60,14 +62,19 @@ pub(super) struct SparseRow {
 }
 
 impl SparseRow {
-    /// Replaces the entries by those of a stored row whose UID is wanted. Each u16 becomes the raw value.
-    pub(super) fn load(&mut self, stored: &Row, wanted: impl Fn(usize) -> bool) {
-        self.uids.resize(stored.len(), 0);
-        self.values.resize(stored.len(), I32F32::ZERO);
-        for ((uid, value), pair) in self.uids.iter_mut().zip(&mut self.values).zip(stored) {
-            (*uid, *value) = (pair.0, I32F32::from_bits(pair.1.into()));
+    /// The entries of a stored row. `rule` gets the UID and the stored number, and returns the value.
+    #[inline]
+    pub(super) fn new(stored: &[(u16, u16)], rule: impl Fn(usize, u16) -> I32F32) -> Self {
+        Self {
+            uids: stored.iter().map(|&(uid, _)| uid).collect(),
+            values: stored.iter().map(|&(uid, value)| rule(usize::from(uid), value)).collect(),
         }
-        self.retain(|j, _| wanted(j));
+    }
+
+    /// Whether a stored row has the same UIDs in the same order.
+    pub(super) fn has_uids_of(&self, stored: &[(u16, u16)]) -> bool {
+        let differences = self.uids.iter().zip(stored).map(|(uid, entry)| uid ^ entry.0);
+        self.uids.len() == stored.len() && differences.fold(0, |any, bits| any | bits) == 0
     }
 
     /// The entries, with UIDs as indices.
@@ -97,7 +104,7 @@ impl SparseRow {
     }
 
     pub(super) fn drop_zeros(&mut self) {
-        // A value is positive if it and its predecessor have no sign. This loop checks several at a time.
+        // `x | (x - 1)` is negative exactly if `x <= 0`. Without an early exit, the loop checks two values at a time.
         let signs = self.values.iter().map(|value| value.to_bits() | value.to_bits().wrapping_sub(1));
         if signs.fold(0, |any, sign| any | sign) < 0 {
             self.retain(|_, value| value > I32F32::ZERO);
@@ -133,16 +140,6 @@ impl SparseRow {
         merged.extend(others);
         (self.uids, self.values) = merged.into_iter().map(|(j, value)| (j as u16, value)).unzip();
     }
-
-    /// Adds every value to the sum of its column.
-    pub(super) fn add_to(&self, sums: &mut [I32F32]) {
-        self.pairs().for_each(|(j, value)| sums[j] = sums[j].add(value));
-    }
-
-    /// Divides every value by the divisor of its column.
-    pub(super) fn divide(&mut self, divisors: &[Divisor]) {
-        self.update(|j, value| divisors[j].divide(value));
-    }
 }
 
 /// A sparse matrix with one row per UID (yuma.md section 2.6).
@@ -172,10 +169,10 @@ impl Rows {
         self.0.get(i).into_iter().flat_map(SparseRow::pairs)
     }
 
-    /// A copy in which the raw values of [`SparseRow::load`] are whole numbers, as traces show them.
-    pub(super) fn to_integers(&self) -> Rows {
+    /// A copy with other values. `rule` gets the column and the value.
+    pub(super) fn map(&self, rule: impl Fn(usize, I32F32) -> I32F32) -> Rows {
         let mut rows = self.clone();
-        rows.0.iter_mut().for_each(|row| row.update(|_, value| I32F32::from_int(value.to_bits())));
+        rows.0.iter_mut().for_each(|row| row.update(&rule));
         rows
     }
 }
@@ -183,45 +180,51 @@ impl Rows {
 /// A prepared divisor: each division costs two multiplications. The result equals that of [`I32F32::div`] for every
 /// input.
 ///
-/// For raw `0 <= a < 2^32` the quotient is `q = floor(x / d)` with `x = a * 2^32`. With `m = floor((2^64 - 1) / d)`,
-/// the estimate `e = floor(x * m / 2^64)` is `q` or `q - 1`, because `x * (2^64 / d - m) / 2^64 < 1`. The remainder
-/// shows which of the two it is.
+/// For raw numbers the quotient is `floor(a * 2^32 / d)`. With `m = ceil(2^112 / d)`, the product `a * m / 2^80`
+/// exceeds the exact quotient by less than `a / 2^80`. For `a <= 2^32` and `d <= 2^48` that is less than `1 / d`, so
+/// both have the same integer part.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Divisor {
     plain: I32F32,
     /// Raw numerators below this take the fast path.
     limit: u64,
-    reciprocal: u64,
+    /// `m`
+    reciprocal: u128,
 }
 
 impl Divisor {
     /// Prepares any divisor, including 0 and negative numbers.
     #[inline]
     pub(super) fn new(plain: I32F32) -> Self {
-        match u64::try_from(plain.to_bits()) {
-            Ok(raw @ 1..) => Self { plain, limit: (raw + 1).min(1 << 32), reciprocal: u64::MAX / raw },
-            _ => Self { plain, limit: 0, reciprocal: 0 },
+        let raw = plain.to_bits() as u64;
+        if (1..=1 << 48).contains(&raw) {
+            Self { plain, limit: raw.min(1 << 32) + 1, reciprocal: ((1 << 112) - 1) / u128::from(raw) + 1 }
+        } else {
+            Self { plain, limit: 1, reciprocal: 0 }
         }
     }
 
     /// One divisor per column. In every matrix of an epoch, the entries of a column with the divisor 0 are 0, so that
     /// safe division does not change them.
-    pub(super) fn all(divisors: &[I32F32]) -> Vec<Self> {
-        divisors.iter().map(|&divisor| Self::new(divisor)).collect()
+    pub(super) fn all(divisors: impl IntoIterator<Item = I32F32>) -> Vec<Self> {
+        divisors.into_iter().map(Self::new).collect()
     }
 
     /// `numerator / divisor`, truncated; 0 when the divisor is 0 or the quotient does not fit.
     #[inline]
     pub(super) fn divide(&self, numerator: I32F32) -> I32F32 {
-        let raw = numerator.to_bits() as u64; // a negative number exceeds every limit
-        if raw >= self.limit {
-            return self.divide_slowly(numerator);
+        // A negative number exceeds every limit.
+        if numerator.to_bits() as u64 >= self.limit {
+            self.divide_slowly(numerator)
+        } else {
+            self.share(numerator)
         }
-        // Nothing overflows here; the wrapping forms avoid the checks.
-        let (numerator, divisor) = (raw << 32, self.plain.to_bits() as u64);
-        let estimate = ((u128::from(numerator) * u128::from(self.reciprocal)) >> 64) as u64;
-        let remainder = numerator.wrapping_sub(estimate.wrapping_mul(divisor));
-        I32F32::from_bits(estimate.wrapping_add(u64::from(remainder >= divisor)) as i64)
+    }
+
+    /// [`Divisor::divide`] without its check: the divisor must be a sum of proportions, and `part` one of them.
+    #[inline]
+    pub(super) fn share(&self, part: I32F32) -> I32F32 {
+        I32F32::from_bits((u128::from(part.to_bits() as u64).wrapping_mul(self.reciprocal) >> 80) as i64)
     }
 
     #[cold]

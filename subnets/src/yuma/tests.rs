@@ -127,7 +127,8 @@ fn blocks() -> impl Strategy<Value = u64> {
 
 fn any_params() -> impl Strategy<Value = Params> {
     let shares = || prop_oneof![any::<u16>(), select(vec![0, 1, 32_767, 65_535, 65_535])];
-    let bonds = (0u64..=1_000_000, shares(), any::<bool>(), any::<bool>());
+    let bonds =
+        (prop_oneof![9 => 0u64..=1_000_000, 1 => 0u64..5_000_000], shares(), any::<bool>(), any::<bool>());
     let liquid = (shares(), shares(), prop_oneof![any::<i16>(), -3_000i16..3_000]);
     let stakes = (0u16..12, prop_oneof![Just(0), 0u64..2_000_000_000_000], any::<u64>());
     (shares(), bonds, liquid, stakes, any::<bool>()).prop_map(
