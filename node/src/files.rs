@@ -1,7 +1,7 @@
 //! Reads and writes files safely where other users might interfere.
 //!
 //! Rules:
-//! 1. A file is read only if it is a regular file of this user and not too long. Reading a pipe could block forever.
+//! 1. A file is read only if it is a regular file and not too long. Reading a pipe could block forever.
 //! 2. A folder is accepted only if it is not a symbolic link and belongs to this user.
 //! 3. A file is replaced as a whole: a new file, readable by its owner only, is written beside it and then renamed.
 
@@ -22,13 +22,28 @@ const MAX_FILE_BYTES: u64 = 8 << 20;
 /// # Errors
 /// `PermissionDenied` if the file belongs to another user, `InvalidData` if it is too long or not a regular file.
 pub fn read_own(path: &Path) -> io::Result<String> {
-    let file =
-        File::options().read(true).custom_flags(flags(OFlags::NOFOLLOW | OFlags::NONBLOCK)).open(path)?;
+    let file = open(path, OFlags::NOFOLLOW)?;
+    check_owner(&file.metadata()?)?;
+    read_regular(file)
+}
+
+/// Reads a text file of any user, such as one that a foreign file names.
+///
+/// # Errors
+/// `InvalidData` if it is too long or not a regular file.
+pub fn read(path: &Path) -> io::Result<String> {
+    read_regular(open(path, OFlags::empty())?)
+}
+
+fn open(path: &Path, more: OFlags) -> io::Result<File> {
+    File::options().read(true).custom_flags(flags(OFlags::NONBLOCK | more)).open(path)
+}
+
+fn read_regular(file: File) -> io::Result<String> {
     let about = file.metadata()?;
     if !about.is_file() {
         return Err(invalid("it is not a regular file"));
     }
-    check_owner(&about)?;
     if about.len() > MAX_FILE_BYTES {
         return Err(invalid("it is too long"));
     }
@@ -86,6 +101,11 @@ mod tests {
     use super::*;
     use rustix::fs::{CWD, FileType, Mode, mknodat};
     use std::os::unix::fs::{PermissionsExt, chown, symlink};
+
+    #[test]
+    fn an_endless_file_is_not_read() {
+        assert_eq!(read("/dev/zero".as_ref()).map_err(|error| error.kind()), Err(io::ErrorKind::InvalidData));
+    }
 
     #[test]
     fn only_regular_files_of_this_user_are_read() {

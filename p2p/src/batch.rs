@@ -5,7 +5,7 @@
 //! 2. Gossip forwards a batch only if all its transactions were accepted. Otherwise this node publishes the accepted
 //!    ones itself. So a valid transaction cannot carry others through the network.
 //! 3. Gossip does not recognize a transaction in another batch, so a stranger can make honest peers send duplicates.
-//!    That must never separate authorities: a batch from one of them counts as at most one useless message.
+//!    That must never separate authorities: their transactions never count as useless, in a batch or alone.
 
 use crate::{
     codec,
@@ -74,10 +74,9 @@ impl SwarmLoop {
         }
     }
 
-    /// Whether the peer is charged if the node ignores the next message with this id (rule 3).
-    pub(crate) fn counts_as_useless(&self, peer: &PeerId, id: &MessageId) -> bool {
-        let is_authority = self.swarm.behaviour().admission.authorities.contains(peer);
-        !is_authority || self.batches.get(id).is_none_or(|batch| batch.waiting.len() == 1)
+    /// Whether the peer is charged if the node ignores its gossip message (rule 3).
+    pub(crate) fn counts_as_useless(&self, peer: &PeerId, lane: Lane) -> bool {
+        lane != Lane::Transactions || !self.swarm.behaviour().admission.authorities.contains(peer)
     }
 
     /// Takes the verdict on the next transaction of a batch. Returns `false` if `id` is not that of a batch.

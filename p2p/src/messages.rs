@@ -157,7 +157,7 @@ impl SwarmLoop {
         let Some(from) = self.peers.node(&peer) else { return false };
         let (lane, id) = (message.lane(), gossip.map(|(id, _)| id));
         let memory = bytes + message.extra_memory();
-        let event = Event::Received { from, message, id: id.clone().map(GossipId) };
+        let event = Event::Received { from, message, id: id.clone().map(|id| GossipId(id, lane)) };
         let is_delivered = self.events.push(lane, event, memory);
         if is_delivered {
             self.metrics.received(lane, bytes);
@@ -217,6 +217,8 @@ impl SwarmLoop {
             },
             Request::Message(bytes) => {
                 match codec::read_message(&bytes) {
+                    // It would not be forwarded, and could fill one mempool without ever reaching a proposer.
+                    Ok(Message::Transaction(_)) => self.add_violation(peer, Violation::WrongTopic),
                     Ok(message) => drop(self.deliver(peer, message, bytes.len(), None)),
                     Err(_) => self.add_violation(peer, Violation::BadBytes),
                 }

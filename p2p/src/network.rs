@@ -17,7 +17,7 @@ use libp2p::{Swarm, gossipsub::MessageId, swarm};
 use prometheus_client::registry::Registry;
 use std::collections::HashMap;
 use taonet_chain::Transaction;
-use taonet_consensus::{Message, Misbehavior, NodeId, Verdict};
+use taonet_consensus::{Lane, Message, Misbehavior, NodeId, Verdict};
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,
@@ -88,8 +88,8 @@ pub enum Event {
 }
 
 /// The id of a message that came by gossip. The transactions of a batch share one, and need their verdicts in order.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct GossipId(pub(crate) MessageId);
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GossipId(pub(crate) MessageId, pub(crate) Lane);
 
 /// Why a network cannot start, or an address is invalid.
 #[derive(Debug, thiserror::Error)]

@@ -207,7 +207,7 @@ impl SwarmLoop {
         let (acceptance, violation) = match verdict {
             Verdict::Accept => (MessageAcceptance::Accept, None),
             Verdict::Ignore => {
-                let is_counted = id.is_none_or(|GossipId(id)| self.counts_as_useless(&peer, id));
+                let is_counted = id.is_none_or(|GossipId(_, lane)| self.counts_as_useless(&peer, *lane));
                 let is_flood = self.peers.add_useless(&peer, is_counted.into(), Instant::now());
                 (MessageAcceptance::Ignore, is_flood.then_some(Violation::Useless))
             }
@@ -216,7 +216,7 @@ impl SwarmLoop {
                 (MessageAcceptance::Reject, Some(Violation::Rejected))
             }
         };
-        if let Some(GossipId(id)) = id
+        if let Some(GossipId(id, _)) = id
             && !self.judge_batch(&peer, id, verdict == Verdict::Accept)
         {
             // The body must be available before gossip forwards its announcement.

@@ -8,6 +8,7 @@
 //!    gives. A wallet that is an extension of the browser needs no permission.
 //! 3. A page can also point its own host name to this computer, and then needs no permission (DNS rebinding). Therefore
 //!    a node without a token is addressed by IP address or as `localhost`, which are never names of pages.
+//!    A node that other hosts reach has names of its own, so it refuses requests with the origin of another site.
 
 use crate::api_error::ApiError;
 use axum::{
@@ -92,6 +93,11 @@ impl Guard {
             let error = ApiError::new(Code::NotAuthorized, "ForeignName", sentence, remedy);
             return Err((StatusCode::FORBIDDEN, error));
         }
+        // A wallet has an origin such as `chrome-extension://...`.
+        let is_page = foreign_origin(request).is_some_and(|origin| !origin.contains("-extension://"));
+        if self.token.is_none() && is_page {
+            return Err((StatusCode::FORBIDDEN, foreign_page()));
+        }
         Ok(())
     }
 
@@ -109,14 +115,8 @@ impl Guard {
                 remedy,
             ));
         }
-        let origin = request.headers().get(ORIGIN).map(|origin| origin.to_str().unwrap_or_default().parse());
-        // A page can have any IP address as its origin.
-        let is_local = |origin: http::Uri| matches!(origin.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
-        let is_foreign = origin.is_some_and(|origin| !origin.is_ok_and(is_local));
-        if is_foreign || self.is_open && !is_addressed_locally(request) {
-            let sentence = "a page of another site cannot use this node";
-            let remedy = "Connect from a program, and write 127.0.0.1 or localhost in the address.";
-            return Err(ApiError::new(Code::NotAuthorized, "ForeignName", sentence, remedy));
+        if foreign_origin(request).is_some() || self.is_open && !is_addressed_locally(request) {
+            return Err(foreign_page());
         }
         Ok(())
     }
@@ -125,6 +125,18 @@ impl Guard {
         let sent = header.and_then(|header| header.strip_prefix(SCHEME)).map(hashed);
         self.token.is_none() || self.token == sent
     }
+}
+
+/// The origin of a request, unless it is this computer. Any other IP address can be that of a stranger's page.
+fn foreign_origin<T>(request: &http::Request<T>) -> Option<&str> {
+    let origin = request.headers().get(ORIGIN)?.to_str().unwrap_or_default();
+    let is_local = |origin: http::Uri| matches!(origin.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
+    (!origin.parse().is_ok_and(is_local)).then_some(origin)
+}
+
+fn foreign_page() -> ApiError {
+    let remedy = "Connect from a program, and write 127.0.0.1 or localhost in the address.";
+    ApiError::new(Code::NotAuthorized, "ForeignName", "a page of another site cannot use this node", remedy)
 }
 
 fn hashed(token: &str) -> Hash {
@@ -208,6 +220,18 @@ mod tests {
             assert_eq!(status(false, "GET", "/metrics", &[("host", host)]).await, locked, "{host}");
         }
         assert_eq!(status(true, "GET", "http://evil.example/metrics", &[]).await, 403, "as HTTP/2 has it");
+    }
+
+    #[tokio::test]
+    async fn a_node_on_a_private_network_refuses_pages_and_serves_wallets() {
+        for (origin, expected) in [
+            ("http://evil.example:9850", 403),
+            ("null", 403),
+            ("http://localhost:3000", 200),
+            ("chrome-extension://nkbihfbeogaeaoehlefnkodbefgpgknn", 200),
+        ] {
+            assert_eq!(status(false, "POST", "/", &[("origin", origin)]).await, expected, "{origin}");
+        }
     }
 
     #[test]

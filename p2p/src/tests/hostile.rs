@@ -240,6 +240,26 @@ async fn transactions_on_the_topic_of_votes_get_their_sender_banned() {
 }
 
 #[tokio::test]
+async fn transactions_must_not_be_sent_directly() {
+    banned_for("WrongTopic", |hostile, victim, n| {
+        hostile.request(victim, Request::Message(transaction(n.into()).encode()));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_authority_is_not_charged_for_transactions_that_it_forwards() {
+    let (mut victim, honest, _) = scene_with(Limits { useless: 1, ..Limits::default() }).await;
+    victim.tell(Command::Authorities(vec![honest.id])).await;
+    for n in 0..4 * u64::from(VIOLATIONS) {
+        honest.broadcast(&transaction(n)).await;
+        victim.expect(&transaction(n), Verdict::Ignore).await;
+    }
+    still_hears(&mut victim, &honest).await;
+    assert_eq!(victim.count("taonet_p2p_offences_total{reason=\"Useless\"}"), 0);
+}
+
+#[tokio::test]
 async fn malformed_direct_messages_get_their_sender_banned() {
     banned_for("BadBytes", |hostile, victim, n| {
         hostile.request(victim, Request::Message(vec![0xff; n as usize]));

@@ -16,7 +16,12 @@ use std::{
     env, fs, io,
     path::{Path, PathBuf},
 };
-use taonet_chain::{AccountId, Code, Keypair, ethereum::Address, keys::DEV_ACCOUNTS};
+use taonet_chain::{
+    AccountId, Code, Keypair,
+    ethereum::Address,
+    keys::DEV_ACCOUNTS,
+    ledger::governance::{DEPOSITS, HOLDERS},
+};
 use taonet_node::{ApiError, config};
 
 /// The variable with the path of a neuron's key file, for the neuron's program.
@@ -128,9 +133,13 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
             "Copy the address again.",
         )),
         // The key of a neuron that uses the official SDK is not available, but its account is.
-        Err(_) => {
-            key(text).map(|key| key.account()).or_else(|error| Ok(names::find(text).ok_or(error)?.account))
-        }
+        Err(_) => key(text).map(|key| key.account()).or_else(|error| {
+            let named = names::find(text).ok_or(error)?;
+            if ![HOLDERS, DEPOSITS].contains(&named.account) {
+                names::distrust(&format!("`{text}` is a name from a network's file"), "Use the address.");
+            }
+            Ok(named.account)
+        }),
     }
 }
 

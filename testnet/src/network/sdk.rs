@@ -57,7 +57,7 @@ fn imports_sdk(command: &str, folder: &Path) -> bool {
     let files = command.split_whitespace().flat_map(|word| [word.to_owned(), word.replace('.', "/") + ".py"]);
     let texts = files
         .filter(|file| file.ends_with(".py"))
-        .filter_map(|file| fs::read_to_string(folder.join(file)).ok());
+        .filter_map(|file| taonet_node::files::read(&folder.join(file)).ok());
     texts.into_iter().any(|text| text.lines().any(imports))
 }
 

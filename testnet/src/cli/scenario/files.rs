@@ -37,7 +37,7 @@ impl Source {
     }
 
     fn of_file(file: &Path) -> Result<Source, CliError> {
-        let text = fs::read_to_string(file).map_err(|error| cannot_read(file, &error))?;
+        let text = taonet_node::files::read(file).map_err(|error| cannot_read(file, &error))?;
         let folder = file.parent().filter(|folder| folder != &Path::new("")).unwrap_or(Path::new("."));
         Ok(Source { name: file.display().to_string(), text, folder: folder.into() })
     }
