@@ -12,8 +12,10 @@
 use crate::error::errors;
 use blake2::{Blake2b512, Digest};
 use borsh::{BorshDeserialize, BorshSerialize};
+use curve25519_dalek::Scalar;
 use ed25519_dalek::{Signer, SigningKey, VerifyingKey};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use sha2::Sha512;
 use std::{fmt, str::FromStr};
 
 /// The kind of data that a hash or a signature covers: the key of the hash, which is a name padded with dots to 32
@@ -210,6 +212,15 @@ impl Keypair {
     /// Signs exactly `bytes`, without a domain: only for formats that others define.
     pub fn sign_raw(&self, bytes: &[u8]) -> Signature {
         Signature(self.0.sign(bytes).to_bytes())
+    }
+
+    /// A valid signature from which **anybody can compute the key**. Its nonce is the key itself, so `R` is the public
+    /// key, and no point is multiplied (RFC 8032 section 5.1.6).
+    pub(crate) fn sign_revealing_key(&self, domain: Domain, bytes: &[u8]) -> Signature {
+        let (secret, public) = (self.0.to_scalar(), self.account().0);
+        let challenge = Sha512::digest([public, public, Hash::of(domain, bytes).0].as_flattened());
+        let response = secret + Scalar::from_bytes_mod_order_wide(&challenge.into()) * secret;
+        Signature(ed25519_dalek::Signature::from_components(public, response.to_bytes()).to_bytes())
     }
 }
 

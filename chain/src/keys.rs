@@ -10,7 +10,7 @@
 //! Here a phrase is the root seed itself, as 64 hex digits. The wallet derives a root seed from mnemonic words.
 
 use crate::{
-    crypto::{Keypair, Sr25519Keypair},
+    crypto::{AccountId, Domain, Keypair, Signature, Sr25519Keypair},
     error::errors,
 };
 use blake2::{Blake2b, Digest, digest::consts::U32};
@@ -47,6 +47,34 @@ impl Keypair {
     pub fn from_uri(uri: &str) -> Result<Keypair, UriError> {
         let (seed, path) = parse(uri)?;
         Ok(Keypair::from_seed(path.into_iter().fold(seed, |seed, code| derive(&seed, &code))))
+    }
+}
+
+/// A key of the development phrase. Its secret is public, so its signatures need not hide it.
+#[derive(Clone, Debug)]
+pub struct DevKey(Keypair);
+
+impl DevKey {
+    /// The key of a URI such as `//Alice`; `None` if it is invalid or has a phrase.
+    ///
+    /// ```
+    /// use taonet_chain::{Domain, keys::DevKey};
+    /// let alice = DevKey::new("//Alice").unwrap();
+    /// assert!(alice.account().verify(Domain::VOTE, b"block", &alice.sign(Domain::VOTE, b"block")));
+    /// assert!(DevKey::new(&format!("{}//Alice", "17".repeat(32))).is_none());
+    /// ```
+    pub fn new(uri: &str) -> Option<DevKey> {
+        Keypair::from_uri(uri).ok().filter(|_| uri.starts_with("//")).map(DevKey)
+    }
+
+    /// Its public key.
+    pub fn account(&self) -> AccountId {
+        self.0.account()
+    }
+
+    /// A signature that verifies like that of [`Keypair::sign`], in a fraction of the time. It reveals the key.
+    pub fn sign(&self, domain: Domain, bytes: &[u8]) -> Signature {
+        self.0.sign_revealing_key(domain, bytes)
     }
 }
 

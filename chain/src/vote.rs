@@ -14,6 +14,7 @@ use crate::{
     authority::{AuthorityId, AuthoritySet},
     crypto::{Domain, Hash, Keypair, Signature},
     error::errors,
+    keys::DevKey,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeSet;
@@ -68,6 +69,13 @@ impl Vote {
         let mut vote = Vote { height, round, kind, value, voter, signature: Signature([0; 64]) };
         vote.signature = key.sign(Domain::VOTE, &vote.signed_bytes(network));
         vote
+    }
+
+    /// The signature of a precommit for a mined block, in round 0.
+    pub fn sign_mined(key: &DevKey, network: &Network, height: u64, value: BlockId) -> Signature {
+        let (kind, value, voter) = (VoteKind::Precommit, Some(value), key.account());
+        let vote = Vote { height, round: 0, kind, value, voter, signature: Signature([0; 64]) };
+        key.sign(Domain::VOTE, &vote.signed_bytes(network))
     }
 
     /// Whether the signature is valid on `network`.

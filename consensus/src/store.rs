@@ -73,6 +73,11 @@ pub trait Store: StateRead {
     /// The block at a height, if it is still kept.
     fn block(&self, height: u64) -> Option<CommittedBlock>;
 
+    /// The consecutive blocks from a height on; none if the first one is not kept.
+    fn blocks_from(&self, first: u64) -> impl Iterator<Item = CommittedBlock> {
+        (first..u64::MAX).map_while(|height| self.block(height))
+    }
+
     /// The log, oldest entry first.
     fn log(&self) -> Vec<LogEntry>;
 

@@ -144,9 +144,11 @@ impl Frames {
             return Err(invalid("the frame exceeds the limit"));
         }
         let mut frame = Vec::new();
-        io.take(u64::from(length)).read_to_end(&mut frame).await?;
-        if frame.len() < length as usize {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+        while frame.len() < length as usize {
+            // The buffer grows with the bytes that arrive, not with the announced length.
+            let start = frame.len();
+            frame.extend_from_slice(&[0; 4_096][..(length as usize - start).min(4_096)]);
+            io.read_exact(&mut frame[start..]).await?;
         }
         T::try_from_slice(&frame).map_err(|error| invalid(&error.to_string()))
     }

@@ -11,6 +11,7 @@ pub mod table;
 pub mod tree;
 
 use std::{
+    borrow::Cow,
     collections::BTreeMap,
     ops::Bound::{Included, Unbounded},
 };
@@ -22,6 +23,11 @@ pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 pub trait StateRead {
     /// The value of a key.
     fn get(&self, key: &[u8]) -> Option<Vec<u8>>;
+
+    /// [`get`](StateRead::get), without a copy if the value is in memory.
+    fn get_ref(&self, key: &[u8]) -> Option<Cow<'_, [u8]>> {
+        self.get(key).map(Cow::Owned)
+    }
 
     /// All entries whose key starts with `prefix`, in ascending order of their keys.
     fn scan(&self, prefix: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
@@ -44,11 +50,15 @@ impl MemoryState {
         }
     }
 
-    /// Sets or removes a key, and returns its previous value.
-    pub fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) -> Option<Vec<u8>> {
-        match value {
-            Some(value) => self.0.insert(key.to_vec(), value.clone()),
-            None => self.0.remove(key),
+    /// Sets or removes a key, and returns the length of its previous value.
+    pub fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) -> Option<usize> {
+        match (value, self.0.get_mut(key)) {
+            (Some(value), Some(old)) if old.len() == value.len() => {
+                old.copy_from_slice(value);
+                Some(old.len())
+            }
+            (Some(value), _) => self.0.insert(key.to_vec(), value.clone()).map(|old| old.len()),
+            (None, _) => self.0.remove(key).map(|old| old.len()),
         }
     }
 
@@ -71,6 +81,10 @@ impl MemoryState {
 impl StateRead for MemoryState {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
         self.0.get(key).cloned()
+    }
+
+    fn get_ref(&self, key: &[u8]) -> Option<Cow<'_, [u8]>> {
+        self.0.get(key).map(Cow::from)
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
@@ -181,16 +195,20 @@ impl<'a> Overlay<'a> {
 
     /// The changes, without those that change nothing, so that the tree and the store get only real differences.
     pub fn into_changes(mut self) -> Changes {
-        self.changes.retain(|key, value| self.base.get(key) != *value);
+        self.changes.retain(|key, value| self.base.get_ref(key).as_deref() != value.as_deref());
         self.changes
     }
 }
 
 impl StateRead for Overlay<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.get_ref(key).map(Cow::into_owned)
+    }
+
+    fn get_ref(&self, key: &[u8]) -> Option<Cow<'_, [u8]>> {
         match self.changes.get(key) {
-            Some(value) => value.clone(),
-            None => self.base.get(key),
+            Some(value) => value.as_ref().map(Cow::from),
+            None => self.base.get_ref(key),
         }
     }
 

@@ -14,6 +14,9 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::marker::PhantomData;
 use taonet_subnets::yuma::mechanisms::netuid_of;
 
+/// The encoded form of a key. It is on the stack, because most keys are needed only for one read.
+pub type RawKey = smallvec::SmallVec<[u8; 96]>;
+
 /// A key whose encoded form sorts like the key itself.
 pub trait Key: Sized {
     /// The subnet that the key belongs to. The first `u16` in a key is always a netuid or the index of a mechanism.
@@ -21,7 +24,7 @@ pub trait Key: Sized {
         None
     }
     /// Appends the encoded form.
-    fn encode(&self, out: &mut Vec<u8>);
+    fn encode(&self, out: &mut RawKey);
     /// Takes one key off the front of `bytes`.
     fn decode(bytes: &mut &[u8]) -> Option<Self>;
 }
@@ -33,8 +36,8 @@ macro_rules! integer_key {
                 let subnet: fn($integer) -> Option<u16> = $subnet;
                 subnet(*self)
             }
-            fn encode(&self, out: &mut Vec<u8>) {
-                out.extend(self.to_be_bytes());
+            fn encode(&self, out: &mut RawKey) {
+                out.extend_from_slice(&self.to_be_bytes());
             }
             fn decode(bytes: &mut &[u8]) -> Option<Self> {
                 let (head, tail) = bytes.split_first_chunk()?;
@@ -49,8 +52,8 @@ integer_key!(u8: |_| None, u16: |number| Some(netuid_of(number)), u32: |_| None,
 macro_rules! bytes_key {
     ($($wrapper:ident),*) => {$(
         impl Key for $wrapper {
-            fn encode(&self, out: &mut Vec<u8>) {
-                out.extend(self.0);
+            fn encode(&self, out: &mut RawKey) {
+                out.extend_from_slice(&self.0);
             }
             fn decode(bytes: &mut &[u8]) -> Option<Self> {
                 let (head, tail) = bytes.split_first_chunk()?;
@@ -63,7 +66,7 @@ macro_rules! bytes_key {
 bytes_key!(AccountId, Address, Hash);
 
 impl Key for () {
-    fn encode(&self, _: &mut Vec<u8>) {}
+    fn encode(&self, _: &mut RawKey) {}
     fn decode(_: &mut &[u8]) -> Option<()> {
         Some(())
     }
@@ -73,7 +76,7 @@ impl<A: Key, B: Key> Key for (A, B) {
     fn subnet(&self) -> Option<u16> {
         self.0.subnet().or_else(|| self.1.subnet())
     }
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut RawKey) {
         self.0.encode(out);
         self.1.encode(out);
     }
@@ -86,7 +89,7 @@ impl<A: Key, B: Key, C: Key> Key for (A, B, C) {
     fn subnet(&self) -> Option<u16> {
         self.0.subnet().or_else(|| self.1.subnet()).or_else(|| self.2.subnet())
     }
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut RawKey) {
         self.0.encode(out);
         self.1.encode(out);
         self.2.encode(out);
@@ -97,8 +100,8 @@ impl<A: Key, B: Key, C: Key> Key for (A, B, C) {
 }
 
 /// The raw form of a key of a table, or of its first fields.
-fn raw_key(prefix: u8, key: &impl Key) -> Vec<u8> {
-    let mut raw = Vec::with_capacity(1 + size_of_val(key));
+fn raw_key(prefix: u8, key: &impl Key) -> RawKey {
+    let mut raw = RawKey::new();
     raw.push(prefix);
     key.encode(&mut raw);
     raw
@@ -130,12 +133,12 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
 
     /// The raw key of `key`, which a proof is about.
     pub fn raw_key(&self, key: &K) -> Vec<u8> {
-        raw_key(self.prefix, key)
+        raw_key(self.prefix, key).to_vec()
     }
 
     /// The value of a key.
     pub fn get(&self, state: &dyn StateRead, key: &K) -> Option<V> {
-        let bytes = state.get(&self.raw_key(key))?;
+        let bytes = state.get_ref(&raw_key(self.prefix, key))?;
         Some(self.decode(&bytes))
     }
 
@@ -149,7 +152,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
 
     /// Whether a key has a value.
     pub fn contains(&self, state: &dyn StateRead, key: &K) -> bool {
-        state.get(&self.raw_key(key)).is_some()
+        state.get_ref(&raw_key(self.prefix, key)).is_some()
     }
 
     /// Sets the value of a key.

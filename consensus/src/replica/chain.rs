@@ -57,8 +57,7 @@ impl<S: Store> Chain<S> {
     pub(super) fn respond(&mut self, request: Message, is_restoring: bool) -> Option<Message> {
         match request {
             Message::Fetch(height @ 1..) if height <= self.head.height => {
-                let blocks = (height..=self.head.height).map_while(|height| self.store.block(height));
-                match fit_blocks(blocks) {
+                match fit_blocks(self.store.blocks_from(height)) {
                     blocks if !blocks.is_empty() => Some(Message::Blocks(blocks)),
                     _ if is_restoring => None,
                     _ => self.snapshot_from(height).map(|manifest| Message::Snapshot(Box::new(manifest))),

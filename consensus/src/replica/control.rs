@@ -25,7 +25,7 @@ use crate::{
     timing::{self, Control, Production, Time},
 };
 use std::fmt;
-use taonet_chain::{AccountId, Keypair, Vote, VoteKind, ledger::params::settings};
+use taonet_chain::{AccountId, Vote, VoteKind, keys::DevKey, ledger::params::settings};
 
 /// Why a node cannot mine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,7 +103,7 @@ impl<S: Store> Replica<S> {
 
     /// Mines one block (rule 3) in a step of its own. Call [`Replica::finish_mining`] after the last one. On an error
     /// nothing has changed.
-    pub fn mine(&mut self, wall: Time, keys: &[Keypair], out: &mut Vec<Outgoing>) -> Result<(), MiningError> {
+    pub fn mine(&mut self, wall: Time, keys: &[DevKey], out: &mut Vec<Outgoing>) -> Result<(), MiningError> {
         self.check_mining(keys)?;
         self.advance_clock(wall);
         self.mining = true;
@@ -113,10 +113,9 @@ impl<S: Store> Replica<S> {
             parent => timing::stamp(&self.config.timing, parent, 0),
         };
         let value = self.build_block(proposer, timestamp_ms).id();
-        let place = (self.height(), 0, VoteKind::Precommit);
         self.current.certificate = self.current.agreement.certify(0, value, |id| {
             let key = keys.iter().find(|key| key.account() == *id)?;
-            Some(Vote::sign(key, &self.config.network, place, Some(value)).signature)
+            Some(Vote::sign_mined(key, &self.config.network, self.height(), value))
         });
         self.feed(Input::Certified { round: 0, value });
         self.settle();
@@ -136,7 +135,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Checks whether blocks can be mined now.
-    pub fn check_mining(&self, keys: &[Keypair]) -> Result<(), MiningError> {
+    pub fn check_mining(&self, keys: &[DevKey]) -> Result<(), MiningError> {
         if !settings(&self.chain.store).dev {
             return Err(MiningError::NotDevelopment);
         }

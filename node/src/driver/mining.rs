@@ -15,7 +15,7 @@ use std::{
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Event, Head, Inner, Keypair, Transaction,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
-    keys::DEV_ACCOUNTS,
+    keys::{DEV_ACCOUNTS, DevKey},
     ledger::{issuance::issuance, params::settings},
     roles::repeated_weights,
     state::StateRead,
@@ -34,11 +34,11 @@ const REPEAT_INTERVAL: u64 = 25;
 const NUMBERED_AUTHORITIES: u16 = 128;
 
 /// The publicly known keys. Every authority of a development network has one of them.
-fn development_keys() -> Vec<Keypair> {
+fn development_keys() -> Vec<DevKey> {
     let numbered = (0..NUMBERED_AUTHORITIES).map(DevOptions::authority_uri);
     let neurons = DEV_VALIDATORS.iter().map(|(uri, ..)| *uri).chain(DEV_MINERS.iter().map(|(uri, _)| *uri));
     let named = DEV_ACCOUNTS.into_iter().chain(neurons).map(str::to_owned);
-    numbered.chain(named).filter_map(|uri| Keypair::from_uri(&uri).ok()).collect()
+    numbered.chain(named).filter_map(|uri| DevKey::new(&uri)).collect()
 }
 
 /// The state of block production on a development network.
@@ -143,7 +143,7 @@ impl Driver {
 
 /// Mining in progress.
 pub(super) struct Mining {
-    keys: Vec<Keypair>,
+    keys: Vec<DevKey>,
     until: Until,
     validators: Vec<AccountId>,
     /// The block emission before the halving.

@@ -26,9 +26,8 @@ struct Table {
 impl Table {
     /// Sets or removes a key. Returns whether the table is still small enough.
     fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) -> bool {
-        let size =
-            |value: Option<&Vec<u8>>| value.map_or(0, |value| ENTRY_OVERHEAD + key.len() + value.len());
-        self.bytes = self.bytes + size(value) - size(self.entries.set(key, value).as_ref());
+        let size = |length: Option<usize>| length.map_or(0, |length| ENTRY_OVERHEAD + key.len() + length);
+        self.bytes = self.bytes + size(value.map(Vec::len)) - size(self.entries.set(key, value));
         self.bytes <= MAX_CACHED_TABLE_BYTES
     }
 }

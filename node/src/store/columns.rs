@@ -3,7 +3,7 @@
 //! | column  | key                         | value                                                   |
 //! |---------|-----------------------------|---------------------------------------------------------|
 //! | state   | raw key of a state table    | raw value: exactly what the state root commits to        |
-//! | blocks  | height, `u64` big endian    | [`CommittedBlock`](taonet_chain::CommittedBlock)         |
+//! | blocks  | height, `u64` big endian    | [`CommittedBlock`]                                       |
 //! | results | height                      | [`Results`]: receipts and events of the block            |
 //! | heights | block id                    | height                                                  |
 //! | index   | transaction id              | [`Location`]                                             |
@@ -14,20 +14,23 @@
 //! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Head`](taonet_chain::Head) |
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
 //! |         | `snapshot`                  | the manifest, which describes the snapshot |
+//! |         | `pruned`                    | `u64`: the blocks below this height are deleted; 0 if missing |
 //!
 //! Rules:
 //! 1. All values except those of `state` and `snapshot` are borsh.
 //! 2. A value that does not decode is corruption, reported with its column.
+//! 3. The entries of deleted blocks stay in `heights` and `index` until a compaction drops them. Readers ignore them.
 
 use crate::error::StoreError;
 use borsh::{BorshDeserialize, BorshSerialize};
 use rocksdb::{ColumnFamily, DB, ErrorKind, IteratorMode, PrefixRange, ReadOptions, WriteBatch};
 use std::{
     fs::File,
+    ops::Range,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, atomic::AtomicU64},
 };
-use taonet_chain::{Event, Receipt};
+use taonet_chain::{CommittedBlock, Event, Receipt};
 
 /// The version of the layout above. Every change of the layout raises it.
 pub(super) const FORMAT: u32 = 2;
@@ -84,6 +87,7 @@ pub(super) mod meta {
     pub(in crate::store) const HEAD: &[u8] = b"tip";
     pub(in crate::store) const CONTROL: &[u8] = b"control";
     pub(in crate::store) const BRANCH: &[u8] = b"branch";
+    pub(in crate::store) const PRUNED: &[u8] = b"pruned";
 }
 
 /// The results of a block besides the changes of the state.
@@ -119,11 +123,18 @@ pub(super) fn within(prefix: &[u8]) -> ReadOptions {
     options
 }
 
+/// Whether the block at a height is deleted (rule 3). The genesis keeps its entry.
+pub(super) fn is_pruned(height: u64, pruned: u64) -> bool {
+    (1..pruned).contains(&height)
+}
+
 /// An open database.
 pub(super) struct Database {
     pub(super) db: DB,
     /// Its directory, for error messages.
     pub(super) dir: PathBuf,
+    /// The value of `pruned`, for compactions.
+    pub(super) pruned: Arc<AtomicU64>,
     /// Keeps other processes out while the database is open. The field order closes it last.
     pub(super) _lock: Arc<File>,
 }
@@ -142,6 +153,17 @@ impl Database {
                 self.decode(column, &value)
             })
             .collect()
+    }
+
+    /// The blocks that are stored at these heights, ascending.
+    pub(super) fn blocks(
+        &self,
+        heights: Range<u64>,
+    ) -> Result<impl Iterator<Item = Result<CommittedBlock, StoreError>>, StoreError> {
+        let mut options = ReadOptions::default();
+        options.set_iterate_range(heights.start.to_be_bytes()..heights.end.to_be_bytes());
+        let entries = self.db.iterator_cf_opt(self.column(Column::Blocks)?, options, IteratorMode::Start);
+        Ok(entries.map(|entry| self.decode(Column::Blocks, &entry.map_err(|error| self.failed(&error))?.1)))
     }
 
     pub(super) fn get<T: BorshDeserialize>(

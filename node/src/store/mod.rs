@@ -37,10 +37,11 @@ use columns::{Column, Database, encode, meta, within};
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 use snapshot::StateCopy;
 use std::{
+    borrow::Cow,
     cell::{OnceCell, RefCell},
     panic,
     path::Path,
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
 };
 use taonet_chain::{
     AuthoritySetChange, CommittedBlock, Genesis, Head, Outcome, contracts, next_head,
@@ -56,10 +57,12 @@ pub const DEFAULT_HISTORY: u64 = 1_000;
 pub const BLOCKS_PER_UNDO: u64 = 12;
 /// The free space that a node needs, in MiB: many times the largest batch with RocksDB's own log and a compaction.
 pub const DEFAULT_FREE_MIB: u64 = 64;
-/// The most blocks that share a batch: a twentieth of a second of mining.
-const MAX_GROUP_BLOCKS: u64 = 256;
+/// The most blocks that share a batch: a tenth of a second of mining.
+const MAX_GROUP_BLOCKS: u64 = 512;
 /// The length at which a batch of several blocks is written.
-const MAX_GROUP_BYTES: usize = 1 << 20;
+const MAX_GROUP_BYTES: usize = 2 << 20;
+/// From this many blocks on, they are deleted as a range. That is one write, but every range slows later reads.
+const RANGE_BLOCKS: u64 = 32;
 
 /// How much of the past is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -128,11 +131,7 @@ impl RocksStore {
 
     /// Lets consecutive blocks share a batch from now on (rule 6).
     pub fn group_commits(&mut self) {
-        self.group_size = match self.history {
-            // A block must be written before it is pruned.
-            History::Blocks(kept) => kept.clamp(1, MAX_GROUP_BLOCKS),
-            History::Archive => MAX_GROUP_BLOCKS,
-        };
+        self.group_size = MAX_GROUP_BLOCKS;
     }
 
     /// The height of the last block that readers see.
@@ -183,7 +182,7 @@ impl RocksStore {
     ) -> Result<(), StoreError> {
         let head = next_head(&committed.block, outcome);
         // A list in the order of its keys has the encoding of `Changes`.
-        let undo: Vec<_> = outcome.changes.keys().map(|key| (key, self.get(key))).collect();
+        let undo: Vec<_> = outcome.changes.keys().map(|key| (key, self.get_ref(key))).collect();
         let mut group = match self.group.take() {
             Some(group) => group,
             None => self.require_space().map(|()| Group::default())?,
@@ -195,7 +194,10 @@ impl RocksStore {
         self.replace_log(batch, log)?;
         for (key, value) in &outcome.changes {
             self.cache.set(key, value.as_ref());
-            group.state.insert(key.clone(), value.clone());
+            match group.state.get_mut(key) {
+                Some(earlier) => earlier.clone_from(value),
+                None => drop(group.state.insert(key.clone(), value.clone())),
+            }
         }
         group.blocks += 1;
         (self.head, self.next) = (head, log.len() as u64);
@@ -243,7 +245,8 @@ impl RocksStore {
     ) -> Result<(), StoreError> {
         let height = committed.block.header.height;
         let key = height.to_be_bytes();
-        let results = Results { receipts: outcome.receipts.clone(), events: outcome.events.clone() };
+        // The pair has the encoding of `Results`.
+        let results = (&outcome.receipts, &outcome.events);
         batch.put_cf(self.database.column(Column::Blocks)?, key, encode(committed));
         batch.put_cf(self.database.column(Column::Results)?, key, encode(&results));
         if changes_authorities(&committed.block.header) {
@@ -267,24 +270,21 @@ impl RocksStore {
         let History::Blocks(kept) = self.history else { return Ok(()) };
         let too_old = |age: u64| {
             let end = self.head.height.saturating_add(1).saturating_sub(age);
-            (end.saturating_sub(count)..end).map(u64::to_be_bytes)
+            end.saturating_sub(count)..end
         };
-        let [undo, blocks, results, heights, index] =
-            [Column::Undo, Column::Blocks, Column::Results, Column::Heights, Column::Index]
-                .map(|one| self.database.column(one));
-        let (undo, blocks, results, heights, index) = (undo?, blocks?, results?, heights?, index?);
-        too_old(kept).for_each(|key| batch.delete_cf(undo, key));
-        for key in too_old(kept.saturating_mul(BLOCKS_PER_UNDO)) {
-            let Some(old) = self.database.get::<CommittedBlock>(Column::Blocks, &key)? else { continue };
-            batch.delete_cf(blocks, key);
-            batch.delete_cf(results, key);
-            batch.delete_cf(heights, old.block.id().0);
-            old.block.transactions.iter().for_each(|transaction| batch.delete_cf(index, transaction.id().0));
-            old.block
-                .transactions
-                .iter()
-                .filter_map(contracts::hash)
-                .for_each(|hash| batch.delete_cf(index, hash.0));
+        let blocks = too_old(kept.saturating_mul(BLOCKS_PER_UNDO));
+        if self.database.pruned.fetch_max(blocks.end, Ordering::Relaxed) < blocks.end {
+            batch.put_cf(self.database.column(Column::Meta)?, meta::PRUNED, encode(&blocks.end));
+        }
+        for (column, old) in
+            [(Column::Undo, too_old(kept)), (Column::Blocks, blocks.clone()), (Column::Results, blocks)]
+        {
+            let column = self.database.column(column)?;
+            if old.end - old.start >= RANGE_BLOCKS {
+                batch.delete_range_cf(column, old.start.to_be_bytes(), old.end.to_be_bytes());
+            } else {
+                old.for_each(|height| batch.delete_cf(column, height.to_be_bytes()));
+            }
         }
         Ok(())
     }
@@ -315,16 +315,20 @@ impl RocksStore {
 
 impl StateRead for RocksStore {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.get_ref(key).map(Cow::into_owned)
+    }
+
+    fn get_ref(&self, key: &[u8]) -> Option<Cow<'_, [u8]>> {
         if let Some(table) = self.cached(key) {
-            return table.get(key);
+            return table.get_ref(key);
         }
         if let Some(value) = self.group.borrow().as_ref().and_then(|group| group.state.get(key)) {
-            return value.clone();
+            return value.clone().map(Cow::Owned);
         }
         let read = self.database.column(Column::State).and_then(|state| {
             self.database.db.get_cf(state, key).map_err(|error| self.database.failed(&error))
         });
-        read.unwrap_or_else(|error| fatal(error))
+        read.unwrap_or_else(|error| fatal(error)).map(Cow::Owned)
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
@@ -342,6 +346,13 @@ impl Store for RocksStore {
 
     fn block(&self, height: u64) -> Option<CommittedBlock> {
         self.flushed().get(Column::Blocks, &height.to_be_bytes()).unwrap_or_else(|error| fatal(error))
+    }
+
+    fn blocks_from(&self, first: u64) -> impl Iterator<Item = CommittedBlock> {
+        // From a pruned block on, an iterator would pass all removed entries.
+        let end = if self.block(first).is_some() { u64::MAX } else { first };
+        let blocks = self.database.blocks(first..end).unwrap_or_else(|error| fatal(error));
+        blocks.map(|block| block.unwrap_or_else(|error| fatal(error)))
     }
 
     fn log(&self) -> Vec<LogEntry> {

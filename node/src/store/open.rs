@@ -13,18 +13,21 @@
 //!    network do not fit into the cache, and each read would load a megabyte of them.
 //! 6. Only functions that exist in RocksDB 7.8 are called, because the Linux distribution's library is used.
 
-use super::columns::{Column, Database, FORMAT, classify, encode, meta};
+use super::columns::{Column, Database, FORMAT, classify, encode, is_pruned, meta};
 use crate::error::StoreError;
 use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, DB, DBCompressionType,
-    DBRecoveryMode, DataBlockIndexType, LogLevel, Options, WriteBatch,
+    BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, CompactionDecision, DB,
+    DBCompressionType, DBRecoveryMode, DataBlockIndexType, LogLevel, Options, WriteBatch,
 };
 use std::{
     fs::{self, File, TryLockError},
     io,
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
 };
 use taonet_chain::{Genesis, Hash, Head, state::Changes};
 
@@ -36,6 +39,8 @@ const BUFFERS_BYTES: usize = 8 << 20;
 const BUFFER_BYTES: usize = 1 << 20;
 /// RocksDB's own log, in bytes: it limits what a restart must read.
 const WAL_BYTES: u64 = 16 << 20;
+/// The unit in which files of blocks, results and undo records are read, in bytes.
+const HISTORY_BLOCK_BYTES: usize = 32 << 10;
 /// Open files: it limits the file descriptors of many nodes on one machine.
 const OPEN_FILES: i32 = 256;
 
@@ -48,6 +53,7 @@ pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, StoreError
     require_log(dir)?;
     let database = open_files(dir, false, lock)?;
     check_identity(&database, &genesis.hash())?;
+    database.pruned.store(database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default(), Ordering::Relaxed);
     Ok(database)
 }
 
@@ -126,12 +132,12 @@ fn check_identity(database: &Database, expected: &Hash) -> Result<(), StoreError
 }
 
 pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<File>) -> Result<Database, StoreError> {
-    let cache = Cache::new_lru_cache(CACHE_BYTES);
-    let columns =
-        Column::all().map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(&cache)));
+    let (cache, pruned) = (Cache::new_lru_cache(CACHE_BYTES), Arc::default());
+    let columns = Column::all()
+        .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &pruned)));
     let db = DB::open_cf_descriptors(&database_options(create), dir, columns)
         .map_err(|error| classify(dir, &error))?;
-    Ok(Database { db, dir: dir.into(), _lock: lock })
+    Ok(Database { db, dir: dir.into(), pruned, _lock: lock })
 }
 
 fn database_options(create: bool) -> Options {
@@ -151,14 +157,20 @@ fn database_options(create: bool) -> Options {
     options
 }
 
-fn column_options(cache: &Cache) -> Options {
+fn column_options(column: Column, cache: &Cache, pruned: &Arc<AtomicU64>) -> Options {
+    // These columns are written and mostly read in order, and nobody looks for missing keys.
+    let is_by_height = matches!(column, Column::Blocks | Column::Results | Column::Undo);
     let mut table = BlockBasedOptions::default();
     table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
-    table.set_bloom_filter(10.0, false);
+    if is_by_height {
+        table.set_block_size(HISTORY_BLOCK_BYTES);
+    } else {
+        table.set_bloom_filter(10.0, false);
+        table.set_partition_filters(true);
+    }
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
-    table.set_partition_filters(true);
     table.set_pin_top_level_index_and_filter(true);
     // Finds a key in its block with a hash table instead of a search.
     table.set_data_block_index_type(DataBlockIndexType::BinaryAndHash);
@@ -169,6 +181,25 @@ fn column_options(cache: &Cache) -> Options {
     options.set_max_write_buffer_number(2);
     options.set_arena_block_size(BUFFER_BYTES / 8);
     options.set_compression_type(DBCompressionType::Snappy);
+    if matches!(column, Column::Heights | Column::Index) {
+        let pruned = Arc::clone(pruned);
+        // The values of both columns begin with the height.
+        options.set_compaction_filter("pruned", move |_, _, value| {
+            let height = value.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
+            match is_pruned(height, pruned.load(Ordering::Relaxed)) {
+                true => CompactionDecision::Remove,
+                false => CompactionDecision::Keep,
+            }
+        });
+    }
+    if !matches!(column, Column::State | Column::Snapshot) {
+        // Most of this is deleted soon. Only what reaches the third level is compressed, as in an archive.
+        options.set_compression_per_level(&[
+            DBCompressionType::None,
+            DBCompressionType::None,
+            DBCompressionType::Snappy,
+        ]);
+    }
     options
 }
 

@@ -6,7 +6,7 @@
 //!    [`View`] returns nothing and keeps the error, and the whole read fails. So a bad disk never causes a wrong
 //!    answer.
 
-use super::columns::{Column, Database, Location, Results, meta, within};
+use super::columns::{Column, Database, Location, Results, is_pruned, meta, within};
 use crate::error::StoreError;
 use borsh::BorshDeserialize;
 use rocksdb::{Direction, IteratorMode, Snapshot};
@@ -75,12 +75,18 @@ impl View<'_> {
 
     /// The height of the block with an id.
     pub fn height_of(&self, id: &Hash) -> Result<Option<u64>, StoreError> {
-        self.value(Column::Heights, &id.0)
+        let pruned = self.pruned()?;
+        Ok(self.value(Column::Heights, &id.0)?.filter(|&height| !is_pruned(height, pruned)))
     }
 
     /// The location of a transaction.
     pub fn location_of(&self, transaction: &Hash) -> Result<Option<Location>, StoreError> {
-        self.value(Column::Index, &transaction.0)
+        let pruned = self.pruned()?;
+        Ok(self.value::<Location>(Column::Index, &transaction.0)?.filter(|at| !is_pruned(at.height, pruned)))
+    }
+
+    fn pruned(&self) -> Result<u64, StoreError> {
+        Ok(self.value(Column::Meta, meta::PRUNED)?.unwrap_or_default())
     }
 
     /// The changes that undo the block at a height; `None` if they are no longer kept.

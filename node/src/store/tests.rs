@@ -184,6 +184,31 @@ fn old_blocks_and_undo_records_are_deleted_except_in_an_archive() {
 }
 
 #[test]
+fn grouped_blocks_are_pruned_as_a_range_and_read_in_order() {
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open_with(History::Blocks(RANGE_BLOCKS)).expect("a store");
+    store.group_commits();
+    let (pruned, last) = (2 * RANGE_BLOCKS, (BLOCKS_PER_UNDO + 2) * RANGE_BLOCKS);
+    let blocks: Vec<_> = (0..last).map(|_| fixture.commit(&mut store, &[])).collect();
+    assert!(store.blocks_from(pruned + 1).eq(blocks[pruned as usize..].iter().cloned()));
+    assert_eq!(store.blocks_from(pruned).next(), None);
+    for (height, CommittedBlock { block, .. }) in (1..).zip(&blocks) {
+        let kept = store.reader().read(|view| {
+            let (results, id) = (view.results(height)?.is_some(), view.height_of(&block.id())?.is_some());
+            Ok::<_, StoreError>([results, id, view.location_of(&block.transactions[0].id())?.is_some()])
+        });
+        assert_eq!(kept, Ok([height > pruned; 3]), "block {height}");
+        assert_eq!(store.undo(height).is_some(), height > last - RANGE_BLOCKS, "block {height}");
+    }
+    let index = store.database.column(Column::Index).expect("a column");
+    store.database.db.compact_range_cf(index, None::<&[u8]>, None::<&[u8]>);
+    assert_eq!(
+        store.database.entries::<Location>(Column::Index).map(|all| all.len() as u64),
+        Ok(last - pruned)
+    );
+}
+
+#[test]
 fn undo_records_undo_blocks() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();

@@ -8,7 +8,7 @@ use crate::{
 };
 use std::collections::{BTreeMap, VecDeque};
 use taonet_chain::{
-    BlockId, Body, Call, ConsensusMode, Network, Transaction,
+    BlockId, Body, Call, ConsensusMode, Keypair, Network, Transaction,
     genesis::{DevOptions, Genesis, ParamText},
     ledger::{accounts, authorities::era},
 };
@@ -20,10 +20,15 @@ const SLOT_MS: Time = 250;
 /// A node, its genesis, and what its last step gave.
 struct SingleNode {
     genesis: Genesis,
-    keys: Vec<Keypair>,
+    /// The URIs of the keys.
+    keys: Vec<String>,
     replica: Replica<MemoryStore>,
     wall: Time,
     out: Vec<Outgoing>,
+}
+
+fn dev_keys(uris: &[String]) -> Vec<DevKey> {
+    uris.iter().filter_map(|uri| DevKey::new(uri)).collect()
 }
 
 fn key(uri: &str) -> Keypair {
@@ -32,7 +37,7 @@ fn key(uri: &str) -> Keypair {
 
 fn open(
     genesis: &Genesis,
-    keys: &[Keypair],
+    keys: &[String],
     store: MemoryStore,
     wall: Time,
 ) -> (Replica<MemoryStore>, Vec<Outgoing>) {
@@ -40,7 +45,7 @@ fn open(
     let config = Config {
         network,
         timing: genesis.timing(),
-        key: keys[0].clone(),
+        key: key(&keys[0]),
         trust_empty: true,
         trust: None,
         chunk_bytes: crate::snapshot::MAX_CHUNK_BYTES,
@@ -52,7 +57,7 @@ fn open(
 impl SingleNode {
     fn of(genesis: Genesis) -> SingleNode {
         let count = u16::try_from(genesis.authorities.len()).expect("few");
-        let keys: Vec<Keypair> = (0..count).map(|index| key(&DevOptions::authority_uri(index))).collect();
+        let keys: Vec<String> = (0..count).map(DevOptions::authority_uri).collect();
         let (head, changes) = genesis.build().expect("a preset");
         let (replica, out) = open(&genesis, &keys, MemoryStore::new(head, &changes, 100), NOW);
         SingleNode { genesis, keys, replica, wall: NOW, out }
@@ -79,7 +84,7 @@ impl SingleNode {
 
     fn mine(&mut self) -> Result<(), MiningError> {
         self.out.clear();
-        self.replica.mine(self.wall, &self.keys, &mut self.out)
+        self.replica.mine(self.wall, &dev_keys(&self.keys), &mut self.out)
     }
 
     fn hold(&mut self) {
@@ -183,7 +188,7 @@ fn a_height_starts_when_another_node_has_started_it() {
     solo.step(Incoming::Produce(Production::Instant));
     assert!(!solo.replica.may_start());
     let network = Network { genesis: solo.genesis.hash(), branch: 0 };
-    let vote = Vote::sign(&solo.keys[1], &network, (1, 0, VoteKind::Prevote), None);
+    let vote = Vote::sign(&key(&solo.keys[1]), &network, (1, 0, VoteKind::Prevote), None);
     solo.replica.log(LogEntry::Vote(vote));
     assert!(solo.replica.may_start());
 }
@@ -252,7 +257,7 @@ fn mining_crosses_elections_as_long_as_its_keys_are_a_quorum() {
     solo.mine_to(4 * ERA);
     assert!(solo.replica.chain.head.authorities.power(&ferdie) > 0);
     assert_eq!(solo.mine(), Err(MiningError::NoQuorum));
-    solo.keys.push(key("//Ferdie"));
+    solo.keys.push("//Ferdie".into());
     assert_eq!(solo.mine(), Ok(()));
 }
 
@@ -420,7 +425,7 @@ fn all_nodes_accept_mined_blocks_and_continue_together() {
     four.pass(5_000);
     assert_eq!(four.height(), horizon, "they stop where they were told to");
     // Mining moves the timestamps further ahead than the allowed clock drift.
-    let keys = four.solo.keys.clone();
+    let keys = dev_keys(&four.solo.keys);
     let mut out = Vec::new();
     for _ in 0..60 {
         four.nodes[2].mine(four.wall, &keys, &mut out).expect("it can mine");
