@@ -60,7 +60,7 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     };
     let sum = format!(
         "The chain multiplies what counts of each weight by the validator’s vote, and adds the results. All miners \
-         together have {ranks:.3}."
+         together have {ranks:.3}, and a share is a miner’s sum divided by that."
     );
     let [all, first, second] = [epoch.sums.miners, best.mined, other.mined].map(amount);
     let paid = vec![
