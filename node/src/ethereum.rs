@@ -51,6 +51,8 @@ pub(crate) struct Endpoint {
     reader: Arc<StateReader>,
     history: Arc<History>,
     messages: Semaphore,
+    /// The messages that wait for a slow read. A quarter of all places stays free for transactions.
+    slow: Semaphore,
     addresses: AddressQueues,
 }
 
@@ -61,6 +63,7 @@ impl Endpoint {
             reader,
             history,
             messages: Semaphore::new(MAX_MESSAGES),
+            slow: Semaphore::new(MAX_MESSAGES / 4 * 3),
             addresses: AddressQueues::new(MAX_MESSAGES_PER_ADDRESS),
         }
     }
@@ -105,7 +108,13 @@ impl Endpoint {
                 let is_slow = matches!(method, "eth_call" | "eth_estimateGas" | "eth_getLogs");
                 let (endpoint, method, params) = (Arc::clone(self), method.to_owned(), params.clone());
                 let read = move |view: &View<'_>| Ok(endpoint.read(view, &method, &params));
-                if is_slow { self.reader.read_slow(read).await? } else { self.reader.read(read).await? }
+                if !is_slow {
+                    return self.reader.read(read).await?;
+                }
+                let busy =
+                    |_| RpcError::new(-32005, "too many calls of contracts are waiting; try again later");
+                let _waiting = self.slow.try_acquire().map_err(busy)?;
+                self.reader.read_slow(read).await?
             }
         }
     }

@@ -8,7 +8,7 @@
 //!    gives. A wallet that is an extension of the browser needs no permission.
 //! 3. A page can also point its own host name to this computer, and then needs no permission (DNS rebinding). Therefore
 //!    a node without a token is addressed by IP address or as `localhost`, which are never names of pages.
-//!    A node that other hosts reach has names of its own, so it refuses requests with the origin of another site.
+//!    On every address, a node without a token also refuses requests whose `Origin` is another site.
 
 use crate::api_error::ApiError;
 use axum::{

@@ -15,7 +15,7 @@ use std::{
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Slow reads that wait: fewer than the messages of the Ethereum endpoint, so that transactions still have room.
+/// Slow reads that wait for the reader. That many full blocks of gas take less than the timeout of a request.
 const MAX_SLOW: usize = 48;
 
 /// The time from which a read is long. Calls of ordinary contracts take less.
