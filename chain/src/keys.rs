@@ -55,7 +55,7 @@ impl Keypair {
 pub struct DevKey(Keypair);
 
 impl DevKey {
-    /// The key of a URI such as `//Alice`; `None` if it is invalid or has a phrase.
+    /// The key of a URI such as `//Alice`; `None` if it is invalid or has a phrase. Never pass a user's URI.
     ///
     /// ```
     /// use taonet_chain::{Domain, keys::DevKey};

@@ -14,7 +14,7 @@
 //! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Head`](taonet_chain::Head) |
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
 //! |         | `snapshot`                  | the manifest, which describes the snapshot |
-//! |         | `pruned`                    | `u64`: the blocks below this height are deleted; 0 if missing |
+//! |         | `pruned`                    | `Range<u64>`: the last consecutive heights that were deleted |
 //!
 //! Rules:
 //! 1. All values except those of `state` and `snapshot` are borsh.
@@ -28,11 +28,11 @@ use std::{
     fs::File,
     ops::Range,
     path::{Path, PathBuf},
-    sync::{Arc, atomic::AtomicU64},
+    sync::{Arc, Mutex},
 };
 use taonet_chain::{CommittedBlock, Event, Receipt};
 
-/// The version of the layout above. Every change of the layout raises it.
+/// The version of the layout above. It is raised when an existing database cannot be read any more.
 pub(super) const FORMAT: u32 = 2;
 
 /// A column family.
@@ -123,18 +123,13 @@ pub(super) fn within(prefix: &[u8]) -> ReadOptions {
     options
 }
 
-/// Whether the block at a height is deleted (rule 3). The genesis keeps its entry.
-pub(super) fn is_pruned(height: u64, pruned: u64) -> bool {
-    (1..pruned).contains(&height)
-}
-
 /// An open database.
 pub(super) struct Database {
     pub(super) db: DB,
     /// Its directory, for error messages.
     pub(super) dir: PathBuf,
     /// The value of `pruned`, for compactions.
-    pub(super) pruned: Arc<AtomicU64>,
+    pub(super) pruned: Arc<Mutex<Range<u64>>>,
     /// Keeps other processes out while the database is open. The field order closes it last.
     pub(super) _lock: Arc<File>,
 }

@@ -41,7 +41,7 @@ use std::{
     cell::{OnceCell, RefCell},
     panic,
     path::Path,
-    sync::{Arc, atomic::Ordering},
+    sync::{Arc, PoisonError},
 };
 use taonet_chain::{
     AuthoritySetChange, CommittedBlock, Genesis, Head, Outcome, contracts, next_head,
@@ -61,7 +61,7 @@ pub const DEFAULT_FREE_MIB: u64 = 64;
 const MAX_GROUP_BLOCKS: u64 = 512;
 /// The length at which a batch of several blocks is written.
 const MAX_GROUP_BYTES: usize = 2 << 20;
-/// From this many blocks on, they are deleted as a range. That is one write, but every range slows later reads.
+/// This many blocks or more are deleted as one range. That is one write, but every range slows later reads.
 const RANGE_BLOCKS: u64 = 32;
 
 /// How much of the past is kept.
@@ -273,8 +273,12 @@ impl RocksStore {
             end.saturating_sub(count)..end
         };
         let blocks = too_old(kept.saturating_mul(BLOCKS_PER_UNDO));
-        if self.database.pruned.fetch_max(blocks.end, Ordering::Relaxed) < blocks.end {
-            batch.put_cf(self.database.column(Column::Meta)?, meta::PRUNED, encode(&blocks.end));
+        let mut pruned = self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner);
+        if pruned.end < blocks.end {
+            // The genesis stays, and so do the blocks that a longer history has kept.
+            let start = if pruned.end < blocks.start { blocks.start } else { pruned.start };
+            *pruned = start.max(1)..blocks.end;
+            batch.put_cf(self.database.column(Column::Meta)?, meta::PRUNED, encode(&*pruned));
         }
         for (column, old) in
             [(Column::Undo, too_old(kept)), (Column::Blocks, blocks.clone()), (Column::Results, blocks)]
@@ -352,7 +356,8 @@ impl Store for RocksStore {
         // From a pruned block on, an iterator would pass all removed entries.
         let end = if self.block(first).is_some() { u64::MAX } else { first };
         let blocks = self.database.blocks(first..end).unwrap_or_else(|error| fatal(error));
-        blocks.map(|block| block.unwrap_or_else(|error| fatal(error)))
+        let blocks = blocks.map(|block| block.unwrap_or_else(|error| fatal(error))).zip(first..end);
+        blocks.map_while(|(next, height)| (next.block.header.height == height).then_some(next))
     }
 
     fn log(&self) -> Vec<LogEntry> {

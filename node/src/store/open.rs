@@ -13,7 +13,7 @@
 //!    network do not fit into the cache, and each read would load a megabyte of them.
 //! 6. Only functions that exist in RocksDB 7.8 are called, because the Linux distribution's library is used.
 
-use super::columns::{Column, Database, FORMAT, classify, encode, is_pruned, meta};
+use super::columns::{Column, Database, FORMAT, classify, encode, meta};
 use crate::error::StoreError;
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, CompactionDecision, DB,
@@ -22,12 +22,10 @@ use rocksdb::{
 use std::{
     fs::{self, File, TryLockError},
     io,
+    ops::Range,
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::{Arc, Mutex, PoisonError},
 };
 use taonet_chain::{Genesis, Hash, Head, state::Changes};
 
@@ -53,7 +51,8 @@ pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, StoreError
     require_log(dir)?;
     let database = open_files(dir, false, lock)?;
     check_identity(&database, &genesis.hash())?;
-    database.pruned.store(database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default(), Ordering::Relaxed);
+    let pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
+    *database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
     Ok(database)
 }
 
@@ -157,7 +156,7 @@ fn database_options(create: bool) -> Options {
     options
 }
 
-fn column_options(column: Column, cache: &Cache, pruned: &Arc<AtomicU64>) -> Options {
+fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Range<u64>>>) -> Options {
     // These columns are written and mostly read in order, and nobody looks for missing keys.
     let is_by_height = matches!(column, Column::Blocks | Column::Results | Column::Undo);
     let mut table = BlockBasedOptions::default();
@@ -186,7 +185,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<AtomicU64>) -> Opt
         // The values of both columns begin with the height.
         options.set_compaction_filter("pruned", move |_, _, value| {
             let height = value.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
-            match is_pruned(height, pruned.load(Ordering::Relaxed)) {
+            match pruned.lock().is_ok_and(|pruned| pruned.contains(&height)) {
                 true => CompactionDecision::Remove,
                 false => CompactionDecision::Keep,
             }

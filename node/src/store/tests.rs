@@ -209,6 +209,23 @@ fn grouped_blocks_are_pruned_as_a_range_and_read_in_order() {
 }
 
 #[test]
+fn a_shorter_history_leaves_older_blocks_and_their_index() {
+    let mut fixture = Fixture::new();
+    let mut blocks = Vec::new();
+    for (history, count) in
+        [(History::Archive, BLOCKS_PER_UNDO + 2), (History::Blocks(1), 1), (History::Blocks(1), 1)]
+    {
+        let mut store = fixture.open_with(history).expect("a store");
+        blocks.extend((0..count).map(|_| fixture.commit(&mut store, &[]).block.id()));
+    }
+    let store = fixture.open();
+    let found =
+        blocks[..5].iter().map(|id| store.reader().read(|view| view.height_of(id)).expect("readable"));
+    assert_eq!(found.collect::<Vec<_>>(), [Some(1), Some(2), None, None, Some(5)]);
+    assert_eq!(store.blocks_from(1).count(), 2);
+}
+
+#[test]
 fn undo_records_undo_blocks() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();

@@ -66,7 +66,7 @@ impl BondRule<'_> {
         let columns = &mut vec![Column::default(); n][..];
         for (row, held) in bonds.0.iter_mut().zip(&old.0) {
             average((row, |j, delta| sums[j].share(delta)), (held, previous), rate, |j, bond| {
-                columns[j].include(bond)
+                columns[j].include(bond);
             });
         }
         let sums = &Divisor::all(columns.iter().map(|column| column.sum))[..n];

@@ -89,8 +89,8 @@ pub(super) fn clip(row: &mut SparseRow, consensus: &[I32F32], mut count: impl Fn
     }
 }
 
-/// Turns a row of W into one of V for a penalty strictly between 0 and 1: `w + penalty * (clipped - w)`, in ascending order and without
-/// zeros (E9). The product is not positive, and it is floored.
+/// Turns a row of W into one of V for a penalty strictly between 0 and 1: `w + penalty * (clipped - w)`, in ascending
+/// order and without zeros (E9). The product is not positive, and it is floored.
 pub(super) fn interpolate(row: &mut SparseRow, consensus: &[I32F32], penalty: I32F32) {
     row.update(|j, weight| weight.add(penalty.mul(weight.min(consensus[j]).sub(weight))));
     row.drop_zeros();

@@ -221,7 +221,7 @@ impl Divisor {
         }
     }
 
-    /// [`Divisor::divide`] without its check: the divisor must be a sum of proportions, and `part` one of them.
+    /// [`Divisor::divide`] without its check: for raw `0 <= part <= min(divisor, 2^32)` and `divisor <= 2^48`.
     #[inline]
     pub(super) fn share(&self, part: I32F32) -> I32F32 {
         I32F32::from_bits((u128::from(part.to_bits() as u64).wrapping_mul(self.reciprocal) >> 80) as i64)
