@@ -20,9 +20,11 @@
 //!    So a thief cannot keep it out with transactions that wait. Another freeze replaces it only if that expires no
 //!    earlier. One that never expires replaces one that does even with the same tip.
 //! 10. A tip costs nothing if no block takes its transaction. So an account ranks below all tips if one of its
-//!     transactions needs more than a third of a block, or expires soon after it arrives. The latter replaces no other.
+//!     transactions needs more than a third of a block, waits behind a call that can have many entries, or expires soon
+//!     after it arrives. One that expires so soon replaces no other.
 //! 11. A call whose entries do not fit makes other calls with many entries wait. So in every fifth block such calls go
-//!     before all tips, as in rule 8. One that even an empty block refuses is dropped.
+//!     before all tips, as in rule 8. One that even an empty block refuses is dropped. A replacement counts as newly
+//!     arrived, so that it cannot go before older calls in such a block.
 
 mod queue;
 
@@ -218,7 +220,7 @@ impl Mempool {
             && body.cost() <= MAX_PROTECTED_COST
             && entry.size <= MAX_PROTECTED_BYTES
             && !neurons::registrations(state, &body.signer).is_empty();
-        entry.arrived = replaced.map_or(height, |replaced| replaced.arrived);
+        entry.arrived = height;
         let others = self.accounts.get(&entry.account()).filter(|_| is_freezing);
         let others: Vec<u64> = others.into_iter().flat_map(|queue| queue.entries.keys().copied()).collect();
         if others.is_empty() {

@@ -115,6 +115,25 @@ impl Proposal {
         &mut self.direct[aye.map_or(2, usize::from)]
     }
 
+    /// Takes the voice of a coldkey away from its vote, or from its delegate.
+    fn take_voice(&mut self, state: &dyn StateRead, voter: Voter) -> Tao {
+        // A sum of locks is rounded differently from its parts, so it can be a few RAO short.
+        let take = |from: &mut Tao, voice: Tao| {
+            let taken = voice.min(*from);
+            *from = from.saturating_sub(taken);
+            taken
+        };
+        match voter {
+            Voter::WithoutLock => Tao::ZERO,
+            Voter::Voted { aye, voice } => take(self.direct_mut(aye), voice),
+            Voter::Locked { hotkey, .. } => {
+                let voice = voter.voice(state, self.opened_at);
+                let delegate = self.delegates.iter_mut().find(|delegate| delegate.hotkey == hotkey);
+                delegate.map_or(voice, |delegate| take(&mut delegate.voice, voice))
+            }
+        }
+    }
+
     /// The voice that voted aye, or nay.
     pub fn votes(&self, aye: bool) -> Tao {
         let delegated = total(self.delegates.iter().filter(|delegate| delegate.aye == Some(aye)));
@@ -249,21 +268,7 @@ pub(crate) fn vote(
     aye: bool,
 ) -> Result<Tao, CallError> {
     let mut voters = voters(state, coldkey);
-    // A sum of locks is rounded differently from its parts, so it can be a few RAO short.
-    let take = |from: &mut Tao, voice: Tao| {
-        let taken = voice.min(*from);
-        *from = from.saturating_sub(taken);
-        taken
-    };
-    let voice = match voters.get(&number).copied().unwrap_or(Voter::WithoutLock) {
-        Voter::WithoutLock => Tao::ZERO,
-        Voter::Voted { aye, voice } => take(proposal.direct_mut(aye), voice),
-        voter @ Voter::Locked { hotkey, .. } => {
-            let voice = voter.voice(state, proposal.opened_at);
-            let delegate = proposal.delegates.iter_mut().find(|delegate| delegate.hotkey == hotkey);
-            delegate.map_or(voice, |delegate| take(&mut delegate.voice, voice))
-        }
-    };
+    let voice = proposal.take_voice(state, voters.get(&number).copied().unwrap_or(Voter::WithoutLock));
     ensure(!voice.is_zero(), CallError::NoVoice)?;
     let side = proposal.direct_mut(Some(aye));
     *side = side.saturating_add(voice);
@@ -294,14 +299,20 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
 }
 
 /// Gives the proposal, the delegates and the votes of a swapped coldkey to the new one, so that a thief loses them.
-/// Where both coldkeys had a lock, only the larger one can vote itself.
+/// If the new one has voted, its vote stays and gains the voice of the old one. Otherwise, where both had a lock, only
+/// the larger one can vote itself.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let (mut from, mut to) = (voters(state, old), voters(state, new));
     for (number, mut proposal) in open(state) {
         let owners = proposal.delegates.iter_mut().filter_map(|delegate| delegate.owner.as_mut());
         owners.chain([&mut proposal.proposer]).filter(|key| *key == old).for_each(|key| *key = *new);
         if let Some((from, to)) = from.get_mut(&number).zip(to.get_mut(&number)).filter(|_| old != new) {
-            if from.voice(state, proposal.opened_at) > to.voice(state, proposal.opened_at) {
+            if let Voter::Voted { aye, voice } = to {
+                let gained = proposal.take_voice(state, mem::replace(from, Voter::WithoutLock));
+                for sum in [voice, proposal.direct_mut(*aye)] {
+                    *sum = sum.saturating_add(gained);
+                }
+            } else if from.voice(state, proposal.opened_at) > to.voice(state, proposal.opened_at) {
                 mem::swap(from, to);
             }
             if let Voter::Voted { aye, voice } = mem::replace(from, Voter::WithoutLock) {

@@ -1,7 +1,7 @@
 //! The waiting transactions of one account, and their rank in a full mempool.
 
 use std::{cmp::Reverse, collections::BTreeMap};
-use taonet_chain::{AccountId, Hash, Transaction};
+use taonet_chain::{AccountId, Hash, Transaction, calls::can_have_many_entries};
 
 /// A waiting transaction.
 #[derive(Clone, Debug)]
@@ -17,7 +17,7 @@ pub(super) struct Entry {
     pub(super) is_protected: bool,
     /// Whether any block that is not busy would take it before it expires, so that its tip is really paid.
     pub(super) will_pay: bool,
-    /// The height at which it arrived, or the transaction that it replaced.
+    /// The height at which it arrived.
     pub(super) arrived: u64,
 }
 
@@ -60,7 +60,7 @@ pub(super) struct Rank {
     is_gapless: bool,
     /// Whether its only transaction is a small free call of a neuron.
     is_protected: bool,
-    /// Whether [`Entry::will_pay`] holds for all of them.
+    /// Whether [`Entry::will_pay`] holds for all of them, and none waits behind a call that can have many entries.
     will_pay: bool,
     /// The lowest of their tips. A high tip on a later transaction does not count, because the earlier ones must enter
     /// a block first.
@@ -76,7 +76,10 @@ impl Rank {
     pub(super) fn of<'a>(next: u64, waiting: impl Iterator<Item = &'a Entry> + Clone) -> Option<Rank> {
         let last = waiting.clone().max_by_key(|entry| entry.nonce())?;
         let tip_per_kib = waiting.clone().map(|entry| entry.tip_per_kib).min()?;
-        let will_pay = waiting.clone().all(|entry| entry.will_pay);
+        let holds_up_others = |entry: &Entry| {
+            entry.nonce() < last.nonce() && can_have_many_entries(&entry.transaction.body.call)
+        };
+        let will_pay = waiting.clone().all(|entry| entry.will_pay && !holds_up_others(entry));
         let (count, account, last_nonce) = (waiting.count(), last.account(), last.nonce());
         // Used nonces do not wait, so counting is enough to find a gap.
         let is_gapless =

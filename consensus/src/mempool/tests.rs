@@ -676,29 +676,74 @@ fn a_transaction_that_expires_at_once_cancels_no_other() {
     }
 }
 
-#[test]
-fn a_call_whose_entries_never_fit_does_not_keep_out_a_swap() {
+/// A network, and a call of //Ferdie that with its entries fits only into an empty block.
+fn with_large_swap() -> (Genesis, Call) {
     let (mut genesis, hotkey) = (ledger().0, Keypair::from_uri("//val-b").expect("a URI").account());
     let stake = |byte| GenesisStake { hotkey, coldkey: AccountId([byte; 32]), alpha: Alpha::whole(1) };
     genesis.subnets[0].stakes.extend((1..100).map(stake));
     let swap = Call::SwapHotkey { hotkey, new_hotkey: AccountId([200; 32]), netuid: None };
-    // With its entries, the swap fits only into an empty block.
     let mut trial = MemoryChain::new(&genesis).expect("it builds");
     let fee = trial.produce(vec![signed(&genesis, "//Ferdie", 0, swap.clone())]).1.receipts[0].fee;
     genesis.limits.block_cost = fee.units() / genesis.limits.fee_per_cost.units() + 50;
-    let (mut chain, mut pool) = (MemoryChain::new(&genesis).expect("it builds"), Mempool::default());
-    let honest = signed(&genesis, "//Eve", 0, Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO });
-    let (eve, id) = (honest.body.signer, pool.insert(&chain.state, 1, honest).expect("it is good"));
-    for height in 1..=6 {
-        assert!(pool.contains(&id));
-        // A new tip does not save the attacker from its turn.
-        let _ =
-            pool.insert(&chain.state, height, tipped(&genesis, "//Ferdie", swap.clone(), 100 << height, 50));
-        pool.insert(&chain.state, height, transfer(&genesis, 0, height - 1, 1_000_000)).expect("it is good");
+    (genesis, swap)
+}
+
+/// The block that takes an announcement without a tip, if it arrives for block 2. Each block also gets a transfer with
+/// the highest tip, and the mempool gets what `attack` returns for its height.
+fn block_of_announcement(genesis: &Genesis, attack: impl Fn(u64) -> Vec<Transaction>) -> Option<u64> {
+    let (mut chain, mut pool) = (MemoryChain::new(genesis).expect("it builds"), Mempool::default());
+    let honest = signed(genesis, "//Eve", 0, Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO });
+    (1..=15).find(|&height| {
+        let others = [transfer(genesis, 0, height - 1, 1_000_000)].into_iter().chain(attack(height));
+        for transaction in others.chain((height == 2).then(|| honest.clone())) {
+            pool.insert(&chain.state, height, transaction).expect("it is good");
+        }
         let (block, _) = chain.build_from(chain.draft(Vec::new()), &mut pool.offer(&chain.state, height));
         pool.settle(&chain.produce(block.transactions).0.transactions, height + 1);
+        swaps::announcement(&chain.state, &honest.body.signer).is_some()
+    })
+}
+
+#[test]
+fn a_call_whose_entries_never_fit_does_not_keep_out_a_swap() {
+    let (genesis, swap) = with_large_swap();
+    for (last_sent, expected) in [(1, 6), (5, 5)] {
+        let large = |height: u64| tipped(&genesis, "//Ferdie", swap.clone(), 100 << height, 50);
+        let attack = |height| Vec::from_iter((height <= last_sent).then(|| large(height)));
+        assert_eq!(block_of_announcement(&genesis, attack), Some(expected));
     }
-    assert!(swaps::announcement(&chain.state, &eve).is_some());
+}
+
+#[test]
+fn a_replacement_does_not_go_before_the_oldest_call_with_entries() {
+    let (genesis, swap) = with_large_swap();
+    let signers = ["//Bob", "//Charlie", "//Dave"];
+    let claim = |uri, tip| tipped(&genesis, uri, Call::ClaimRoot { subnets: [1].into() }, tip, 50);
+    let attack = |height| match height {
+        1 => {
+            let large = tipped(&genesis, "//Ferdie", swap.clone(), 1_000, 50);
+            signers.into_iter().map(|uri| claim(uri, 0)).chain([large]).collect()
+        }
+        5 | 10 | 15 => vec![claim(signers[height as usize / 5 - 1], 9_000)],
+        _ => Vec::new(),
+    };
+    assert_eq!(block_of_announcement(&genesis, attack), Some(6));
+}
+
+#[test]
+fn tips_behind_a_call_with_entries_hold_no_place_in_a_full_pool() {
+    let ((genesis, state), mut pool) = (ledger(), bounded(3, MAX_BYTES));
+    let claim = |uri, tip| tipped(&genesis, uri, Call::ClaimRoot { subnets: [1].into() }, tip, 50);
+    let behind = |nonce| transfer(&genesis, 0, nonce, 9_000);
+    for transaction in [claim("//Alice", 900), behind(1), behind(2), claim("//Alice", 9_000)] {
+        pool.insert(&state, 1, transaction).expect("there is room");
+    }
+    for account in [1, 2] {
+        pool.insert(&state, 1, transfer(&genesis, account, 0, 0)).expect("it needs no tip");
+    }
+    assert_eq!(pool.insert(&state, 1, behind(1)), Err(MempoolError::Full));
+    pool.insert(&state, 1, claim("//Eve", 900)).expect("the tip of the call itself counts");
+    assert!(pool.contains(&claim("//Alice", 9_000).id()));
 }
 
 #[test]

@@ -337,6 +337,29 @@ fn a_swapped_coldkey_keeps_no_vote_if_its_successor_has_a_lock_too() {
 }
 
 #[test]
+fn a_swap_never_takes_away_a_vote_of_the_successor() {
+    for (old, new) in [("//Two", "//Ferdie"), ("//Ferdie", "//Two")] {
+        for has_voted in [true, false] {
+            let mut chain = proposed([set_kappa()]);
+            if has_voted {
+                chain.ok(old, vote(true));
+            }
+            chain.ok(new, vote(false));
+            chain.ok(old, super::swap::announce(new));
+            chain.ok(new, Call::SetRejectLockedAlpha { enabled: false });
+            chain.run(2);
+            let voice = chain.proposal(1).voice();
+            chain.ok(old, super::swap::swap_to(new));
+            assert_eq!(chain.tally(), [0, 20]);
+            chain.fails(old, vote(true), NoVoice);
+            chain.ok(new, vote(true));
+            chain.run(1);
+            assert_eq!((chain.tally(), chain.proposal(1).voice()), ([20, 0], voice));
+        }
+    }
+}
+
+#[test]
 fn stake_without_a_lock_raises_the_quorum_only_to_a_fiftieth_of_it() {
     let mut chain = governed();
     chain.ok(
