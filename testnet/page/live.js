@@ -76,12 +76,18 @@ async function poll() {
   return network.problem ?? (until && `safe mode: no value moves until block ${until.toLocaleString('en')}`);
 }
 
+/** The last items. Marks of contract calls are dropped first. */
+function shorten(items, count) {
+  let surplus = items.length - count;
+  return items.filter(item => item.kind !== 'call' || surplus-- <= 0).slice(-count);
+}
+
 /** Reads what is new. The reader may choose another subnet meanwhile; then the answers are dropped. */
 async function readPast(wanted) {
   const { netuid, network: { height, dev } } = state;
   const read = (what, query = {}) => api(`${what}?${new URLSearchParams({ netuid, ...query })}`);
   const keep = (list, items) => {
-    if (wanted === loaded && items.length !== state[list].length) state[list] = items.slice(-KEPT[list]);
+    if (wanted === loaded && items.length !== state[list].length) state[list] = shorten(items, KEPT[list]);
     render();
   };
   const known = state.blocks.at(-1)?.height ?? 0;

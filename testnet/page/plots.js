@@ -228,7 +228,9 @@ function lines(parent, title) {
     if (cursor >= from && cursor < to) pen.line([[x(cursor), top], [x(cursor), bottom]], 'accent', 1.5);
     const nearest = distances => distances.indexOf(smallest(distances));
     const value = (column, row) => valueAt(series[row].points, blocks[column]) ?? 0;
-    const events = block => [...marks, ...trades].filter(mark => Math.abs(x(mark.block) - x(block)) < 5).slice(0, 3);
+    // The nearest first; within a block, trades first.
+    const events = block => [...trades, ...marks].filter(mark => Math.abs(x(mark.block) - x(block)) < 5)
+      .sort((a, b) => Math.abs(a.block - block) - Math.abs(b.block - block)).slice(0, 3);
     return {
       columns: blocks.length,
       rows: series.length,

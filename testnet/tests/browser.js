@@ -381,7 +381,7 @@ describe('the page', () => {
     await button(/^best/).click();
     await explains(/UID \d: best/);
     await page.press('#panel-weights canvas', 'Enter');
-    await explains('too little stake gave more');
+    await explains('the validators that gave more');
     await page.goBack();
     await page.getByRole('link', { name: 'minority-partition' }).click();
     await shows('.first h2', 'Height of each node');

@@ -1,4 +1,4 @@
-"""Who governs, proposals, safe mode and guards. Accounts are addresses, and amounts are whole TAO."""
+"""Who governs, proposals, safe mode and guards. Accounts are addresses, and amounts are in TAO."""
 
 from __future__ import annotations
 

@@ -1,6 +1,7 @@
 """A validator of SDK 9 or 10: it asks all miners, and sets weights by their answers."""
 
 import os
+import time
 
 import bittensor as bt
 from protocol import Double, settings
@@ -16,4 +17,5 @@ while True:
     weights = [float(answer.answer == 42) for answer in answers]
     if any(weights):
         print(subtensor.set_weights(wallet=wallet, netuid=netuid, uids=asked, weights=weights), flush=True)
-    subtensor.wait_for_block()
+    # Not `wait_for_block`: in a scenario, the next block may be waiting for the first weights.
+    time.sleep(1)

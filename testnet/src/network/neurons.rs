@@ -234,6 +234,14 @@ fn mark(neuron: &NeuronRecord, name: &str) -> Result<(), NetworkError> {
         .map_err(|error| NetworkError::of_system("the neuron's folder cannot be written", &error))
 }
 
+/// The neuron counts as restarting until the file is closed, so not after this command is interrupted.
+fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, NetworkError> {
+    mark(neuron, RESTARTING)?;
+    fs::File::open(neuron.log.with_file_name(RESTARTING))
+        .and_then(|file| file.lock().map(|()| file))
+        .map_err(|error| NetworkError::of_system("the neuron's folder cannot be locked", &error))
+}
+
 /// Ends a neuron immediately, and notes that it did not end by itself.
 ///
 /// # Errors
@@ -274,7 +282,7 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
     let node =
         node.ok_or_else(|| ApiError::not_found("no node runs", "start them too: taonet restart all"))?;
     let client = node.connect().await?;
-    mark(neuron, RESTARTING)?;
+    let _lock = lock_for_restart(neuron)?;
     let nonce = replace_process(network, index, &client).await;
     for name in [KILLED, RESTARTING] {
         // Only a killed neuron has both.
@@ -368,5 +376,20 @@ async fn received(signal: &mut io::Result<tokio::signal::unix::Signal>) {
         Ok(signal) => drop(signal.recv().await),
         // Without a handler the signal ends the wrapper immediately.
         Err(_) => std::future::pending().await,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_file_of_an_interrupted_restart_does_not_count() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let neuron = NeuronRecord { log: dir.path().join("log"), ..NeuronRecord::default() };
+        mark(&neuron, RESTARTING).expect("written");
+        assert!(!neuron.is_restarting());
+        let _lock = lock_for_restart(&neuron).expect("locked");
+        assert!(neuron.is_restarting());
     }
 }

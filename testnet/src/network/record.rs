@@ -175,9 +175,9 @@ impl NeuronRecord {
         self.log.with_file_name(KILLED).exists()
     }
 
-    /// Whether `taonet restart` is replacing its process.
+    /// Whether `taonet restart` is replacing its process: that command locks its file.
     pub fn is_restarting(&self) -> bool {
-        self.log.with_file_name(RESTARTING).exists()
+        fs::File::open(self.log.with_file_name(RESTARTING)).is_ok_and(|file| file.try_lock_shared().is_err())
     }
 
     /// Its hotkey.

@@ -35,7 +35,7 @@ use tokio::time::timeout;
 const ANSWER_TIME: Duration = Duration::from_secs(2);
 /// The blocks of one answer.
 pub(super) const MAX_BLOCKS: u64 = 240;
-/// The marks of one answer; the last are kept.
+/// The marks of one answer.
 const MAX_MARKS: usize = 20;
 /// The price is read after every block with a multiple of this height, and around marks.
 const PRICE_STEP: u64 = 20;
@@ -217,7 +217,7 @@ impl Live {
             all.marks.extend(block_marks(netuid, height, &raw.receipts, &raw.events, &|account| {
                 names.of(account)
             }));
-            all.marks.drain(..all.marks.len().saturating_sub(MAX_MARKS));
+            shorten(&mut all.marks);
         }
         let regular = (from..=to).filter(|height| height % PRICE_STEP == 0).chain([to]);
         let marked = all.marks.iter().flat_map(|mark| [mark.block - 1, mark.block]);
@@ -242,6 +242,13 @@ impl Live {
     pub(super) fn parameters(&self, netuid: u16) -> Result<proto::Parameters, ApiError> {
         self.client()?.ask(|client| client.parameters(Some(netuid)))
     }
+}
+
+/// Keeps the last [`MAX_MARKS`]. Contract calls are dropped first, so that they do not displace trades and events.
+fn shorten(marks: &mut Vec<Mark>) {
+    let surplus = marks.len().saturating_sub(MAX_MARKS);
+    let calls = marks.extract_if(.., |mark| mark.kind == "call").take(surplus).count();
+    marks.drain(..surplus - calls);
 }
 
 /// The marks of a block for one subnet, each with a command. Every Ethereum transaction has at least one.
@@ -340,4 +347,20 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
     let all = client.ask(Client::subnets)?;
     (network.height, network.subnets) = (all.height, all.subnets.into_iter().filter_map(subnet).collect());
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn contract_calls_are_dropped_before_trades() {
+        let mark = |block, kind| Mark { block, netuid: None, kind, text: String::new(), command: None };
+        for (kind, oldest) in [("call", [0, 2]), ("sell", [1, 2])] {
+            let mut marks = vec![mark(0, "buy")];
+            marks.extend((1..).take(MAX_MARKS).map(|block| mark(block, kind)));
+            shorten(&mut marks);
+            assert_eq!((marks.len(), [marks[0].block, marks[1].block]), (MAX_MARKS, oldest));
+        }
+    }
 }

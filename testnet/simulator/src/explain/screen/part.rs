@@ -42,8 +42,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Validators’ takes",
         sum: |sums| sums.takes,
         reason: "take",
-        rule: "validators share the alpha for validators and for root by their dividends; each keeps the part that \
-               it has set as its take, and its stakers get the rest",
+        rule: "each validator keeps its take of its dividends; its stakers get the rest",
     },
     PaymentKind {
         word: "stakers",
@@ -114,7 +113,9 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
         true if cell.weight - cell.clipped < VISIBLE => {
             format!("{from} gave {weight} to {to}. All of it counts: enough stake gave as much.")
         }
-        true => format!("{from} gave {weight} to {to}. Only {clipped} counts: too little stake gave more."),
+        true => format!(
+            "{from} gave {weight} to {to}. Only {clipped} counts: the validators that gave more have too little stake."
+        ),
     };
     let mut page = begin(epoch, formulas, &answer);
     let block = validator.last_update;
@@ -169,11 +170,11 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
     let by_stake =
         if epoch.rules.bond_formula == 2 { "" } else { ", times the stake, as a share of all validators" };
-    let penalty = percent(epoch.rules.bond_penalty);
+    let (penalty, lost) = (percent(epoch.rules.bond_penalty), share(cell.weight - cell.clipped));
     step!(
         page,
         " 2 target",
-        "{target}: the weight less {penalty} (bonds_penalty) of what was cut off{by_stake}"
+        "{target}: weight {weight} − bonds_penalty {penalty} × clipped part {lost}{by_stake}"
     );
     if cell.bond > 0.0 {
         let all = share(epoch.neurons.iter().map(|holder| moved(&holder.weight_for(miner.uid))).sum());
