@@ -232,12 +232,13 @@ fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -
     let length = |index| u64::from(operand(index).try_into().unwrap_or(u32::MAX));
     let code = |index| backend.code_size(operand(index).to_h160()).low_u64();
     match opcode {
-        Opcode::DIV | Opcode::SDIV | Opcode::MOD | Opcode::SMOD | Opcode::SAR => 5,
-        Opcode::MLOAD | Opcode::MSTORE | Opcode::MSTORE8 => 6,
+        Opcode::ADDRESS | Opcode::ORIGIN | Opcode::CALLER | Opcode::COINBASE | Opcode::BASEFEE => 2,
+        Opcode::DIV | Opcode::SDIV | Opcode::MOD | Opcode::SMOD | Opcode::SAR => 10,
+        Opcode::MLOAD | Opcode::MSTORE | Opcode::MSTORE8 => 10,
         Opcode::MCOPY | Opcode::CALLDATACOPY | Opcode::CODECOPY | Opcode::RETURNDATACOPY => 12,
-        Opcode::BYTE | Opcode::CALLDATALOAD => 30,
-        Opcode::ADDMOD | Opcode::MULMOD => 15,
-        Opcode::SHA3 => 10 + length(1) / 8,
+        Opcode::BYTE | Opcode::CALLDATALOAD => 45,
+        Opcode::ADDMOD | Opcode::MULMOD => 25,
+        Opcode::SHA3 => 50 + length(1) / 4,
         Opcode::LOG0 | Opcode::LOG1 | Opcode::LOG2 | Opcode::LOG3 | Opcode::LOG4 => 5 * length(1),
         // These read the state, even for a warm address.
         Opcode::SLOAD | Opcode::EXTCODESIZE => 50,

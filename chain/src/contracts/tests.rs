@@ -10,7 +10,7 @@ use super::{
     machine, wei,
 };
 use crate::{
-    AccountId, AxonInfo, Call, DevOptions, Genesis, Hash, PrometheusInfo, Reveal, dispatch,
+    AccountId, AxonInfo, Call, DevOptions, Event, Genesis, Hash, PrometheusInfo, Reveal, dispatch,
     ethereum::keccak,
     genesis::GenesisSubnet,
     ledger::{accounts, params, subnets},
@@ -259,12 +259,16 @@ fn parameters(world: &mut World) {
 fn pools(world: &mut World) {
     world.precompile = 0x808;
     let (hotkey, netuid, amount) = (account("//val-a"), 2, Tao::whole(70));
-    let before = world.chain.clone();
-    world.native("//Bob", &Call::AddStake { hotkey, netuid, amount });
+    let buy = Call::AddStake { hotkey, netuid, amount };
+    let events = dispatch(&mut Overlay::new(&world.chain.state), &world.now().block, &account("//Bob"), &buy);
+    // The stake itself can be worth a unit less, because shares are rounded.
+    let paid_out = events.into_iter().flatten().filter_map(|event| match event {
+        Event::StakeAdded { alpha_out, .. } => Some(n(alpha_out.units())),
+        _ => None,
+    });
+    world.reads("simSwapTaoForAlpha(uint16,uint64)", &[n(2), n(amount.units())], &Vec::from_iter(paid_out));
+    world.native("//Bob", &buy);
     let bought = query::account(&world.chain.state, &account("//Bob")).stakes.remove(0);
-    let after = std::mem::replace(&mut world.chain, before);
-    world.reads("simSwapTaoForAlpha(uint16,uint64)", &[n(2), n(amount.units())], &[n(bought.alpha.units())]);
-    world.chain = after;
     world.reads(
         "simSwapAlphaForTao(uint16,uint64)",
         &[n(2), n(bought.alpha.units())],
