@@ -171,7 +171,7 @@ fn governance_violations(state: &dyn StateRead) -> Vec<Violation> {
     let numbers: BTreeSet<u32> = agenda.open.keys().chain(&agenda.ended).copied().chain(stored).collect();
     let votes = |number: &u32, side: Option<bool>| {
         VOTERS.iter(state).fold(Tao::ZERO, |sum, (_, voters)| match voters.get(number) {
-            Some(Voter::Voted { aye, voice }) if *aye == side => sum.saturating_add(*voice),
+            Some(Voter::Voted { aye, voice, .. }) if *aye == side => sum.saturating_add(*voice),
             _ => sum,
         })
     };

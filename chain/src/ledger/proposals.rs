@@ -93,8 +93,17 @@ pub struct Delegate {
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) enum Voter {
     WithoutLock,
-    Locked { hotkey: AccountId, lock: Lock, perpetual: bool },
-    Voted { aye: Option<bool>, voice: Tao },
+    Locked {
+        hotkey: AccountId,
+        lock: Lock,
+        perpetual: bool,
+    },
+    /// An inherited vote came with a coldkey swap, which a stranger may have made.
+    Voted {
+        aye: Option<bool>,
+        voice: Tao,
+        is_inherited: bool,
+    },
 }
 
 impl Voter {
@@ -125,7 +134,7 @@ impl Proposal {
         };
         match voter {
             Voter::WithoutLock => Tao::ZERO,
-            Voter::Voted { aye, voice } => take(self.direct_mut(aye), voice),
+            Voter::Voted { aye, voice, .. } => take(self.direct_mut(aye), voice),
             Voter::Locked { hotkey, .. } => {
                 let voice = voter.voice(state, self.opened_at);
                 let delegate = self.delegates.iter_mut().find(|delegate| delegate.hotkey == hotkey);
@@ -272,7 +281,7 @@ pub(crate) fn vote(
     ensure(!voice.is_zero(), CallError::NoVoice)?;
     let side = proposal.direct_mut(Some(aye));
     *side = side.saturating_add(voice);
-    voters.insert(number, Voter::Voted { aye: Some(aye), voice });
+    voters.insert(number, Voter::Voted { aye: Some(aye), voice, is_inherited: false });
     VOTERS.put(state, coldkey, &voters);
     put(state, number, &proposal);
     Ok(voice)
@@ -282,7 +291,7 @@ pub(crate) fn vote(
 pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
     let mut voters = voters(state, coldkey);
     for (number, mut proposal) in open(state) {
-        if let Some(Voter::Voted { aye, voice }) = voters.get_mut(&number) {
+        if let Some(Voter::Voted { aye, voice, .. }) = voters.get_mut(&number) {
             let side = proposal.direct_mut(aye.take());
             *side = side.saturating_sub(*voice);
             let neither = proposal.direct_mut(None);
@@ -299,23 +308,26 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
 }
 
 /// Gives the proposal, the delegates and the votes of a swapped coldkey to the new one, so that a thief loses them.
-/// If the new one has voted, its vote stays and gains the voice of the old one. Otherwise, where both had a lock, only
-/// the larger one can vote itself.
+/// If the new one has voted itself, its vote stays and gains the voice of the old one. Otherwise only the larger of
+/// the two voices can vote.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let (mut from, mut to) = (voters(state, old), voters(state, new));
     for (number, mut proposal) in open(state) {
         let owners = proposal.delegates.iter_mut().filter_map(|delegate| delegate.owner.as_mut());
         owners.chain([&mut proposal.proposer]).filter(|key| *key == old).for_each(|key| *key = *new);
         if let Some((from, to)) = from.get_mut(&number).zip(to.get_mut(&number)).filter(|_| old != new) {
-            if let Voter::Voted { aye, voice } = to {
+            if let Voter::Voted { aye, voice, is_inherited: false } = to {
                 let gained = proposal.take_voice(state, mem::replace(from, Voter::WithoutLock));
                 for sum in [voice, proposal.direct_mut(*aye)] {
                     *sum = sum.saturating_add(gained);
                 }
             } else if from.voice(state, proposal.opened_at) > to.voice(state, proposal.opened_at) {
                 mem::swap(from, to);
+                if let Voter::Voted { is_inherited, .. } = to {
+                    *is_inherited = true;
+                }
             }
-            if let Voter::Voted { aye, voice } = mem::replace(from, Voter::WithoutLock) {
+            if let Voter::Voted { aye, voice, .. } = mem::replace(from, Voter::WithoutLock) {
                 let side = proposal.direct_mut(aye);
                 *side = side.saturating_sub(voice);
             }

@@ -360,6 +360,24 @@ fn a_swap_never_takes_away_a_vote_of_the_successor() {
 }
 
 #[test]
+fn a_vote_that_came_with_a_swap_does_not_gain_the_voice_of_the_next_swap() {
+    for (first, second) in [("//Two", "//Ferdie"), ("//Ferdie", "//Two")] {
+        let mut chain = proposed([set_kappa()]);
+        for (old, aye) in [(first, true), (second, false)] {
+            chain.ok(old, vote(aye));
+            chain.ok(old, super::swap::announce("//Four"));
+        }
+        chain.run(2);
+        let larger = chain.tally().map(|voice| if voice == 11 { voice } else { 0 });
+        for old in [first, second] {
+            chain.ok("//Four", Call::SetRejectLockedAlpha { enabled: false });
+            chain.ok(old, super::swap::swap_to("//Four"));
+        }
+        assert_eq!(chain.tally(), larger);
+    }
+}
+
+#[test]
 fn stake_without_a_lock_raises_the_quorum_only_to_a_fiftieth_of_it() {
     let mut chain = governed();
     chain.ok(
