@@ -90,7 +90,7 @@ function canvasPlot(parent, title, paint) {
   // Screen readers pass the arrow keys on in a grid. Orca keeps them for a canvas with the role `application`.
   const table = element('div', { role: 'grid', ariaLabel: 'Plot' }, element('div', { role: 'row' }, canvas));
   parent.append(element('div', { className: 'plot' }, table, readout));
-  let data, grid, target, pen;
+  let data, grid, target, pen, isByPointer;
   const draw = () => {
     if (!pen?.width) return;
     pen.context.clearRect(0, 0, pen.width, pen.height);
@@ -102,15 +102,18 @@ function canvasPlot(parent, title, paint) {
     if (target) pen.frame(...grid.box(...target));
   };
   const inGrid = ([column, row]) => [clamp(column, 0, grid.columns - 1), clamp(row, 0, grid.rows - 1)];
-  const select = next => {
+  const select = (next, byPointer) => {
+    isByPointer = byPointer;
     next = grid && next && inGrid(next);
     setText(readout, next ? grid.describe(...next) : '');
     if (String(next) === String(target)) return;
     target = next;
     draw();
   };
-  canvas.onpointermove = event => select(grid?.find(event.offsetX, event.offsetY));
-  canvas.onpointerleave = canvas.onblur = () => select(undefined);
+  canvas.onpointermove = event => select(grid?.find(event.offsetX, event.offsetY), true);
+  // A resting pointer also leaves when the keyboard scrolls the page.
+  canvas.onpointerleave = () => isByPointer && select(undefined);
+  canvas.onblur = () => select(undefined);
   canvas.onclick = event => grid?.click(...inGrid(grid.find(event.offsetX, event.offsetY)));
   canvas.onkeydown = event => {
     if (event.key in ARROWS) select(target?.map((at, axis) => at + ARROWS[event.key][axis]) ?? [0, 0]);

@@ -162,6 +162,7 @@ describe('the page', () => {
 
   it('gives a screen reader names, numbers and announcements', async () => {
     await goToCell('weights', 2, 4);
+    await page.dispatchEvent('#panel-weights canvas', 'pointerleave');
     const tree = await accessibilityTree();
     assert.deepEqual(tree.filter(node => node.focusable && node.line.endsWith(': ')), []);
     for (const line of [
