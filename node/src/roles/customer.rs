@@ -131,8 +131,9 @@ impl<'c, C: Chain> Customer<'c, C> {
         if answers > 0 {
             return Ok(purchases);
         }
-        let reason =
-            purchases.first().and_then(|best| Some(format!("UID {}: {}", best.uid, best.error.as_ref()?)));
+        let reason = purchases
+            .first()
+            .and_then(|best| Some(format!("{}: {}", super::name(&best.hotkey), best.error.as_ref()?)));
         let reason = reason.unwrap_or_else(|| "none serves yet".to_owned());
         let sentence = format!("no miner of `{}` sold an answer ({paid} TAO paid); {reason}", quoted(&name));
         let remedy = format!("Check the payer's balance, --max-price, and `taonet subnets show {netuid}`.");

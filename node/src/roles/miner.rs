@@ -16,7 +16,7 @@ use super::{
     RoleArgs,
     chain::{Chain, HeadFollower, Subnet},
     customer::Customer,
-    invalid, open, protocol, subnet_name,
+    invalid, name, open, protocol, subnet_name,
 };
 use crate::{ApiError, client::Access, connections::locked, error::Error, node::listen};
 use axum::{http::Uri, response::IntoResponse};
@@ -102,7 +102,7 @@ pub(super) async fn run(args: MinerArgs, access: &Access, task: Option<AnyTask>)
     let (policy, source) = args.source(&subnet_name(&chain, netuid).await, task)?;
     tracing::info!(
         "hotkey {} mines on subnet {netuid} with `{policy}`, and listens on {address}",
-        key.account()
+        name(&key.account())
     );
     serve(&chain, listener, &Server::new(key, netuid, published, policy, source)).await;
     Ok(())
@@ -162,30 +162,31 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
 
 /// Logs the result of the last epoch.
 fn log_incentive(subnet: &Subnet, server: &Server) {
-    let netuid = server.netuid;
+    let (netuid, height, name) = (server.netuid, subnet.height, name(&server.key.account()));
     match subnet.neuron(&server.key.account()) {
         Some(me) if me.registered_at.saturating_add(subnet.tempo) >= subnet.next_epoch => {
-            let (height, uid, next) = (subnet.height, me.uid, subnet.next_epoch);
-            tracing::info!("block {height}: UID {uid} is new; its first epoch runs in block {next}");
+            tracing::info!(
+                "block {height}: {name} is new; its first epoch runs in block {}",
+                subnet.next_epoch
+            );
         }
         Some(me) if me.incentive == 0 => {
-            let (height, uid) = (subnet.height, me.uid);
             tracing::info!(
-                "block {height}: no pay in the last epoch; see `taonet explain neuron {uid} -u {netuid}`"
+                "block {height}: no pay in the last epoch; see `taonet explain neuron {name} -u {netuid}`"
             );
         }
         Some(me) => {
             let percent = f64::from(me.incentive) * 100.0 / f64::from(u16::MAX);
-            tracing::info!("block {}: UID {} earns {percent:.1} % of the miners' pay", subnet.height, me.uid);
+            tracing::info!("block {height}: {name} earns {percent:.1} % of the miners' pay");
         }
-        None => tracing::warn!("the hotkey has no UID: run `taonet subnets register -u {netuid} -H HOTKEY`"),
+        None => tracing::warn!("{name} has no UID: run `taonet subnets register -u {netuid} -H {name}`"),
     }
 }
 
 async fn collect<C: Chain>(chain: &C, server: &Server, payer: AccountId, price: u64) -> Result<(), ApiError> {
     let view = chain.channel(server.channel(payer)).await?;
     let Some(call) = locked(&server.seller).collect(&view, price) else { return Ok(()) };
-    chain.execute(call).await.inspect(|()| tracing::info!("collected what customer {payer} paid"))
+    chain.execute(call).await.inspect(|()| tracing::info!("collected what customer {} paid", name(&payer)))
 }
 
 async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {

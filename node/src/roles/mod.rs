@@ -40,8 +40,8 @@ use crate::{
     telemetry::{DEFAULT_LOG, LogFormat, init_logging},
 };
 use chain::{Chain, GrpcChain, HeadFollower};
-use std::{future::Future, path::PathBuf, process::ExitCode, time::SystemTime};
-use taonet_chain::Keypair;
+use std::{future::Future, path::PathBuf, process::ExitCode, sync::OnceLock, time::SystemTime};
+use taonet_chain::{AccountId, Keypair};
 use taonet_subnets::neurons::registry::AnyTask;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -59,6 +59,18 @@ pub struct RoleArgs {
     /// The subnet.
     #[arg(long, short = 'u', env = "TAONET_NETUID", value_name = "NETUID")]
     pub netuid: u16,
+}
+
+static NAMES: OnceLock<fn(&AccountId) -> Option<&'static str>> = OnceLock::new();
+
+/// Sets where the logs and errors of this process get the names of accounts. Only the first call counts.
+pub fn use_names(name_of: fn(&AccountId) -> Option<&'static str>) {
+    NAMES.get_or_init(|| name_of);
+}
+
+/// The name of an account, or else its address.
+fn name(account: &AccountId) -> String {
+    NAMES.get().and_then(|name_of| name_of(account)).map_or_else(|| account.to_string(), str::to_owned)
 }
 
 /// Runs a miner until it is stopped. `access` has the credentials for all its nodes. Without a `task`, it works on

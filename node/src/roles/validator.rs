@@ -69,7 +69,7 @@ fn hotkeys(policy: Policy<String>) -> Result<Policy, String> {
 pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTask>) -> Result<(), Error> {
     let (key, chain) = open(&args.role, access)?;
     let netuid = args.role.netuid;
-    tracing::info!("validator {} on subnet {netuid}", key.account());
+    tracing::info!("validator {} on subnet {netuid}", super::name(&key.account()));
     let query = Query::new(key, netuid, Duration::from_millis(args.timeout_ms));
     let (page, shown) = watch::channel(String::from("{}"));
     // The command line has checked the addresses.
@@ -252,7 +252,9 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         for (uid, standing) in self.role.standings().iter() {
             let (method, score) = (self.notes.method(uid), standing.score());
             let why = self.notes.error(uid).unwrap_or(&standing.last.why);
-            tracing::info!("  uid {uid:>4}  {method:<10}  mean score {score}  last: {why}");
+            let miner = self.subnet.neurons.iter().find(|neuron| neuron.uid == uid);
+            let name = miner.map(|miner| super::name(&miner.hotkey)).unwrap_or_default();
+            tracing::info!("  uid {uid:>4}  {name:<10}  {method:<10}  mean score {score}  last: {why}");
         }
     }
 }

@@ -6,6 +6,7 @@ use super::{
     keys, names,
     networks::address,
     screens,
+    session::print_executed,
     ui::{CliError, Outcome, Output},
 };
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
@@ -163,10 +164,10 @@ impl Explain {
             Topic::Stake { account } => node()?.stake(account)?,
             Topic::Removal(of) => node()?.removal(&of)?,
             Topic::Emission { formulas } => node()?.emission(formulas)?,
-            Topic::Transaction { hash } => {
-                let executed = node()?.client.ask(async |client| client.transaction(&hash).await)?;
-                Output::from(global).result(&executed, || screens::executed(&executed));
-            }
+            Topic::Transaction { hash } => node()?.client.ask(async |client| {
+                print_executed(client, global.into(), client.transaction(&hash).await?).await;
+                Ok::<_, taonet_node::ApiError>(())
+            })?,
             Topic::Halving => node()?.halving()?,
             Topic::Price(trade) => node()?.price(&trade)?,
         }

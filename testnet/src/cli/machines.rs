@@ -28,6 +28,7 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
     str::FromStr,
+    sync::Once,
 };
 use taonet_simulator::{lab, sim::storm::Report};
 
@@ -45,9 +46,11 @@ fn network(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), C
 
 /// The network of the file that the environment names. A command can work without it, so an error is only a warning.
 pub(super) fn described(output: Output) -> Option<Options> {
+    static WARNED: Once = Once::new();
     let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
-    let warn =
-        |error: CliError| output.warn(format!("warning: no names from {}: {}", hosts::SETUP, error.error));
+    let warn = |error: CliError| {
+        WARNED.call_once(|| output.warn(format!("warning: no names from {}: {}", hosts::SETUP, error.error)));
+    };
     network(file.as_ref(), None).map(|(options, _)| options).map_err(warn).ok()
 }
 

@@ -5,7 +5,8 @@
 //!    that transactions on this network have used. The first name of an account is shown, and all are accepted.
 //! 2. A name stands for one account. An account whose name is taken is shown by its address.
 //! 3. Wherever a netuid or a UID is accepted, so is the name of the subnet or the neuron.
-//! 4. A command talks to one network, so its names are read once, when the first one is needed.
+//! 4. A command talks to one network, so its names are read when the first one is needed. A command that keeps running
+//!    reads them again when it meets an account without a name, at most once a second.
 //! 5. Any owner can give a subnet any name, and anybody can sign for a development key. So a command that uses such a
 //!    name signs only on a development network.
 //! 6. A network that has no record on this computer gets its names from the network file in `TAONET_SETUP`.
@@ -20,22 +21,30 @@ use std::{
     any::TypeId,
     env,
     sync::{
-        LazyLock, OnceLock,
+        Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
     thread,
+    time::Instant,
 };
 use taonet_chain::{
     AccountId, CallError, Keypair,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     ledger::governance::{DEPOSITS, HOLDERS},
 };
-use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, proto::Status, roles::RoleArgs};
+use taonet_node::{
+    ApiError, Client,
+    cli::Global,
+    client::BlockingClient,
+    proto::Status,
+    roles::{self, RoleArgs},
+};
 use taonet_simulator::explain::Names;
 
 /// The options that choose the network.
 static GLOBAL: OnceLock<Global> = OnceLock::new();
-static KNOWN: LazyLock<Vec<Named>> = LazyLock::new(|| GLOBAL.get().map(known).unwrap_or_default());
+/// The names, and when they were last read.
+static KNOWN: Mutex<(Vec<&Named>, Option<Instant>)> = Mutex::new((Vec::new(), None));
 /// Whether a subnet was named before the network was known.
 static UNRESOLVED: AtomicBool = AtomicBool::new(false);
 /// The error for the first name of this command that rule 5 is about.
@@ -52,6 +61,7 @@ pub(super) struct Named {
 /// Chooses the network. Returns whether the command line must be parsed again, because it names a subnet.
 pub(super) fn use_network(global: &Global) -> bool {
     GLOBAL.get_or_init(|| global.clone());
+    roles::use_names(of_account);
     UNRESOLVED.load(Ordering::Relaxed)
 }
 
@@ -143,16 +153,32 @@ pub(super) fn all(global: &Global) -> Names {
     names
 }
 
+/// The first name that passes a test (rule 4).
+fn search(is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
+    let (all, read_at) = &mut *KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    if !all.iter().any(&is_wanted) && read_at.is_none_or(|at| at.elapsed().as_secs() > 0) {
+        for one in known(GLOBAL.get()?) {
+            if all.iter().all(|old| old.name != one.name) {
+                all.push(Box::leak(Box::new(one)));
+            }
+        }
+        *read_at = Some(Instant::now());
+    }
+    all.iter().copied().find(is_wanted)
+}
+
 /// The account with a name. A URI that is known may be written without its slashes.
 pub(super) fn find(name: &str) -> Option<&'static Named> {
-    let is_uri = |one: &&Named| one.name.strip_prefix("//") == Some(name);
-    KNOWN.iter().find(|one| one.name == name).or_else(|| KNOWN.iter().find(is_uri))
+    search(|one| one.name == name).or_else(|| search(|one| one.name.strip_prefix("//") == Some(name)))
+}
+
+fn of_account(account: &AccountId) -> Option<&'static str> {
+    search(|one| one.account == *account).map(|one| one.name.as_str())
 }
 
 /// The name of an address, if it has one.
 pub(super) fn get(address: &str) -> Option<&'static str> {
-    let account: AccountId = address.parse().ok()?;
-    KNOWN.iter().find(|one| one.account == account).map(|one| one.name.as_str())
+    of_account(&address.parse().ok()?)
 }
 
 /// The name of an address; any other text stays as it is.

@@ -3,7 +3,7 @@
 use super::{
     commands::{ChainCommand, query, query_part, stream},
     history, keys, names, screens,
-    session::Session,
+    session::{Session, print_executed},
     ui::exact,
 };
 use clap::Args;
@@ -43,11 +43,7 @@ fn about_the_chain() -> Vec<ChainCommand> {
         .about("The genesis file")
         .without_block(),
         stream("block", block).about("A block with its transactions and events").without_block(),
-        query("transaction|tx", screens::executed, async |client, wanted: TransactionId| {
-            client.transaction(&wanted.id).await
-        })
-        .about("An executed transaction")
-        .without_block(),
+        stream("transaction|tx", transaction).about("An executed transaction").without_block(),
         stream("events", events).about("Events, block by block, until Ctrl-C").without_block(),
         stream("proof", prove)
             .about("A value of the state, verified against the signatures of the authorities")
@@ -196,7 +192,7 @@ struct Block {
 
 async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
     let (client, text) = (&session.client, wanted.block.unwrap_or_default());
-    let block = match (text.parse(), Hash::from_hex(&text)) {
+    let mut block = match (text.parse(), Hash::from_hex(&text)) {
         _ if text.is_empty() => client.last_block().await,
         (Ok(height), _) => {
             if wanted.wait {
@@ -208,6 +204,7 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
         (_, Some(hash)) => client.block_with_hash(&hash).await,
         _ => Err(ApiError::invalid(format!("invalid block `{text}`"), "Use a height, or 64 hex digits.")),
     }?;
+    screens::add_hotkeys(client, session.output, Some(block.height), &mut block.events).await;
     session.output.result(&block, || screens::block(&block));
     Ok(())
 }
@@ -217,6 +214,12 @@ struct TransactionId {
     /// Its id: 64 hex digits
     #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("an id has 64 hex digits"))]
     id: Hash,
+}
+
+async fn transaction(session: &Session, wanted: TransactionId) -> Result<(), ApiError> {
+    let executed = session.client.transaction(&wanted.id).await?;
+    print_executed(&session.client, session.output, executed).await;
+    Ok(())
 }
 
 #[derive(Args)]
@@ -258,7 +261,9 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
     let mut blocks = session.client.blocks(wanted.from).await?;
     while let Some(block) = blocks.message().await?.filter(|block| block.height <= last) {
         let height = block.height;
-        for event in block.events.into_iter().filter(is_wanted) {
+        let mut events: Vec<_> = block.events.into_iter().filter(is_wanted).collect();
+        screens::add_hotkeys(&session.client, session.output, Some(height), &mut events).await;
+        for event in events {
             let at = EventAt { height, event };
             session.output.line(&at, || screens::event(&format!("{height:>8} "), &at.event));
         }

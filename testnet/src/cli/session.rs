@@ -179,6 +179,12 @@ pub(super) fn signing_key(
     }
 }
 
+/// Prints the receipt of a transaction.
+pub(super) async fn print_executed(client: &Client, output: Output, mut executed: ExecutedTransaction) {
+    screens::add_hotkeys(client, output, Some(executed.height), &mut executed.events).await;
+    output.result(&executed, || screens::executed(&executed));
+}
+
 /// Asks before signing, except on development networks.
 pub(super) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiError> {
     if yes || status.dev {
@@ -287,8 +293,11 @@ impl Session {
         }
         self.warn_of_lost_dividends(&signer.account(), call).await?;
         let forecast = self.client.dry_run(&signer.sign(call.clone()).await?).await;
-        let forecast = forecast
+        let mut forecast = forecast
             .and_then(|forecast| forecast.error.clone().map_or(Ok(forecast), |error| Err(error.into())));
+        if let Ok(forecast) = &mut forecast {
+            screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
+        }
         // A call that fails now may succeed after the transactions that wait.
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
@@ -314,7 +323,11 @@ impl Session {
             Ok(forecast) => screens::forecast(call.name(), forecast),
             Err(error) => format!("{} would fail now: {error}\n", call.name()),
         };
-        confirm(self.yes, &format!("{effect}The signer is {}.", signer.account()), status)?;
+        confirm(
+            self.yes,
+            &format!("{effect}The signer is {}.", names::with_address(&signer.account().to_string())),
+            status,
+        )?;
         self.submit(signer, plan, signing, status).await
     }
 
@@ -350,7 +363,7 @@ impl Session {
             // What was revealed is public, so a leftover file does no harm.
             let _ = fs::remove_file(file);
         }
-        self.output.result(&executed, || screens::executed(&executed));
+        print_executed(&self.client, self.output, executed.clone()).await;
         if executed.fee > 0
             && status.authorities.iter().any(|one| one.account == executed.signer)
             && self

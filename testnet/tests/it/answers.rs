@@ -306,6 +306,26 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
 }
 
 #[test]
+fn events_name_the_neuron_that_had_the_uid_in_their_block() {
+    let net = Net::new();
+    net.set("min_allowed_uids 4; max_allowed_uids 8; immunity_period 1; min_non_immune_uids 0");
+    let (weights, set) = ("--uids m1,m2,m3,m4,m5 --weights 3,1,2,4,5", "val-b (UID 1) set weights");
+    net.says(&format!("weights set -u 1 -k val-b {weights} --dry-run"), &[set]);
+    net.says(&format!("weights set -u 1 -k val-b {weights}"), &[set]);
+    let block = net.json("query block");
+    assert!(!block["events"].to_string().contains("hotkey"), "JSON has the fields of the chain");
+    let id = block["transactions"][0]["id"].as_str().expect("a transaction");
+    for command in ["query block", &format!("query tx {id}"), &format!("explain transaction {id}")] {
+        net.says(command, &[set]);
+    }
+    net.all_vote(weights);
+    net.run("dev warp --epochs 1; dev mine 19");
+    net.says("subnets register -u 1 -k //Bob -H //x1", &["block 40", "m2 lost UID 4"]);
+    net.says("query events --from 1 --to 20", &[set, "m2 got 0.54"]);
+    net.says("query block 40", &["m1 got 1.6", "UID 4 got 0.54"]);
+}
+
+#[test]
 fn a_read_of_a_past_block_gives_what_it_gave_then() {
     let net = Net::with(&["--archive"]);
     net.all_vote("--uids m1,m2 --weights 1,3");

@@ -38,6 +38,8 @@ fn incentive_follows_skill_on_every_subnet() {
             }
         }
     }
+    let log = |name| String::from_utf8_lossy(&homes[0].taonet(&["logs", name]).stdout).into_owned();
+    assert!(log("text-3").contains("text-3 earns"), "{}", log("text-3"));
     assert!(sums.iter().all(|[baseline, good, best]| *baseline == 0 && good.min(best) > &0), "{sums:?}");
     // On `health`, the two better methods are too close to rank in every run.
     assert!(sums[..3].iter().all(|[_, good, best]| best > good), "{sums:?}");

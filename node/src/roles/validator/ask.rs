@@ -11,7 +11,7 @@ use super::super::{
     now_ns,
     protocol::{FORWARD, Question, Reply, post},
 };
-use crate::btauth::Request;
+use crate::{btauth::Request, roles::name};
 use futures::{StreamExt, stream};
 use serde_json::json;
 use std::{
@@ -71,7 +71,11 @@ impl Query {
                 if let Some(answer) = purchase.answer {
                     return Ok(Reply { method: purchase.method, answer });
                 }
-                tracing::info!("cannot buy from UID {}: {}", miner.uid, purchase.error.unwrap_or_default());
+                tracing::info!(
+                    "cannot buy from {}: {}",
+                    name(&miner.hotkey),
+                    purchase.error.unwrap_or_default()
+                );
             }
             let request = Request { method: "POST", target: FORWARD, body: body.as_bytes() };
             let headers = request.sign(&self.key, Some(miner.hotkey), now_ns());

@@ -3,16 +3,18 @@
 use super::printable;
 use crate::cli::{
     names,
-    ui::{exact, wrap},
+    ui::{Output, exact, wrap},
 };
-use serde_json::{Map, Value};
-use std::collections::BTreeMap;
+use serde_json::{Map, Value, json};
+use std::collections::{BTreeMap, btree_map::Entry};
 use taonet_chain::ethereum::{Address, keccak};
-use taonet_node::proto;
+use taonet_node::{Client, proto};
+
+const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
 
 /// The sentences of events, with their fields in braces. Other events, and those with an empty field, list their
 /// fields.
-const SENTENCES: [(&str, &str); 11] = [
+const SENTENCES: [(&str, &str); 13] = [
     ("Transfer", "{from} sent {amount} to {to}"),
     (
         "StakeAdded",
@@ -32,6 +34,8 @@ const SENTENCES: [(&str, &str); 11] = [
         "NetworkPruned",
         "subnet {netuid} ({name}) was removed when {by} created a subnet; its moving price was {moving_price}",
     ),
+    ("WeightsSet", "{hotkey} (UID {uid}) set weights on subnet {netuid}, mechanism {mechanism}"),
+    (MINERS_PAID, "on subnet {netuid}: {earnings}"),
     ("RootClaimed", "{coldkey} got {tao} of root stake and kept {alpha}"),
 ];
 
@@ -62,6 +66,53 @@ pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
         event.fields_json = parts.collect::<Vec<_>>().join("\"");
     }
     events
+}
+
+/// Adds hotkeys to the events of a block that have only UIDs, unless the output is JSON. Without a height, they are
+/// those of a dry run. A UID stays a number if its hotkey changed in the block, or if the state is no longer kept.
+pub(in crate::cli) async fn add_hotkeys(
+    client: &Client,
+    output: Output,
+    height: Option<u64>,
+    events: &mut [proto::Event],
+) {
+    let mut subnets = BTreeMap::new();
+    let has_uids = |event: &&mut proto::Event| ["WeightsSet", MINERS_PAID].contains(&event.name.as_str());
+    for event in events.iter_mut().filter(|event| !output.json && has_uids(event)) {
+        let Some(netuid) = event.netuid.and_then(|netuid| u16::try_from(netuid).ok()) else { continue };
+        let hotkeys = match subnets.entry(netuid) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(hotkeys(client, height, netuid).await.unwrap_or_default()),
+        };
+        let mut fields = fields(event);
+        match fields.get("uid").and_then(Value::as_u64) {
+            Some(uid) => fields.extend(hotkeys.get(&uid).map(|hotkey| ("hotkey".into(), json!(hotkey)))),
+            None => fields.extend([("hotkeys".into(), json!(hotkeys))]),
+        }
+        event.fields_json = Value::Object(fields).to_string();
+    }
+}
+
+/// The hotkeys that had the same UID before and after a block.
+async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BTreeMap<u64, String>> {
+    let neurons = async |height: Option<u64>| {
+        let client = height.map_or_else(|| client.clone(), |height| client.at(height));
+        Some(client.metagraph(netuid).await.ok()?.neurons)
+    };
+    let (before, after) = (neurons(height.map(|one| one.saturating_sub(1))).await?, neurons(height).await?);
+    let kept = before.into_iter().zip(after).filter(|(before, after)| before.hotkey == after.hotkey);
+    Some(kept.map(|(neuron, _)| (neuron.uid.into(), neuron.hotkey)).collect())
+}
+
+/// The miners that earned something in an epoch, each with its amount.
+fn earnings(fields: &Map<String, Value>) -> Option<String> {
+    let paid = fields.get("amounts")?.as_array()?.iter().enumerate().filter(|(_, amount)| **amount != 0);
+    let paid = paid.map(|(uid, amount)| {
+        let hotkey = fields.get("hotkeys").and_then(|all| all.get(uid.to_string()));
+        let name = hotkey.map_or_else(|| format!("UID{JOINER}{uid}"), |hotkey| text(hotkey, None));
+        format!("{name}{JOINER}got{JOINER}{}", text(amount, Some('α')))
+    });
+    Some(paid.reduce(|all, next| all + ", " + &next).unwrap_or_else(|| "no miner earned anything".into()))
 }
 
 /// The text of a log that is the `Transfer` of ERC-20.
@@ -105,7 +156,7 @@ fn text(value: &Value, unit: Option<char>) -> String {
             format!("[{}]", items.iter().map(|item| text(item, unit)).collect::<Vec<_>>().join(", "))
         }
         (Value::Null, _) => "none".into(),
-        _ => printable(&value.to_string()),
+        _ => printable(&value.to_string().split('"').map(names::of).collect::<Vec<_>>().join("\"")),
     }
 }
 
@@ -114,6 +165,7 @@ pub(in crate::cli) fn event(label: &str, event: &proto::Event) -> String {
     let fields = fields(event);
     let field = |name: &str| match (name, traded(&fields)) {
         ("log", _) => token_transfer(&fields),
+        ("earnings", _) => earnings(&fields),
         ("price", Some((tao, alpha))) => Some(format!("{:.4}{JOINER}τ", tao as f64 / alpha.max(1) as f64)),
         _ => fields
             .get(name)
