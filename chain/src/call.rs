@@ -279,10 +279,10 @@ calls! {
     /// Sets the identity of the signer. The cost covers the check that one of its hotkeys has a slot.
     120 set_identity SetIdentity { identity: Box<Identity> } costs 800;
     /// Replaces a hotkey of the signer, on one subnet or on all.
-    121 swap_hotkey SwapHotkey { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16> } costs 20_000;
+    121 swap_hotkey SwapHotkey { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16> } costs HOTKEY_SWAP_COST;
     /// The same; with `keep_stake`, stake and dividends stay with the old hotkey.
     122 swap_hotkey_v2 SwapHotkeyV2 { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16>, keep_stake: bool }
-        costs 20_000;
+        costs HOTKEY_SWAP_COST;
     /// Announces the coldkey that will replace the signer, by its [`coldkey_hash`](crate::ledger::swaps::coldkey_hash).
     /// The cost covers counting the stakes that the swap will move.
     123 announce_coldkey_swap AnnounceColdkeySwap { new_coldkey_hash: Hash } costs 2_000, DuringSwap, Safe;
@@ -294,6 +294,8 @@ calls! {
     126 clear_coldkey_swap_announcement ClearColdkeySwapAnnouncement costs 100, DuringSwap, Safe;
     /// Removes the announcement of a coldkey, disputed or not; for the sudo account.
     127 reset_coldkey_swap ResetColdkeySwap { coldkey: AccountId } costs 100, DuringSwap, Governing;
+    /// Accepts the announced swap of a coldkey to the signer.
+    119 accept_coldkey_swap AcceptColdkeySwap { old_coldkey: AccountId } costs 100, Safe;
     /// Replaces a coldkey at once; for the sudo account.
     128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId } costs 20_000, Governing;
     /// Publishes a commitment of the signer, a hotkey. A reset of bonds writes the row of every validator.
@@ -337,6 +339,9 @@ calls! {
 
 /// The cost of collecting a payment: a signature check and a trade.
 pub(crate) const COLLECT_COST: u64 = 500;
+
+/// What a hotkey swap costs without its entries.
+pub(crate) const HOTKEY_SWAP_COST: u64 = 20_000;
 
 /// The additional cost of a change of root stake, which moves a watermark on every subnet.
 const fn on_root(netuid: u16) -> u64 {

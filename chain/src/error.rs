@@ -137,7 +137,7 @@ call_errors! {
         "Development calls need a genesis that says dev; a parameter that is fixed or built in cannot be set.";
     107 TooManyHotkeys LimitExceeded
         "The coldkey has owned or staked to as many hotkeys as it may: 512, half of which others can give it."
-        "Use another coldkey, or a hotkey that it has used. For a swap, let the new coldkey accept locked stake.";
+        "Use another coldkey or a known hotkey. For a swap, the new coldkey signs `taonet tx accept-coldkey-swap`.";
     108 TooMuchForABlock LimitExceeded
         "The call would move more stakes or locks than a block has room for."
         "Swap a hotkey subnet by subnet, or use swap_hotkey_v2 with keep_stake; unstake before you swap a coldkey.";
@@ -398,7 +398,7 @@ call_errors! {
     819 AnnouncedColdkeyHashDoesNotMatch InvalidArgument "Another coldkey was announced."
         "Name the coldkey whose hash was announced.";
     820 ColdKeyAlreadyAssociated AlreadyExists "The new coldkey has hotkeys or has staked."
-        "Use a coldkey that was never used, or let it agree: by set_reject_locked_alpha with false.";
+        "Use a coldkey that was never used, or let it sign `taonet tx accept-coldkey-swap`.";
     821 NewColdKeyIsHotkey InvalidArgument "The new coldkey is a hotkey."
         "Use a coldkey that was never used, or let it agree: by set_reject_locked_alpha with false.";
     822 ColdkeySwapAnnounced NotAuthorized
@@ -406,8 +406,8 @@ call_errors! {
         "Make the swap, take the announcement back, or dispute it if it is not yours.";
     823 ColdkeySwapDisputed NotAuthorized "This coldkey is frozen or its swap is disputed, so it can make no call."
         "Ask governance to reset or swap it.";
-    824 TipTooHigh LimitExceeded "The tip is too high for a coldkey that has announced a swap."
-        "Tip no more than the fee, or up to 1 TAO for a dispute or a freeze.";
+    824 TipTooHigh LimitExceeded "The tip is too high for safe mode, or for a coldkey that has announced a swap."
+        "In safe mode, tip up to 1 TAO in all. During a swap, up to the fee, or 1 TAO to swap, dispute or freeze.";
 
     // Authorities; this network's own.
     900 InvalidAuthorities InvalidArgument "The list of authorities is empty, repeats an account or is too long."
@@ -470,7 +470,7 @@ call_errors! {
         "See who governs and who is the guardian with `taonet governance list`.";
 
     // Safe mode and guards; this network's own.
-    960 SafeMode Disabled "The network is in safe mode, which allows neither this call nor tips."
+    960 SafeMode Disabled "The network is in safe mode, which does not allow this call."
         "Wait until it ends; see `taonet safe-mode show`.";
     961 SafeModeTooSoon TooEarly "After a safe mode, the guardian must wait as long as it lasted."
         "Wait for the block that `taonet safe-mode show` names, or let governance enter it.";

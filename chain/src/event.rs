@@ -209,6 +209,8 @@ pub enum Event {
     ColdkeySwapCleared { who: AccountId } = 127,
     /// A hotkey published a commitment.
     Commitment { netuid: u16, who: AccountId } = 128,
+    /// The successor of a coldkey accepted its announced swap.
+    ColdkeySwapAccepted { old_coldkey: AccountId, new_coldkey: AccountId } = 129,
 
     /// A miner collected `amount` from a payment channel. What the fee left of it bought `alpha`.
     PaymentCollected { netuid: u16, payer: AccountId, payee: AccountId, amount: Tao, fee: Tao, alpha: Alpha } =

@@ -304,7 +304,7 @@ mod tests {
         let transaction = poor(&chain, remove(1_000_000_000), Tao::ZERO);
         assert_eq!(admit::admit(&chain.state, 1, &transaction), Ok(()));
         let mut state = Overlay::new(&chain.state);
-        subnets::put_dissolution(&mut state, 1, &Dissolution { pot: Tao::ZERO, claims: 0 });
+        subnets::put_dissolution(&mut state, 1, &Dissolution::default());
         let changes = state.into_changes();
         chain.state.apply(&changes);
         let needed = fee_of(&chain, &transaction);

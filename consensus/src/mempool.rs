@@ -20,11 +20,10 @@
 //!    So a thief cannot keep it out with transactions that wait. Another freeze replaces it only if that expires no
 //!    earlier. One that never expires replaces one that does even with the same tip.
 //! 10. A tip costs nothing if no block takes its transaction. So an account ranks below all tips if one of its
-//!     transactions needs more than a third of a block, waits behind a call that can have many entries, or expires soon
-//!     after it arrives. One that expires so soon replaces no other.
-//! 11. A call whose entries do not fit makes other calls with many entries wait. So in every fifth block such calls go
-//!     before all tips, as in rule 8. One that even an empty block refuses is dropped. A replacement counts as newly
-//!     arrived, so that it cannot go before older calls in such a block.
+//!     transactions needs more than a third of a block, or expires soon after it arrives. One that expires so soon
+//!     replaces no other.
+//! 11. A call that can have many entries is dropped if a block has room for it and refuses it. Otherwise an earlier
+//!     transaction could make it invalid in every block, and it would keep its place without paying.
 
 mod queue;
 
@@ -63,11 +62,8 @@ const MAX_PROTECTED_COST: u64 = 1_000;
 /// The most memory of such a call, so that a few hundred of them cannot fill the mempool.
 const MAX_PROTECTED_BYTES: usize = 8 * 1024;
 
-/// The distance between the blocks of rule 11.
-const OLDEST_FIRST_INTERVAL: u64 = 5;
-
-/// For how many more blocks a transaction must be valid (rule 10): enough to be overdue in a block of rule 11.
-const MIN_LIFETIME: u64 = OLDEST_FIRST_INTERVAL + 1;
+/// For how many more blocks a transaction must be valid (rule 10), so that several proposers can take it.
+const MIN_LIFETIME: u64 = 6;
 
 /// Why the mempool rejects a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -253,17 +249,15 @@ impl Mempool {
     pub fn offer<'a>(&'a self, state: &'a dyn StateRead, height: u64) -> Selection<'a> {
         let next = |account| self.next(account, accounts::nonce(state, account), 0, height);
         let next = self.accounts.keys().filter_map(next).collect();
-        Selection { pool: self, state, height, next, last: None, is_block_empty: true, stale: Vec::new() }
+        Selection { pool: self, state, height, next, last: None, stale: Vec::new() }
     }
 
     fn next(&self, account: &AccountId, nonce: u64, position: u64, height: u64) -> Option<Next> {
         let queue = self.accounts.get(account)?;
-        let Entry { tip_per_kib, is_protected, arrived, ref transaction, .. } = *queue.entries.get(&nonce)?;
-        let goes_first = is_protected
-            || height.is_multiple_of(OLDEST_FIRST_INTERVAL) && can_have_many_entries(&transaction.body.call);
+        let Entry { tip_per_kib, is_protected, arrived, .. } = *queue.entries.get(&nonce)?;
         let since = arrived.max(queue.settled);
         let overdue =
-            if goes_first && position == 0 { height.saturating_sub(since).saturating_sub(1) } else { 0 };
+            if is_protected && position == 0 { height.saturating_sub(since).saturating_sub(1) } else { 0 };
         // One block of waiting does not count: it depends on which node committed the last block first.
         let waits_since = Reverse(since.min(height.saturating_sub(1)));
         Some(Next {
@@ -442,7 +436,6 @@ pub struct Selection<'a> {
     next: BinaryHeap<Next>,
     /// The transaction that the block got last.
     last: Option<Next>,
-    is_block_empty: bool,
     /// Account and nonce of those that became invalid.
     stale: Vec<(AccountId, u64)>,
 }
@@ -459,10 +452,9 @@ impl Waiting for Selection<'_> {
         if let Some(Next { account, nonce, position, .. }) = self.last.take() {
             let has_entries = |entry: &Entry| can_have_many_entries(&entry.transaction.body.call);
             if was_taken {
-                self.is_block_empty = false;
                 let following = |next| self.pool.next(&account, next, position.0 + 1, self.height);
                 self.next.extend(nonce.checked_add(1).and_then(following));
-            } else if self.is_block_empty && self.pool.get(&account, nonce).is_some_and(has_entries) {
+            } else if self.pool.get(&account, nonce).is_some_and(has_entries) {
                 self.stale.push((account, nonce));
             }
         }

@@ -38,6 +38,11 @@ pub struct SharePool {
 }
 
 impl SharePool {
+    /// An empty pool in which rounding has left `shares`. Its first deposit gets as many for each unit.
+    pub fn inflated(shares: u64) -> SharePool {
+        SharePool { shares: ShareSum::of(SafeFloat::from_u64(shares)), ..SharePool::default() }
+    }
+
     /// The value of `share`; zero in an empty pool.
     pub fn value_of(&self, share: SafeFloat) -> Alpha {
         self.uncapped_value_of(share).min(self.value)
@@ -57,6 +62,11 @@ impl SharePool {
         let stakers = Alpha::new(u64::try_from(stakers).unwrap_or(u64::MAX));
         let one_share = self.uncapped_value_of(SafeFloat::from_u64(1)).saturating_add(Alpha::new(1));
         stakers.saturating_add(one_share)
+    }
+
+    /// The value that belongs to no share, such as what stakers gave up when they [left](SharePool::leave).
+    pub fn unowned(&self) -> Alpha {
+        self.value_of(self.denominator.minus(self.shares.to_float()).unwrap_or_default())
     }
 
     /// Raises the value of every share in proportion; saturates.
@@ -442,7 +452,7 @@ mod tests {
     #[test]
     fn shares_that_are_left_in_an_empty_pool_get_one_unit_of_the_next_deposit() {
         let left = SafeFloat::from_u64(1 << 50);
-        let mut pool = SharePool { shares: ShareSum::of(left), ..SharePool::default() };
+        let mut pool = SharePool::inflated(1 << 50);
         let share = pool.deposit(SafeFloat::ZERO, Alpha::whole(1));
         assert_eq!([share, left].map(|share| pool.value_of(share)), [Alpha::whole(1), Alpha::new(1)]);
     }

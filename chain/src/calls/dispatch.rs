@@ -190,6 +190,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         }
         Call::DisputeColdkeySwap => swap_coldkey::dispute(state, now, origin),
         Call::ClearColdkeySwapAnnouncement => swap_coldkey::clear(state, now, origin),
+        Call::AcceptColdkeySwap { old_coldkey } => swap_coldkey::accept(state, origin, old_coldkey),
         Call::ResetColdkeySwap { coldkey } => swap_coldkey::reset(state, origin, coldkey),
         Call::SwapColdkey { old_coldkey, new_coldkey } => {
             swap_coldkey::swap_by_root(state, now, origin, old_coldkey, new_coldkey)

@@ -13,8 +13,8 @@
 //!    some parameters ([`inherited`]), the root proportion, and where coldkeys stake the incentive of miners there.
 //!
 //! A subnet with very many holders is dissolved over several blocks. Its token is not traded and it earns nothing.
-//! Every block pays some holders and removes some entries, until the rest fits into one block. So nobody can prevent a
-//! dissolution by creating many tiny stakes.
+//! Every block first sums some pools, later pays some holders and removes some entries, until the rest fits into one
+//! block. So nobody can prevent a dissolution by creating many tiny stakes.
 //!
 //! Governance can dissolve a subnet, and so does the creation of another one when the limit is reached. Owners cannot.
 //!
@@ -40,7 +40,7 @@ use taonet_subnets::{
 /// The maximum cost of a dissolution at once: two fifths of a block.
 const MOST_AT_ONCE: u64 = 100_000;
 
-/// The holders that a block pays, and the entries of each other kind that it removes. Nobody pays for this work.
+/// The pools that a block sums, or the holders and other entries that it removes. Nobody pays for this work.
 const PER_BLOCK: usize = 1_000;
 
 /// The cost of paying a holder and removing the stake.
@@ -79,12 +79,11 @@ pub fn subnet_slots(state: &dyn StateRead) -> Vec<SubnetSlot> {
     live(state).into_iter().map(standing).collect()
 }
 
-/// Adds the work of dissolving a subnet in this block to `bill`.
+/// Adds the work of dissolving a subnet in this block to `meter`.
 pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
-    match is_too_large(state, netuid) {
-        true => meter.add(1, stakes::share_pools(state, netuid)),
-        false => count_entries(state, netuid, meter),
-    }
+    let mut at_once = CostMeter::new(meter.most.min(MOST_AT_ONCE));
+    count_entries(state, netuid, &mut at_once);
+    meter.include(&at_once);
 }
 
 /// Whether a dissolution takes several blocks.
@@ -119,16 +118,28 @@ fn start_dissolution(state: &mut Overlay<'_>, netuid: u16) {
     params::put_subnet(state, netuid, &params);
     claims::forget_rates(state, netuid);
     subnets::update(state, netuid, |subnet| subnet.pending = Default::default());
-    let pools = stakes::share_pools(state, netuid);
-    let staked: u128 = pools.iter().map(|(_, pool)| u128::from(pool.value.units())).sum();
-    let claims = staked.saturating_add(protocol_claim(state, netuid).units().into());
+    let claims = protocol_claim(state, netuid).units().into();
     let pot = subnets::state_of(state, netuid).unwrap_or_default().pool.tao;
-    subnets::put_dissolution(state, netuid, &Dissolution { pot, claims });
+    sum_pools(state, netuid, Dissolution { pot, claims, summed_to: None });
 }
 
-/// Continues the first dissolution that takes several blocks.
+/// Adds the next pools to the claims of a dissolution.
+fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
+    let totals = stakes::totals_after(state, netuid, before.summed_to, PER_BLOCK);
+    let claims =
+        totals.iter().fold(before.claims, |sum, (_, total)| sum.saturating_add(total.units().into()));
+    let summed_to = totals.get(PER_BLOCK - 1).map(|(hotkey, _)| *hotkey);
+    subnets::put_dissolution(state, netuid, &Dissolution { claims, summed_to, ..before });
+}
+
+/// Continues one dissolution. Those with holders come first, because new entries can keep the others from ending.
 pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
-    let Some((netuid, Dissolution { pot, claims })) = subnets::dissolutions(state).into_iter().next() else {
+    let is_paid = |(netuid, _): &(u16, _)| stakes::first_stakes(state, *netuid, 1).is_empty();
+    let Some((netuid, dissolution)) = subnets::dissolutions(state).into_iter().min_by_key(is_paid) else {
+        return Vec::new();
+    };
+    let Dissolution { pot, claims, summed_to: None } = dissolution else {
+        sum_pools(state, netuid, dissolution);
         return Vec::new();
     };
     let stakes = stakes::first_stakes(state, netuid, PER_BLOCK);
@@ -145,7 +156,7 @@ pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
         issuance::unstake(state, part);
         pay(state, netuid, &coldkey, part);
     }
-    let is_full = is_full
+    let is_full = (is_full || stakes::forget_some(state, netuid, PER_BLOCK))
         | claims::forget_some(state, netuid, PER_BLOCK)
         | locks::forget_some(state, netuid, PER_BLOCK)
         | children::forget_some(state, netuid, PER_BLOCK)

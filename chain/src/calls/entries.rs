@@ -92,7 +92,9 @@ pub fn count_entries(
         Call::AnnounceColdkeySwap { .. } if swaps::announcement(state, origin).is_none() => {
             count_dividends(state, stakes::staking_hotkeys(state, origin), &mut meter);
         }
-        Call::SwapColdkeyAnnounced { .. } if swaps::announcement(state, origin).is_some() => {
+        Call::SwapColdkeyAnnounced { new_coldkey }
+            if swap_coldkey::check_announced(state, now, origin, new_coldkey).is_ok() =>
+        {
             swap_coldkey::count(state, origin, &mut meter);
         }
         Call::SwapColdkey { old_coldkey, .. } if ensure_sudo(state, origin).is_ok() => {

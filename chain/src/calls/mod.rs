@@ -125,6 +125,12 @@ impl CostMeter {
         }
     }
 
+    /// Adds all that another meter has counted.
+    const fn include(&mut self, other: &CostMeter) {
+        self.sum = self.sum.saturating_add(other.sum);
+        self.entries = self.entries.saturating_add(other.entries);
+    }
+
     /// Whether the sum is above the bound, so that further entries need not be read.
     const fn is_over(&self) -> bool {
         self.sum > self.most

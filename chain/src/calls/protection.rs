@@ -1,8 +1,8 @@
 //! What stops a thief: safe mode, guards, and freezing a coldkey.
 //!
 //! Rules for safe mode:
-//! 1. Only calls with the flag `Safe` are allowed; governance can also make those with `Governing`. Only governance can
-//!    tip.
+//! 1. Only calls with the flag `Safe` are allowed; governance can also make those with `Governing`. Every other account
+//!    can tip [`MAX_URGENT_TIP`] in total: enough to enter a full mempool, and little for a thief who makes blocks.
 //! 2. It ends after `safe_mode_duration`. Governance enters, extends and leaves it at any time. The guardian can only
 //!    enter it, and must first wait as long as the last one lasted.
 //!
@@ -13,13 +13,13 @@
 //!    to keep the owner from freezing the coldkey, or from disputing a swap.
 //! 5. A coldkey or its rescuer can freeze it, which is stored as a disputed swap. Freezing removes the rescuer, so that
 //!    it cannot freeze the coldkey again after a reset.
-//! 6. A coldkey that freezes itself can tip up to [`MAX_FREEZE_TIP`] despite rules 1 and 4, to enter a full mempool.
-//!    A rescuer cannot, because it could repeat that for any number of coldkeys.
+//! 6. A coldkey that freezes itself or makes its announced swap can tip [`MAX_URGENT_TIP`] despite rules 1 and 4,
+//!    because a thief may have used up both limits.
 
 use super::{prelude::*, swap_coldkey::set_disputed};
 use crate::{
     ledger::{
-        governance::{SafeMode, governance, put_safe_mode, safe_mode},
+        governance::{SafeMode, governance, put_safe_mode, safe_mode, tips},
         guards::{self, GuardTerms},
         swaps::Announcement,
     },
@@ -29,8 +29,8 @@ use crate::{
 /// The lowest limit of a guard. It leaves enough for the fee of changing the guard again.
 const MIN_DAILY: Tao = Tao::whole(1);
 
-/// The highest tip of a coldkey that freezes itself despite a guard, a swap or safe mode: the fees of eight blocks.
-const MAX_FREEZE_TIP: Tao = Tao::whole(1);
+/// The most that an account can tip in one safe mode, and for its own freeze or swap: the fees of eight blocks.
+const MAX_URGENT_TIP: Tao = Tao::whole(1);
 
 /// Checks that neither a swap of `origin` nor safe mode forbids a call.
 pub(super) fn check_call(
@@ -52,25 +52,31 @@ pub(crate) fn check_restrictions(
     fee: Tao,
 ) -> Result<(), CallError> {
     check_call(state, now, &body.signer, &body.call)?;
-    if is_exempt_freeze(state, body) {
+    if is_urgent(state, body) {
         return Ok(());
     }
     swaps::check_tip(state, &body.signer, fee.saturating_sub(body.tip), body.tip)?;
-    let may_tip = || !safe_mode(state).is_on(now) || ensure_sudo(state, &body.signer).is_ok();
-    ensure(body.tip.is_zero() || may_tip(), CallError::SafeMode)?;
+    if !body.tip.is_zero()
+        && let Some(earlier) = tips(state, &body.signer, now)
+        && ensure_sudo(state, &body.signer).is_err()
+    {
+        ensure(earlier.saturating_add(body.tip) <= MAX_URGENT_TIP, CallError::TipTooHigh)?;
+    }
     ensure(fee.is_zero() || fee <= max_fee(state, now, body), CallError::GuardLimitExceeded)
 }
 
 /// Whether rule 6 applies.
-fn is_exempt_freeze(state: &dyn StateRead, body: &Body) -> bool {
-    body.tip <= MAX_FREEZE_TIP && swaps::freezes_signer(state, &body.signer, &body.call)
+fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
+    let is_swap = matches!(body.call, Call::SwapColdkeyAnnounced { .. })
+        && swaps::announcement(state, &body.signer).is_some();
+    body.tip <= MAX_URGENT_TIP && (is_swap || swaps::freezes_signer(state, &body.signer, &body.call))
 }
 
 /// The highest fee that the guard of the signer allows. Neither exception can be repeated to empty the coldkey:
 /// freezing always succeeds, and so must the few calls during a swap.
 pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, &body.signer, now).allowance() else { return Tao::MAX };
-    let is_exempt = is_exempt_freeze(state, body) || swaps::announcement(state, &body.signer).is_some();
+    let is_exempt = is_urgent(state, body) || swaps::announcement(state, &body.signer).is_some();
     if is_exempt { Tao::MAX } else { allowance }
 }
 
@@ -127,7 +133,8 @@ pub(super) fn freeze(
 ) -> CallResult {
     let is_rescuer = guards::guard(state, coldkey, now).terms.rescuer == Some(*origin);
     ensure(is_rescuer || origin == coldkey, CallError::NotRescuer)?;
-    let nobody = Announcement { new_coldkey_hash: Hash::ZERO, executable_at: now, disputed: true };
+    let nobody =
+        Announcement { new_coldkey_hash: Hash::ZERO, executable_at: now, disputed: true, accepted: false };
     let pending = swaps::announcement(state, coldkey).unwrap_or(nobody);
     set_disputed(state, now, coldkey, pending);
     Ok(vec![Event::ColdkeyFrozen { coldkey: *coldkey, by: *origin }])

@@ -4,9 +4,9 @@
 //! 1. The coldkey announces the hash of its successor and waits. It pays only for the first announcement. Some time
 //!    after the swap became possible, it can replace or withdraw the announcement.
 //! 2. The successor must be unused: it has never staked, and is not a hotkey. But anybody can give stake to an account
-//!    or claim it as a hotkey, and the old coldkey is frozen until the swap. So a successor that accepts locked stake
-//!    from others (`set_reject_locked_alpha`) counts as having agreed, and gets everything even if it is in use.
-//!    Without that, an announced swap fills at most half of the successor's list of hotkeys.
+//!    or claim it as a hotkey, and the old coldkey is frozen until the swap. So a successor may be in use if it
+//!    accepts this swap, or locked stake from everybody. Anybody can copy the announced hash, so only a swap that the
+//!    successor has accepted can fill more than half of its list of hotkeys.
 //! 3. Everything moves: identity, subnets, stakes with their watermarks, hotkeys, locks, and finally the balance. A
 //!    successor that is already in use keeps its settings. A guard ends: only the successor can choose its own.
 //! 4. The swap must fit into one block, which is checked when it is announced. From then on nobody can give stake to
@@ -79,7 +79,7 @@ pub(super) fn announce(state: &mut Overlay<'_>, now: u64, origin: &AccountId, ha
         }
     }
     let executable_at = now.saturating_add(network.coldkey_swap_delay);
-    let announced = Announcement { new_coldkey_hash: hash, executable_at, disputed: false };
+    let announced = Announcement { new_coldkey_hash: hash, executable_at, disputed: false, accepted: false };
     swaps::set_announcement(state, origin, Some(&announced));
     events.push(Event::ColdkeySwapAnnounced { who: *origin, new_coldkey_hash: hash });
     Ok(events)
@@ -93,6 +93,14 @@ fn check_replaceable(state: &dyn StateRead, pending: &Announcement, now: u64) ->
 
 fn pending(state: &dyn StateRead, origin: &AccountId) -> Result<Announcement, CallError> {
     swaps::announcement(state, origin).ok_or(CallError::ColdkeySwapAnnouncementNotFound)
+}
+
+/// Accepts the swap that `old` has announced, if `origin` is its successor.
+pub(super) fn accept(state: &mut Overlay<'_>, origin: &AccountId, old: &AccountId) -> CallResult {
+    let pending = pending(state, old)?;
+    ensure(coldkey_hash(origin) == pending.new_coldkey_hash, CallError::AnnouncedColdkeyHashDoesNotMatch)?;
+    swaps::set_announcement(state, old, Some(&Announcement { accepted: true, ..pending }));
+    Ok(vec![Event::ColdkeySwapAccepted { old_coldkey: *old, new_coldkey: *origin }])
 }
 
 /// Checks that `origin` can be replaced by `new` now.
@@ -146,14 +154,13 @@ fn check_successor(
         is_rescue || old == new || swaps::announcement(state, new).is_none(),
         CallError::ColdkeySwapAnnounced,
     )?;
-    let is_announced = swaps::announcement(state, old).is_some();
-    let has_agreed = is_announced && locks::accepts_locked_alpha(state, new);
-    if old != new && (has_agreed || is_rescue) {
-        // A stranger can fill the list of a known successor by a swap of their own, which must not stop a rescue.
-        return ensure(
-            is_rescue || hotkeys(old) + hotkeys(new) <= 2 * MAX_HOTKEYS,
-            CallError::TooManyHotkeys,
-        );
+    let pending = swaps::announcement(state, old);
+    let is_announced = pending.is_some();
+    let is_accepted =
+        pending.is_some_and(|pending| pending.accepted && pending.new_coldkey_hash == coldkey_hash(new));
+    if old != new && (is_rescue || is_accepted || is_announced && locks::accepts_locked_alpha(state, new)) {
+        let most = if is_accepted { 2 * MAX_HOTKEYS } else { MAX_HOTKEYS / 2 };
+        return ensure(is_rescue || hotkeys(old) + hotkeys(new) <= most, CallError::TooManyHotkeys);
     }
     ensure(hotkeys(new) == 0, CallError::ColdKeyAlreadyAssociated)?;
     ensure(stakes::owner(state, new).is_none(), CallError::NewColdKeyIsHotkey)?;

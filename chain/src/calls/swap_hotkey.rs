@@ -11,11 +11,12 @@
 //! 5. The stakers do not pay more to the owner than before.
 //! 6. Anybody can register a hotkey on root, stake to it and lock for it. So neither a slot there that its owner did
 //!    not ask for, nor the stake of others, can prevent a swap. A swap with `keep_stake` always fits into a block: if
-//!    there are too many locks to move, they stay as well.
+//!    there are too many locks or links to move, those of the last subnets stay as well.
 //! 7. Swaps cannot fill the list of hotkeys of a staker. On all subnets the new hotkey replaces the old one there. On
 //!    one subnet the stake of a coldkey whose list is half full stays with the old hotkey.
 
 use super::{CostMeter, FEW_HOTKEYS, prelude::*};
+use crate::call::HOTKEY_SWAP_COST;
 use std::collections::BTreeSet;
 
 /// The cost of moving a stake: its share, its place in the order of shares, and the staker's list of hotkeys.
@@ -39,7 +40,7 @@ const PER_REQUEST: u64 = 5;
 /// The cost of changing the children of a parent.
 const PER_PARENT: u64 = 10;
 
-/// The maximum number of locks that move if the stake stays.
+/// The maximum number of locks, over all subnets, that move if the stake stays.
 const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
 
 /// A swap of hotkeys.
@@ -54,13 +55,19 @@ pub(super) struct Swap<'a> {
 }
 
 impl Swap<'_> {
-    /// Whether the locks of others for the old hotkey on a subnet move.
-    fn moves_locks(&self, state: &dyn StateRead, netuid: u16) -> bool {
-        !self.keep_stake || locks::lockers(state, netuid, self.old).nth(MAX_LOCKS_WITHOUT_STAKE).is_none()
+    fn netuids(&self, state: &dyn StateRead) -> Vec<u16> {
+        self.netuid.map_or_else(|| subnets::netuids(state), |netuid| vec![netuid])
     }
 }
 
-/// Adds the entries that a swap moves to `bill`, unless it would fail.
+/// The first subnets on which locks, and links to parents and children, stay with the old hotkey (rule 6).
+#[derive(Clone, Copy, Default)]
+struct Staying {
+    locks: Option<u16>,
+    links: Option<u16>,
+}
+
+/// Adds the entries that a swap moves to `meter`, unless it would fail.
 pub(super) fn count(
     state: &dyn StateRead,
     now: u64,
@@ -71,24 +78,49 @@ pub(super) fn count(
     if check(state, now, origin, swap).is_err() {
         return;
     }
-    let rates = PER_WATERMARK.saturating_mul(claims::rates(state, swap.old).len() as u64);
-    for netuid in swap.netuid.map_or_else(|| subnets::netuids(state), |netuid| vec![netuid]) {
-        if neurons::uid(state, netuid, swap.old).is_some() {
-            meter.add(PER_NEURON, 0..neurons::count(state, netuid));
-        }
-        meter.add(PER_PARENT, children::parents(state, netuid, swap.old));
-        meter.add(PER_REQUEST, children::requests_for(state, netuid, swap.old));
-        if swap.moves_locks(state, netuid) {
-            let cost = if netuid == ROOT { PER_ROOT_LOCK } else { PER_LOCK };
-            meter.add(cost, locks::lockers(state, netuid, swap.old));
-        }
-        if !swap.keep_stake {
+    count_without_stake(state, swap, meter);
+    if !swap.keep_stake {
+        let rates = PER_WATERMARK.saturating_mul(claims::rates(state, swap.old).len() as u64);
+        for netuid in swap.netuids(state) {
             count_stakers(state, netuid, swap, if netuid == ROOT { rates } else { 0 }, meter);
         }
     }
 }
 
-/// Adds the stakers on a subnet to `bill`; `watermarks` is the cost of the watermarks of each.
+/// Adds the neurons, locks and links of a swap to an empty `meter`, except those that stay.
+fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostMeter) -> Staying {
+    let netuids = swap.netuids(state);
+    let mut all = netuids.iter().flat_map(|netuid| locks::lockers(state, *netuid, swap.old).map(|_| *netuid));
+    let locks = if swap.keep_stake { all.nth(MAX_LOCKS_WITHOUT_STAKE) } else { None };
+    for &netuid in &netuids {
+        if neurons::uid(state, netuid, swap.old).is_some() {
+            meter.add(PER_NEURON, 0..neurons::count(state, netuid));
+        }
+        if locks.is_none_or(|first| netuid < first) {
+            let cost = if netuid == ROOT { PER_ROOT_LOCK } else { PER_LOCK };
+            meter.add(cost, locks::lockers(state, netuid, swap.old));
+        }
+    }
+    let room = params::settings(state).limits.block_cost.saturating_sub(HOTKEY_SWAP_COST);
+    for &netuid in &netuids {
+        if meter.is_over() {
+            break;
+        }
+        let mut links = CostMeter::new(u64::MAX);
+        links.add(
+            PER_PARENT,
+            [swap.old, swap.new].iter().flat_map(|key| children::parents(state, netuid, key)),
+        );
+        links.add(PER_REQUEST, children::requests_for(state, netuid, swap.old));
+        if swap.keep_stake && meter.sum.saturating_add(links.sum) > room {
+            return Staying { locks, links: Some(netuid) };
+        }
+        meter.include(&links);
+    }
+    Staying { locks, links: None }
+}
+
+/// Adds the stakers on a subnet to `meter`; `watermarks` is the cost of the watermarks of each.
 fn count_stakers(
     state: &dyn StateRead,
     netuid: u16,
@@ -125,17 +157,21 @@ pub(super) fn swap_hotkey(
     let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
     let paid = pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
     swaps::set_clock(state, origin, now);
+    let staying = match swap.keep_stake {
+        true => count_without_stake(state, swap, &mut CostMeter::new(u64::MAX)),
+        false => Staying::default(),
+    };
     if let Some(netuid) = swap.netuid {
         let last = swaps::subnet_clock(state, netuid, origin);
         let has_waited = has_waited(last, now, network.hotkey_swap_interval);
         ensure(has_waited, CallError::HotKeySwapOnSubnetIntervalNotPassed)?;
         stakes::own(state, swap.new, origin);
-        swap_on(state, netuid, swap, now)?;
+        swap_on(state, netuid, swap, staying, now)?;
         swaps::set_subnet_clock(state, netuid, origin, now);
         return Ok(vec![paid, Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid }]);
     }
     for netuid in subnets::netuids(state) {
-        swap_on(state, netuid, swap, now)?;
+        swap_on(state, netuid, swap, staying, now)?;
     }
     if swap.keep_stake {
         stakes::own(state, swap.new, origin);
@@ -187,7 +223,13 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
 }
 
 /// Moves everything on one subnet.
-fn swap_on(state: &mut Overlay<'_>, netuid: u16, swap: &Swap<'_>, now: u64) -> Result<(), CallError> {
+fn swap_on(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    swap: &Swap<'_>,
+    staying: Staying,
+    now: u64,
+) -> Result<(), CallError> {
     let Swap { old, new, keep_stake, .. } = *swap;
     if neurons::uid(state, netuid, old).is_some() {
         stakes::redirect_auto_stake(state, netuid, old, new);
@@ -202,9 +244,11 @@ fn swap_on(state: &mut Overlay<'_>, netuid: u16, swap: &Swap<'_>, now: u64) -> R
     for index in epochs::indices(state, netuid) {
         commits::rename(state, index, old, new);
     }
-    children::rename(state, netuid, old, new)?;
+    if staying.links.is_none_or(|first| netuid < first) {
+        children::rename(state, netuid, old, new)?;
+    }
     let owned = subnets::subnet(state, netuid).filter(|subnet| subnet.owner_hotkey == Some(*old));
-    if swap.moves_locks(state, netuid) {
+    if staying.locks.is_none_or(|first| netuid < first) {
         locks::swap_hotkey(state, netuid, old, new, now);
     } else if owned.is_some() {
         locks::swap_roles(state, netuid, old, new, now);

@@ -4,8 +4,8 @@
 //! 1. Bytes and cost are both limited. The cost of a transaction is the work of its call or, if that is more, its
 //!    bytes, plus the entries that it moves ([`crate::fees::cost_of_entries`]).
 //! 2. Free calls get half of a block, so that transactions with a fee always have the other half.
-//! 3. Nobody pays for counting the entries of a call that then does not fit. When a proposer has counted half a block
-//!    of those, the calls that can have many entries wait for the next block.
+//! 3. A transaction fits if it does so without its entries. So a proposer never counts entries for which nobody pays.
+//!    The entries of the last transaction can exceed the limit, by less than one block.
 //! 4. One trade can leave thousands of stakes too small for the fees that they should pay. So a proposer checks only as
 //!    many of these transactions as fit into a block.
 
@@ -20,12 +20,12 @@ use crate::{
     error::CallError,
     event::Event,
     fees,
-    fees::EntryCost,
     ledger::{
         accounts, authorities,
         epochs::EpochFunction,
-        params,
+        governance, params,
         params::{Limits, Settings},
+        swaps,
     },
     state::{Overlay, StateRead, tree::Tree},
     step::{self, StepObserver},
@@ -45,8 +45,6 @@ pub(super) struct Run<'a> {
     events: Vec<Event>,
     receipts: Vec<Receipt>,
     room: BlockSpace,
-    /// The cost of the calls that were counted and did not fit.
-    unpaid: u64,
     /// The cost of the checked transactions whose fee a stake must pay.
     paid_by_stake: Cell<u64>,
 }
@@ -72,7 +70,6 @@ impl<'a> Run<'a> {
             events: missed.into_iter().collect(),
             receipts: Vec::new(),
             room,
-            unpaid: 0,
             paid_by_stake: Cell::new(0),
         }
     }
@@ -135,7 +132,7 @@ impl<'a> Run<'a> {
         let mut was_taken = true;
         // In a nearly full block, the first transaction that is not taken ends the search.
         while let Some(transaction) = waiting.next(was_taken, &|next| {
-            (self.room.is_nearly_full() || self.may_fit(next)) && self.may_check_fee(&next.body)
+            (self.room.is_nearly_full() || self.room.after(next).is_some()) && self.may_check_fee(&next.body)
         }) {
             was_taken = self.try_transaction(&transaction);
             if was_taken {
@@ -145,13 +142,6 @@ impl<'a> Run<'a> {
             }
         }
         kept
-    }
-
-    /// Whether a transaction is worth any read of the state.
-    fn may_fit(&self, transaction: &Transaction) -> bool {
-        let must_wait = self.unpaid > self.settings.limits.block_cost / 2
-            && calls::can_have_many_entries(&transaction.body.call);
-        !must_wait && self.room.after(transaction, 0).is_some()
     }
 
     /// Applies limit 4 to a waiting transaction.
@@ -166,28 +156,7 @@ impl<'a> Run<'a> {
 
     /// Executes a transaction if it is valid and fits; returns whether it did.
     fn try_transaction(&mut self, transaction: &Transaction) -> bool {
-        if !self.may_fit(transaction) {
-            return false;
-        }
-        let Ok(fee) = self.check(transaction) else { return false };
-        let entries = fees::cost_of_entries(&self.state, &self.block, &transaction.body);
-        let room = self.room.after(transaction, entries.units);
-        if let Some(room) = room
-            && self.transaction(transaction, fee, entries, room).is_ok()
-        {
-            return true;
-        }
-        if room.is_none() || entries.error.is_some() {
-            self.unpaid =
-                self.unpaid.saturating_add(transaction.body.call.cost()).saturating_add(entries.units);
-        }
-        false
-    }
-
-    /// The checks that take little time; returns the fee.
-    fn check(&self, transaction: &Transaction) -> Result<Tao, InvalidTransaction> {
-        admit::check_birth(&self.state, self.block.number, transaction)?;
-        admit::check(&self.state, self.block.number, &transaction.body, 0)
+        self.room.after(transaction).is_some_and(|room| self.transaction(transaction, room).is_ok())
     }
 
     /// Executes all transactions. `is_checked` returns whether the signature of a transaction is known to be valid.
@@ -200,26 +169,18 @@ impl<'a> Run<'a> {
             if !is_checked(&transaction.id()) && !transaction.verify() {
                 return Err(BlockError::Transaction(index, InvalidTransaction::BadSignature));
             }
-            let entries = fees::cost_of_entries(&self.state, &self.block, &transaction.body);
-            let room = self.room.after(transaction, entries.units);
-            let room = room.ok_or(BlockError::TooMuch)?;
-            self.check(transaction)
-                .and_then(|fee| self.transaction(transaction, fee, entries, room))
-                .map_err(|error| BlockError::Transaction(index, error))?;
+            let room = self.room.after(transaction).ok_or(BlockError::TooMuch)?;
+            self.transaction(transaction, room).map_err(|error| BlockError::Transaction(index, error))?;
         }
         Ok(())
     }
 
     /// Executes a transaction that fits and whose signature is valid. An invalid one changes nothing; a failed call
-    /// changes only fee and nonce. `room` is what the block has left after it.
-    fn transaction(
-        &mut self,
-        transaction: &Transaction,
-        fee: Tao,
-        entries: EntryCost,
-        room: BlockSpace,
-    ) -> Result<(), InvalidTransaction> {
+    /// changes only fee and nonce. `room` is what the block has left after it, without its entries.
+    fn transaction(&mut self, transaction: &Transaction, room: BlockSpace) -> Result<(), InvalidTransaction> {
         let body = &transaction.body;
+        admit::check_birth(&self.state, self.block.number, transaction)?;
+        let fee = admit::check(&self.state, self.block.number, body, 0)?;
         if let Some(((message, _), hash)) = transaction.ethereum().zip(contracts::hash(transaction)) {
             let environment = Environment { block: self.block, timestamp_ms: self.timestamp_ms };
             let (execution, fee, cost) =
@@ -228,27 +189,34 @@ impl<'a> Run<'a> {
             self.record(transaction, execution.result, fee, execution.events);
             return Ok(());
         }
+        let entries = fees::cost_of_entries(&self.state, &self.block, body);
         let needed = fees::with_entries(&self.state, body, fee, entries);
         let (block, must_succeed) = (self.block, admit::must_succeed(&self.state, body));
         let (fee, of_fee, result) = self.state.attempt(|state| {
             accounts::count_transaction(state, &body.signer);
             let (paid, of_fee) = fees::pay(state, &block, body, needed)
                 .map_err(|balance| InvalidTransaction::CannotPayFee { needed, balance })?;
+            governance::count_tip(state, &body.signer, body.tip, block.number);
             let result = match entries.error {
                 Some(error) => Err(error),
                 None => calls::check_price_signed(state, body)
                     .and_then(|()| calls::dispatch(state, &block, &body.signer, &body.call)),
             };
             match result {
-                Err(error) if must_succeed => Err(InvalidTransaction::Call(error)),
-                result => Ok((paid, of_fee, result)),
+                Err(error) if must_succeed && entries.units == 0 => {
+                    return Err(InvalidTransaction::Call(error));
+                }
+                // Only an announced swap must succeed and has entries.
+                Err(_) if must_succeed => swaps::restart_delay(state, &body.signer, block.number),
+                _ => {}
             }
+            Ok((paid, of_fee, result))
         })?;
         let (result, events) = match result {
             Ok(events) => (Ok(()), events),
             Err(error) => (Err(error), Vec::new()),
         };
-        self.room = room;
+        self.room = BlockSpace { all: room.all.with(0, entries.units), ..room };
         self.record(transaction, result, fee, of_fee.into_iter().chain(events));
         Ok(())
     }
@@ -294,9 +262,9 @@ impl Used {
 }
 
 impl BlockSpace {
-    /// The room after a transaction whose call moves entries for `entries` units; `None` if it does not fit.
-    fn after(&self, transaction: &Transaction, entries: u64) -> Option<BlockSpace> {
-        let (size, cost) = (transaction.size(), transaction.body.cost().saturating_add(entries));
+    /// The room after a transaction without its entries; `None` if it does not fit.
+    fn after(&self, transaction: &Transaction) -> Option<BlockSpace> {
+        let (size, cost) = (transaction.size(), transaction.body.cost());
         let all = self.all.with(size as u64, cost);
         let free = match transaction.body.call.is_free() {
             true => self.free.with(size as u64, cost),

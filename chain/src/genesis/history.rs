@@ -87,6 +87,8 @@ history! {
         identity: Option<SubnetIdentity>,
         /// The stake weight that hotkeys lend to others, in the order of each child's parents.
         children: Vec<GenesisChild>,
+        /// The shares of one unit of stake, if rounding has inflated them; otherwise 0.
+        shares_per_unit: u64,
     }
 
     /// The history of a neuron on another network. Shares are those of the last epoch, in 65,535ths.
@@ -194,6 +196,9 @@ impl GenesisSubnet {
                 return Err(GenesisError::new(format!("{field}.history.identity"), "it is too long", remedy));
             }
             identities::set_subnet_identity(state, netuid, identity);
+        }
+        for stake in &self.stakes {
+            stakes::start_pool(state, netuid, &stake.hotkey, history.shares_per_unit);
         }
         for GenesisChild { parent, coldkey, take, child, proportion } in &history.children {
             stakes::own(state, parent, coldkey);

@@ -9,10 +9,12 @@ use crate::{
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
+use taonet_subnets::amount::Tao;
 
 tables! {
     GOVERNANCE: Table<(), Governance> = 140, "Who governs, and the guardian.";
     SAFE_MODE: Table<(), SafeMode> = 141, "The current or the last safe mode.";
+    SAFE_MODE_TIPS: Table<AccountId, (u64, Tao)> = 148, "The start of a safe mode, and an account's tips in it.";
 }
 
 /// The account of all holders. Its bytes are neither an ed25519 nor an sr25519 public key, so no signature is valid.
@@ -68,6 +70,23 @@ pub fn governance(state: &dyn StateRead) -> Governance {
 /// The current or the last safe mode.
 pub fn safe_mode(state: &dyn StateRead) -> SafeMode {
     SAFE_MODE.read(state, &())
+}
+
+/// What an account has tipped since safe mode was entered or last extended; `None` outside safe mode.
+pub(crate) fn tips(state: &dyn StateRead, account: &AccountId, now: u64) -> Option<Tao> {
+    let current = Some(safe_mode(state)).filter(|mode| mode.is_on(now))?;
+    let (since, tips) = SAFE_MODE_TIPS.read(state, account);
+    Some(if since == current.since { tips } else { Tao::ZERO })
+}
+
+/// Adds a tip to the [`tips`] of an account.
+pub(crate) fn count_tip(state: &mut Overlay<'_>, account: &AccountId, tip: Tao, now: u64) {
+    if !tip.is_zero()
+        && let Some(earlier) = tips(state, account, now)
+    {
+        let counted = (safe_mode(state).since, earlier.saturating_add(tip));
+        SAFE_MODE_TIPS.put(state, account, &counted);
+    }
 }
 
 pub(crate) fn put_governance(state: &mut Overlay<'_>, governance: &Governance) {

@@ -127,7 +127,8 @@ fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Violation> {
             return Some(Violation::Shares { netuid, hotkey, owned, total });
         }
         // Dividends of a hotkey without stakers wait for its next staker.
-        let is_short = !stakers.is_empty() && owned.saturating_add(rounding) < total;
+        let is_short =
+            !stakers.is_empty() && owned.saturating_add(rounding) < total.saturating_sub(pool.unowned());
         is_short.then_some(Violation::Short { netuid, hotkey, owned, total })
     };
     stakes::share_pools(state, netuid).into_iter().filter_map(check).collect()

@@ -52,7 +52,7 @@ pub struct Settings {
 pub struct Limits {
     /// The maximum number of bytes of transactions in a block.
     pub block_bytes: u64,
-    /// The maximum cost of calls in a block ([`crate::call`]).
+    /// The maximum cost of calls in a block ([`crate::call`]), without the entries of the last one.
     pub block_cost: u64,
     /// The fee for one unit of cost.
     #[serde(serialize_with = "decimal")]

@@ -9,7 +9,7 @@
 //! 6. A coldkey has at most [`MAX_HOTKEYS`] hotkeys, owned or staked to, because unstakes, claims and swaps read all
 //!    of them. Only a coldkey swap can give it more.
 
-use super::{neurons, subnets, subnets::ROOT};
+use super::{neurons, params, subnets, subnets::ROOT};
 use crate::{
     crypto::AccountId,
     state::{Overlay, StateRead, table::tables},
@@ -93,6 +93,21 @@ pub fn share_pool(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Sha
 /// The share pools of all hotkeys on a subnet, ascending.
 pub fn share_pools(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, SharePool)> {
     STAKE_POOLS.iter_from(state, &netuid).map(|((_, hotkey), pool)| (hotkey, pool)).collect()
+}
+
+/// The values of the next `most` pools of a subnet after that of a hotkey, or of its first ones.
+pub(crate) fn totals_after(
+    state: &dyn StateRead,
+    netuid: u16,
+    after: Option<AccountId>,
+    most: usize,
+) -> Vec<(AccountId, Alpha)> {
+    let total =
+        |((of, hotkey), pool): ((u16, AccountId), SharePool)| (of == netuid).then_some((hotkey, pool.value));
+    match after {
+        Some(after) => STAKE_POOLS.iter_after(state, &(netuid, after)).take(most).map_while(total).collect(),
+        None => STAKE_POOLS.iter_from(state, &netuid).take(most).map_while(total).collect(),
+    }
 }
 
 /// All share pools: subnet and hotkey, ascending.
@@ -250,6 +265,13 @@ pub(crate) fn set_auto_stake(state: &mut Overlay<'_>, coldkey: &AccountId, netui
     AUTO_STAKE.put(state, &(*coldkey, netuid), hotkey);
 }
 
+/// Stores an [inflated](SharePool::inflated) pool for a hotkey without stake; only a genesis uses this.
+pub(crate) fn start_pool(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, shares_per_unit: u64) {
+    if shares_per_unit > 1 {
+        STAKE_POOLS.put(state, &(netuid, *hotkey), &SharePool::inflated(shares_per_unit));
+    }
+}
+
 /// Adds alpha to the stake of a coldkey.
 pub(crate) fn increase(
     state: &mut Overlay<'_>,
@@ -302,13 +324,13 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
 }
 
 /// The claims of all stakers if a subnet were dissolved: coldkey and alpha, by hotkey, then coldkey. A worthless share
-/// claims its own number, and empty pools are skipped (matches subtensor).
+/// claims its own number unless `payout_rule` is `fair`, and empty pools are skipped (matches subtensor).
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
-    let mut claims = Vec::new();
+    let (mut claims, is_fair) = (Vec::new(), params::network(state).pays_fairly());
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
         for ((.., coldkey), share) in STAKE_SHARES.iter_from(state, &(netuid, hotkey)) {
             let worth = match pool.value_of(share) {
-                Alpha::ZERO => Alpha::new(share.to_u64()),
+                Alpha::ZERO if !is_fair => Alpha::new(share.to_u64()),
                 worth => worth,
             };
             claims.push((coldkey, worth));
@@ -328,6 +350,11 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
             STAKE_POOLS.remove(state, &(netuid, hotkey));
         }
     }
+}
+
+/// Removes the first `most` pools of a subnet without stakers; returns whether there may be more.
+pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
+    STAKE_POOLS.clear_some(state, &netuid, most)
 }
 
 fn put(state: &mut Overlay<'_>, key: ShareKey, pool: &SharePool, share: SafeFloat) {
@@ -375,6 +402,7 @@ pub(crate) fn move_stakes(
     new: &AccountId,
     replaces: bool,
 ) {
+    let (dissolution, mut moved) = (subnets::dissolution(state, netuid), 0u128);
     for coldkey in holders(state, netuid, old).collect::<Vec<AccountId>>() {
         if !follow_swap(state, &coldkey, old, new, replaces) {
             continue;
@@ -382,6 +410,14 @@ pub(crate) fn move_stakes(
         // Each departure changes the value of the others' shares a little, so it is known only now.
         let value = leave(state, netuid, old, &coldkey);
         increase(state, netuid, new, &coldkey, value);
+        moved = moved.saturating_add(value.units().into());
+    }
+    // A dissolution that is still summing the pools must count this alpha exactly once.
+    if let Some(mut dissolution) = dissolution {
+        let [left, came] =
+            [old, new].map(|hotkey| if Some(*hotkey) <= dissolution.summed_to { moved } else { 0 });
+        dissolution.claims = dissolution.claims.saturating_add(came).saturating_sub(left);
+        subnets::put_dissolution(state, netuid, &dissolution);
     }
 }
 

@@ -229,12 +229,14 @@ pub struct Creation {
 }
 
 /// A dissolution that takes several blocks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Dissolution {
     /// The TAO that is divided.
     pub pot: Tao,
     /// The alpha among which it is divided.
     pub claims: u128,
+    /// The last hotkey whose pool is in `claims`; `None` when all are.
+    pub summed_to: Option<AccountId>,
 }
 
 /// What a dissolved subnet leaves to the next one with its netuid (registration.md section 9; matches subtensor).
@@ -308,12 +310,17 @@ pub(crate) fn remove(state: &mut Overlay<'_>, netuid: u16, remains: &Remains) {
     SUBNET_STATES.remove(state, &netuid);
 }
 
+/// The dissolution of a subnet, if it is in progress.
+pub(crate) fn dissolution(state: &dyn StateRead, netuid: u16) -> Option<Dissolution> {
+    DISSOLUTIONS.get(state, &netuid)
+}
+
 /// Whether a subnet is dissolved over several blocks.
 pub fn is_dissolving(state: &dyn StateRead, netuid: u16) -> bool {
     DISSOLUTIONS.contains(state, &netuid)
 }
 
-/// Starts a dissolution that takes several blocks.
+/// Stores a dissolution that takes several blocks.
 pub(crate) fn put_dissolution(state: &mut Overlay<'_>, netuid: u16, dissolution: &Dissolution) {
     DISSOLUTIONS.put(state, &netuid, dissolution);
 }

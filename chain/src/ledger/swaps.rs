@@ -4,8 +4,9 @@
 //! 1. A coldkey announces the hash of its successor and waits, so that its owner sees a thief's announcement in time.
 //! 2. Until the swap the coldkey can only complete, dispute or withdraw it. A disputed swap freezes the coldkey until
 //!    governance resets it.
-//! 3. The coldkey cannot pay others by fees either: its tip is at most its fee, and its calls must succeed to enter a
-//!    block.
+//! 3. The coldkey cannot pay others by fees either: its tips are limited, and its calls must succeed to enter a block.
+//! 4. A swap that fails after its entries were counted does enter the block, and pays for that work. Then its delay
+//!    starts again, so that a thief cannot repeat it.
 
 use crate::{
     call::Call,
@@ -33,6 +34,8 @@ pub struct Announcement {
     pub executable_at: u64,
     /// Whether it is disputed.
     pub disputed: bool,
+    /// Whether the new coldkey has accepted it.
+    pub accepted: bool,
 }
 
 /// The hash by which a new coldkey is announced: BLAKE2b-256 of the account, as tools compute it themselves.
@@ -108,6 +111,14 @@ pub(crate) fn set_announcement(state: &mut Overlay<'_>, coldkey: &AccountId, pen
     match pending {
         Some(pending) => COLDKEY_SWAPS.put(state, coldkey, pending),
         None => COLDKEY_SWAPS.remove(state, coldkey),
+    }
+}
+
+/// Applies rule 4.
+pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u64) {
+    if let Some(pending) = announcement(state, coldkey) {
+        let executable_at = now.saturating_add(super::params::network(state).coldkey_swap_delay);
+        COLDKEY_SWAPS.put(state, coldkey, &Announcement { executable_at, ..pending });
     }
 }
 

@@ -499,7 +499,9 @@ fn swaps() -> Vec<Row> {
         row("//Two", announce()),
         row("//Two", Call::SwapColdkeyAnnounced { new_coldkey })
             .after("//Two", announce())
+            .after("//next", Call::AcceptColdkeySwap { old_coldkey: coldkey })
             .after("//next", Call::SetRejectLockedAlpha { enabled: false }),
+        row("//next", Call::AcceptColdkeySwap { old_coldkey: coldkey }).after("//Two", announce()),
         row("//Two", Call::DisputeColdkeySwap).after("//Two", announce()),
         row("//Two", Call::ClearColdkeySwapAnnouncement).after("//Two", announce()),
         row("//Alice", Call::ResetColdkeySwap { coldkey }).after("//Two", announce()),

@@ -1,7 +1,7 @@
 //! The waiting transactions of one account, and their rank in a full mempool.
 
 use std::{cmp::Reverse, collections::BTreeMap};
-use taonet_chain::{AccountId, Hash, Transaction, calls::can_have_many_entries};
+use taonet_chain::{AccountId, Hash, Transaction};
 
 /// A waiting transaction.
 #[derive(Clone, Debug)]
@@ -60,7 +60,7 @@ pub(super) struct Rank {
     is_gapless: bool,
     /// Whether its only transaction is a small free call of a neuron.
     is_protected: bool,
-    /// Whether [`Entry::will_pay`] holds for all of them, and none waits behind a call that can have many entries.
+    /// Whether [`Entry::will_pay`] holds for all of them.
     will_pay: bool,
     /// The lowest of their tips. A high tip on a later transaction does not count, because the earlier ones must enter
     /// a block first.
@@ -76,10 +76,7 @@ impl Rank {
     pub(super) fn of<'a>(next: u64, waiting: impl Iterator<Item = &'a Entry> + Clone) -> Option<Rank> {
         let last = waiting.clone().max_by_key(|entry| entry.nonce())?;
         let tip_per_kib = waiting.clone().map(|entry| entry.tip_per_kib).min()?;
-        let holds_up_others = |entry: &Entry| {
-            entry.nonce() < last.nonce() && can_have_many_entries(&entry.transaction.body.call)
-        };
-        let will_pay = waiting.clone().all(|entry| entry.will_pay && !holds_up_others(entry));
+        let will_pay = waiting.clone().all(|entry| entry.will_pay);
         let (count, account, last_nonce) = (waiting.count(), last.account(), last.nonce());
         // Used nonces do not wait, so counting is enough to find a gap.
         let is_gapless =
@@ -108,7 +105,7 @@ impl Rank {
 /// A transaction that a block could take next; the greatest is the best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Next {
-    /// For a call that goes before all tips (rules 8 and 11): how many blocks it has waited too long. Otherwise 0.
+    /// For a call that goes before all tips (rule 8): how many blocks it has waited too long. Otherwise 0.
     pub(super) overdue: u64,
     pub(super) tip_per_kib: u64,
     /// How many transactions of its account come before it.

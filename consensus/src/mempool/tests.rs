@@ -676,7 +676,7 @@ fn a_transaction_that_expires_at_once_cancels_no_other() {
     }
 }
 
-/// A network, and a call of //Ferdie that with its entries fits only into an empty block.
+/// A network, and a call of //Ferdie that with its entries costs a whole block.
 fn with_large_swap() -> (Genesis, Call) {
     let (mut genesis, hotkey) = (ledger().0, Keypair::from_uri("//val-b").expect("a URI").account());
     let stake = |byte| GenesisStake { hotkey, coldkey: AccountId([byte; 32]), alpha: Alpha::whole(1) };
@@ -688,77 +688,58 @@ fn with_large_swap() -> (Genesis, Call) {
     (genesis, swap)
 }
 
-/// The block that takes an announcement without a tip, if it arrives for block 2. Each block also gets a transfer with
-/// the highest tip, and the mempool gets what `attack` returns for its height.
-fn block_of_announcement(genesis: &Genesis, attack: impl Fn(u64) -> Vec<Transaction>) -> Option<u64> {
-    let (mut chain, mut pool) = (MemoryChain::new(genesis).expect("it builds"), Mempool::default());
-    let honest = signed(genesis, "//Eve", 0, Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO });
-    (1..=15).find(|&height| {
-        let others = [transfer(genesis, 0, height - 1, 1_000_000)].into_iter().chain(attack(height));
-        for transaction in others.chain((height == 2).then(|| honest.clone())) {
-            pool.insert(&chain.state, height, transaction).expect("it is good");
-        }
-        let (block, _) = chain.build_from(chain.draft(Vec::new()), &mut pool.offer(&chain.state, height));
-        pool.settle(&chain.produce(block.transactions).0.transactions, height + 1);
-        swaps::announcement(&chain.state, &honest.body.signer).is_some()
-    })
+/// Builds the next block out of the pool, lets the chain check it, and returns its transactions.
+fn next_block(chain: &mut MemoryChain, pool: &mut Mempool) -> Vec<Transaction> {
+    let mut offer = pool.offer(&chain.state, chain.head.height + 1);
+    let (block, _) = chain.build_from(chain.draft(Vec::new()), &mut offer);
+    let stale = offer.into_stale();
+    pool.forget(stale);
+    chain.apply(&block).expect("an honest block");
+    pool.settle(&block.transactions, chain.head.height + 1);
+    block.transactions
 }
 
 #[test]
-fn a_call_whose_entries_never_fit_does_not_keep_out_a_swap() {
+fn a_call_whose_entries_delay_a_swap_pays_in_that_block() {
     let (genesis, swap) = with_large_swap();
-    for (last_sent, expected) in [(1, 6), (5, 5)] {
-        let large = |height: u64| tipped(&genesis, "//Ferdie", swap.clone(), 100 << height, 50);
-        let attack = |height| Vec::from_iter((height <= last_sent).then(|| large(height)));
-        assert_eq!(block_of_announcement(&genesis, attack), Some(expected));
+    let (mut chain, mut pool) = (MemoryChain::new(&genesis).expect("it builds"), Mempool::default());
+    let honest = signed(&genesis, "//Eve", 0, Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO });
+    let attack = [transfer(&genesis, 0, 0, 1_000_000), tipped(&genesis, "//Ferdie", swap, 1_000, 50)];
+    for transaction in attack.iter().chain([&honest]) {
+        pool.insert(&chain.state, 1, transaction.clone()).expect("it is good");
     }
+    assert_eq!(next_block(&mut chain, &mut pool), attack);
+    assert_eq!(next_block(&mut chain, &mut pool), [honest]);
 }
 
 #[test]
-fn a_replacement_does_not_go_before_the_oldest_call_with_entries() {
-    let (genesis, swap) = with_large_swap();
-    let signers = ["//Bob", "//Charlie", "//Dave"];
-    let claim = |uri, tip| tipped(&genesis, uri, Call::ClaimRoot { subnets: [1].into() }, tip, 50);
-    let attack = |height| match height {
-        1 => {
-            let large = tipped(&genesis, "//Ferdie", swap.clone(), 1_000, 50);
-            signers.into_iter().map(|uri| claim(uri, 0)).chain([large]).collect()
-        }
-        5 | 10 | 15 => vec![claim(signers[height as usize / 5 - 1], 9_000)],
-        _ => Vec::new(),
-    };
-    assert_eq!(block_of_announcement(&genesis, attack), Some(6));
-}
-
-#[test]
-fn tips_behind_a_call_with_entries_hold_no_place_in_a_full_pool() {
-    let ((genesis, state), mut pool) = (ledger(), bounded(3, MAX_BYTES));
-    let claim = |uri, tip| tipped(&genesis, uri, Call::ClaimRoot { subnets: [1].into() }, tip, 50);
-    let behind = |nonce| transfer(&genesis, 0, nonce, 9_000);
-    for transaction in [claim("//Alice", 900), behind(1), behind(2), claim("//Alice", 9_000)] {
-        pool.insert(&state, 1, transaction).expect("there is room");
-    }
-    for account in [1, 2] {
-        pool.insert(&state, 1, transfer(&genesis, account, 0, 0)).expect("it needs no tip");
-    }
-    assert_eq!(pool.insert(&state, 1, behind(1)), Err(MempoolError::Full));
-    pool.insert(&state, 1, claim("//Eve", 900)).expect("the tip of the call itself counts");
-    assert!(pool.contains(&claim("//Alice", 9_000).id()));
-}
-
-#[test]
-fn a_call_with_entries_that_an_empty_block_refuses_is_dropped() {
-    let (genesis, state) = ledger();
+fn a_call_with_entries_that_a_block_refuses_is_dropped() {
+    let (genesis, _) = ledger();
+    let (mut chain, mut pool) = (MemoryChain::new(&genesis).expect("a preset"), Mempool::default());
     let claim = signed(&genesis, "//Eve", 0, Call::ClaimRoot { subnets: [1].into() });
-    let mut pool = Mempool::default();
-    for transaction in [transfer(&genesis, 0, 0, 900), claim] {
-        pool.insert(&state, 1, transaction).expect("it is good");
+    let pause = tipped(&genesis, "//Alice", Call::EnterSafeMode, 900, 50);
+    for transaction in [pause.clone(), claim] {
+        pool.insert(&chain.state, 1, transaction).expect("it is good");
     }
-    for (takes_transfer, dropped) in [(true, 0), (false, 1)] {
-        let mut offer = pool.offer(&state, 1);
-        for was_taken in [true, takes_transfer, false] {
-            offer.next(was_taken, &|_| true);
-        }
-        assert_eq!(offer.into_stale().len(), dropped);
+    assert_eq!((next_block(&mut chain, &mut pool), pool.len()), (vec![pause], 0));
+}
+
+#[test]
+fn in_safe_mode_a_tip_gets_a_rescuer_through_a_full_pool() {
+    let (genesis, account) = (ledger().0, |uri| Keypair::from_uri(uri).expect("a URI").account());
+    let freeze = Call::FreezeColdkey { coldkey: account("//Eve") };
+    let (mut chain, mut pool) = (MemoryChain::new(&genesis).expect("it builds"), bounded(2, MAX_BYTES));
+    let guard = Call::SetGuard { daily: None, rescuer: Some(account("//Dave")) };
+    chain.produce(vec![
+        signed(&genesis, "//Eve", 0, guard),
+        signed(&genesis, "//Alice", 0, Call::EnterSafeMode),
+    ]);
+    for uri in ["//Bob", "//Charlie"] {
+        pool.insert(&chain.state, 2, signed(&genesis, uri, 0, freeze.clone())).expect("there is room");
     }
+    let rescue = |tip| tipped(&genesis, "//Dave", freeze.clone(), tip, 50);
+    assert_eq!(pool.insert(&chain.state, 2, rescue(0)), Err(MempoolError::Full));
+    pool.insert(&chain.state, 2, rescue(1_000)).expect("it has the highest tip");
+    assert_eq!(next_block(&mut chain, &mut pool)[0], rescue(1_000));
+    assert!(swaps::announcement(&chain.state, &account("//Eve")).is_some_and(|frozen| frozen.disputed));
 }

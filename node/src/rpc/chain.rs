@@ -6,6 +6,7 @@ use super::{
     convert::{self, ToProto},
     governance, grpc_service,
     history::{self, History},
+    queues::is_slow,
     state,
 };
 use crate::{
@@ -53,7 +54,7 @@ grpc_service! {
     past get_economy(GetEconomyRequest) -> Economy = state::economy;
     past get_authorities(GetAuthoritiesRequest) -> Authorities = state::authorities;
     past get_governance(GetGovernanceRequest) -> Governance = governance::governance;
-    past get_proposal(GetProposalRequest) -> Proposal = governance::proposal;
+    past get_proposal(GetProposalRequest) -> Proposal = governance::proposal | read_slow;
     past get_metagraph(GetMetagraphRequest) -> Metagraph = state::metagraph;
     past get_weights(GetWeightsRequest) -> Weights = state::weights;
     past get_commits(GetCommitsRequest) -> Commits = state::commits;
@@ -135,7 +136,7 @@ grpc_service! {
 
     async fn dry_run(service, request: SubmitTransactionRequest) -> proto::Forecast {
         let transaction = convert::transaction(&request.transaction)?;
-        let (is_slow, slot_ms) = (transaction.ethereum().is_some(), service.context.genesis.timing.slot_ms);
+        let (is_slow, slot_ms) = (is_slow(&transaction.body.call), service.context.genesis.timing.slot_ms);
         let read = move |view: &View<'_>| state::forecast(view, &transaction, slot_ms);
         if is_slow { service.reader.read_slow(read).await } else { service.reader.read(read).await }
     }

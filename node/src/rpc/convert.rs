@@ -236,6 +236,7 @@ arguments! {
     DisputeColdkeySwap {};
     ClearColdkeySwapAnnouncement {};
     ResetColdkeySwap { coldkey };
+    AcceptColdkeySwap { old_coldkey };
     SwapColdkey { old_coldkey, new_coldkey };
     SetCommitment { netuid, fields };
     JoinAuthorities { hotkey };

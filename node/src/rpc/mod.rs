@@ -108,14 +108,16 @@ impl Context {
 }
 
 /// Implements a gRPC service. A `read` method is answered by a function of a [`View`] and the request. A `past`
-/// method gets the state after the requested block instead, and may name a field of the [`Network`]. The other
-/// methods get the service and the request, and return their answer or an [`ApiError`].
+/// method gets the state after the requested block instead, and may name a field of the [`Network`] or another
+/// way to read. The other methods get the service and the request, and return their answer or an [`ApiError`].
 macro_rules! grpc_service {
+    (@$how:ident $($default:ident)?: $reader:expr, $read:expr) => { $reader.$how($read) };
     (
         impl $trait:ident for $type:ty;
         $(type $stream:ident = $item:ty;)*
         $(read $read:ident($ReadRequest:ident) -> $ReadReply:ident = $answer:path;)*
-        $(past $past:ident($PastRequest:ident) -> $PastReply:ident = $of_state:path $(, $field:ident)?;)*
+        $(past $past:ident($PastRequest:ident) -> $PastReply:ident
+            = $of_state:path $(, $field:ident)? $(| $how:ident)?;)*
         $(async fn $method:ident($service:ident, $request:tt: $Request:ident) -> $Reply:ty { $($body:tt)* })*
     ) => {
         #[tonic::async_trait]
@@ -137,7 +139,7 @@ macro_rules! grpc_service {
                 let (height, history) = (convert::height(request.metadata())?, Arc::clone(&self.history));
                 let request = request.into_inner();
                 $(let $field = self.context.network.$field;)?
-                let answer = self.reader.read(move |view| {
+                let answer = grpc_service!(@$($how)? read: self.reader, move |view| {
                     let state = history.state(view, height.unwrap_or(view.head()?.height))?;
                     $of_state(&state, &request $(, $field)?)
                 });

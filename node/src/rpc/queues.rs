@@ -1,7 +1,8 @@
 //! Queues in which the addresses of clients take turns.
 //!
 //! Rules:
-//! 1. A slow read runs a contract or searches logs. Only one runs at a time, so that the API's other reader stays free.
+//! 1. A slow read runs a contract, tries a heavy call, previews a proposal or searches logs. Only one runs at a time,
+//!    so that the API's other reader stays free.
 //! 2. An address has one place in their queue. So a read waits for at most one read of each other address.
 //! 3. After a long read its address waits as long again, so that whole batches of others pass meanwhile.
 //! 4. Loopback addresses have no share, as in [`crate::connections`].
@@ -13,6 +14,7 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
+use taonet_chain::{Call, calls::can_have_many_entries};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Slow reads that wait for the reader. That many full blocks of gas take less than the timeout of a request.
@@ -20,6 +22,13 @@ const MAX_SLOW: usize = 48;
 
 /// The time from which a read is long. Calls of ordinary contracts take less.
 const LONG_READ: Duration = Duration::from_millis(10);
+
+/// Whether the dry run of a call can be a long read. A unit of cost is a microsecond.
+pub(super) fn is_slow(call: &Call) -> bool {
+    matches!(call, Call::Ethereum { .. })
+        || can_have_many_entries(call)
+        || Duration::from_micros(call.cost()) >= LONG_READ
+}
 
 tokio::task_local! {
     /// The address whose share the current request uses.
@@ -69,7 +78,7 @@ impl SlowQueue {
     /// Waits until a read of the current client may run.
     pub(super) async fn enter(&self) -> Result<SlowPermit, ApiError> {
         let place = self.addresses.enter().await;
-        let _waiting = self.waiting.try_acquire().map_err(|_| ApiError::busy("calls of contracts"))?;
+        let _waiting = self.waiting.try_acquire().map_err(|_| ApiError::busy("slow requests"))?;
         let _running = Arc::clone(&self.running).acquire_owned().await.map_err(|_| ApiError::stopping())?;
         Ok(SlowPermit { place, _running })
     }
@@ -92,6 +101,17 @@ mod tests {
     use super::*;
     use futures::FutureExt;
     use tokio::task::unconstrained;
+
+    #[test]
+    fn dry_runs_of_proposals_and_heavy_calls_are_slow_reads() {
+        let batch = |count| {
+            let call = taonet_chain::Inner::new(Call::AcceptGovernance).expect("an ordinary call");
+            Call::Batch { calls: vec![call; count], mode: taonet_chain::BatchMode::Force }
+        };
+        let heavy =
+            [Call::Propose { calls: Vec::new() }, Call::ClaimRoot { subnets: [1].into() }, batch(100)];
+        assert!(heavy.iter().all(is_slow) && !is_slow(&batch(2)));
+    }
 
     #[tokio::test]
     async fn a_read_waits_for_one_read_of_an_address_that_sends_many() {

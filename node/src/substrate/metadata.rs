@@ -285,7 +285,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "e8247d84d9c75a27 ea2b507c4bf2e089", "{help}");
+        assert_eq!(hash.join(" "), "91416aa300d0ffaf 13901db124087f22", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -292,6 +292,7 @@ impl Session {
             return self.submit(signer, plan, signing, status).await;
         }
         self.warn_of_lost_dividends(&signer.account(), call).await?;
+        self.warn_of_unfair_payout(call).await?;
         let forecast = self.client.dry_run(&signer.sign(call.clone()).await?).await;
         let mut forecast = forecast
             .and_then(|forecast| forecast.error.clone().map_or(Ok(forecast), |error| Err(error.into())));
@@ -462,6 +463,20 @@ impl Session {
                  first (`taonet root claim`): {}",
                 netuids.join(", ")
             ));
+        }
+        Ok(())
+    }
+
+    /// Warns governance before it dissolves a subnet by the public network's rule.
+    async fn warn_of_unfair_payout(&self, call: &Call) -> Result<(), ApiError> {
+        let dissolves = |call: &Call| matches!(call, Call::DissolveNetwork { .. });
+        let proposes =
+            matches!(call, Call::Propose { calls } if calls.iter().any(|one| dissolves(one.call())));
+        if (dissolves(call) || proposes) && self.parameter(None, "payout_rule").await? != "fair" {
+            self.output.note(
+                "warning: late buyers and worthless shares can take TAO from the holders of a dissolved subnet. \
+                 To prevent that, first set `payout_rule` to `fair`",
+            );
         }
         Ok(())
     }

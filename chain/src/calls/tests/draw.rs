@@ -388,6 +388,7 @@ calls! {
     DisputeColdkeySwap {}
     ClearColdkeySwapAnnouncement {}
     ResetColdkeySwap { coldkey }
+    AcceptColdkeySwap { old_coldkey }
     SwapColdkey { old_coldkey, new_coldkey }
     SetCommitment { netuid, fields }
     CollectPayment { payer, netuid, voucher, limit }

@@ -6,7 +6,12 @@ use super::{
     *,
 };
 use crate::{
-    call::Field, calls::count_entries, execute::build, ledger::stakes::MAX_HOTKEYS, testing::change,
+    call::Field,
+    calls::{continue_dissolution, count_entries},
+    execute::build,
+    genesis::GenesisSubnet,
+    ledger::{stakes::MAX_HOTKEYS, subnets::Dissolution},
+    testing::change,
 };
 use std::cell::Cell;
 
@@ -88,12 +93,13 @@ fn hotkeys_that_others_gave_do_not_make_a_coldkey_too_large_to_swap() {
     let mut state = Overlay::new(&base);
     with_dividends(&mut state, MAX_HOTKEYS / 2, &["//Eve"]);
     call(&mut state, 1, "//Eve", &announce("//fresh")).expect("it fits into half a block");
-    let cost = count_entries(&state, &block(1), &account("//Eve"), &swap_to("//fresh"), 125_000);
+    call(&mut state, 1, "//fresh", &accept("//Eve")).expect("works");
+    let cost = count_entries(&state, &block(36_001), &account("//Eve"), &swap_to("//fresh"), 125_000);
     assert_eq!(cost, Ok(256 * (20 + 100)));
 }
 
 #[test]
-fn a_proposer_counts_few_calls_that_do_not_fit() {
+fn only_the_entries_of_the_last_call_exceed_a_block() {
     let mut genesis = Genesis::dev(DevOptions::default());
     // Room for one announcement with its entries, and for a second one without them.
     genesis.limits.block_cost = 10_000;
@@ -105,7 +111,8 @@ fn a_proposer_counts_few_calls_that_do_not_fit() {
         let draft = chain.draft(announcements.chain([signed(&chain, "//Alice", pay("//Eve", 1))]).collect());
         reads(&chain.state, |state| {
             let (block, _) = build(&chain.network, &chain.head, state, &chain.tree, draft);
-            assert_eq!(block.transactions.len(), 2, "an announcement and the transfer");
+            assert_eq!(block.transactions.len(), 2);
+            assert!(block.transactions.iter().all(|taken| taken.body.call == announce("//fresh")));
         })
     });
     assert_eq!(few, many);
@@ -131,6 +138,57 @@ fn an_announced_swap_is_admitted_without_counting_and_then_succeeds() {
 }
 
 #[test]
+fn an_announced_swap_that_became_too_large_pays_once_and_waits_again() {
+    let mut genesis = Genesis::dev(DevOptions::default());
+    genesis.limits.block_cost = 22_000;
+    let mut chain = MemoryChain::new(&genesis).expect("it builds");
+    change(&mut chain, |state| {
+        with_network(state, |network| network.coldkey_swap_delay = 2);
+        call(state, 0, "//Eve", &announce("//fresh")).expect("works");
+        with_dividends(state, 20, &["//Eve"]);
+    });
+    for expected in [None, Some(Err(CallError::TooMuchForABlock)), None] {
+        let receipts = chain.produce(vec![signed(&chain, "//Eve", swap_to("//fresh"))]).1.receipts;
+        assert_eq!(receipts.first().map(|receipt| receipt.result), expected);
+    }
+}
+
+fn accept(old: &str) -> Call {
+    Call::AcceptColdkeySwap { old_coldkey: account(old) }
+}
+
+#[test]
+fn strangers_who_copy_an_announced_hash_cannot_fill_the_successor() {
+    let (base, refused) = (dev_state(), Err(CallError::TooManyHotkeys));
+    let (mut state, mut hotkeys) = (Overlay::new(&base), (0..).map(stranger));
+    locks::set_accepts_locked_alpha(&mut state, &account("//fresh"), true);
+    let swaps = [
+        ("//a", MAX_HOTKEYS, refused),
+        ("//b", MAX_HOTKEYS / 2, Ok(())),
+        ("//c", 1, refused),
+        ("//old", MAX_HOTKEYS, Ok(())),
+    ];
+    for (uri, count, _) in swaps {
+        let coldkey = account(uri);
+        hotkeys.by_ref().take(count).for_each(|hotkey| stakes::own(&mut state, &hotkey, &coldkey));
+        call(&mut state, 1, "//Eve", &pay(uri, 1_000_000_000)).expect("works");
+        call(&mut state, 1, uri, &announce("//fresh")).expect("works");
+    }
+    assert_eq!(
+        call(&mut state, 2, "//Eve", &accept("//a")),
+        Err(CallError::AnnouncedColdkeyHashDoesNotMatch)
+    );
+    // An acceptance does not hold for the next announcement.
+    call(&mut state, 50_000, "//a", &announce("//Eve")).expect("works");
+    call(&mut state, 50_000, "//Eve", &accept("//a")).expect("works");
+    call(&mut state, 100_000, "//a", &announce("//fresh")).expect("works");
+    call(&mut state, 100_000, "//fresh", &accept("//old")).expect("works");
+    for (uri, _, expected) in swaps {
+        assert_eq!(call(&mut state, 150_000, uri, &swap_to("//fresh")).map(drop), expected, "{uri}");
+    }
+}
+
+#[test]
 fn a_coldkey_swap_fills_only_half_the_list_of_a_successor_that_has_not_agreed() {
     let (base, half) = (dev_state(), MAX_HOTKEYS / 2);
     let refused = Err(CallError::TooManyHotkeys);
@@ -141,7 +199,9 @@ fn a_coldkey_swap_fills_only_half_the_list_of_a_successor_that_has_not_agreed() 
         (0..hotkeys).for_each(|number| stakes::own(&mut state, &stranger(number), &account("//old")));
         call(&mut state, 1, "//Eve", &pay("//old", 1_000_000_000)).expect("works");
         call(&mut state, 1, "//old", &announce("//fresh")).expect("works");
-        locks::set_accepts_locked_alpha(&mut state, &account("//fresh"), agrees);
+        if agrees {
+            call(&mut state, 2, "//fresh", &accept("//old")).expect("works");
+        }
         assert_eq!(call(&mut state, 36_001, "//old", &swap_to("//fresh")).map(drop), expected, "{hotkeys}");
     }
 }
@@ -223,6 +283,102 @@ fn a_swap_pays_for_the_parents_of_its_hotkey() {
     let before = cost(&state).expect("it fits");
     (0..100).for_each(|number| children::link(&mut state, 1, &stranger(number), (1, account("//val-b"))));
     assert_eq!(cost(&state), Ok(before + 100 * 10));
+}
+
+#[test]
+fn locks_and_parents_on_many_subnets_cannot_prevent_a_swap_that_keeps_the_stake() {
+    let mut genesis = Genesis::dev(DevOptions::default());
+    // Room for the call, the locks on one subnet, and the parents on two.
+    genesis.limits.block_cost = 20_000 + 12_000 + 2_500;
+    let first = genesis.subnets[0].clone();
+    genesis.subnets.extend((2..=3).map(|netuid| GenesisSubnet { netuid, ..first.clone() }));
+    let (mut chain, old, new) =
+        (MemoryChain::new(&genesis).expect("it builds"), account("//val-b"), account("//new"));
+    change(&mut chain, |state| {
+        for netuid in 1..=3 {
+            (0..100).for_each(|number| children::link(state, netuid, &stranger(number), (1, old)));
+            for coldkey in (0..600).map(stranger) {
+                stakes::increase(state, netuid, &old, &coldkey, Alpha::new(1_000));
+                locks::add(state, netuid, &coldkey, &old, Alpha::new(1_000), 0).expect("it has stake");
+            }
+            stakes::decrease(state, netuid, &old, &account("//Ferdie"), Alpha::whole(1));
+        }
+    });
+    let swap = Call::SwapHotkeyV2 { hotkey: old, new_hotkey: new, netuid: None, keep_stake: true };
+    assert_eq!(chain.produce(vec![signed(&chain, "//Ferdie", swap)]).1.receipts[0].result, Ok(()));
+    let state = &chain.state;
+    let moved =
+        |netuid| (locks::lockers(state, netuid, &new).count(), children::parents(state, netuid, &new).len());
+    assert_eq!([1, 2, 3].map(moved), [(600, 100), (0, 100), (0, 0)]);
+    assert_eq!((neurons::registrations(state, &old).len(), violations(state)), (0, vec![]));
+}
+
+#[test]
+fn the_rounding_that_a_hotkey_swap_leaves_violates_no_invariant() {
+    let (base, old) = (dev_state(), account("//m1"));
+    let mut state = Overlay::new(&base);
+    stakes::decrease(&mut state, 1, &account("//val-b"), &account("//Ferdie"), Alpha::whole(30));
+    (0..20).for_each(|number| stakes::increase(&mut state, 1, &old, &stranger(number), Alpha::whole(1)));
+    stakes::distribute(&mut state, 1, &old, Alpha::new(1_000_000_019));
+    stakes::move_stakes(&mut state, 1, &old, &account("//m2"), false);
+    stakes::increase(&mut state, 1, &old, &account("//Eve"), Alpha::whole(1));
+    assert_eq!(violations(&state), []);
+}
+
+/// A chain on which each of `count` strangers has one alpha with an own hotkey on subnet 1.
+fn with_pools(count: usize) -> MemoryChain {
+    let mut chain = chain();
+    change(&mut chain, |state| {
+        for key in (0..count).map(stranger) {
+            stakes::increase(state, 1, &key, &key, Alpha::whole(1));
+        }
+        subnets::update(state, 1, |subnet| {
+            subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::whole(count as u64));
+        });
+    });
+    chain
+}
+
+#[test]
+fn a_dissolution_sums_many_pools_in_steps_and_swaps_do_not_change_the_sum() {
+    let (chain, dissolve) = (with_pools(5_000), Call::DissolveNetwork { netuid: 1 });
+    let cost =
+        |state: &dyn StateRead, most| count_entries(state, &block(50), &account("//Alice"), &dissolve, most);
+    assert!(reads(&chain.state, |state| assert!(cost(state, 0).is_err())) < 100);
+    assert!(cost(&chain.state, 100_100).is_ok());
+    let mut state = Overlay::new(&chain.state);
+    let subnet = subnets::state_of(&state, 1).expect("subnet 1");
+    call(&mut state, 50, "//Alice", &dissolve).expect("works");
+    // At least one of these swaps moves stake between a pool that is in the sum and one that is not.
+    with_network(&mut state, |network| network.tx_rate_limit = 0);
+    for pair in [account("//val-b"), AccountId([1; 32]), AccountId([254; 32])].windows(2) {
+        let swap = Call::SwapHotkey { hotkey: pair[0], new_hotkey: pair[1], netuid: None };
+        call(&mut state, 50, "//Ferdie", &swap).expect("works");
+        let Dissolution { claims, summed_to, .. } = subnets::dissolutions(&state)[0].1;
+        let summed = stakes::share_pools(&state, 1).into_iter().filter(|(key, _)| Some(*key) <= summed_to);
+        assert_eq!(claims, summed.map(|(_, pool)| u128::from(pool.value.units())).sum());
+    }
+    assert!((0..20).any(|_| !continue_dissolution(&mut state).is_empty()));
+    let part = u128::from(subnet.pool.tao.units()) * 1_000_000_000 / u128::from(subnet.alpha_out.units());
+    assert!(
+        (0..5_000).all(|number| u128::from(accounts::balance(&state, &stranger(number)).units()) == part)
+    );
+    assert_eq!(violations(&state), []);
+}
+
+#[test]
+fn a_dissolution_without_holders_does_not_delay_the_holders_of_another() {
+    let base = dev_state();
+    let mut state = Overlay::new(&base);
+    for (netuid, uri) in [(2, "//a"), (3, "//b")] {
+        call(&mut state, 50 * u64::from(netuid), "//Eve", &Call::RegisterNetwork { hotkey: account(uri) })
+            .expect("works");
+        subnets::put_dissolution(&mut state, netuid, &Dissolution::default());
+    }
+    stakes::increase(&mut state, 3, &account("//b"), &account("//Eve"), Alpha::whole(1));
+    for netuid in [3, 2] {
+        assert_eq!(continue_dissolution(&mut state), [Event::NetworkRemoved { netuid }]);
+    }
 }
 
 #[test]

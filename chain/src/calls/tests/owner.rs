@@ -76,7 +76,7 @@ fn errors_of_starting() {
                 "being dissolved",
                 |state| {
                     subnets::update(state, 1, |subnet| subnet.first_emission_block = None);
-                    subnets::put_dissolution(state, 1, &subnets::Dissolution { pot: Tao::ZERO, claims: 0 });
+                    subnets::put_dissolution(state, 1, &subnets::Dissolution::default());
                 },
                 "//Alice",
                 start(1),

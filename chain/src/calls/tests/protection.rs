@@ -74,17 +74,36 @@ fn safe_mode_ends_by_itself_and_the_guardian_must_wait() {
 }
 
 #[test]
-fn in_safe_mode_weights_go_on_and_only_governance_and_a_freeze_tip() {
-    let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(SafeMode)));
+fn in_safe_mode_weights_go_on_and_an_account_tips_one_tao_in_total() {
+    let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(TipTooHigh)));
     let weights = Call::SetWeights { netuid: 1, uids: vec![3], values: vec![1], version_key: 0 };
-    assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
-    assert_eq!(send(&mut chain, "//val-a", weights, Tao::ZERO), Ok(()));
-    assert_eq!(send(&mut chain, OWNER, freeze(), Tao::new(1_000_000_001)), refused);
-    assert_eq!(send(&mut chain, "//Dave", freeze(), Tao::new(1)), refused);
-    for result in [Ok(()), Err(InvalidTransaction::Call(ColdkeySwapDisputed))] {
-        assert_eq!(send(&mut chain, OWNER, freeze(), Tao::whole(1)), result);
+    let half = Tao::new(500_000_000);
+    for _ in 0..2 {
+        assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::whole(9)), Ok(()));
+        assert_eq!(send(&mut chain, "//val-a", weights.clone(), Tao::ZERO), Ok(()));
+        // The tips of calls that fail count too.
+        let failed = Err(InvalidTransaction::Call(NotGuardian));
+        for (tip, result) in [(half, failed), (half, failed), (Tao::new(1), refused), (Tao::ZERO, failed)] {
+            assert_eq!(send(&mut chain, OWNER, Call::VetoProposal { proposal: 1 }, tip), result);
+        }
     }
-    assert_eq!(send(&mut chain, "//Alice", Call::LeaveSafeMode, Tao::new(1)), Ok(()));
+}
+
+#[test]
+fn a_thief_cannot_use_up_the_tip_of_a_freeze_or_a_swap() {
+    let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(TipTooHigh)));
+    let swap = super::swap::swap_to("//fresh");
+    change(&mut chain, |state| with_network(state, |network| network.coldkey_swap_delay = 0));
+    assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
+    assert_eq!(send(&mut chain, OWNER, Call::Remark { bytes: Vec::new() }, Tao::whole(1)), Ok(()));
+    assert_eq!(send(&mut chain, OWNER, swap.clone(), Tao::new(1)), refused, "it is not announced");
+    assert_eq!(send(&mut chain, OWNER, super::swap::announce("//fresh"), Tao::ZERO), Ok(()));
+    for last in [freeze(), swap] {
+        let mut chain = chain.clone();
+        assert_eq!(send(&mut chain, OWNER, last.clone(), Tao::new(1_000_000_001)), refused);
+        assert_eq!(send(&mut chain, OWNER, last.clone(), Tao::whole(1)), Ok(()));
+        assert!(admit(&chain.state, 9, &with_tip(&chain, OWNER, last, Tao::whole(1))).is_err());
+    }
 }
 
 #[test]

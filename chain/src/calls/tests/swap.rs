@@ -24,6 +24,7 @@ fn announced(state: &mut Overlay<'_>) {
         new_coldkey_hash: coldkey_hash(&account("//fresh")),
         executable_at: 100,
         disputed: false,
+        accepted: false,
     };
     swaps::set_announcement(state, &account("//Alice"), Some(&pending));
 }
@@ -404,7 +405,7 @@ fn a_coldkey_about_to_be_swapped_pays_neither_large_tips_nor_for_calls_that_fail
     let mut chain = chain();
     chain.produce(vec![signed(&chain, "//Eve", announce("//fresh"))]);
     let balance = accounts::balance(&chain.state, &account("//Eve"));
-    let tipped = Body { tip: Tao::whole(1), ..body(&chain, "//Eve", swap_to("//fresh")) };
+    let tipped = Body { tip: Tao::new(1_000_000_001), ..body(&chain, "//Eve", swap_to("//fresh")) };
     let dispute = |chain: &MemoryChain, tip| {
         let body = body(chain, "//Eve", Call::DisputeColdkeySwap);
         Transaction::sign(&key("//Eve"), Body { tip: Tao::new(tip), ..body })

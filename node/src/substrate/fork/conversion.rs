@@ -103,6 +103,7 @@ fn market(chain: &Known, netuid: u16) -> Result<GenesisSubnet, ApiError> {
         burn: Tao::new(chain.get("Burn", &netuid)),
         moving_price: I96F32::from_bits(chain.get::<i128>("SubnetMovingPrice", &netuid).max(0)),
         quote_weight: if is_initialised { quote_weight } else { 0 },
+        shares_per_unit: 0,
         miner_burned: I96F32::from_bits(chain.get::<i128>("MinerBurned", &netuid).max(0)),
         other_alpha: Alpha::new(chain.get("SubnetAlphaOut", &netuid)),
         identity: identity.filter(SubnetIdentity::is_valid),

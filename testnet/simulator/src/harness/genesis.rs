@@ -16,7 +16,7 @@ use crate::sim::START_MS;
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId, DevOptions, Genesis, MainnetOptions, Timing,
-    genesis::{GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet},
+    genesis::{GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, SubnetHistory},
     keys::DEV_ACCOUNTS,
     roles::payments::customer_key,
 };
@@ -129,6 +129,11 @@ impl SubnetSetup {
                 stakes.push(GenesisStake { hotkey, coldkey, alpha: member.stake });
             }
         }
+        let history = |shares_per_unit| SubnetHistory {
+            first_emission_block: 1,
+            shares_per_unit,
+            ..Default::default()
+        };
         Ok(GenesisSubnet {
             netuid,
             name: self.name.clone(),
@@ -140,7 +145,7 @@ impl SubnetSetup {
             params,
             neurons,
             stakes,
-            history: None,
+            history: self.shares_per_unit.map(history),
         })
     }
 }

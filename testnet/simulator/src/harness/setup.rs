@@ -105,6 +105,8 @@ pub struct SubnetSetup {
     /// The alpha in its pool. The price is TAO divided by alpha.
     #[serde(default = "default_alpha", with = "as_text")]
     pub alpha: Alpha,
+    /// The shares of one unit of its validators' stake, as if rounding had inflated them.
+    pub shares_per_unit: Option<u64>,
     /// Whether it trades and emits from block 1 on.
     #[serde(default = "default_started")]
     pub started: bool,
@@ -244,6 +246,7 @@ impl SubnetSetup {
             tempo: None,
             owner: default_owner(),
             tao: default_tao(),
+            shares_per_unit: None,
             alpha: default_alpha(),
             started: default_started(),
             params: ParamTexts::new(),

@@ -21,7 +21,7 @@ pub use read::{Checked, ScenarioError, broken, read, read_setup};
 pub use run::{Report, run};
 
 /// The bundled scenarios, in reading order. Each names a change that must make it fail; the tests run it both ways.
-pub const LIBRARY: [(&str, &str); 38] = [
+pub const LIBRARY: [(&str, &str); 39] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
     ("late-mover", include_str!("../../../scenarios/late-mover.toml")),
@@ -37,6 +37,7 @@ pub const LIBRARY: [(&str, &str); 38] = [
     ("authority-to-stake", include_str!("../../../scenarios/authority-to-stake.toml")),
     ("subnet-deregistration", include_str!("../../../scenarios/subnet-deregistration.toml")),
     ("last-buyer", include_str!("../../../scenarios/last-buyer.toml")),
+    ("worthless-shares", include_str!("../../../scenarios/worthless-shares.toml")),
     ("stake-before-the-epoch", include_str!("../../../scenarios/stake-before-the-epoch.toml")),
     ("dividends-without-stakers", include_str!("../../../scenarios/dividends-without-stakers.toml")),
     ("unstake-before-claiming", include_str!("../../../scenarios/unstake-before-claiming.toml")),

@@ -181,6 +181,11 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         })
         .about("Announce the coldkey that will replace the signer")
         .also("wallet swap-coldkey announce"),
+        tx("accept-coldkey-swap", |Coldkey { coldkey }, _| {
+            Ok(Call::AcceptColdkeySwap { old_coldkey: account(&coldkey)? })
+        })
+        .about("Accept the announced swap of a coldkey; its successor signs")
+        .also("wallet swap-coldkey accept"),
         tx("swap-coldkey-announced", |NewColdkey { new_coldkey }, _| {
             Ok(Call::SwapColdkeyAnnounced { new_coldkey: account(&new_coldkey)? })
         })

@@ -299,6 +299,7 @@ fn swaps_and_governance() {
         ("swap-coldkey-announced //Dave", Call::SwapColdkeyAnnounced { new_coldkey }),
         ("dispute-coldkey-swap", Call::DisputeColdkeySwap),
         ("clear-coldkey-swap", Call::ClearColdkeySwapAnnouncement),
+        ("accept-coldkey-swap //Bob", Call::AcceptColdkeySwap { old_coldkey }),
         ("reset-coldkey-swap //Bob", Call::ResetColdkeySwap { coldkey: old_coldkey }),
         (
             "swap-coldkey --old-coldkey //Bob --new-coldkey //Dave",
