@@ -34,7 +34,7 @@ use types::MultiSignature;
 
 /// The version of the calls that extrinsics can make, and of everything else in the metadata. Tools keep the metadata
 /// of a version, so it must change with them.
-pub const SPEC_VERSION: u32 = 3;
+pub const SPEC_VERSION: u32 = 4;
 
 /// The version of the format that signatures cover.
 pub const TRANSACTION_VERSION: u32 = 1;

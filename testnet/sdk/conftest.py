@@ -40,6 +40,19 @@ class Network:
         """Runs a command of `taonet`, and returns its result."""
         return json.loads(self.run("taonet", "--json", *command.split()) or "null")
 
+    def check_governance(self, query):
+        """Compares the pallet `Taonet` of the fixture `governed`, as `query(item, keys)` reads it, with gRPC."""
+        assert query("Governance", [])["holders_govern"]
+        proposal, shown = query("Proposals", [1]), self.taonet("governance show 1")
+        for field in ["status", "deposit", "opened_at", "ends_at", "ayes", "nays", "voice", "quorum", "passing"]:
+            assert proposal[field] == shown["summary"][field], field
+        [(name, arguments)] = proposal["calls"]
+        assert (name, int(json.loads(arguments)["value"])) == ("set_param", 40000)
+        eve, bob = (self.taonet(f"wallet balance //{name}")["account"] for name in ["Eve", "Bob"])
+        guard = query("Guards", [eve])
+        assert guard["allowance"] < guard["terms"]["daily"] == 100 * 10**9 == guard["pending"]["daily"] // 2
+        assert query("Guards", [bob]) is None and query("Proposals", [2]) is None
+
     def run_page(self, name):
         """Runs the code on a page of the chapter `Bring your subnet`, with this network as the local one."""
         language, code = re.search(r"```(sh|python)\n(.*?)```", (BOOK / name).read_text(), re.DOTALL).groups()
@@ -71,3 +84,21 @@ def start(tmp_path_factory):
 @pytest.fixture(scope="module")
 def localnet(start):
     return start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
+
+
+@pytest.fixture
+def governed(start):
+    """A network on which the holders govern and vote on a proposal, and Eve has a guard that she wants to raise."""
+    network = start("--bare", "--nodes", "1", "--blocks", "instant")
+    for command in [
+        "dev set-param network maturity_rate 10",
+        "lock add -k //Ferdie -H //val-b -u 0 --amount 20000",
+        "guard set -k //Eve --daily 100",
+        "guard set -k //Eve --daily 200",
+        "dev mine 40",
+        "governance hand-over holders",
+        "governance propose -k //Ferdie -- set-param kappa 40000 -u 1",
+        "governance vote 1 aye -k //Ferdie",
+    ]:
+        network.taonet(command)
+    return network

@@ -52,6 +52,12 @@ def test_balances_now_and_earlier(client):
     assert client.balances.get(dave, block=1) == bt.tao(0)
 
 
+def test_governance_proposals_and_guards_can_be_read(governed):
+    with bt.Subtensor(governed.url) as client:
+        governed.check_governance(lambda item, keys: client.query(("Taonet", item), keys))
+        assert len(client.query_map(("Taonet", "Guards"))) == 1
+
+
 def test_the_metagraph_knows_everybody(client, netuid):
     neurons = client.subnets.metagraph(netuid).neurons
     assert [neuron.hotkey for neuron in neurons] == [one.hotkey.ss58_address for one in (ALICE, BOB, CHARLIE)]

@@ -165,6 +165,17 @@ def test_safe_mode_a_guard_and_a_handover(here, localnet):
     assert "GuardLimitExceeded" in send(pay, here.charlie)[1]
 
 
+def test_governance_proposals_and_guards_can_be_read(governed):
+    subtensor = bt.Subtensor(governed.url)
+
+    def query(item, keys):
+        found = subtensor.query_module("Taonet", item, params=keys)
+        return getattr(found, "value", found)
+
+    governed.check_governance(query)
+    assert [number for number, _ in subtensor.query_map("Taonet", "Proposals")] == [1]
+
+
 def test_sudo_reports_the_outcome_of_its_call_in_an_event(here):
     substrate = here.subtensor.substrate
     wrong = call(here, "Sudo", "sudo", call=call(here, "AdminUtils", "sudo_set_tempo", netuid=999, tempo=20))

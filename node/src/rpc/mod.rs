@@ -21,6 +21,7 @@ mod server;
 mod state;
 
 pub(crate) use blocks::StoredBlock;
+pub(crate) use convert::arguments;
 pub(crate) use guard::{Guard, SCHEME};
 pub(crate) use history::History;
 pub(crate) use queues::AddressQueues;

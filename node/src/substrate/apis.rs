@@ -183,7 +183,7 @@ structure! {
 
 impl BlockState<'_> {
     /// The height of the next block.
-    fn next_height(&self) -> u64 {
+    pub(super) fn next_height(&self) -> u64 {
         self.height.saturating_add(1)
     }
 }

@@ -231,6 +231,8 @@ fn pallets(slot_ms: u64) -> Vec<PalletMetadata> {
         pallet(26, "Drand", None, None, Vec::new()),
         pallet(28, "Swap", None, None, Vec::new()),
         pallet(30, "MevShield", of::<calls::MevShield>(), of::<MevShieldEvent>(), Vec::new()),
+        // What the public network does not have, with a number that it does not use.
+        pallet(200, "Taonet", None, None, Vec::new()),
     ]
 }
 
@@ -285,7 +287,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "91416aa300d0ffaf 13901db124087f22", "{help}");
+        assert_eq!(hash.join(" "), "d36ec03fd26102b9 f29d5c1d1c9fc950", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

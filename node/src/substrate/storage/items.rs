@@ -6,13 +6,14 @@
 //!   it.
 //! - Only the present commitment of a hotkey shows its last reset of bonds.
 //! - Timelocked weights are sealed to the beacon of this chain, whose rounds are heights.
+//! - The pallet `Taonet` is an addition. Like gRPC, it shows the guardian and the guards of the next block.
 
 use super::{
     Item, Part,
     types::{
-        AccountInfo, AxonInfo, Balancer, ChainIdentityV2, EpochConsensus, LockState, NeuronCertificate,
-        PrometheusInfo, RecycleOrBurnEnum, Registration, TimelockedCommit, block_number, subnet_identity,
-        timelocked_commit,
+        AccountInfo, AxonInfo, Balancer, ChainIdentityV2, EpochConsensus, GovernanceInfo, GuardInfo,
+        LockState, NeuronCertificate, PrometheusInfo, ProposalInfo, RecycleOrBurnEnum, Registration,
+        TimelockedCommit, block_number, subnet_identity, timelocked_commit,
     },
 };
 use crate::substrate::{BlockState, events::EventRecord, shield::public_key};
@@ -83,6 +84,11 @@ items! {
             let safe_mode = governance::safe_mode(at.state);
             safe_mode.is_on(at.height).then(|| block_number(safe_mode.until - 1))
         };
+    }
+    Taonet {
+        Governance[] = None, |at, ()| Some(GovernanceInfo::read(at));
+        Proposals[T all_of(keys::PROPOSALS)] = None, ProposalInfo::read;
+        Guards[B all_of(keys::GUARDS)] = None, GuardInfo::read;
     }
     Drand {
         LastStoredRound[] = Some(0), |at, ()| Some(at.height);

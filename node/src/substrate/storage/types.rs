@@ -1,14 +1,19 @@
 //! Values of the storage, with the names and the order that their fields have on the public network.
+//! Those of the pallet `Taonet` have the names of the gRPC API.
 
+use crate::{rpc::arguments, substrate::BlockState};
 use parity_scale_codec::Encode;
 use scale_info::TypeInfo;
 use taonet_chain::{
-    AccountId,
+    AccountId, Call,
     call::{Identity, SubnetIdentity},
     extrinsic::types::{BoundedVec, CommitmentInfo, Data, FixedU128, SubnetIdentityV3},
     ledger::{
+        governance::{self, HOLDERS},
+        guards::{self, GuardTerms},
         identities::Commitment,
         neurons::{Axon, Certificate, Prometheus},
+        proposals,
     },
 };
 use taonet_subnets::{amount::Tao, locks::Lock};
@@ -205,4 +210,90 @@ pub(super) struct Balancer {
 /// A height in the type that the public network has for it.
 pub(super) fn block_number(height: u64) -> u32 {
     u32::try_from(height).unwrap_or(u32::MAX)
+}
+
+#[derive(Encode, TypeInfo)]
+pub(super) struct GovernanceInfo {
+    account: AccountId,
+    holders_govern: bool,
+    successor: Option<AccountId>,
+    guardian: Option<AccountId>,
+    guardian_until: Option<u64>,
+}
+
+impl GovernanceInfo {
+    pub(super) fn read(at: &BlockState<'_>) -> GovernanceInfo {
+        let governance::Governance { account, successor, guardian } = governance::governance(at.state);
+        let (guardian, guardian_until) = guardian.filter(|(_, until)| at.next_height() < *until).unzip();
+        GovernanceInfo { account, holders_govern: account == HOLDERS, successor, guardian, guardian_until }
+    }
+}
+
+#[derive(Encode, TypeInfo)]
+pub(super) struct ProposalInfo {
+    proposer: AccountId,
+    deposit: u64,
+    opened_at: u64,
+    ends_at: u64,
+    status: String,
+    vetoed: bool,
+    ayes: u64,
+    nays: u64,
+    voice: u64,
+    quorum: u64,
+    passing: bool,
+    /// The index of the call that failed, and the name of its error.
+    failure: Option<(u32, String)>,
+    /// Names, and arguments as JSON: many calls of this network have no form as an extrinsic.
+    calls: Vec<(String, String)>,
+}
+
+impl ProposalInfo {
+    pub(super) fn read(at: &BlockState<'_>, number: u32) -> Option<ProposalInfo> {
+        let proposal = proposals::proposal(at.state, number)?;
+        let shown = |call: &Call| (call.name().to_owned(), arguments(call).to_string());
+        Some(ProposalInfo {
+            proposer: proposal.proposer,
+            deposit: proposal.deposit.units(),
+            opened_at: proposal.opened_at,
+            ends_at: proposal.ends_at,
+            status: proposal.status.name(),
+            vetoed: proposal.vetoed,
+            ayes: proposal.votes(true).units(),
+            nays: proposal.votes(false).units(),
+            voice: proposal.voice().units(),
+            quorum: proposal.quorum().units(),
+            passing: proposal.is_passing(),
+            failure: proposal.failure.map(|(index, error)| (index, error.name().to_owned())),
+            calls: proposals::calls(at.state, number).iter().map(|inner| shown(inner.call())).collect(),
+        })
+    }
+}
+
+#[derive(Encode, TypeInfo)]
+pub(super) struct GuardInfo {
+    terms: GuardTermsInfo,
+    allowance: Option<u64>,
+    pending: Option<GuardTermsInfo>,
+    pending_from: Option<u64>,
+}
+
+#[derive(Encode, TypeInfo)]
+struct GuardTermsInfo {
+    daily: Option<u64>,
+    rescuer: Option<AccountId>,
+}
+
+impl GuardInfo {
+    pub(super) fn read(at: &BlockState<'_>, coldkey: AccountId) -> Option<GuardInfo> {
+        let guard = guards::guard(at.state, &coldkey, at.next_height());
+        let shown = |GuardTerms { daily, rescuer }| GuardTermsInfo { daily: daily.map(Tao::units), rescuer };
+        let (pending, pending_from) = guard.pending.unzip();
+        (guard.terms != GuardTerms::default()).then(|| GuardInfo {
+            terms: shown(guard.terms),
+            allowance: guard.allowance().map(Tao::units),
+            pending: pending.map(shown),
+            pending_from,
+        })
+    }
 }
