@@ -88,6 +88,7 @@ errors! {
     BlockError {
         WrongNetwork "the block belongs to another network";
         NotNext "the block does not follow the head of the chain";
+        NotTrusted "it is not the block that the operator trusts at this height";
         Proposer "the block's proposer is not an authority";
         TooEarly "the block is earlier than one slot after its parent";
         Beacon "the block's beacon secret is not that of its height";

@@ -35,7 +35,7 @@ pub struct Config {
     /// The height and id of a block that the operator trusts. Only snapshots of a chain with this block are accepted,
     /// even if the authorities before it signed another one.
     pub trust: Option<(u64, BlockId)>,
-    /// The longest chunk of a snapshot that the node accepts.
+    /// The longest chunk of a snapshot that the node accepts at first.
     pub chunk_bytes: usize,
 }
 

@@ -39,6 +39,9 @@ const MAX_BURST_BYTES: i64 = 4 * MAX_RESPONSE_BYTES as i64;
 /// Response bytes for a peer that has just connected: one full response, since it can reconnect at any time.
 const MAX_FIRST_BYTES: i64 = MAX_RESPONSE_BYTES as i64;
 
+/// The failures of an authority after which a node stops waiting for its blocks, and takes a stranger's snapshot.
+const AUTHORITY_ATTEMPTS: u32 = 3;
+
 /// The cost of a request with an empty response.
 const REQUEST_BYTES: i64 = 1_024;
 
@@ -236,6 +239,14 @@ impl Peers {
         let others = self.ahead(height.saturating_add(1)).filter(|(other, _)| counts(other));
         let mut ranks = others.map(|(_, peer)| peer.rank(height));
         own.is_some_and(|own| ranks.any(|rank| rank < own))
+    }
+
+    /// Whether `peer` is a stranger, and an authority that is ahead may still send the block at `height`.
+    pub(crate) fn prefers_authority(&self, peer: &NodeId, height: u64, authorities: &AuthoritySet) -> bool {
+        let may_send = |(id, other): (NodeId, &Peer)| {
+            authorities.power(&id) > 0 && other.oldest <= height && other.failures < AUTHORITY_ATTEMPTS
+        };
+        authorities.power(peer) == 0 && self.ahead(height.saturating_add(1)).any(may_send)
     }
 
     /// `peer` did not respond in time, or responded with something useless.

@@ -32,8 +32,9 @@ use agreement::CurrentHeight;
 use chain::Chain;
 use messages::NextHeight;
 use restore::Restore;
+use std::collections::BTreeSet;
 use sync::ReceivedBlocks;
-use taonet_chain::{CertifiedHeader, Evidence, Head, state::tree::Tree};
+use taonet_chain::{BlockError, CertifiedHeader, Evidence, Head, state::tree::Tree};
 
 /// A node without a clock, a network or a disk of its own.
 #[derive(Debug)]
@@ -52,6 +53,8 @@ pub struct Replica<S> {
     peers: Peers,
     received: Option<ReceivedBlocks>,
     restore: Option<Restore>,
+    /// The authorities that sent a chunk beyond the current limit ([`crate::snapshot`], rule 6).
+    sent_long_chunk: BTreeSet<NodeId>,
 
     /// Whether this step has executed a block.
     executed: bool,
@@ -97,6 +100,7 @@ impl<S: Store> Replica<S> {
             peers: Peers::default(),
             received: None,
             restore: None,
+            sent_long_chunk: BTreeSet::new(),
             executed: false,
             mining: false,
             must_sync: false,
@@ -112,6 +116,11 @@ impl<S: Store> Replica<S> {
 
     /// Continues after the end of the log.
     fn resume(&mut self, out: &mut Vec<Outgoing>) {
+        if let Some((height, id)) = self.config.trust
+            && self.chain.store.block(height).is_some_and(|stored| stored.block.id() != id)
+        {
+            return out.push(Outgoing::Halted { height, reason: BlockError::NotTrusted });
+        }
         if self.config.trust_empty && !self.guard.is_open() {
             self.log(LogEntry::Joined);
         }

@@ -13,6 +13,8 @@
 //!    header.
 //! 5. A chunk that is too long for one response is sent alone, in pieces. A long value can be divided,
 //!    too. A piece cannot be verified before the chunk is complete, so the length of a chunk is limited.
+//! 6. Anybody can choose keys of one chunk until it exceeds that limit. So a node doubles its limit when authorities
+//!    with more than a third of the power have exceeded it: one of them is honest, so the chunk is really that long.
 //!
 //! A snapshot is taken on demand, at the last multiple of [`INTERVAL`], and served for [`LIFE`] blocks. So the state is
 //! copied at most once in that time, however many nodes join.
@@ -34,7 +36,7 @@ pub const LIFE: u64 = 500;
 /// The maximum number of changes of authorities in a response: with the largest sets they fill half a message.
 pub const MAX_SET_CHANGES: usize = 32;
 
-/// The longest chunk that a node accepts by default. A malicious server can make it keep this much in memory before the
+/// The longest chunk that a node accepts at first. A malicious server can make it keep this much in memory before the
 /// chunk turns out to be wrong. It is enough for a state of 50 GB, unless somebody chose keys of one chunk.
 pub const MAX_CHUNK_BYTES: usize = 128 * 1024 * 1024;
 
@@ -137,13 +139,17 @@ impl Pieces {
                 _ => self.entries.push((key, value)),
             }
         }
-        self.bytes <= limit
+        !self.exceeds(limit)
+    }
+
+    pub(crate) fn exceeds(&self, limit: usize) -> bool {
+        self.bytes > limit
     }
 
     /// Where the next piece begins.
     pub(crate) fn position(&self) -> Position {
         let Some((key, value)) = self.entries.last() else { return Position::default() };
-        // The limit of a chunk fits into a u32.
+        // No value of the state is that long.
         Position { key: key.clone(), bytes: u32::try_from(value.len()).unwrap_or(u32::MAX) }
     }
 

@@ -121,6 +121,11 @@ pub trait Store: StateRead {
         false
     }
 
+    /// Whether a snapshot may replace the stored blocks.
+    fn accepts_snapshot(&self) -> bool {
+        true
+    }
+
     /// Replaces the snapshot by an empty one, to be received.
     fn begin_snapshot(&mut self, manifest: &SnapshotManifest);
 

@@ -42,7 +42,7 @@ The directory holds node.toml. Every field has a default:
   [storage]
   history = 1000                 # undo records to keep, in blocks
   archive = false                # keep everything instead
-  chunk_mib = 128                # the longest chunk of a snapshot that is accepted
+  chunk_mib = 128                # the longest chunk of a snapshot that is accepted at first
   free_mib = 64                  # stop when less than this is free on the disk
 
 Exit codes: 0 stopped, 74 database or broken invariant, 75 port or directory in use,

@@ -24,7 +24,7 @@
 //! [storage]
 //! history = 1000                 # undo records kept, in blocks
 //! archive = false                # keep everything instead
-//! chunk_mib = 128                # the longest chunk of a snapshot that is accepted
+//! chunk_mib = 128                # the longest chunk of a snapshot that is accepted at first
 //! free_mib = 64                  # stop rather than leave less than this free on the disk
 //! ```
 //!
@@ -141,7 +141,7 @@ pub struct StorageSettings {
     pub archive: bool,
     /// The free disk space, in MiB, below which the node stops.
     pub free_mib: u64,
-    /// The longest chunk of a snapshot that the node accepts, in MiB.
+    /// The longest chunk of a snapshot that the node accepts at first, in MiB.
     pub chunk_mib: usize,
 }
 
@@ -291,7 +291,9 @@ impl NodeFile {
 
 /// Reads a genesis file.
 pub fn load_genesis(file: &Path) -> Result<Genesis, ConfigError> {
-    let text = read(file, "copy the network's genesis file there, or correct its path in node.toml")?;
+    let remedy = "copy the network's genesis file there, or correct its path in node.toml";
+    // The genesis of a fork can be longer than other files.
+    let text = fs::read_to_string(file).map_err(|error| unreadable(file, error, remedy))?;
     Genesis::from_toml(&text).map_err(|error| {
         let sentence = match error.field.as_str() {
             "" => error.sentence,
@@ -302,10 +304,14 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, ConfigError> {
 }
 
 fn read(file: &Path, if_missing: &str) -> Result<String, ConfigError> {
-    fs::read_to_string(file).map_err(|error| match error.kind() {
+    crate::files::read(file).map_err(|error| unreadable(file, error, if_missing))
+}
+
+fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> ConfigError {
+    match error.kind() {
         io::ErrorKind::NotFound => ConfigError::new(file, "there is no such file", if_missing),
         _ => ConfigError::new(file, error, "make it readable for this user"),
-    })
+    }
 }
 
 #[cfg(test)]

@@ -91,6 +91,10 @@ impl Error {
                 "stop all nodes of the network and keep their directories for a bug report; without \
                  --check-invariants a node goes on"
             }
+            Error::Halted { reason: BlockError::NotTrusted, .. } => {
+                "check --trust; if it is right, a peer sent a false history: move the database away and sync from \
+                 other peers"
+            }
             Error::Halted { .. } => {
                 "run the same version of taonet as the other nodes; if it is the same, keep the database for a bug \
                  report, move it away and sync again"

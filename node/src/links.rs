@@ -65,7 +65,7 @@ enum StatusText {
 /// Reads the link faults from a node's directory. Without the file there are none.
 pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, ConfigError> {
     let file = dir.join(LINKS_FILE);
-    let text = match fs::read_to_string(&file) {
+    let text = match crate::files::read(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(NodeFaults::default()),
         text => text.map_err(|error| ConfigError::new(&file, error, "make it readable for this user"))?,
     };

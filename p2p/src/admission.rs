@@ -7,6 +7,8 @@
 //!    one of the address with the most connections. That address must have at least two more than the newcomer's
 //!    address. Otherwise a few computers could keep out all new nodes.
 //! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted.
+//!    At one and a half times that limit, the connections of all others are closed. This frees the buffers of libp2p,
+//!    whose sum has no limit of its own.
 //! 4. Outgoing connections are not limited here: they lead to configured peers.
 
 use crate::{config::*, transport::origin};
@@ -25,15 +27,17 @@ use std::{
     net::IpAddr,
     task::{Context, Poll},
 };
+use tokio::time::Instant;
 
 /// Accepts or refuses incoming connections.
 pub(crate) struct Admission {
     max_connections: usize,
     memory_bytes: usize,
+    next_check: Instant,
     pub(crate) authorities: HashSet<PeerId>,
     /// The incoming connections, with the address that each counts for.
     incoming: HashMap<ConnectionId, (PeerId, Option<IpAddr>)>,
-    /// Connections to be closed, to make room for others.
+    /// Connections to be closed.
     displaced: VecDeque<(PeerId, ConnectionId)>,
 }
 
@@ -55,9 +59,28 @@ impl Admission {
         Admission {
             max_connections: limits.connections as usize,
             memory_bytes: limits.memory_bytes,
+            next_check: Instant::now(),
             authorities: HashSet::new(),
             incoming: HashMap::new(),
             displaced: VecDeque::new(),
+        }
+    }
+
+    /// Closes the connections of strangers if the process is far too large (rule 3).
+    pub(crate) fn check_memory(&mut self, now: Instant) {
+        if now < self.next_check {
+            return;
+        }
+        self.next_check = now + MEMORY_CHECK;
+        let is_stranger = |peer: &PeerId| !self.authorities.contains(peer);
+        let limit = self.memory_bytes.saturating_add(self.memory_bytes / 2);
+        if self.incoming.values().any(|(peer, _)| is_stranger(peer)) && uses_more_than(limit) {
+            tracing::warn!(
+                limit,
+                "too much memory in use: closing incoming connections except those of authorities"
+            );
+            let closed = self.incoming.extract_if(|_, (peer, _)| is_stranger(peer));
+            self.displaced.extend(closed.map(|(connection, (peer, _))| (peer, connection)));
         }
     }
 
@@ -100,7 +123,7 @@ impl Admission {
         let of_address = others().filter(|(_, other)| *other == address).count();
         if is_remote && of_address >= self.max_connections.div_ceil(PART_PER_ADDRESS) {
             Err(Full::Address)
-        } else if memory_stats().is_some_and(|now| now.physical_mem > self.memory_bytes) {
+        } else if uses_more_than(self.memory_bytes) {
             Err(Full::Memory)
         } else if others().count() >= self.max_connections {
             Err(Full::Connections)
@@ -108,6 +131,10 @@ impl Admission {
             Ok(())
         }
     }
+}
+
+fn uses_more_than(bytes: usize) -> bool {
+    memory_stats().is_some_and(|now| now.physical_mem > bytes)
 }
 
 impl NetworkBehaviour for Admission {
@@ -156,7 +183,7 @@ impl NetworkBehaviour for Admission {
     }
 
     fn poll(&mut self, _: &mut Context<'_>) -> Poll<ToSwarm<Infallible, THandlerInEvent<Self>>> {
-        // The swarm polls after each accepted connection, so there is no need for a waker.
+        // The swarm polls after each accepted connection and each check, so there is no need for a waker.
         self.displaced.pop_front().map_or(Poll::Pending, |(peer_id, connection)| {
             Poll::Ready(ToSwarm::CloseConnection { peer_id, connection: CloseConnection::One(connection) })
         })
@@ -221,6 +248,20 @@ mod tests {
         admission.authorities = [authority].into();
         assert_eq!(admission.check(&PeerId::random(), ip(1)), Err(Full::Memory));
         assert_eq!(admission.check(&authority, ip(1)), Ok(()));
+    }
+
+    #[test]
+    fn a_process_that_keeps_growing_closes_the_connections_of_strangers() {
+        let (mut admission, authority) = (admission(8), PeerId::random());
+        admission.authorities = [authority].into();
+        let stranger = (PeerId::random(), ConnectionId::new_unchecked(0));
+        admission.incoming =
+            [(stranger.1, (stranger.0, ip(1))), (ConnectionId::new_unchecked(1), (authority, ip(1)))].into();
+        for (memory_bytes, closed) in [(usize::MAX, vec![]), (0, vec![stranger])] {
+            admission.memory_bytes = memory_bytes;
+            admission.check_memory(admission.next_check);
+            assert_eq!(admission.displaced, closed);
+        }
     }
 
     #[test]

@@ -6,6 +6,7 @@
 //!    ones itself. So a valid transaction cannot carry others through the network.
 //! 3. Gossip does not recognize a transaction in another batch, so a stranger can make honest peers send duplicates.
 //!    That must never separate authorities: their transactions never count as useless, in a batch or alone.
+//!    An authority that floods gets only its share of the [queue](crate::queue).
 
 use crate::{
     codec,

@@ -17,15 +17,15 @@ use libp2p::{
     StreamProtocol,
     allow_block_list::{self, BlockedPeers},
     gossipsub::{
-        self, IdentTopic, IdentityTransform, MessageAuthenticity, MessageId, TopicHash, ValidationMode,
-        WhitelistSubscriptionFilter,
+        self, DataTransform, IdentTopic, MessageAuthenticity, MessageId, RawMessage, TopicHash,
+        ValidationMode, WhitelistSubscriptionFilter,
     },
     identify,
     identity::Keypair,
     ping, request_response,
     swarm::NetworkBehaviour,
 };
-use prometheus_client::registry::Registry;
+use std::io;
 use taonet_chain::{Domain, Hash};
 use taonet_consensus::{Lane, Message};
 
@@ -67,7 +67,27 @@ impl Names {
 }
 
 /// Gossip with our two topics only, so that peers cannot fill memory with others.
-pub(crate) type Gossip = gossipsub::Behaviour<IdentityTransform, WhitelistSubscriptionFilter>;
+pub(crate) type Gossip = gossipsub::Behaviour<EnvelopeCheck, WhitelistSubscriptionFilter>;
+
+/// Drops messages before gossip keeps them: those of other topics, and those that are too long or padded. Gossip would
+/// forward the padding, and the next node would refuse the frame.
+pub(crate) struct EnvelopeCheck {
+    topics: [TopicHash; 2],
+}
+
+impl DataTransform for EnvelopeCheck {
+    fn inbound_transform(&self, raw: RawMessage) -> io::Result<gossipsub::Message> {
+        // Anonymous gossip refuses the other fields itself. The data begins with a tag.
+        if raw.key.is_some() || raw.data.len() > GOSSIP_BYTES + 1 || !self.topics.contains(&raw.topic) {
+            return Err(io::ErrorKind::InvalidData.into());
+        }
+        Ok(gossipsub::Message { source: None, data: raw.data, sequence_number: None, topic: raw.topic })
+    }
+
+    fn outbound_transform(&self, _: &TopicHash, data: Vec<u8>) -> io::Result<Vec<u8>> {
+        Ok(data)
+    }
+}
 
 /// All protocols of a node.
 #[derive(NetworkBehaviour)]
@@ -88,12 +108,7 @@ pub(crate) struct Behaviour {
 
 impl Behaviour {
     /// The protocols of the node with `key` on the network of `names`.
-    pub(crate) fn new(
-        key: &Keypair,
-        names: &Names,
-        limits: &Limits,
-        registry: &mut Registry,
-    ) -> Result<Behaviour, Error> {
+    pub(crate) fn new(key: &Keypair, names: &Names, limits: &Limits) -> Result<Behaviour, Error> {
         let identify = identify::Config::new(names.network.clone(), key.public())
             .with_agent_version(concat!("taonet/", env!("CARGO_PKG_VERSION")).to_owned())
             .with_hide_listen_addrs(true)
@@ -103,22 +118,22 @@ impl Behaviour {
             admission: Admission::new(limits),
             identify: identify::Behaviour::new(identify),
             ping: ping::Behaviour::default(),
-            gossip: gossip(names, GOSSIP_FRAME_BYTES, registry)?,
+            gossip: gossip(names, GOSSIP_FRAME_BYTES)?,
             direct: direct(names, Frames::default()),
         })
     }
 }
 
 /// Gossip on both topics with frames up to `frame_bytes`.
-pub(crate) fn gossip(names: &Names, frame_bytes: usize, registry: &mut Registry) -> Result<Gossip, Error> {
-    let topics = [names.agreement.hash(), names.transactions.hash()].into_iter().collect();
-    let mut gossip = Gossip::new_with_subscription_filter(
+pub(crate) fn gossip(names: &Names, frame_bytes: usize) -> Result<Gossip, Error> {
+    let topics = [names.agreement.hash(), names.transactions.hash()];
+    let mut gossip = Gossip::new_with_subscription_filter_and_transform(
         MessageAuthenticity::Anonymous,
         gossip_config(names, frame_bytes)?,
-        WhitelistSubscriptionFilter(topics),
+        WhitelistSubscriptionFilter(topics.clone().into()),
+        EnvelopeCheck { topics },
     )
-    .map_err(|error| Error::Setup(error.to_owned()))?
-    .with_metrics(registry.sub_registry_with_prefix("gossipsub"), gossipsub::MetricsConfig::default());
+    .map_err(|error| Error::Setup(error.to_owned()))?;
     for topic in [&names.agreement, &names.transactions] {
         gossip.subscribe(topic).map_err(|error| Error::Setup(error.to_string()))?;
     }
@@ -132,6 +147,9 @@ fn gossip_config(names: &Names, frame_bytes: usize) -> Result<gossipsub::Config,
         .message_id_fn(message_id)
         .validate_messages()
         .max_transmit_size(frame_bytes)
+        .max_control_messages_sent(GOSSIP_IDS)
+        .max_control_message_size(GOSSIP_CONTROL_BYTES)
+        .gossip_retransimission(1)
         .flood_publish(true)
         // These satisfy outbound_min <= low <= n <= high and 2 * outbound_min <= n, which the builder does not check.
         .mesh_outbound_min(1)
@@ -168,6 +186,34 @@ pub(crate) fn direct(names: &Names, frames: Frames) -> request_response::Behavio
 mod tests {
     use super::*;
     use taonet_chain::Network;
+
+    #[test]
+    fn gossip_keeps_no_padding_and_no_foreign_topic() {
+        let check = EnvelopeCheck { topics: ["a", "b"].map(TopicHash::from_raw) };
+        let keeps = |topic, bytes, key| {
+            let (topic, data) = (TopicHash::from_raw(topic), vec![0; bytes]);
+            let raw = RawMessage {
+                source: None,
+                data,
+                sequence_number: None,
+                topic,
+                signature: None,
+                key,
+                validated: false,
+            };
+            check.inbound_transform(raw).is_ok()
+        };
+        assert!(keeps("a", GOSSIP_BYTES + 1, None) && !keeps("a", GOSSIP_BYTES + 2, None));
+        assert!(!keeps("c", 1, None) && !keeps("a", 1, Some(vec![0])));
+    }
+
+    #[test]
+    fn the_longest_list_of_ids_fits_into_a_control_message() {
+        let names = Names::of(&Network { genesis: Hash::ZERO, branch: u32::MAX }).unwrap();
+        let config = gossip_config(&names, GOSSIP_FRAME_BYTES).unwrap();
+        let ids = config.max_control_messages_sent() * (size_of::<Hash>() + 2);
+        assert!(ids + names.transactions.hash().as_str().len() + 16 <= config.max_control_message_size());
+    }
 
     #[test]
     fn networks_and_branches_share_no_name() {

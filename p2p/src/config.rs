@@ -33,6 +33,10 @@ pub struct Limits {
     pub connections: u32,
     /// Resident memory of this process in bytes, above which only authorities are accepted.
     pub memory_bytes: usize,
+    /// What is read from all incoming connections together, except those of authorities.
+    pub bytes_per_second: u32,
+    /// How long a peer may take to read one message. Then its connection is closed.
+    pub unread_time: Duration,
     /// Valid but useless messages that one peer may send at once. A quarter of this number is forgiven per second.
     /// Exceeding it is a violation.
     pub useless: u32,
@@ -40,9 +44,30 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Limits {
-        Limits { connections: 128, memory_bytes: 1 << 30, useless: USELESS_MESSAGES }
+        Limits {
+            connections: 128,
+            memory_bytes: 1 << 30,
+            bytes_per_second: STRANGER_BYTES,
+            unread_time: DIRECT_TIMEOUT,
+            useless: USELESS_MESSAGES,
+        }
     }
 }
+
+/// The default of [`Limits::bytes_per_second`]: twice the rate at which a peer serves blocks.
+const STRANGER_BYTES: u32 = 16 << 20;
+
+/// What is read from a stranger before the others get their turn: some hundred votes or transactions.
+pub(crate) const TURN_BYTES: usize = 64 * 1024;
+
+/// Strangers may send the bytes of this time at once: a few of the longest messages.
+pub(crate) const BURST_TIME: Duration = Duration::from_millis(250);
+
+/// How often the memory of the process is measured while strangers are connected.
+pub(crate) const MEMORY_CHECK: Duration = Duration::from_millis(100);
+
+/// How long a connection may take to close. Until then, everything that waits for the peer is kept.
+pub(crate) const CLOSE_TIME: Duration = Duration::from_millis(500);
 
 /// Commands that wait for the swarm loop. The sender waits while the queue is full.
 pub(crate) const COMMAND_QUEUE: usize = 1024;
@@ -58,8 +83,16 @@ pub(crate) const BATCH_TRANSACTIONS: usize = 64;
 /// The length at which a batch stops growing. With one more transaction it is still far below [`GOSSIP_BYTES`].
 pub(crate) const BATCH_BYTES: usize = 16 * 1024;
 
-/// The longest gossip frame: the longest message with its envelope.
-pub(crate) const GOSSIP_FRAME_BYTES: usize = GOSSIP_BYTES + 4096;
+/// The longest gossip frame: the longest message with its envelope. Gossip applies this limit to its read buffer, which
+/// can also hold 8 KiB of the next frame.
+pub(crate) const GOSSIP_FRAME_BYTES: usize = GOSSIP_BYTES + 16 * 1024;
+
+/// The ids that gossip offers to a peer, or requests from it, in one heartbeat. With the default of the library the
+/// list can be longer than peers accept, and they then stop reading.
+pub(crate) const GOSSIP_IDS: usize = 100;
+
+/// The longest control message of gossip: that many ids of 34 bytes, and a topic.
+pub(crate) const GOSSIP_CONTROL_BYTES: usize = GOSSIP_IDS * 34 + 512;
 
 /// The longest frame of a direct request or response: the longest message and its tag.
 pub(crate) const DIRECT_FRAME_BYTES: usize = MAX_MESSAGE_BYTES + 64;
@@ -146,7 +179,7 @@ pub(crate) const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Streams per TCP connection. The protocols here need about twenty.
 pub(crate) const STREAMS: usize = 64;
 
-/// Gossip messages that wait for one peer. Each is also dropped after [`GOSSIP_WAIT`].
+/// Gossip messages that wait for one peer. Those older than [`GOSSIP_WAIT`] are dropped when their turn comes.
 pub(crate) const GOSSIP_QUEUE: usize = 2048;
 
 /// How long a gossip message may wait. `Status` messages repair the loss.

@@ -43,6 +43,7 @@ mod peers;
 mod queue;
 mod shaped_stream;
 mod swarm_loop;
+mod throttle;
 mod transport;
 
 pub use address::Address;

@@ -1,7 +1,8 @@
 //! The Prometheus metrics of the network.
 //!
-//! libp2p counts its connections, gossip and pings under `libp2p_*` and `gossipsub_*`. The decisions of this crate are
-//! counted under `taonet_p2p_*`. Each label has a fixed set of values: nothing that a peer sends becomes a label.
+//! libp2p counts its connections, gossip and pings under `libp2p_*`. The decisions of this crate are counted under
+//! `taonet_p2p_*`. Each label has a fixed set of values: nothing that a peer sends becomes a label. That is why the
+//! metrics of identify and gossip's metrics by topic are not used.
 
 use libp2p::metrics as libp2p_metrics;
 use prometheus_client::{

@@ -11,11 +11,12 @@ use crate::{
     peers::Peers,
     queue::event_queue,
     swarm_loop::SwarmLoop,
+    throttle::Throttle,
     transport,
 };
 use libp2p::{Swarm, gossipsub::MessageId, swarm};
 use prometheus_client::registry::Registry;
-use std::collections::HashMap;
+use std::{collections::HashMap, sync::Arc};
 use taonet_chain::Transaction;
 use taonet_consensus::{Lane, Message, Misbehavior, NodeId, Verdict};
 use tokio::{
@@ -63,7 +64,7 @@ pub enum Command {
     Send { to: NodeId, message: Message },
     /// A peer misbehaved some time ago.
     Penalty { peer: NodeId, misbehavior: Misbehavior },
-    /// Set the authorities. Their connections do not count against the limit.
+    /// Set the authorities. Their connections do not count against the limits.
     Authorities(Vec<NodeId>),
     /// Keep a connection to this address from now on.
     Dial(Address),
@@ -122,9 +123,10 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
     let names = Names::of(&config.network)?;
     let metrics = Metrics::new(registry);
     let links = FaultControl::new(config.link_faults)?;
-    let behaviour = Behaviour::new(&key, &names, &config.limits, registry)?;
+    let behaviour = Behaviour::new(&key, &names, &config.limits)?;
     let swarm_config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIME);
-    let transport = transport::build(&key, &links)?;
+    let throttle = Throttle::new(config.limits.bytes_per_second);
+    let transport = transport::build(&key, &links, Arc::clone(&throttle), config.limits.unread_time)?;
     let (commands, receiver) = mpsc::channel(COMMAND_QUEUE);
     let (sender, events) = event_queue();
     let (connected, peers) = watch::channel(Vec::new());
@@ -140,6 +142,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
         bodies: BodyCache::default(),
         batches: HashMap::new(),
         pending: HashMap::new(),
+        throttle,
         metrics,
     };
     let listening = swarm_loop.listen(&config.listen).await?;

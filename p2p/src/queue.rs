@@ -7,15 +7,19 @@
 //! 2. The agreement lane drops nothing. While it is full the loop does not poll the network, so that the senders wait.
 //! 3. The other lanes drop what does not fit, and the loop counts it. Blocks are requested again, and the sender of a
 //!    transaction can repeat it.
+//! 4. A full lane still takes the messages of a peer that stays within its share: the limits divided by the number of
+//!    peers with waiting messages. So a flood loses only its own messages. The shares add up to 1/2 + 1/3 + … of the
+//!    limits, which is less than nine times.
+//! 5. For each sync request of this node, a full lane also takes one message of the peer that was asked.
 //!
 //! Both limits are needed because one message can be a thousand times as long as another.
 
 use crate::Event;
 use std::{
-    collections::VecDeque,
+    collections::{HashMap, VecDeque, hash_map::Entry},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
-use taonet_consensus::{Lane, MAX_MESSAGE_BYTES};
+use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, NodeId};
 use tokio::sync::Notify;
 
 /// The events and bytes in each lane. A lane is full when it reaches either limit.
@@ -35,8 +39,12 @@ const TRANSACTIONS_PER_SYNC: usize = 64;
 struct Queue {
     lanes: [VecDeque<(Event, usize)>; 3],
     bytes: [usize; 3],
+    /// The events and bytes of each peer that has some in a lane.
+    senders: [HashMap<NodeId, (usize, usize)>; 3],
     /// How many transactions go before the next sync message.
     transactions_first: usize,
+    /// The peer of rule 5.
+    asked: Option<NodeId>,
     closed: bool,
 }
 
@@ -44,6 +52,14 @@ impl Queue {
     fn is_full(&self, lane: Lane) -> bool {
         let (events, bytes) = LIMITS[lane as usize];
         self.lanes[lane as usize].len() >= events || self.bytes[lane as usize] >= bytes
+    }
+
+    /// Whether one more message is within the share of a peer (rule 4).
+    fn is_in_share(&self, lane: Lane, from: &NodeId, size: usize) -> bool {
+        let (senders, (max_events, max_bytes)) = (&self.senders[lane as usize], LIMITS[lane as usize]);
+        let (events, bytes) = senders.get(from).copied().unwrap_or_default();
+        let peers = senders.len() + usize::from(events == 0);
+        events < max_events / peers && bytes + size <= max_bytes / peers
     }
 
     fn pop(&mut self) -> Option<Event> {
@@ -59,6 +75,14 @@ impl Queue {
         };
         let (event, size) = self.lanes[lane as usize].pop_front()?;
         self.bytes[lane as usize] -= size;
+        if let Event::Received { from, .. } = &event
+            && let Entry::Occupied(mut sender) = self.senders[lane as usize].entry(*from)
+        {
+            match *sender.get() {
+                (1, _) => sender.remove(),
+                (events, bytes) => sender.insert((events - 1, bytes - size)),
+            };
+        }
         Some(event)
     }
 }
@@ -133,14 +157,28 @@ impl EventSender {
     /// agreement lane always takes it; the loop checks [`EventSender::has_room`] before it polls the network.
     pub(crate) fn push(&self, lane: Lane, event: Event, bytes: usize) -> bool {
         let mut queue = self.0.queue();
-        if lane != Lane::Agreement && queue.is_full(lane) {
-            return false;
+        if let Event::Received { from, .. } = &event
+            && lane != Lane::Agreement
+        {
+            if queue.is_full(lane)
+                && !queue.is_in_share(lane, from, bytes)
+                && queue.asked.take_if(|asked| lane == Lane::Sync && asked == from).is_none()
+            {
+                return false;
+            }
+            let sender = queue.senders[lane as usize].entry(*from).or_default();
+            *sender = (sender.0 + 1, sender.1 + bytes);
         }
         queue.lanes[lane as usize].push_back((event, bytes));
         queue.bytes[lane as usize] += bytes;
         drop(queue);
         self.0.filled.notify_one();
         true
+    }
+
+    /// Keeps room for the response of a peer.
+    pub(crate) fn expect_response(&self, from: NodeId) {
+        self.0.queue().asked = Some(from);
     }
 
     /// Whether the loop may poll the network.
@@ -169,7 +207,7 @@ impl Drop for EventSender {
 mod tests {
     use super::*;
     use crate::tests::{blocks, transaction, vote};
-    use taonet_consensus::{Message, NodeId};
+    use taonet_consensus::Message;
 
     fn received(message: Message) -> Event {
         Event::Received { from: NodeId::default(), message, id: None }
@@ -222,12 +260,35 @@ mod tests {
         assert_eq!(lane_of(events.recv().await.unwrap()), Lane::Agreement);
     }
 
+    #[test]
+    fn a_flood_leaves_other_peers_their_share_of_a_lane() {
+        for (lane, size) in [(Lane::Sync, 1), (Lane::Transactions, 1), (Lane::Transactions, 32 << 10)] {
+            let (sender, mut events) = event_queue();
+            let flood = |peer| {
+                let event = Event::Received {
+                    from: taonet_chain::AccountId([peer; 32]),
+                    message: Message::Fetch(0),
+                    id: None,
+                };
+                (0..10_000).take_while(|_| sender.push(lane, event.clone(), size)).count()
+            };
+            let all = flood(1);
+            assert_eq!([2, 3, 1, 2].map(flood), [all / 2, all / 3, 0, 0]);
+            assert!(events.try_recv().is_some());
+            assert_eq!(flood(1), 0, "it still has more than its share");
+            while events.try_recv().is_some() {}
+            assert!(sender.0.queue().senders.iter().all(HashMap::is_empty));
+        }
+    }
+
     #[tokio::test]
-    async fn a_lane_is_full_in_bytes_as_well() {
+    async fn a_lane_that_is_full_in_bytes_takes_only_the_awaited_response() {
         let (sender, mut events) = event_queue();
         let (_, bytes) = LIMITS[Lane::Sync as usize];
         assert!(sender.push(Lane::Sync, received(blocks(1)), bytes));
         assert!(!sender.push(Lane::Sync, received(blocks(1)), 1));
+        sender.expect_response(NodeId::default());
+        assert_eq!([1, 1].map(|bytes| sender.push(Lane::Sync, received(blocks(1)), bytes)), [true, false]);
         assert!(events.try_recv().is_some());
         assert!(sender.push(Lane::Sync, received(blocks(1)), 1));
     }

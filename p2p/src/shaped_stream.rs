@@ -1,4 +1,4 @@
-//! Applies the link faults to every byte of every connection.
+//! Applies the link faults to every byte of every connection, and ends connections that are not read.
 //!
 //! Rules:
 //! 1. A connection is established only over an open link, and closed as soon as its link is cut. At the same moment its
@@ -8,8 +8,13 @@
 //! 3. A pipe holds at most [`PIPE_BYTES`]; then the writer waits. As with a socket, a flush succeeds while bytes are
 //!    still delayed, and closing waits until they have left. Bytes of a dropped stream are still sent.
 //! 4. A mute link sends nothing, and the delayed bytes of dropped streams are lost.
+//! 5. Without faults, a connection fails if a stream waits longer than [`Limits::unread_time`](crate::Limits) between
+//!    two flushes. Gossip flushes after each message, and would wait for ever with a full queue.
+//! 6. Closing a connection takes at most [`CLOSE_TIME`].
 
-use crate::{FaultControl, LinkFaults, LinkStatus, NodeFaults, address::node_id, faults::Delays};
+use crate::{
+    FaultControl, LinkFaults, LinkStatus, NodeFaults, address::node_id, config::CLOSE_TIME, faults::Delays,
+};
 use futures::{
     AsyncRead, AsyncWrite, StreamExt,
     stream::{self, BoxStream},
@@ -23,13 +28,17 @@ use std::{
     collections::VecDeque,
     io,
     pin::Pin,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
     task::{Context, Poll},
+    time::Duration,
 };
 use taonet_consensus::NodeId;
 use tokio::{
     sync::watch,
-    time::{Instant, Sleep, sleep_until},
+    time::{Instant, Sleep, sleep, sleep_until},
 };
 
 /// The delayed bytes of one stream: enough for two mebibits a second at the longest latency. A connection has at most
@@ -161,7 +170,7 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
 type SharedPipe = Arc<Mutex<Pipe<SubstreamBox>>>;
 
 /// Locks data that is consistent after every statement, so that a panic cannot have damaged it.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -169,11 +178,23 @@ fn cut() -> io::Error {
     io::Error::new(io::ErrorKind::ConnectionReset, "the link is cut")
 }
 
+fn unread() -> io::Error {
+    io::Error::new(io::ErrorKind::TimedOut, "the peer does not read")
+}
+
+type Deadline = Option<Pin<Box<Sleep>>>;
+
+/// Whether `time` has passed since the first call with this deadline.
+fn is_over(deadline: &mut Deadline, time: Duration, cx: &mut Context<'_>) -> bool {
+    deadline.get_or_insert_with(|| Box::pin(sleep(time))).as_mut().poll(cx).is_ready()
+}
+
 /// Applies the link faults to a new connection, or rejects it if its link is not open.
 pub(crate) fn connect(
     peer: PeerId,
     muxer: StreamMuxerBox,
     links: &FaultControl,
+    unread_time: Duration,
 ) -> io::Result<(PeerId, StreamMuxerBox)> {
     let link_faults = links.watch();
     let node = node_id(&peer).unwrap_or_default();
@@ -190,6 +211,8 @@ pub(crate) fn connect(
         state: Arc::new(state),
         changes: changes.fuse().boxed(),
         sleep: Box::pin(sleep_until(Instant::now())),
+        unread_time,
+        closing: None,
     };
     Ok((peer, StreamMuxerBox::new(connection)))
 }
@@ -203,6 +226,8 @@ struct LinkState {
     pipes: Mutex<Vec<SharedPipe>>,
     /// Wakes the task of the connection, which sends them.
     task: AtomicWaker,
+    /// Whether a stream has waited too long (rule 5).
+    is_unread: AtomicBool,
 }
 
 impl LinkState {
@@ -210,7 +235,7 @@ impl LinkState {
         let [a, b, c, d, e, f, g, h, ..] = node.0;
         let seed = link_faults.borrow().seed ^ u64::from_le_bytes([a, b, c, d, e, f, g, h]);
         let (delays, pipes) = (Mutex::new(Delays::new(seed)), Mutex::default());
-        LinkState { node, link_faults, delays, pipes, task: AtomicWaker::new() }
+        LinkState { node, link_faults, delays, pipes, task: AtomicWaker::new(), is_unread: false.into() }
     }
 
     fn link(&self) -> LinkFaults {
@@ -250,11 +275,18 @@ struct ShapedConnection {
     state: Arc<LinkState>,
     changes: BoxStream<'static, ()>,
     sleep: Pin<Box<Sleep>>,
+    unread_time: Duration,
+    closing: Deadline,
 }
 
 impl ShapedConnection {
     fn stream(&self, stream: SubstreamBox) -> ShapedStream {
-        ShapedStream { pipe: Arc::new(Mutex::new(Pipe::new(stream))), state: Arc::clone(&self.state) }
+        ShapedStream {
+            pipe: Arc::new(Mutex::new(Pipe::new(stream))),
+            state: Arc::clone(&self.state),
+            unread_time: self.unread_time,
+            blocked: None,
+        }
     }
 }
 
@@ -271,6 +303,9 @@ impl StreamMuxer for ShapedConnection {
     }
 
     fn poll_close(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if is_over(&mut self.closing, CLOSE_TIME, cx) {
+            return Poll::Ready(Err(unread()));
+        }
         self.muxer.poll_close_unpin(cx)
     }
 
@@ -285,6 +320,9 @@ impl StreamMuxer for ShapedConnection {
                 break;
             }
         }
+        if self.state.is_unread.load(Ordering::Relaxed) {
+            return Poll::Ready(Err(unread()));
+        }
         self.muxer.poll_unpin(cx)
     }
 }
@@ -293,9 +331,20 @@ impl StreamMuxer for ShapedConnection {
 struct ShapedStream {
     pipe: SharedPipe,
     state: Arc<LinkState>,
+    unread_time: Duration,
+    blocked: Deadline,
 }
 
 impl ShapedStream {
+    /// Passes on the result of a write or a flush, and applies rule 5.
+    fn watch<T>(&mut self, result: Poll<T>, cx: &mut Context<'_>) -> Poll<T> {
+        if result.is_pending() && is_over(&mut self.blocked, self.unread_time, cx) {
+            self.state.is_unread.store(true, Ordering::Relaxed);
+            self.state.task.wake();
+        }
+        result
+    }
+
     /// The link, unless it is cut.
     fn link(&self) -> io::Result<LinkFaults> {
         let link = self.state.link();
@@ -311,12 +360,14 @@ impl AsyncRead for ShapedStream {
 }
 
 impl AsyncWrite for ShapedStream {
-    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         let link = self.link()?;
         let mut pipe = lock(&self.pipe);
         let was_empty = pipe.is_empty();
         if was_empty && link.is_clear() {
-            return pipe.stream().poll_write(cx, buf);
+            let written = pipe.stream().poll_write(cx, buf);
+            drop(pipe);
+            return self.watch(written, cx);
         }
         let due = |bytes| lock(&self.state.delays).due(Instant::now(), &link, bytes);
         let written = pipe.delay(buf, due, cx);
@@ -328,9 +379,13 @@ impl AsyncWrite for ShapedStream {
         written
     }
 
-    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         self.link()?;
-        lock(&self.pipe).flush(cx)
+        let flushed = lock(&self.pipe).flush(cx);
+        if flushed.is_ready() {
+            self.blocked = None;
+        }
+        self.watch(flushed, cx)
     }
 
     fn poll_close(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -402,6 +457,38 @@ mod tests {
 
     fn write(pipe: &mut Pipe<Sink>, bytes: &[u8], due: Instant) -> Poll<usize> {
         pipe.delay(bytes, |_| due, &context()).map(|taken| taken.expect("it works"))
+    }
+
+    /// A connection whose peer reads and sends nothing.
+    struct Silent;
+
+    impl StreamMuxer for Silent {
+        type Substream = SubstreamBox;
+        type Error = io::Error;
+
+        fn poll_inbound(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<SubstreamBox>> {
+            Poll::Pending
+        }
+
+        fn poll_outbound(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<SubstreamBox>> {
+            Poll::Pending
+        }
+
+        fn poll_close(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+            Poll::Pending
+        }
+
+        fn poll(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<StreamMuxerEvent>> {
+            Poll::Pending
+        }
+    }
+
+    #[tokio::test]
+    async fn a_peer_cannot_keep_its_connection_from_closing() {
+        let links = FaultControl::new(NodeFaults::default()).unwrap();
+        let (_, connection) =
+            connect(PeerId::random(), StreamMuxerBox::new(Silent), &links, Duration::MAX).unwrap();
+        assert!(crate::tests::within(connection.close()).await.is_err());
     }
 
     #[test]

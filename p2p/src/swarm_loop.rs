@@ -21,6 +21,7 @@ use crate::{
     metrics::{DropReason, Metrics, RefusalReason, Violation},
     peers::Peers,
     queue::EventSender,
+    throttle::Throttle,
 };
 use futures::StreamExt;
 use libp2p::{
@@ -32,7 +33,7 @@ use libp2p::{
     request_response::OutboundRequestId,
     swarm::{ConnectionError, DialError, SwarmEvent},
 };
-use std::{collections::HashMap, io, net::TcpListener};
+use std::{collections::HashMap, io, net::TcpListener, sync::Arc};
 use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, Verdict};
 use tokio::{
     sync::{mpsc, watch},
@@ -61,6 +62,7 @@ pub(crate) struct SwarmLoop {
     pub(crate) bodies: BodyCache,
     pub(crate) batches: HashMap<MessageId, Batch>,
     pub(crate) pending: HashMap<OutboundRequestId, Pending>,
+    pub(crate) throttle: Arc<Throttle>,
     pub(crate) metrics: Metrics,
 }
 
@@ -124,6 +126,7 @@ impl SwarmLoop {
             }
             Command::Authorities(nodes) => {
                 let peers = nodes.iter().filter_map(peer_id).collect();
+                self.throttle.set_authorities(&peers);
                 self.swarm.behaviour_mut().admission.authorities = peers;
             }
             Command::Dial(address) => self.add_target(address),
@@ -190,6 +193,12 @@ impl SwarmLoop {
             return self.metrics.dropped(DropReason::Slow);
         }
         self.metrics.sent(message.lane(), bytes.len());
+        if matches!(
+            message,
+            Message::Fetch(_) | Message::FetchAuthoritySetChanges(_) | Message::FetchChunks { .. }
+        ) {
+            self.events.expect_response(*to);
+        }
         let pending = Pending { peer, bytes: bytes.len(), fetch: None };
         let request = self.swarm.behaviour_mut().direct.send_request(&peer, Ok(Request::Message(bytes)));
         self.pending.insert(request, pending);
@@ -280,12 +289,10 @@ impl SwarmLoop {
                 self.on_gossip_event(event);
             }
             BehaviourEvent::Direct(event) => self.on_direct_event(event),
-            BehaviourEvent::Identify(event) => {
-                self.metrics.libp2p.record(&event);
-                if let identify::Event::Received { peer_id, info, .. } = event {
-                    self.on_identified(peer_id, &info.protocol_version);
-                }
+            BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
+                self.on_identified(peer_id, &info.protocol_version);
             }
+            BehaviourEvent::Identify(_) => {}
             BehaviourEvent::Ping(event) => {
                 self.metrics.libp2p.record(&event);
                 if let Err(ping::Failure::Timeout) = event.result {
@@ -358,8 +365,9 @@ impl SwarmLoop {
         }
     }
 
-    /// Disconnects overdue peers, ends bans, and dials targets.
+    /// Checks the memory, disconnects overdue peers, ends bans, and dials targets.
     pub(crate) fn handle_deadlines(&mut self, now: Instant) {
+        self.swarm.behaviour_mut().admission.check_memory(now);
         while let Some((peer, node, is_refused)) = self.peers.overdue(now) {
             if !is_refused {
                 tracing::warn!(%node, "peer refused: it does not use our protocols");

@@ -13,6 +13,7 @@ use crate::{
     Address, Error, FaultControl,
     config::{ACCEPT_PAUSE, HANDSHAKE_TIME, HANDSHAKES, STREAMS},
     shaped_stream,
+    throttle::{Throttle, ThrottledYamux},
 };
 use futures::{
     FutureExt, Stream, StreamExt,
@@ -37,7 +38,9 @@ use std::{
     io,
     net::{IpAddr, Ipv6Addr, SocketAddr},
     pin::Pin,
+    sync::Arc,
     task::{Context, Poll},
+    time::Duration,
 };
 use tokio::{
     net::{TcpListener, TcpSocket, TcpStream},
@@ -50,17 +53,23 @@ use tokio_util::compat::{Compat, TokioAsyncReadCompatExt};
 type Connected = (PeerId, StreamMuxerBox);
 
 /// The transport of the node with `key`.
-pub(crate) fn build(key: &Keypair, links: &FaultControl) -> Result<Boxed<Connected>, Error> {
+pub(crate) fn build(
+    key: &Keypair,
+    links: &FaultControl,
+    throttle: Arc<Throttle>,
+    unread_time: Duration,
+) -> Result<Boxed<Connected>, Error> {
     let noise = noise::Config::new(key).map_err(|error| Error::Key(error.to_string()))?;
     let mut yamux = yamux::Config::default();
     yamux.set_max_num_streams(STREAMS);
     let tcp = Tcp::default()
         .upgrade(upgrade::Version::V1Lazy)
         .authenticate(noise)
-        .multiplex(yamux)
+        .multiplex_ext(move |&peer, _| ThrottledYamux { yamux, throttle, peer })
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let links = links.clone();
-    let shaped = tcp.and_then(move |(peer, muxer), _| ready(shaped_stream::connect(peer, muxer, &links)));
+    let shaped =
+        tcp.and_then(move |(peer, muxer), _| ready(shaped_stream::connect(peer, muxer, &links, unread_time)));
     Ok(Handshakes { transport: shaped.boxed(), incoming: Incoming::default() }.boxed())
 }
 
@@ -225,7 +234,7 @@ async fn unless<T>(
 pub(crate) fn origin(address: &Multiaddr) -> Option<IpAddr> {
     match address.iter().next()? {
         Protocol::Ip4(ip) => Some(ip.into()),
-        Protocol::Ip6(ip) if ip.is_loopback() => Some(ip.into()),
+        Protocol::Ip6(ip) if ip.is_loopback() || ip.to_ipv4_mapped().is_some() => Some(ip.to_canonical()),
         Protocol::Ip6(ip) => Some(Ipv6Addr::from_bits(ip.to_bits() >> 64 << 64).into()),
         _ => None,
     }
@@ -292,6 +301,7 @@ mod tests {
         let of = |text: &str| origin(&text.parse().expect("an address"));
         assert_eq!(of("/ip6/2001:db8::1/tcp/1"), of("/ip6/2001:db8::ffff:1/tcp/2"));
         assert_ne!(of("/ip6/2001:db8::1/tcp/1"), of("/ip6/2001:db8:0:1::1/tcp/1"));
+        assert_eq!(of("/ip6/::ffff:192.0.2.1/tcp/1"), of("/ip4/192.0.2.1/tcp/1"));
         assert_ne!(of("/ip4/192.0.2.1/tcp/1"), of("/ip4/192.0.2.2/tcp/1"));
     }
 }

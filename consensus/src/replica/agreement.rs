@@ -246,6 +246,9 @@ impl<S: Store> Replica<S> {
         let certificate = received.or_else(|| self.current.agreement.certificate());
         let candidate = self.current.blocks.remove(&value);
         let (Some(Candidate { block, result }), Some(certificate)) = (candidate, certificate) else { return };
+        if self.config.trust.is_some_and(|(height, id)| height == self.height() && id != value) {
+            return self.halt(BlockError::NotTrusted);
+        }
         // After a crash the block is known, but its outcome is not.
         let outcome = match result.unwrap_or_else(|| self.outcome_of(&block)) {
             Ok(outcome) => outcome,

@@ -6,13 +6,15 @@
 //!    offer the same snapshot.
 //! 2. Nothing of a snapshot is stored before its header is verified, and no chunk before its hash is.
 //! 3. Earlier votes of this node do not matter at the new height, because it has never been there.
+//! 4. A snapshot deletes all blocks. So an archive takes none, and a stranger's is abandoned as soon as an authority
+//!    may have the blocks.
 
 use super::{Replica, chain::Chain, messages::NextHeight};
 use crate::{
     interface::{Config, Misbehavior, Outgoing, Verdict},
     message::{MAX_RESPONSE_BYTES, Message, NodeId},
     snapshot::{Chunk, Pieces, SnapshotManifest},
-    store::Store,
+    store::{Store, changes_authorities},
     timing::Time,
 };
 use std::collections::BTreeSet;
@@ -102,6 +104,8 @@ impl Restore {
         for set_change in set_changes.into_iter().take_while(|set_change| set_change.height() < end) {
             let verified = match (&mut self.light, config.trust) {
                 (Some(light), _) if set_change.height() <= light.height() => continue,
+                // Otherwise a server could send every header of the chain.
+                (Some(_), _) if !changes_authorities(&set_change.certified.header) => continue,
                 (Some(light), _) => light.apply(&set_change),
                 (light @ None, Some((height, id))) if set_change.height() == height => {
                     LightChain::at_header(config.network, &id, &set_change)
@@ -134,11 +138,10 @@ impl Restore {
 
     /// Stores a missing chunk if it is correct.
     fn add_chunk(&mut self, store: &mut impl Store, chunk: Chunk) -> bool {
-        let mut pieces = std::mem::take(&mut self.pieces);
-        if !pieces.add(chunk.entries, self.chunk_bytes) {
+        if !self.pieces.add(chunk.entries, self.chunk_bytes) {
             return false;
         }
-        let chunk = Chunk { index: chunk.index, entries: pieces.into_entries() };
+        let chunk = Chunk { index: chunk.index, entries: std::mem::take(&mut self.pieces).into_entries() };
         let is_missing = self.missing.as_ref().is_some_and(|missing| missing.contains(&chunk.index));
         let is_correct = is_missing && self.manifest.has(&chunk);
         if let Some(missing) = self.missing.as_mut().filter(|_| is_correct) {
@@ -209,12 +212,26 @@ impl<S: Store> Replica<S> {
             }
             _ => false,
         };
+        let authorities = &restore.manifest.change.authorities;
+        if restore.pieces.exceeds(restore.chunk_bytes) {
+            self.sent_long_chunk.insert(from);
+            self.sent_long_chunk.retain(|sender| authorities.power(sender) > 0);
+            let powers = self.sent_long_chunk.iter().map(|sender| u128::from(authorities.power(sender)));
+            if authorities.is_blocking(powers.sum()) {
+                self.config.chunk_bytes = restore.chunk_bytes.saturating_mul(2);
+                self.sent_long_chunk.clear();
+            }
+        }
         if is_correct { self.continue_restore(from) } else { self.reject_snapshot(&from) }
     }
 
     fn continue_restore(&mut self, from: NodeId) -> Verdict {
         let Some(restore) = &mut self.restore else { return Verdict::Ignore };
-        match restore.next(&self.config, &mut self.chain) {
+        let chain = &mut self.chain;
+        let keeps_blocks = self.peers.prefers_authority(&from, chain.next_height(), &chain.head.authorities)
+            || !chain.store.accepts_snapshot();
+        let next = if keeps_blocks { Next::Abandon } else { restore.next(&self.config, chain) };
+        match next {
             Next::Request(request) if !restore.is_slow(self.now) => {
                 self.peers.request(from, request.clone(), self.now);
                 self.send(from, request);

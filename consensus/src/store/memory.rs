@@ -30,6 +30,8 @@ pub struct MemoryStore {
     snapshot: Option<(SnapshotManifest, BTreeMap<u16, Vec<Entry>>)>,
     /// The operations since the last sync, oldest first.
     unsynced: VecDeque<Operation>,
+    #[cfg(test)]
+    pub(crate) set_change_reads: std::cell::Cell<usize>,
 }
 
 /// A block and the data to revert it.
@@ -63,6 +65,8 @@ impl MemoryStore {
             set_changes: BTreeMap::new(),
             snapshot: None,
             unsynced: VecDeque::new(),
+            #[cfg(test)]
+            set_change_reads: 0.into(),
         }
     }
 
@@ -163,6 +167,8 @@ impl Store for MemoryStore {
     }
 
     fn authority_set_changes(&self, from: u64, limit: usize) -> Vec<AuthoritySetChange> {
+        #[cfg(test)]
+        self.set_change_reads.update(|reads| reads + 1);
         self.set_changes.range(from..).take(limit).map(|(_, set_change)| set_change.clone()).collect()
     }
 

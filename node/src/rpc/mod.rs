@@ -353,3 +353,27 @@ impl StateReader {
         Arc::clone(&self.streams).try_acquire_owned().map_err(|_| ApiError::busy("streams"))
     }
 }
+
+/// What an endpoint needs, at block 0 of a node that does not run.
+#[cfg(test)]
+pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateReader>) {
+    use crate::store::{History, RocksStore};
+    use taonet_chain::DevOptions;
+    let (folder, genesis) = (tempfile::tempdir().expect("a folder"), Genesis::dev(DevOptions::default()));
+    let store = RocksStore::open(&folder.path().join("db"), &genesis, History::Archive).expect("a store");
+    let context = Context {
+        name: String::new(),
+        node: Default::default(),
+        network: Network { genesis: genesis.hash(), branch: 0 },
+        genesis,
+        metrics: Metrics::new(Default::default()),
+        peers: watch::channel(Vec::new()).1,
+        links: taonet_p2p::FaultControl::new(Default::default()).expect("no faults"),
+        requests: mpsc::channel(1).0,
+        checkpoints: Checkpoints::of(folder.path()),
+        reverts: mpsc::channel(1).0,
+        progress: watch::channel(Default::default()).1,
+    };
+    let reader = Arc::new(StateReader::new(store.reader()));
+    (folder, Arc::new(context), reader)
+}

@@ -99,6 +99,7 @@ impl SlowPermit {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ethereum::Endpoint;
     use futures::FutureExt;
     use tokio::task::unconstrained;
 
@@ -111,6 +112,21 @@ mod tests {
         let heavy =
             [Call::Propose { calls: Vec::new() }, Call::ClaimRoot { subnets: [1].into() }, batch(100)];
         assert!(heavy.iter().all(is_slow) && !is_slow(&batch(2)));
+    }
+
+    #[tokio::test]
+    async fn slow_reads_of_many_addresses_leave_room_for_transactions() {
+        let (_folder, context, reader) = crate::rpc::without_driver();
+        let _running = reader.slow.enter().await.expect("nothing else runs");
+        let endpoint = Arc::new(Endpoint::new(context, reader, Arc::default()));
+        let post = |host, method| {
+            let answer = Arc::clone(&endpoint).serve(format!(r#"{{"id":1,"method":"{method}"}}"#).into());
+            Box::pin(unconstrained(CLIENT.scope(Some([192, 0, 2, host].into()), answer)))
+        };
+        let mut flood = Vec::from_iter((0..100).map(|n| post(n / 4, "eth_call")));
+        flood.retain_mut(|call| call.now_or_never().is_none());
+        assert_eq!(flood.len(), MAX_SLOW, "the others are refused");
+        assert!(post(200, "eth_sendRawTransaction").now_or_never().is_some());
     }
 
     #[tokio::test]

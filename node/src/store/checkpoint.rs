@@ -88,7 +88,7 @@ impl Checkpoints {
 
     /// The checkpoint with a name.
     pub(crate) fn read(&self, name: &str) -> Option<CheckpointInfo> {
-        let bytes = fs::read(self.0.join(name).join("about")).ok()?;
+        let bytes = fs::read(Some(self.0.join(name).join("about")).filter(|file| file.is_file())?).ok()?;
         CheckpointInfo::try_from_slice(&bytes).ok()
     }
 

@@ -14,7 +14,7 @@
 //! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Head`](taonet_chain::Head) |
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
 //! |         | `snapshot`                  | the manifest, which describes the snapshot |
-//! |         | `pruned`                    | `Range<u64>`: the last consecutive heights that were deleted |
+//! |         | `pruned`                    | [`Pruned`] |
 //!
 //! Rules:
 //! 1. All values except those of `state` and `snapshot` are borsh.
@@ -123,13 +123,32 @@ pub(super) fn within(prefix: &[u8]) -> ReadOptions {
     options
 }
 
+/// The heights of deleted blocks. There is one range, and at most one more for each change of the history's length.
+#[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
+pub(super) struct Pruned(Vec<Range<u64>>);
+
+impl Pruned {
+    pub(super) fn add(&mut self, mut new: Range<u64>) {
+        let (start, end) = (new.start, new.end);
+        for old in self.0.extract_if(.., |old| old.start <= end && start <= old.end) {
+            new = new.start.min(old.start)..new.end.max(old.end);
+        }
+        self.0.push(new);
+    }
+
+    /// The genesis is never deleted.
+    pub(super) fn contains(&self, height: u64) -> bool {
+        height > 0 && self.0.iter().any(|range| range.contains(&height))
+    }
+}
+
 /// An open database.
 pub(super) struct Database {
     pub(super) db: DB,
     /// Its directory, for error messages.
     pub(super) dir: PathBuf,
     /// The value of `pruned`, for compactions.
-    pub(super) pruned: Arc<Mutex<Range<u64>>>,
+    pub(super) pruned: Arc<Mutex<Pruned>>,
     /// Keeps other processes out while the database is open. The field order closes it last.
     pub(super) _lock: Arc<File>,
 }

@@ -41,7 +41,7 @@ use std::{
     cell::{OnceCell, RefCell},
     panic,
     path::Path,
-    sync::{Arc, PoisonError},
+    sync::{Arc, Once, PoisonError},
 };
 use taonet_chain::{
     AuthoritySetChange, CommittedBlock, Genesis, Head, Outcome, contracts, next_head,
@@ -273,11 +273,9 @@ impl RocksStore {
             end.saturating_sub(count)..end
         };
         let blocks = too_old(kept.saturating_mul(BLOCKS_PER_UNDO));
-        let mut pruned = self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner);
-        if pruned.end < blocks.end {
-            // The genesis stays, and so do the blocks that a longer history has kept.
-            let start = if pruned.end < blocks.start { blocks.start } else { pruned.start };
-            *pruned = start.max(1)..blocks.end;
+        if !blocks.is_empty() {
+            let mut pruned = self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner);
+            pruned.add(blocks.clone());
             batch.put_cf(self.database.column(Column::Meta)?, meta::PRUNED, encode(&*pruned));
         }
         for (column, old) in
@@ -432,6 +430,19 @@ impl Store for RocksStore {
 
     fn is_taking_snapshot(&self) -> bool {
         self.copy.as_ref().is_some_and(StateCopy::is_running)
+    }
+
+    fn accepts_snapshot(&self) -> bool {
+        static WARNING: Once = Once::new();
+        let accepts = self.history != History::Archive || self.block(self.head.height).is_none();
+        if !accepts {
+            WARNING.call_once(|| {
+                tracing::warn!(
+                    "an archive takes no snapshot; if it stays behind, connect it to another archive"
+                );
+            });
+        }
+        accepts
     }
 
     fn begin_snapshot(&mut self, manifest: &SnapshotManifest) {

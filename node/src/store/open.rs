@@ -13,7 +13,7 @@
 //!    network do not fit into the cache, and each read would load a megabyte of them.
 //! 6. Only functions that exist in RocksDB 7.8 are called, because the Linux distribution's library is used.
 
-use super::columns::{Column, Database, FORMAT, classify, encode, meta};
+use super::columns::{Column, Database, FORMAT, Pruned, classify, encode, meta};
 use crate::error::StoreError;
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, CompactionDecision, DB,
@@ -22,7 +22,6 @@ use rocksdb::{
 use std::{
     fs::{self, File, TryLockError},
     io,
-    ops::Range,
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
@@ -156,7 +155,7 @@ fn database_options(create: bool) -> Options {
     options
 }
 
-fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Range<u64>>>) -> Options {
+fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) -> Options {
     // These columns are written and mostly read in order, and nobody looks for missing keys.
     let is_by_height = matches!(column, Column::Blocks | Column::Results | Column::Undo);
     let mut table = BlockBasedOptions::default();
@@ -185,7 +184,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Range<u64>>>
         // The values of both columns begin with the height.
         options.set_compaction_filter("pruned", move |_, _, value| {
             let height = value.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
-            match pruned.lock().is_ok_and(|pruned| pruned.contains(&height)) {
+            match pruned.lock().is_ok_and(|pruned| pruned.contains(height)) {
                 true => CompactionDecision::Remove,
                 false => CompactionDecision::Keep,
             }

@@ -6,11 +6,11 @@
 //!    [`View`] returns nothing and keeps the error, and the whole read fails. So a bad disk never causes a wrong
 //!    answer.
 
-use super::columns::{Column, Database, Location, Results, meta, within};
+use super::columns::{Column, Database, Location, Pruned, Results, meta, within};
 use crate::error::StoreError;
 use borsh::BorshDeserialize;
 use rocksdb::{Direction, IteratorMode, Snapshot};
-use std::{cell::RefCell, ops::Range, sync::Arc};
+use std::{cell::RefCell, sync::Arc};
 use taonet_chain::{
     AuthoritySetChange, CommittedBlock, Hash, Head,
     state::{Changes, StateRead},
@@ -76,16 +76,16 @@ impl View<'_> {
     /// The height of the block with an id.
     pub fn height_of(&self, id: &Hash) -> Result<Option<u64>, StoreError> {
         let pruned = self.pruned()?;
-        Ok(self.value(Column::Heights, &id.0)?.filter(|height| !pruned.contains(height)))
+        Ok(self.value(Column::Heights, &id.0)?.filter(|height| !pruned.contains(*height)))
     }
 
     /// The location of a transaction.
     pub fn location_of(&self, transaction: &Hash) -> Result<Option<Location>, StoreError> {
         let pruned = self.pruned()?;
-        Ok(self.value::<Location>(Column::Index, &transaction.0)?.filter(|at| !pruned.contains(&at.height)))
+        Ok(self.value::<Location>(Column::Index, &transaction.0)?.filter(|at| !pruned.contains(at.height)))
     }
 
-    fn pruned(&self) -> Result<Range<u64>, StoreError> {
+    fn pruned(&self) -> Result<Pruned, StoreError> {
         Ok(self.value(Column::Meta, meta::PRUNED)?.unwrap_or_default())
     }
 

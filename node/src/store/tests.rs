@@ -226,6 +226,30 @@ fn a_shorter_history_leaves_older_blocks_and_their_index() {
 }
 
 #[test]
+fn the_index_has_exactly_the_stored_blocks_however_often_the_history_changes() {
+    let (mut fixture, mut ids) = (Fixture::new(), Vec::new());
+    for (kept, count) in [(3, 3 * BLOCKS_PER_UNDO + 2), (2, 2), (1, 2), (3, 2)] {
+        let mut store = fixture.open_with(History::Blocks(kept)).expect("a store");
+        ids.extend((0..count).map(|_| fixture.commit(&mut store, &[]).block.id()));
+        for (height, id) in (1..).zip(&ids) {
+            let found = store.reader().read(|view| view.height_of(id)).expect("readable");
+            assert_eq!(found, store.block(height).map(|_| height), "with a history of {kept}");
+        }
+    }
+}
+
+#[test]
+fn an_archive_with_blocks_accepts_no_snapshot() {
+    for (history, accepts) in [(History::Archive, false), (History::Blocks(1), true)] {
+        let mut fixture = Fixture::new();
+        let mut store = fixture.open_with(history).expect("a store");
+        assert!(store.accepts_snapshot());
+        fixture.commit(&mut store, &[]);
+        assert_eq!(store.accepts_snapshot(), accepts);
+    }
+}
+
+#[test]
 fn undo_records_undo_blocks() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();

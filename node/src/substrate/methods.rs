@@ -87,8 +87,10 @@ impl Endpoint {
             }
             "state_getRuntimeVersion" => Ok(runtime_version()),
             "state_getMetadata" => {
-                let bytes = metadata::metadata(14, genesis.timing().slot_ms);
-                Ok(hex_text(&bytes.unwrap_or_default()).into())
+                // The answer is long, and the threads of the runtime also carry votes.
+                let slot_ms = genesis.timing().slot_ms;
+                self.read(move |_| Ok(hex_text(&metadata::metadata(14, slot_ms).unwrap_or_default()).into()))
+                    .await
             }
             "account_nextIndex" | "system_accountNextIndex" => {
                 let text = params.text(0)?;
@@ -313,4 +315,20 @@ fn number_of(value: &Value) -> Answer<u64> {
         }
     };
     value.as_u64().or_else(from_text).ok_or_else(|| RpcError::params("a number is expected"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rpc::{Guard, without_driver};
+
+    #[tokio::test]
+    async fn the_metadata_needs_a_reader_like_other_long_answers() {
+        let (_folder, context, reader) = without_driver();
+        let endpoint =
+            Arc::new(Endpoint { context, reader, history: Arc::default(), guard: Guard::new(None, true) });
+        assert!(endpoint.answer("state_getMetadata", Params(&[])).await.is_ok());
+        endpoint.reader.close().await;
+        assert!(endpoint.answer("state_getMetadata", Params(&[])).await.is_err());
+    }
 }

@@ -190,6 +190,7 @@ impl Session {
         for request in requests {
             if is_batch {
                 parts.push(if parts.is_empty() { "[" } else { "," }.into());
+                tokio::task::yield_now().await;
             }
             // After a refusal the other requests are not executed, but each gets an answer.
             let part = match refusal.take() {

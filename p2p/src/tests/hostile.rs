@@ -6,7 +6,8 @@ use crate::{
     address::{keypair, peer_id},
     behaviour::{Behaviour, BehaviourEvent, Names, direct, gossip},
     codec::{Announcement, Frames, Request, Response, inline},
-    config::{FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, HANDSHAKES, VIOLATIONS},
+    config::{FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, HANDSHAKES, TURN_BYTES, VIOLATIONS},
+    throttle::Throttle,
     transport,
 };
 use futures::StreamExt;
@@ -38,12 +39,11 @@ impl Hostile {
     async fn number(n: u8, victim: &Node) -> Hostile {
         let key = keypair(&Keypair::from_seed([n; 32])).unwrap();
         let names = Names::of(&NETWORK).unwrap();
-        let mut registry = Registry::default();
-        let mut behaviour = Behaviour::new(&key, &names, &Limits::default(), &mut registry).unwrap();
-        behaviour.gossip = gossip(&names, HOSTILE_FRAME, &mut registry).unwrap();
+        let mut behaviour = Behaviour::new(&key, &names, &Limits::default()).unwrap();
+        behaviour.gossip = gossip(&names, HOSTILE_FRAME).unwrap();
         behaviour.direct = direct(&names, Frames::unlimited());
         let links = FaultControl::new(NodeFaults::default()).unwrap();
-        let transport = transport::build(&key, &links).unwrap();
+        let transport = transport::build(&key, &links, Throttle::new(u32::MAX), Duration::MAX).unwrap();
         let settings = swarm::Config::with_tokio_executor();
         let mut swarm = Swarm::new(transport, behaviour, key.public().to_peer_id(), settings);
         swarm.dial(victim.network.listening[0].multiaddr()).unwrap();
@@ -171,6 +171,50 @@ async fn an_authority_gets_in_when_strangers_hold_all_places() {
     victim.tell(Command::Authorities(vec![authority.key.account()])).await;
     let _authority = start(Config { peers, ..authority }).await;
     victim.await_peers(3).await;
+}
+
+#[tokio::test]
+async fn strangers_beyond_their_rate_delay_neither_authorities_nor_configured_peers() {
+    let (limits, mut configured) =
+        (Limits { bytes_per_second: 1, ..Limits::default() }, start(config(2)).await);
+    let mut victim = start(Config { limits, peers: vec![configured.address()], ..config(1) }).await;
+    victim.tell(Command::Authorities(vec![config(3).key.account()])).await;
+    let mut authority = start(Config { peers: vec![victim.address()], ..config(3) }).await;
+    let mut stranger = start(Config { peers: vec![victim.address()], ..config(4) }).await;
+    let (to, long) = (victim.id, blocks(MAX_MESSAGE_BYTES / 2));
+    stranger.await_peers(1).await;
+    stranger.tell(Command::Send { to, message: blocks(2 * TURN_BYTES) }).await;
+    for sender in [&mut configured, &mut authority] {
+        sender.await_peers(1).await;
+        sender.tell(Command::Send { to, message: long.clone() }).await;
+        assert_eq!(victim.message().await.0, sender.id);
+    }
+}
+
+#[tokio::test]
+async fn a_peer_that_does_not_read_gossip_is_disconnected() {
+    let deaf =
+        start(Config { limits: Limits { bytes_per_second: 1, ..Limits::default() }, ..config(2) }).await;
+    let limits = Limits { unread_time: Duration::from_millis(200), ..Limits::default() };
+    let mut victim = start(Config { limits, peers: vec![deaf.address()], ..config(1) }).await;
+    victim.await_peers(1).await;
+    for n in 0..4 {
+        victim.broadcast(&proposal(GOSSIP_BYTES / 2 + 1_000 * n)).await;
+    }
+    while !matches!(victim.event().await, NodeEvent::Disconnected(_)) {}
+}
+
+#[tokio::test]
+async fn the_longest_gossip_messages_can_follow_each_other() {
+    let mut nodes = line(2).await;
+    let messages = Vec::from_iter((0..8).map(|n| proposal(GOSSIP_BYTES - 800 - 200 * n)));
+    for message in &messages {
+        assert!(message.encode().len() <= GOSSIP_BYTES);
+        nodes[0].broadcast(message).await;
+    }
+    for message in &messages {
+        nodes[1].expect(message, Verdict::Accept).await;
+    }
 }
 
 /// They occupy all fetch slots and never respond.

@@ -177,7 +177,8 @@ impl NeuronRecord {
 
     /// Whether `taonet restart` is replacing its process: that command locks its file.
     pub fn is_restarting(&self) -> bool {
-        fs::File::open(self.log.with_file_name(RESTARTING)).is_ok_and(|file| file.try_lock_shared().is_err())
+        let path = self.log.with_file_name(RESTARTING);
+        path.is_file() && fs::File::open(path).is_ok_and(|file| file.try_lock_shared().is_err())
     }
 
     /// Its hotkey.

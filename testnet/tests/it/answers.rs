@@ -444,6 +444,16 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
         net.refuses(&format!("{role} -u 1 -k val-a {rpc}"), &["secret is public"]);
         refuses(&format!("{role} -u tour"), "any owner can name a subnet `tour`");
     }
+    // A neuron of the official SDK has a name, but no key here.
+    let setup = net.0.0.path().join("subnet.toml");
+    let text = include_str!("../../sdk/neurons/subnet.toml").replace("command =", "sdk = true, command =");
+    fs::write(&setup, text).expect("a file");
+    let mut pay = Command::new(TAONET);
+    pay.args(format!("wallet transfer --to judge --amount 1 -k //Dave -y {rpc}").split(' '));
+    pay.env("TAONET_SETUP", setup);
+    let paid = pay.env("TAONET_HOME", net.0.0.path()).output().expect("taonet runs");
+    assert!(String::from_utf8_lossy(&paid.stderr).contains("`judge` is a name from"), "{paid:?}");
+
     net.run("wallet create m1");
     asks("wallet transfer --to m1 --amount 1");
 

@@ -158,6 +158,15 @@ impl Joining {
 }
 
 #[test]
+fn a_forged_manifest_makes_a_node_read_no_changes_of_authorities() {
+    let mut joining = joining(None);
+    joining.manifest.change.certified.certificate.signatures.clear();
+    joining.node.replica.store().set_change_reads.set(0);
+    joining.offered(1);
+    assert_eq!(joining.node.replica.store().set_change_reads.get(), 0);
+}
+
+#[test]
 fn a_wrong_header_is_rejected_before_anything_is_stored() {
     type Corrupt = fn(&Chain, &mut SnapshotManifest);
     let wrong: [(&str, Corrupt); 8] = [
@@ -196,6 +205,37 @@ fn a_wrong_header_is_rejected_before_anything_is_stored() {
         assert_eq!(joining.node.replica.store().snapshot(), None, "{name}");
         joining.rescued(name);
     }
+}
+
+#[test]
+fn a_strangers_snapshot_waits_while_an_authority_may_have_the_blocks() {
+    for (failures, is_taken) in [(1, false), (3, true)] {
+        let (mut joining, stranger) = (joining(None), 5);
+        let node = &mut joining.node;
+        node.keys.push(Chain::key(9));
+        node.step(Incoming::Disconnected(node.id(1)));
+        node.step(Incoming::Connected(node.id(stranger)));
+        node.report(stranger, 131);
+        let authority = node.id(2);
+        (0..failures).for_each(|_| node.replica.peers.failed(&authority));
+        joining.offered(stranger);
+        joining.turned(stranger);
+        joining.node.report(2, 131);
+        joining.node.receive(stranger, joining.chunks(|_| ()));
+        assert_eq!(restored(&joining.node.out).is_some(), is_taken);
+    }
+}
+
+#[test]
+fn a_header_that_changes_no_authorities_is_no_progress() {
+    let mut joining = joining(None);
+    joining.offered(1);
+    joining.set_changes.truncate(2);
+    joining.turned(1);
+    let certified = (&joining.chain.store.block(80).expect("it is kept")).into();
+    let padding = AuthoritySetChange { certified, ..joining.set_changes[1].clone() };
+    let verdict = joining.node.receive(1, Message::AuthoritySetChanges(vec![padding]));
+    joining.refused("padding", verdict);
 }
 
 #[test]
@@ -436,6 +476,24 @@ fn the_operator_chooses_the_longest_chunk() {
         download.newcomer.replica.config.chunk_bytes = chunk_bytes;
         assert_eq!(download.serve(1, |_, _| {}), verdict);
     }
+}
+
+#[test]
+fn the_limit_of_a_chunk_doubles_when_over_a_third_of_the_authorities_exceed_it() {
+    let chain = heavy_chain();
+    let mut download = Download::new(&chain);
+    download.newcomer.replica.config.chunk_bytes = 1 << 20;
+    download.newcomer.keys.push(Chain::key(9));
+    let stranger = 5;
+    download.newcomer.step(Incoming::Disconnected(download.newcomer.id(1)));
+    for (peer, mib) in [(1, 1), (1, 1), (stranger, 1), (2, 2), (2, 2), (1, 4), (2, 4)] {
+        assert_eq!(download.newcomer.replica.head().height, 0);
+        download.newcomer.step(Incoming::Connected(download.newcomer.id(peer)));
+        download.newcomer.report(peer, 11);
+        download.serve(peer, |_, _| {});
+        assert_eq!(download.newcomer.replica.config.chunk_bytes, mib << 20);
+    }
+    assert_eq!(download.newcomer.replica.head(), &chain.store.head());
 }
 
 /// A newcomer, and the honest node whose answers it gets, perhaps with changes.

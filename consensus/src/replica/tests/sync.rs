@@ -275,6 +275,22 @@ fn a_decided_block_that_cannot_be_executed_here_halts_the_node_and_nobody_is_bla
 }
 
 #[test]
+fn certified_blocks_that_miss_the_trusted_block_halt_the_node() {
+    let (chain, blocks) = changing_chain();
+    let halts = |out: &[Outgoing]| {
+        out.iter().any(|one| matches!(one, Outgoing::Halted { height: 2, reason: BlockError::NotTrusted }))
+    };
+    for (id, is_false) in [(blocks[1].block.id(), false), (Hash::ZERO, true)] {
+        let mut node = behind(7);
+        node.replica.config.trust = Some((2, id));
+        node.receive(1, Message::Blocks(blocks.clone()));
+        assert_eq!((halts(&work(&mut node)), node.replica.head().height == 1), (is_false, is_false));
+        let restarted = TestReplica::with(4, 4, chain.store.clone(), Some((2, id)));
+        assert_eq!(halts(&restarted.out), is_false);
+    }
+}
+
+#[test]
 fn a_response_with_other_heights_is_misbehavior() {
     let (_, blocks) = decided_chain(5);
     for wrong in [1..5, 2..5, 4..5] {
