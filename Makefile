@@ -117,6 +117,11 @@ bench: build
 	@$(CARGO) $(EPOCH_BENCH)
 	@$(CARGO) bench -q --locked --workspace --bench scale --bench network
 
+# Times the blocks of the default network under the worst contracts; ARGS chooses some by name.
+.PHONY: bench-contracts
+bench-contracts: build
+	@$(CARGO) bench -q --locked --workspace --bench network -- contracts $(ARGS)
+
 # Counts the instructions of epochs and blocks, which change with the code and not with the computer. Needs valgrind.
 instructions: export TAONET_CALLGRIND := $(abspath $(TARGET))/callgrind
 instructions: CARGO += --config 'target."cfg(all())".runner = \

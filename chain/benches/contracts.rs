@@ -6,11 +6,14 @@
 mod wallet;
 
 use std::time::Instant;
-use taonet_chain::{contracts::Message, memory::MemoryChain};
+use taonet_chain::{
+    contracts::Message, ethereum::GAS_PER_COST, ledger::params::settings, memory::MemoryChain,
+};
 
 fn main() {
     let genesis = wallet::genesis();
     let mut chain = MemoryChain::new(&genesis).expect("the preset builds");
+    let units = settings(&chain.state).execution_gas() / GAS_PER_COST;
     for (name, code, input) in wallet::worst_contracts() {
         let to = Some(wallet::deploy(&mut chain, &code));
         let message =
@@ -20,10 +23,6 @@ fn main() {
         let (block, _) = chain.build(draft);
         let micros = start.elapsed().as_micros() as f64;
         assert_eq!(block.transactions.len(), 1);
-        println!(
-            "{:6.0} ms {:5.2} µs a unit  {name}",
-            micros / 1e3,
-            micros / genesis.limits.block_cost as f64
-        );
+        println!("{:6.1} ms {:5.2} µs a unit  {name}", micros / 1e3, micros / units as f64);
     }
 }

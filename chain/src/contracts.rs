@@ -8,6 +8,9 @@
 //!    into the block and is paid first. What is not used is returned, to the sender and to the block.
 //! 4. A failed transaction keeps only its fee, its nonce, and the event that says why it failed.
 //! 5. The hash that wallets know does not cover the sender. So blocks and mempools use [`Transaction::id`].
+//! 6. The contracts of a block share its [execution gas](params::Settings::execution_gas), so that they end within the
+//!    slot. The part of a gas limit above that is the *reservoir*. It pays only for code and new words
+//!    of storage, which cost much gas and little time.
 
 mod abi;
 mod backend;
@@ -65,6 +68,8 @@ pub struct Execution {
     pub output: Vec<u8>,
     /// The gas that the sender pays for.
     pub gas_used: u64,
+    /// The part of it that did not come from the reservoir.
+    pub execution_gas: u64,
     /// Logs and changes of the ledger, in their order; none after a failure.
     pub events: Vec<Event>,
 }

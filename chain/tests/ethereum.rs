@@ -239,6 +239,7 @@ fn rules(header: &Value, transaction: &Value) -> Rules {
         block_gas: number(&header["gasLimit"]).low_u64(),
         base_price: base_price.low_u128(),
         gas_price: transaction.get("gasPrice").map_or(dynamic, number).low_u128(),
+        reservoir: 0,
         is_ethereum: true,
     }
 }

@@ -20,8 +20,8 @@
 //!    So a thief cannot keep it out with transactions that wait. Another freeze replaces it only if that expires no
 //!    earlier. One that never expires replaces one that does even with the same tip.
 //! 10. A tip costs nothing if no block takes its transaction. So an account ranks below all tips if one of its
-//!     transactions needs more than a third of a block, or expires soon after it arrives. One that expires so soon
-//!     replaces no other.
+//!     transactions needs more than a third of a block or of its execution gas, or expires soon after it arrives. One
+//!     that expires so soon replaces no other.
 //! 11. A call that can have many entries is dropped if a block has room for it and refuses it. Otherwise an earlier
 //!     transaction could make it invalid in every block, and it would keep its place without paying.
 
@@ -211,7 +211,10 @@ impl Mempool {
         }
         let is_freezing = lasts && freezes(state, &entry);
         self.check_account(state, &entry, is_freezing)?;
-        entry.will_pay = lasts && body.cost() <= settings(state).limits.block_cost / 3;
+        let (settings, gas) =
+            (settings(state), entry.transaction.ethereum().map_or(0, |(one, _)| one.gas_limit));
+        entry.will_pay =
+            lasts && body.cost() <= settings.limits.block_cost / 3 && gas <= settings.execution_gas() / 3;
         entry.is_protected = body.call.is_free()
             && body.cost() <= MAX_PROTECTED_COST
             && entry.size <= MAX_PROTECTED_BYTES

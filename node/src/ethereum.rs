@@ -4,7 +4,7 @@
 //! 1. A block is final when it exists, so `latest`, `safe`, `finalized` and `pending` name the same one. Only the
 //!    `pending` nonce knows the mempool.
 //! 2. Nobody pays for a request, and one can run a contract for as long as a block takes. So such requests take turns
-//!    ([`StateReader::read_slow`]).
+//!    ([`StateReader::read_slow`]), and so do receipts with many logs.
 //! 3. There are no filters and no subscriptions; tools then poll for logs.
 
 mod blocks;
@@ -28,6 +28,7 @@ use taonet_chain::{
     ledger::{
         accounts,
         contracts::{chain_id, storage},
+        params::{Settings, settings},
     },
 };
 use taonet_consensus::MempoolError;
@@ -105,7 +106,12 @@ impl Endpoint {
                 Ok(quantity(self.context.ask(|reply| Request::NextNonce { account, reply }).await?))
             }
             _ => {
-                let is_slow = matches!(method, "eth_call" | "eth_estimateGas" | "eth_getLogs");
+                let is_slow = if method == "eth_getTransactionReceipt" {
+                    let hash = word(&params[0])?;
+                    self.reader.read(move |view| blocks::has_long_receipt(view, hash)).await?
+                } else {
+                    matches!(method, "eth_call" | "eth_estimateGas" | "eth_getLogs")
+                };
                 let (endpoint, method, params) = (Arc::clone(self), method.to_owned(), params.clone());
                 let read = move |view: &View<'_>| Ok(endpoint.read(view, &method, &params));
                 if !is_slow {
@@ -167,13 +173,13 @@ impl Endpoint {
             "eth_call" => {
                 let execution =
                     contracts::simulate(&state(1)?, environment(&chain, &params[1])?, &message(first)?);
-                execution.result.map_err(|_| failure(&execution))?;
+                execution.result.map_err(|_| failure(&execution, &settings(view)))?;
                 hex_text(&execution.output).into()
             }
             "eth_estimateGas" => {
                 let gas =
                     contracts::estimate_gas(&state(1)?, environment(&chain, &params[1])?, &message(first)?);
-                quantity(gas.map_err(|execution| failure(&execution))?)
+                quantity(gas.map_err(|execution| failure(&execution, &settings(view)))?)
             }
             "eth_getBlockByNumber" => chain.block(chain.height(first)?, params[1] == true)?,
             "eth_getBlockByHash" => match chain.height_of(word(first)?)? {
@@ -211,8 +217,17 @@ fn fee_history(chain: &blocks::Chain<'_>, params: &Value) -> Answer {
 }
 
 /// The error from which tools decode the reason of a revert.
-fn failure(execution: &Execution) -> RpcError {
+fn failure(execution: &Execution, settings: &Settings) -> RpcError {
+    let most = settings.execution_gas();
     match execution.result {
+        Err(CallError::OutOfGas) if execution.execution_gas == most && most < settings.limits.block_gas() => {
+            let text = format!(
+                "OutOfGas: The transaction needs more than {} gas in all, or more than {most} besides new code and \
+                 storage. Split it, or use longer slots: taonet up --blocks 1s.",
+                execution.gas_used
+            );
+            RpcError::new(-32000, text)
+        }
         Err(error) if error != CallError::ContractReverted => RpcError::new(-32000, error.to_string()),
         _ => {
             let text = format!("execution reverted: {}", execution.reason());

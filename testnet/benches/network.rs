@@ -2,13 +2,26 @@
 //!
 //! It prints rows of the table of `make bench`, in about three minutes. The yardstick is a signature check, which
 //! `taonet load` measures. The load generator shares the computer with the nodes.
+//!
+//! With the argument `contracts` it times the blocks of the default network under each of the worst contracts instead,
+//! in about five minutes. Further arguments choose contracts by a part of their names.
+
+#[allow(dead_code, reason = "the chain's tests use the rest")]
+#[path = "../../chain/tests/fuzz/wallet.rs"]
+mod wallet;
 
 use serde_json::Value;
 use std::{
     fs,
     process::{Child, Command, Stdio},
-    time::Instant,
+    time::{Instant, UNIX_EPOCH},
 };
+use taonet_chain::{
+    Event, Transaction,
+    contracts::{Message, decode},
+    ledger::params::Limits,
+};
+use taonet_node::{ApiError, client::Client};
 use taonet_testnet::load::{Spread, cores, verifications};
 use tempfile::TempDir;
 
@@ -20,6 +33,9 @@ const DAY: u32 = 345_600;
 /// The day is mined in this many parts, each with its own rate and its own sample of the memory.
 const PARTS: u32 = 8;
 
+/// The blocks in a row that each contract fills.
+const FULL_BLOCKS: usize = 8;
+
 /// A running network, which ends when this is dropped.
 struct Network {
     home: TempDir,
@@ -29,9 +45,9 @@ struct Network {
 
 impl Network {
     /// Starts it, and waits for the first epoch.
-    fn up() -> Network {
+    fn up(command: &str) -> Network {
         let mut network = Network { home: TempDir::new().expect("a folder"), up: Value::Null };
-        network.up = network.run("up -d --subnets tour");
+        network.up = network.run(command);
         network.run("query block 21 --wait");
         network
     }
@@ -68,8 +84,73 @@ impl Drop for Network {
 }
 
 fn main() {
-    transfers(&Network::up());
-    a_day(&Network::up());
+    let words = Vec::from_iter(std::env::args().skip(1).filter(|word| word != "--bench"));
+    if let Some((_, names)) = words.split_first().filter(|(first, _)| *first == "contracts") {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+        return runtime.block_on(contracts(&Network::up("up -d"), names)).expect("the node answers");
+    }
+    transfers(&Network::up("up -d --subnets tour"));
+    a_day(&Network::up("up -d --subnets tour"));
+}
+
+async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> {
+    network.run(&format!("dev fund {} 100000", wallet::me()));
+    let client = Client::connect(network.up["ethereum"]["url"].as_str().expect("a URL")).await?;
+    let (genesis, limits) = (client.raw_block(1).await?.committed.block.header.genesis, Limits::default());
+    let mut nonces = 0..;
+    let mut sign = |message| {
+        decode(genesis, &limits, &wallet::raw(nonces.next().expect("endless"), message)).expect("it decodes")
+    };
+    println!(
+        "| contract | ms between blocks, median | longest | final after ms, median | latest |\n|---|---|---|---|---|"
+    );
+    time_blocks(&client, "none", &[]).await?;
+    for (name, code, input) in wallet::worst_contracts() {
+        if !names.is_empty() && !names.iter().any(|part| name.contains(part)) {
+            continue;
+        }
+        let id = client.submit(&sign(wallet::creation(&code))).await?;
+        let deployed = client.wait_for_transaction(&id, client.last_block().await?.height + 20).await?;
+        let to =
+            client.raw_block(deployed.into_result()?.height).await?.events.iter().find_map(
+                |event| match event {
+                    Event::ContractCreated { address, .. } => Some(*address),
+                    _ => None,
+                },
+            );
+        // The rest of the block is for the weights of validators, which would otherwise make the contract wait.
+        let message =
+            Message { gas_limit: limits.block_gas() / 20 * 19, value: 1, ..wallet::message(to, input) };
+        time_blocks(&client, &name, &[(); FULL_BLOCKS].map(|()| sign(message.clone()))).await?;
+    }
+    Ok(())
+}
+
+/// Prints a row about the blocks that contain these transactions, or about the next blocks if there are none: how long
+/// after their timestamps the following blocks began, and how long after them a client knew that they were final.
+async fn time_blocks(client: &Client, name: &str, transactions: &[Transaction]) -> Result<(), ApiError> {
+    let (mut heads, mut before) = (client.heads(None).await?, None);
+    for transaction in transactions {
+        client.submit(transaction).await?;
+    }
+    let (mut intervals, mut waits) = (Vec::new(), Vec::new());
+    while intervals.len() < FULL_BLOCKS {
+        let height = heads.message().await?.expect("the node runs").height;
+        let now = UNIX_EPOCH.elapsed().expect("a clock").as_millis() as f64;
+        let block = client.raw_block(height).await?.committed.block;
+        let start = block.header.timestamp_ms as f64;
+        intervals.extend(before.take().map(|before: f64| start - before));
+        if transactions.is_empty() || block.transactions.iter().any(|one| transactions.contains(one)) {
+            waits.push(now - start);
+            before = Some(start);
+        }
+    }
+    let (interval, wait) = (Spread::of(intervals), Spread::of(waits));
+    println!(
+        "| {name} | {:.0} | {:.0} | {:.0} | {:.0} |",
+        interval.median, interval.max, wait.median, wait.max
+    );
+    Ok(())
 }
 
 fn transfers(network: &Network) {

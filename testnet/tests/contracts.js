@@ -124,6 +124,20 @@ describe('contracts', { timeout: 900_000 }, () => {
     assert(taken > 78n * TAO && taken + left === 100n * TAO && await bank.totalAssets() > 200n * TAO);
   });
 
+  it('a gift to an empty vault takes no later deposit', async () => {
+    const wtao = await wrapped();
+    const vault = await deploy('StakedTao', wtao, hotkey, existential);
+    for (const target of [vault, await deploy('Bank', vault, 5)]) {
+      await approve(wtao, target);
+      await mined(wtao.transfer(target, 20n * TAO));
+      await assert.rejects(target.deposit(9n * TAO, alice), { reason: 'the deposit buys too few shares' });
+    }
+  });
+
+  it('a long receipt has all its logs', async () => {
+    assert.equal((await mined(alice.sendTransaction({ data: `0x${'5f5fa0'.repeat(600)}` }))).logs.length, 600);
+  });
+
   it('a pair trades a token within a limit, and its logs can be filtered', async () => {
     const tokens = [await wrapped(), await deploy('Token', 'MEME', 1000n * TAO)];
     const pair = await deploy('Pair', ...tokens);
@@ -184,6 +198,19 @@ describe('contracts', { timeout: 900_000 }, () => {
     await assert.rejects(alice.sendTransaction({ to: bob, nonce: 0 }), { code: 'NONCE_EXPIRED' });
     const poor = ethers.Wallet.createRandom(provider);
     await assert.rejects(poor.sendTransaction({ to: bob }), { code: 'INSUFFICIENT_FUNDS' });
+  });
+
+  it('forge script deploys the longest code with gas limits of its own', async () => {
+    fs.writeFileSync('Long.s.sol', `pragma solidity ^0.8.0;
+      interface Vm { function broadcast() external; }
+      contract Long { constructor() { assembly { return(0, 24576) } } }
+      contract Deploy {
+        function run() external { Vm(address(uint160(uint256(keccak256("hevm cheat code"))))).broadcast(); new Long(); }
+      }`);
+    const address = ethers.getCreateAddress({ from: alice.address, nonce: await alice.getNonce() });
+    await run('node_modules/.bin/forge',
+      ['script', 'Long.s.sol:Deploy', '--broadcast', '--rpc-url', url, '--private-key', alice.privateKey]);
+    assert.equal(ethers.dataLength(await provider.getCode(address)), 24_576);
   });
 
   it('viem deploys, calls and reads events', async () => {
@@ -300,6 +327,7 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
       ['{', /Parse error/], [request('eth_newFilter'), /not found/], [request('eth_getBalance', 7), /hex digits/],
       [request('eth_sendRawTransaction', '0x03c0'), /types 0, 1 and 2/],
       [request('eth_call', { data: '0x5b5a545f56', gas: '0xfffff' }), /OutOfGas/],
+      [request('eth_estimateGas', { data: '0x5b5a54505f56' }), /more than 3125000 .* --blocks 1s/],
       [request('eth_call', {}, huge), /block/], [request('eth_call', { data: '00'.repeat(65_536) }), /at most/],
     ]) assert.match((await (await post(body)).json()).error.message, error);
     assert((await provider.send('eth_feeHistory', [huge, huge, []])).gasUsedRatio.length <= 100);

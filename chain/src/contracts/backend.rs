@@ -58,14 +58,22 @@ pub struct Rules {
     pub block_gas: u64,
     pub base_price: u128,
     pub gas_price: u128,
+    /// The gas that the message has for code and new words of storage, besides the gas that its code sees.
+    pub reservoir: u64,
     /// Whether gas and amounts are Ethereum's: nothing costs extra, a wei is a unit of the ledger, and code does not
     /// see the existential deposit.
     pub is_ethereum: bool,
 }
 
 impl Rules {
-    pub(super) fn of(state: &dyn StateRead, environment: &Environment, message: &Message) -> Rules {
-        let limits = params::settings(state).limits;
+    pub(super) fn of(
+        state: &dyn StateRead,
+        environment: &Environment,
+        message: &Message,
+        gas_limit: u64,
+    ) -> Rules {
+        let settings = params::settings(state);
+        let limits = settings.limits;
         Rules {
             chain_id: contracts::chain_id(state).unwrap_or(0),
             coinbase: Address::default(),
@@ -73,6 +81,7 @@ impl Rules {
             block_gas: limits.block_gas(),
             base_price: wei(limits.gas_price()),
             gas_price: wei(message.gas_price(&limits)),
+            reservoir: gas_limit.saturating_sub(settings.execution_gas()),
             is_ethereum: false,
         }
     }
@@ -125,6 +134,13 @@ impl<'a, 'b> Backend<'a, 'b> {
             call,
         )?);
         Ok(())
+    }
+
+    /// Takes up to `gas` from the reservoir, and returns how much it took.
+    pub(super) fn take_from_reservoir(&mut self, gas: u64) -> u64 {
+        let taken = gas.min(self.rules.reservoir);
+        self.rules.reservoir -= taken;
+        taken
     }
 
     /// Ends the transaction, and returns its events.

@@ -26,6 +26,13 @@ const QUOTE_GAS: u64 = 2_000;
 /// The gas of checking a signature.
 const VERIFY_GAS: u64 = 5_000;
 
+/// The gas of listing the stakers of a hotkey. A database also passes the removed ones, and a swap removes thousands.
+/// Their number differs between nodes, so gas cannot count them.
+const STAKERS_GAS: u64 = 1_000_000;
+
+/// The same for the hotkeys of a coldkey, of which a swap removes hundreds.
+const HOTKEYS_GAS: u64 = 50_000;
+
 /// What a function does with its arguments.
 #[derive(Clone, Copy)]
 pub(super) enum Body {
@@ -176,11 +183,11 @@ functions! { state, value;
             => stakes::stake(state, netuid, &hotkey, &coldkey);
         read "getTotalAlphaStaked(bytes32,uint256)" (hotkey, netuid) => stakes::hotkey_total(state, netuid, &hotkey);
         read "getTotalHotkeyStake(bytes32)" (hotkey) => stake_of_hotkey(state, &hotkey);
-        read "getTotalColdkeyStake(bytes32)" (coldkey) => stake_of_coldkey(state, &coldkey, None);
+        read "getTotalColdkeyStake(bytes32)" (coldkey) => stake_of_coldkey(state, &coldkey, None)?;
         read "getTotalColdkeyStakeOnSubnet(bytes32,uint256)" (coldkey, netuid)
-            => stake_of_coldkey(state, &coldkey, Some(netuid));
+            => stake_of_coldkey(state, &coldkey, Some(netuid))?;
         read "getAlphaStakedValidators(bytes32,uint256)" (hotkey, netuid)
-            => Vec::from_iter(stakes::holders(state, netuid, &hotkey));
+            => state.pay(STAKERS_GAS).map(|()| Vec::from_iter(stakes::holders(state, netuid, &hotkey)))?;
         read "getNominatorMinRequiredStake()" () => params::network(state).min_nomination();
     }
     // Pools. A price is in wei for a whole alpha.
@@ -284,7 +291,8 @@ fn stake_of_hotkey(state: &Metered<'_>, hotkey: &AccountId) -> Tao {
 }
 
 /// What the stakes of a coldkey would be sold for, each alone and before fees.
-fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Tao {
+fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Result<Tao, CallError> {
+    state.pay(HOTKEYS_GAS)?;
     let mut sum = Tao::ZERO;
     for hotkey in stakes::staking_hotkeys(state, coldkey) {
         let netuids = stakes::netuids_of_stake(state, &hotkey, coldkey);
@@ -294,5 +302,5 @@ fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>)
             sum = sum.saturating_add(paid).saturating_add(fee);
         }
     }
-    sum
+    Ok(sum)
 }

@@ -21,14 +21,14 @@ use crate::{
     transaction::BYTES_PER_COST,
 };
 use evm::{
-    Invoker, InvokerControl, InvokerExit,
+    Invoker, InvokerControl, InvokerExit, MergeStrategy,
     interpreter::{
         Capture, Control, ExitError, ExitException, Interpreter, Opcode, etable::Etable, eval::eval_any,
         runtime::RuntimeBaseBackend, trap::CallCreateTrap,
     },
     standard::{
-        self, Config, EtableResolver, GasometerState, Machine, State, TransactArgs, TransactArgsCallCreate,
-        eval_gasometer,
+        self, Config, EtableResolver, GasometerState, Machine, State, SubstackInvoke, TransactArgs,
+        TransactArgsCallCreate, eval_gasometer,
     },
     uint::{H160, H256, U256, U256Ext},
 };
@@ -38,6 +38,9 @@ static CANCUN: Config = Config::cancun();
 
 /// Ethereum's gas for a byte of stored code.
 const GAS_PER_CODE_BYTE: u64 = 200;
+
+/// What a new word of storage costs more than a changed one.
+const GAS_PER_NEW_WORD: u64 = 17_100;
 
 /// The bytes of a transaction besides its message.
 const ENVELOPE_BYTES: u64 = 161;
@@ -74,14 +77,19 @@ pub(super) fn run(
     message: &Message,
     gas_limit: u64,
 ) -> Execution {
-    let rules = Rules::of(state, &environment, message);
+    let rules = Rules::of(state, &environment, message, gas_limit);
+    let gas_limit = gas_limit - rules.reservoir;
     let of_bytes = least_gas(message).saturating_sub(intrinsic_gas(message)).min(gas_limit);
     let cached = Cached { state, values: RefCell::default() };
     let mut inner = Overlay::new(&cached);
     let execution = run_with_rules(&mut inner, environment, rules, message, gas_limit - of_bytes);
     let changes = inner.into_writes();
     state.apply(changes);
-    Execution { gas_used: execution.gas_used + of_bytes, ..execution }
+    Execution {
+        gas_used: execution.gas_used + of_bytes,
+        execution_gas: execution.execution_gas + of_bytes,
+        ..execution
+    }
 }
 
 /// The state before a message (rule 5).
@@ -135,33 +143,60 @@ pub fn run_with_rules(
     let started = invoker.new_transact(arguments, &mut backend);
     backend.sender = None;
     let result = started.and_then(|(invoke, first)| {
-        let exit = run_frames(&invoker, &mut backend, first);
+        let mut exit = run_frames(&invoker, &mut backend, first);
         to = invoke.create_address.map_or(to, |address| Address(address.0));
         used = exit.substate.as_ref().map_or(gas_limit, |state| state.gasometer.total_used_gas());
         output.clone_from(&exit.retval);
+        if message.to.is_none() {
+            used = used.saturating_add(prepay_code(&mut exit, &mut backend));
+        }
         invoker.finalize_transact(&invoke, exit, &mut backend)
     });
-    let (result, used) = match result {
-        Ok(_) if message.to.is_none() => {
-            (Ok(()), used.saturating_add(GAS_PER_CODE_BYTE * output.len() as u64))
-        }
-        Ok(_) => (Ok(()), used),
-        Err(ExitError::Reverted) => (Err(CallError::ContractReverted), used),
+    let (part, all) =
+        ((used.min(gas_limit), rules.reservoir - backend.rules.reservoir), (gas_limit, rules.reservoir));
+    let (result, (execution_gas, of_reservoir)) = match result {
+        Ok(_) => (Ok(()), part),
+        Err(ExitError::Reverted) => (Err(CallError::ContractReverted), part),
         Err(ExitError::Exception(ExitException::OutOfFund)) => {
-            (Err(backend.refusal.unwrap_or(CallError::InsufficientBalance)), used)
+            (Err(backend.refusal.unwrap_or(CallError::InsufficientBalance)), part)
         }
-        Err(ExitError::Exception(ExitException::OutOfGas)) => (Err(CallError::OutOfGas), gas_limit),
-        Err(_) => (Err(CallError::ContractTrapped), gas_limit),
+        Err(ExitError::Exception(ExitException::OutOfGas)) => (Err(CallError::OutOfGas), all),
+        Err(_) => (Err(CallError::ContractTrapped), all),
     };
-    Execution { result, to, output, gas_used: used.min(gas_limit), events: backend.finish() }
+    Execution {
+        result,
+        to,
+        output,
+        gas_used: execution_gas + of_reservoir,
+        execution_gas,
+        events: backend.finish(),
+    }
+}
+
+/// Gives a constructor that has ended the gas for its code from the reservoir, and returns what it must pay itself.
+/// The engine then takes the whole price or all gas of the frame, so the caller gets nothing of the reservoir.
+fn prepay_code(exit: &mut InvokerExit<State<'_>>, backend: &mut Backend<'_, '_>) -> u64 {
+    let (Ok(_), Some(State { gasometer, .. })) = (&exit.result, &mut exit.substate) else { return 0 };
+    let price = GAS_PER_CODE_BYTE * exit.retval.len() as u64;
+    let prepaid = backend.take_from_reservoir(price);
+    *gasometer = GasometerState::new(gasometer.gas64() + prepaid, gasometer.is_static);
+    price - prepaid
 }
 
 /// Runs a frame and all that it calls. The engine's own loop drops the output and the gas of a failed message.
-fn run_frames<H, I: Invoker<H, Interrupt = Infallible>>(
+fn run_frames<'a, 'b, I>(
     invoker: &I,
-    backend: &mut H,
+    backend: &mut Backend<'a, 'b>,
     mut next: InvokerControl<I::Interpreter, I::State>,
-) -> InvokerExit<I::State> {
+) -> InvokerExit<I::State>
+where
+    I: Invoker<
+            Backend<'a, 'b>,
+            State = State<'static>,
+            SubstackInvoke = SubstackInvoke,
+            Interrupt = Infallible,
+        >,
+{
     let end = |frame: I::Interpreter, result| {
         // The engine would end all callers too, which a callee could cause by creating code of an impossible length.
         let result =
@@ -185,8 +220,11 @@ fn run_frames<H, I: Invoker<H, Interrupt = Infallible>>(
                     }
                 }
             },
-            InvokerControl::DirectExit(exit) => {
+            InvokerControl::DirectExit(mut exit) => {
                 let Some((call, mut frame)) = callers.pop() else { return exit };
+                if matches!(call, SubstackInvoke::Create { .. }) {
+                    prepay_code(&mut exit, backend);
+                }
                 match invoker.exit_substack(call, exit, &mut frame, backend) {
                     Ok(()) => InvokerControl::Enter(frame),
                     Err(error) => end(frame, Err(error)),
@@ -210,8 +248,14 @@ impl Etable<Backend<'_, '_>> for Instructions {
         position: usize,
     ) -> Control<CallCreateTrap> {
         let opcode = Opcode(machine.code().get(position).copied().unwrap_or_default());
+        let before_store = (opcode == Opcode::SSTORE).then(|| machine.state.gasometer.gas64());
         if let Control::<CallCreateTrap>::Exit(result) = eval_gasometer(machine, backend, position) {
             return Control::Exit(result);
+        }
+        if before_store.is_some_and(|gas| gas - machine.state.gasometer.gas64() > GAS_PER_NEW_WORD) {
+            // The engine takes gas back only as the rest of a callee.
+            let repaid = GasometerState::new(backend.take_from_reservoir(GAS_PER_NEW_WORD), false);
+            machine.state.gasometer.merge(repaid, MergeStrategy::Revert);
         }
         let extra = if backend.rules.is_ethereum { 0 } else { extra_gas(machine, backend, opcode) };
         match machine

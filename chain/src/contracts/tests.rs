@@ -105,7 +105,7 @@ impl World {
         let input = [&keccak(signature.as_bytes()).0[..4], &arguments.concat()].concat();
         let to = n(self.precompile).last_chunk().copied().map(Address);
         let message = Message { from: ME, to, input, value: wei(VALUE), ..Message::default() };
-        let execution = machine::run(state, self.now(), &message, 1_000_000);
+        let execution = machine::run(state, self.now(), &message, 2_000_000);
         assert_eq!(execution.result, Ok(()), "{signature}: {}", execution.reason());
         execution
     }

@@ -8,6 +8,7 @@
 //!    The entries of the last transaction can exceed the limit, by less than one block.
 //! 4. One trade can leave thousands of stakes too small for the fees that they should pay. So a proposer checks only as
 //!    many of these transactions as fit into a block.
+//! 5. An Ethereum transaction fits only if the block has all the execution gas left that it could use.
 
 use super::{BlockError, MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
@@ -60,7 +61,13 @@ impl<'a> Run<'a> {
         // The slot belongs to an authority of this height, so evidence must not have changed the set yet.
         let missed = authorities::note_proposer(&mut state, &network.genesis, &block);
         let settings = params::settings(&state);
-        let room = BlockSpace { limits: settings.limits, all: Used::default(), free: Used::default() };
+        let room = BlockSpace {
+            limits: settings.limits,
+            all: Used::default(),
+            free: Used::default(),
+            execution_gas: settings.execution_gas(),
+            executed: 0,
+        };
         Run {
             network,
             state,
@@ -186,6 +193,7 @@ impl<'a> Run<'a> {
             let (execution, fee, cost) =
                 contracts::transact(&mut self.state, environment, (body, message, hash), fee)?;
             self.room.all = self.room.all.with(transaction.size() as u64, cost);
+            self.room.executed = self.room.executed.saturating_add(execution.execution_gas);
             self.record(transaction, execution.result, fee, execution.events);
             return Ok(());
         }
@@ -242,6 +250,9 @@ struct BlockSpace {
     limits: Limits,
     all: Used,
     free: Used,
+    execution_gas: u64,
+    /// The execution gas that is used.
+    executed: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -270,7 +281,11 @@ impl BlockSpace {
             true => self.free.with(size as u64, cost),
             false => self.free,
         };
-        let fits = size <= MAX_TRANSACTION_BYTES && all.fits(&self.limits, 1) && free.fits(&self.limits, 2);
+        let gas = transaction.ethereum().map_or(0, |(message, _)| message.gas_limit.min(self.execution_gas));
+        let fits = size <= MAX_TRANSACTION_BYTES
+            && self.executed.saturating_add(gas) <= self.execution_gas
+            && all.fits(&self.limits, 1)
+            && free.fits(&self.limits, 2);
         fits.then_some(BlockSpace { all, free, ..*self })
     }
 

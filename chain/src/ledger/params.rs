@@ -46,6 +46,16 @@ pub struct Settings {
     pub limits: Limits,
 }
 
+impl Settings {
+    /// The gas with which the contracts of a block can execute. It pays for a quarter of the slot, because the proposer
+    /// executes before the other nodes, and these can share cores. Slots below 250 ms get as much as that one, so that
+    /// ordinary contracts run on every network.
+    pub fn execution_gas(&self) -> u64 {
+        let micros = self.slot_ms.max(250).saturating_mul(1_000) / 4;
+        micros.min(self.limits.block_cost).saturating_mul(GAS_PER_COST)
+    }
+}
+
 /// The limits and prices of blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]

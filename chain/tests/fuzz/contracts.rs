@@ -6,22 +6,36 @@ use super::{
 };
 use std::cell::Cell;
 use taonet_chain::{
-    BatchMode, BlockContext, Body, Call,
+    AccountId, BatchMode, BlockContext, Body, Call,
     CallError::{self, *},
     Event, Genesis, Hash, Inner, InvalidTransaction, Keypair, Transaction, admit,
     contracts::{self, Address, Environment, EthereumError, Execution, Message, TransactionType, wei},
+    dispatch,
     ethereum::GAS_PER_COST,
-    ledger::{accounts, contracts::storage, stakes},
+    execute::{self, BlockError},
+    genesis::GenesisStake,
+    ledger::{
+        accounts,
+        contracts::{chain_id, storage},
+        params::{Settings, settings},
+        stakes,
+    },
     memory::MemoryChain,
-    state::StateRead,
+    state::{Overlay, StateRead},
     violations,
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::amount::{Alpha, Tao};
 
 const TAO: u64 = 1_000_000_000;
 
 fn chain() -> MemoryChain {
     MemoryChain::new(&genesis()).expect("the preset builds")
+}
+
+fn with_slot(slot_ms: u64) -> MemoryChain {
+    let mut genesis = genesis();
+    genesis.timing.slot_ms = slot_ms;
+    MemoryChain::new(&genesis).expect("it builds")
 }
 
 fn precompile(number: u64) -> Address {
@@ -296,13 +310,56 @@ fn only_a_new_contract_is_destroyed() {
 #[test]
 fn used_gas_fills_a_block_and_unused_gas_does_not() {
     for (code, fitting) in [(0xfe, 2), (0x00, 5)] {
-        let mut chain = chain();
+        let mut chain = with_slot(12_000);
         let all = (0..5).map(|ahead| {
             signed(&chain, ahead, Message { gas_limit: 6_000_000, ..message(None, vec![code]) })
         });
         let (block, _) = chain.build(chain.draft(all.collect()));
         assert_eq!(chain.apply(&block).map(|outcome| outcome.receipts.len()), Ok(fitting));
     }
+}
+
+#[test]
+fn the_contracts_of_a_block_execute_for_a_quarter_of_its_slot() {
+    for (slot_ms, code, fitting) in
+        [(1, 0xfe, 3), (250, 0xfe, 3), (500, 0xfe, 6), (12_000, 0xfe, 12), (250, 0, 13)]
+    {
+        let mut chain = with_slot(slot_ms);
+        let burn = Message { gas_limit: 1_000_000, ..message(None, vec![code]) };
+        let mut all = Vec::from_iter((0..13).map(|ahead| signed(&chain, ahead, burn.clone())));
+        all.push(by_alice(&chain, Call::Transfer { to: me().account(), amount: Tao::whole(1) }));
+        let (block, _) = chain.build(chain.draft(all.clone()));
+        assert_eq!(block.transactions, [&all[..fitting], &all[13..]].concat());
+        // A proposer that pretends to have long slots; the settings are table 1.
+        let (mut liar, long) = (chain.clone(), Settings { slot_ms: 12_000, ..settings(&chain.state) });
+        liar.state.apply(&[(vec![1], borsh::to_vec(&long).ok())].into());
+        assert_eq!(chain.apply(&liar.produce(all).0).err(), (fitting < 12).then_some(BlockError::TooMuch));
+    }
+}
+
+#[test]
+fn only_code_and_new_words_are_paid_from_the_reservoir() {
+    let constructor = |code: &str| Message { gas_limit: 12_500_000, ..message(None, bytes(code)) };
+    // A constructor that returns the longest code, or one byte more, or reverts with as many bytes.
+    let factory = |end: &str| format!("646160{end} 5f52 6005601b5ff0");
+    let reads = "5a5450".repeat(1_500);
+    for (message, expected) in [
+        (creation(&[0x5b; 24_576]), Ok(())),
+        (constructor(&factory("005ff3").repeat(2)), Ok(())),
+        (constructor(&String::from_iter((0..500).map(|index| format!("6001 61{index:04x} 55")))), Ok(())),
+        (constructor(&reads), Err(OutOfGas)),
+        (constructor(&(factory("005ff3") + &reads)), Err(OutOfGas)),
+        (constructor(&(factory("005ffd") + &reads)), Err(OutOfGas)),
+        (constructor(&format!("5a5f55 {}", "5a5f55 5a5450".repeat(1_500))), Err(OutOfGas)),
+    ] {
+        let (result, gas, ..) = send(&mut with_slot(1_000), message.clone());
+        assert!(result.is_ok() && gas > 3_125_000, "{result:?} with {gas} gas");
+        let with = |gas_limit| send(&mut chain(), Message { gas_limit, ..message.clone() });
+        let (result, paid, ..) = with(12_500_000);
+        assert_eq!((result, paid), (expected, if result.is_ok() { gas } else { 12_500_000 }));
+        assert_eq!(with(gas + gas / 50).0, expected);
+    }
+    assert_eq!(send(&mut chain(), constructor(&(factory("015ff3") + &reads))).0, Err(OutOfGas));
 }
 
 #[test]
@@ -338,6 +395,75 @@ fn the_worst_contracts_pay_for_their_reads() {
         assert_eq!(simulate(&state, &message).result, Err(OutOfGas), "{name}");
         assert!(state.1.get() <= message.gas_limit / GAS_PER_COST, "{name}: {} units", state.1.get());
     }
+}
+
+#[test]
+fn lists_of_stakes_pay_for_the_entries_that_a_swap_has_removed() {
+    let (mut genesis, hotkey, coldkey) = (genesis(), account("//val-b"), account("//Zed"));
+    let key = |index| AccountId(word(index));
+    genesis.subnets[0].stakes.extend((1..2_000).map(|index| GenesisStake {
+        hotkey,
+        coldkey: key(index),
+        alpha: Alpha::whole(1),
+    }));
+    let mut chain = MemoryChain::new(&genesis).expect("it builds");
+    let block = BlockContext { number: 100, author: None, parent_hash: Hash::ZERO };
+    let mut state = Overlay::new(&chain.state);
+    for index in 5_000..5_500 {
+        dispatch(&mut state, &block, &coldkey, &Call::TryAssociateHotkey { hotkey: key(index) })
+            .expect("it is new");
+    }
+    chain.state.apply(&state.into_changes());
+    let counted = Counted(&chain.state, Cell::new(0));
+    let mut state = Overlay::new(&counted);
+    for (signer, swap, read) in [
+        (
+            "//Ferdie",
+            Call::SwapHotkey { hotkey, new_hotkey: key(9_000), netuid: None },
+            input("getAlphaStakedValidators(bytes32,uint256)", &[hotkey.0, word(1)]),
+        ),
+        (
+            "//Alice",
+            Call::SwapColdkey { old_coldkey: coldkey, new_coldkey: key(9_001) },
+            input("getTotalColdkeyStake(bytes32)", &[coldkey.0]),
+        ),
+    ] {
+        dispatch(&mut state, &block, &account(signer), &swap).expect("it is allowed");
+        counted.1.set(0);
+        let Execution { result, gas_used, .. } =
+            simulate(&state, &Message { gas_limit: 2_000_000, ..message(Some(precompile(0x805)), read) });
+        let (units, paid) = (counted.1.get(), (gas_used - 21_000) / GAS_PER_COST);
+        assert!(result.is_ok() && (500..paid).contains(&units), "{result:?}: {units} units for {paid}");
+    }
+}
+
+#[test]
+fn blocks_without_contracts_read_and_write_the_same_with_and_without_a_chain_id() {
+    let mut chain = MemoryChain::new(&Genesis { chain_id: Some(0), ..genesis() }).expect("it builds");
+    // The other state has a chain id and a contract with storage, which are in the tables from 160 to 163.
+    let mut other = MemoryChain::new(&Genesis { chain_id: Some(1337), ..genesis() }).expect("it builds");
+    assert_eq!(send(&mut other, message(None, bytes("5a5a55 6001 5f f3"))).0, Ok(()));
+    let entries = (160..=163).flat_map(|table| other.state.scan(&[table]));
+    let mut state = chain.state.clone();
+    state.apply(&entries.map(|(key, value)| (key, Some(value))).collect());
+    assert_eq!((chain_id(&chain.state), chain_id(&state)), (None, Some(1337)));
+    let (hotkey, amount, mut has_epoch) = (account("//val-a"), Tao::whole(1), false);
+    let calls = [Call::Transfer { to: me().account(), amount }, Call::AddStake { hotkey, netuid: 1, amount }];
+    for call in calls.into_iter().cycle().take(25) {
+        let draft = chain.draft(vec![by_alice(&chain, call)]);
+        let [without, with] = [&chain.state, &state].map(|state| {
+            let state = Counted(state, Cell::new(0));
+            let (block, outcome) =
+                execute::build(&chain.network, &chain.head, &state, &chain.tree, draft.clone());
+            (block, outcome.changes, state.1.get())
+        });
+        assert_eq!(without, with);
+        let outcome = chain.apply(&with.0).expect("it is valid");
+        assert_eq!(outcome.receipts[0].result, Ok(()));
+        has_epoch |= outcome.events.iter().any(|event| matches!(event, Event::EpochRan { .. }));
+        state.apply(&outcome.changes);
+    }
+    assert!(has_epoch);
 }
 
 /// Calls of all kinds, creations, and any opcode with extreme operands.
@@ -389,14 +515,14 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
         input("simSwapAlphaForTao(uint16,uint64)", &[word(1), word(u64::MAX)]),
     ];
     let (mut cases, mut staked, mut full) = (0, 0, 0);
-    let block_gas = genesis().limits.block_gas();
+    let execution_gas = settings(&start.state).execution_gas();
     fuzz(60, |random| {
         let (mut chain, mut known) =
             (start.clone(), [1, 0x800, 0x804, 0x805, 0x805, 0x805, 0x808].map(precompile).to_vec());
         for _ in 0..10 {
             known.push(deploy(&mut chain, &program(random, &known)));
             // An invalid instruction uses all gas at once. It leaves the other transactions too little room.
-            let burned = block_gas - random.below(900_000);
+            let burned = execution_gas - random.below(900_000);
             let filler =
                 random.chance(30).then(|| Message { gas_limit: burned, ..message(None, vec![0xfe]) });
             let mut all = Vec::from_iter(filler.map(|filler| signed(&chain, 0, filler)));
@@ -423,12 +549,13 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
             let (block, _) = chain.build(chain.draft(all.clone()));
             let outcome = chain.apply(&block).expect("others get the same result");
             assert_eq!(violations(&chain.state), []);
-            // Without tips, the fees tell the used gas, also of native calls.
-            let used: u64 = outcome.receipts.iter().map(|receipt| receipt.fee.units() / 10).sum();
-            assert!(used <= block_gas, "{used}");
+            let of_event = |event: &Event| {
+                if let Event::EthereumExecuted { gas_used, .. } = event { *gas_used } else { 0 }
+            };
+            let used: u64 = outcome.events.iter().map(of_event).sum();
+            assert!(used <= execution_gas, "{used}");
             if let Some(left_out) = all.iter().find(|one| !block.transactions.contains(one)) {
-                // Each transaction rounds up by less than a unit of cost.
-                assert!(used + (left_out.body.cost() + 6) * GAS_PER_COST > block_gas, "{used}");
+                assert!(used + left_out.body.cost() * GAS_PER_COST > execution_gas, "{used}");
                 full += 1;
             }
             assert!(

@@ -1,4 +1,4 @@
-//! A chain with a funded Ethereum key, and the contracts that cost most for their gas; the benchmark uses them too.
+//! A chain with a funded Ethereum key, and the contracts that cost most for their gas; the benchmarks use them too.
 
 use taonet_chain::{
     AccountId, DevOptions, Event, Genesis, Keypair, Sr25519Keypair, Transaction,
@@ -25,7 +25,7 @@ pub(crate) fn bytes(text: &str) -> Vec<u8> {
 
 pub(crate) fn genesis() -> Genesis {
     let mut genesis = Genesis::dev(DevOptions::default());
-    genesis.accounts.push(GenesisAccount { account: me().account(), balance: Tao::whole(10_000) });
+    genesis.accounts.push(GenesisAccount { account: me().account(), balance: Tao::whole(100_000) });
     genesis
 }
 
@@ -44,12 +44,14 @@ pub(crate) fn signed(chain: &MemoryChain, ahead: u64, message: Message) -> Trans
     contracts::decode(chain.genesis(), &Default::default(), &raw(nonce, message)).expect("it decodes")
 }
 
-/// Deploys code with 100 TAO.
-pub(crate) fn deploy(chain: &mut MemoryChain, code: &[u8]) -> Address {
+/// The message that deploys code with 100 TAO.
+pub(crate) fn creation(code: &[u8]) -> Message {
     let input = [&bytes(&format!("61{:04x} 80 600a 5f 39 5f f3", code.len())), code].concat();
-    let creation =
-        Message { gas_limit: 6_000_000, value: contracts::wei(Tao::whole(100)), ..message(None, input) };
-    match chain.produce(vec![signed(chain, 0, creation)]).1.events.as_slice() {
+    Message { gas_limit: 6_000_000, value: contracts::wei(Tao::whole(100)), ..message(None, input) }
+}
+
+pub(crate) fn deploy(chain: &mut MemoryChain, code: &[u8]) -> Address {
+    match chain.produce(vec![signed(chain, 0, creation(code))]).1.events.as_slice() {
         [.., Event::ContractCreated { address, .. }, _] => *address,
         events => panic!("{events:?}"),
     }
@@ -63,7 +65,7 @@ pub(crate) fn input(signature: &str, words: &[[u8; 32]]) -> Vec<u8> {
     [&keccak(signature.as_bytes()).0[..4], &words.concat()].concat()
 }
 
-/// Endless loops: name, code and input.
+/// Programs that use all their gas: name, code and input.
 pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
     // It stops if it was not called by a key. Then the input is in memory, and three long numbers are on the stack.
     let start = format!(
@@ -87,7 +89,10 @@ pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
         new slots=5a5a55, tstore=5a5a5d, log=5f5fa0, long log=6110005fa0, call=5f5f5f5f305afa50, \
         call of nobody=5f5f5f5f5f5afa50, long input=5f5f620400005f305afa50, create=61c0005f5ff050, \
         transfer=5f5f5f5f633b9aca00325af150, caller=3350, basefee=4850, blobhash=49, \
-        mstore8=5f5f53, mcopy=60015f5f5e, short copy=5f5f5f37, jumpi=5f5f57, sha256=5f5f6110005f60025afa50";
+        mstore8=5f5f53, mcopy=60015f5f5e, short copy=5f5f5f37, jumpi=5f5f57, sha256=5f5f6110005f60025afa50, \
+        ripemd=5f5f6110005f60035afa50, identity=6180005f6180005f60045afa50, push0=5f50, chainid=4650, gasprice=3a50, \
+        prevrandao=4450, timestamp=4250, return size=3d50, shl=8060111b50, shr=8060111c50, tload=5f5c50, \
+        long mcopy=6180005f60015e, long zeros=618000365f37, create2=5a61c0005f5ff550";
     for (name, body) in bodies.split(", ").filter_map(|one| one.split_once('=')) {
         add(name, body, Vec::new());
     }
@@ -114,8 +119,33 @@ pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
         .flat_map(|seed| keccak(&word(seed)).0)
         .map(|byte| [0x5b, 0x60, 1][usize::from(byte % 3)])
         .collect();
-    for (name, body) in [("call of long code", "5f5f5f5f305afa50"), ("copy of long code", "5f5f5f303c")] {
+    for (name, body) in [
+        ("call of long code", "5f5f5f5f305afa50"),
+        ("copy of long code", "5f5f5f303c"),
+        ("create of long code", "385f5f39 385f5ff050"),
+    ] {
         all.push((name.to_owned(), [repeat(body), filler.clone()].concat(), Vec::new()));
     }
+    all.extend(whole_programs().into_iter().map(|(name, code)| (name.to_owned(), bytes(&code), Vec::new())));
     all
+}
+
+/// Those of [`worst_contracts`] that are more than one loop.
+fn whole_programs() -> Vec<(&'static str, String)> {
+    // With more than a million gas it ends just before its gas does, so nodes must store what it made.
+    let kept = |body: &str| format!("5a 620f4240 11 5b {body} 80 61c350 5a 11 17 6006 57");
+    vec![
+        // The callee fills or returns 32 KiB of new memory.
+        ("new memory", "32 33 14 600c 57 5f 618000 52 00 5b 5f5f5f5f305afa50 600c 56".into()),
+        ("long output", "32 33 14 6010 57 5f 618000 52 618000 5f f3 5b 6180005f5f5f305afa50 6010 56".into()),
+        ("deep calls", "5b 5f5f5f5f305afa50 5f 56".into()),
+        ("kept words", kept("5a 43 6020 1b 5a 01 55")),
+        ("kept logs", kept("5f5fa0")),
+        ("kept accounts", kept("5f5f5f5f 64e8d4a51000 43 6020 1b 5a 01 5a f1 50")),
+        // The reservoir pays for 43,008 bytes of code.
+        (
+            "new code, then jumpdest",
+            format!("646154005ff3 5f52 6005601b5ff0 6005601b5ff0 {} 6014 56", "5b".repeat(64)),
+        ),
+    ]
 }

@@ -5,7 +5,8 @@ use proptest::prelude::*;
 use taonet_chain::{
     BatchMode, Body, Call, Inner, Keypair, Proof,
     call::{AxonInfo, Field, Identity},
-    genesis::{DevOptions, Genesis, GenesisStake},
+    contracts::{self, Message},
+    genesis::{DevOptions, Genesis, GenesisAccount, GenesisStake},
     memory::MemoryChain,
     state::MemoryState,
 };
@@ -659,6 +660,23 @@ fn tips_that_may_never_be_paid_hold_no_place_in_a_full_pool() {
             pool.insert(&state, 1, transaction).expect("there is room, or a lower rank");
         }
         assert_eq!(pool.insert(&state, 1, first), Err(MempoolError::Full));
+    }
+}
+
+#[test]
+fn a_tip_holds_no_place_for_more_than_a_third_of_the_execution_gas() {
+    for (gas_limit, stays) in [(1_000_000, true), (1_100_000, false)] {
+        let message = Message { chain_id: 1337, gas_limit, max_fee: 20_000_000_000, ..Message::default() };
+        let (mut genesis, raw) = (ledger().0, contracts::sign([1; 32], 0, message).expect("a key"));
+        let sent =
+            |genesis: &Genesis| contracts::decode(genesis.hash(), &genesis.limits, &raw).expect("it decodes");
+        genesis.accounts.push(GenesisAccount { account: sent(&genesis).body.signer, balance: Tao::whole(1) });
+        let (state, mut pool) = (MemoryChain::new(&genesis).expect("it builds").state, bounded(1, MAX_BYTES));
+        pool.insert(&state, 1, sent(&genesis)).expect("it is good");
+        assert_eq!(
+            pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).err(),
+            stays.then_some(MempoolError::Full)
+        );
     }
 }
 

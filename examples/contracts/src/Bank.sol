@@ -63,6 +63,12 @@ contract Bank is ERC4626 {
         close(borrower, Math.min(vault.convertToShares(debtOf(borrower) * REWARD / 100), loans[borrower].collateral));
     }
 
+    function _deposit(address caller, address receiver, uint256 assets, uint256 shares) internal override {
+        // The first holder could make a share so expensive by a gift that rounding takes the deposits of others.
+        require(shares >= 1e6, "the deposit buys too few shares");
+        super._deposit(caller, receiver, assets, shares);
+    }
+
     /// The caller pays the debt and gets `reward` of the collateral; the borrower gets the rest.
     function close(address borrower, uint256 reward) private {
         (Loan memory loan, uint256 debt) = (loans[borrower], debtOf(borrower));

@@ -5,7 +5,7 @@ import {Address} from "@openzeppelin/contracts/utils/Address.sol";
 import {ACCOUNTS, EXISTENTIAL_DEPOSIT, METAGRAPH, RAO} from "./Precompiles.sol";
 
 /// TAO that the miners of a subnet put at risk with one validator, who deploys this. Slashed TAO is burned, so the
-/// validator gains nothing by slashing.
+/// validator gains nothing by slashing. Nobody can slash in safe mode, so choose a notice above `safe_mode_duration`.
 contract Collateral {
     struct Deposit {
         address owner;

@@ -8,6 +8,8 @@ import {WrappedTao} from "./WrappedTao.sol";
 /// A vault that stakes its deposits on root with one validator. The chain claims the dividends by itself, and each
 /// claim raises the price of a share. Deposits and withdrawals must be at least the network's `min_stake`.
 /// Choose a validator that is no authority: after a slash, the vault stops until somebody sends it the loss.
+/// Holders can lose dividends in two ways: a deposit just before a claim gets a part of that claim, and after a hotkey
+/// swap a stranger who gives the vault `lastStake` can make it leave the true stake behind.
 contract StakedTao is ERC4626 {
     uint256 private constant ROOT = 0;
     /// A stake is a share of a pool, so it can seem a little smaller when others stake.
@@ -49,6 +51,8 @@ contract StakedTao is ERC4626 {
     }
 
     function _deposit(address caller, address receiver, uint256 assets, uint256 shares) internal override {
+        // The first holder could make a share so expensive by a gift that rounding takes the deposits of others.
+        require(shares >= 1e6, "the deposit buys too few shares");
         super._deposit(caller, receiver, assets, shares);
         WrappedTao(asset()).withdraw(super.totalAssets());
         STAKING.addStake(hotkey, free() / RAO, ROOT);

@@ -6,6 +6,7 @@
 
 use super::{address, list, number, quantity, word};
 use crate::{
+    ApiError,
     json_rpc::{Answer, RpcError, hex_text},
     rpc::{Context, StoredBlock},
     store::View,
@@ -22,6 +23,15 @@ use taonet_chain::{
 const MAX_SEARCHED: usize = 200_000;
 /// Logs in its answer.
 const MAX_LOGS: usize = 10_000;
+/// The events of a transaction from which its receipt is a slow read.
+const MANY_EVENTS: u32 = 500;
+
+/// Whether the receipt of a transaction takes long to write.
+pub(super) fn has_long_receipt(view: &View<'_>, hash: Hash) -> Result<bool, ApiError> {
+    let Some(location) = view.location_of(&hash)? else { return Ok(false) };
+    let receipts = view.results(location.height)?.map(|results| results.receipts).unwrap_or_default();
+    Ok(receipts.get(location.position as usize).is_some_and(|receipt| receipt.event_count >= MANY_EVENTS))
+}
 
 /// The blocks of a snapshot.
 pub(super) struct Chain<'a> {
