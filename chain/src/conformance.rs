@@ -17,7 +17,6 @@ use crate::{
     params::ParamId,
     state::Overlay,
 };
-use std::fmt;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::{I96F32, U96F32},
@@ -46,36 +45,6 @@ pub enum Write {
     ChildkeyTake { netuid: u16, hotkey: AccountId, take: u16 },
 }
 
-/// Why a write fails.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WriteError {
-    /// The subnet does not exist.
-    Subnet(u16),
-    /// The parameter does not exist, or not in this scope.
-    Param(ParamId),
-    /// The value does not fit the parameter's type.
-    Value(i128),
-    /// The amount is above what can still be issued, or below the existential deposit.
-    Amount(Tao),
-}
-
-impl fmt::Display for WriteError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            WriteError::Subnet(netuid) => write!(f, "there is no subnet {netuid}; create it first"),
-            WriteError::Param(id) => {
-                write!(f, "no parameter {} in this scope; only those of subnets have a netuid", id.0)
-            }
-            WriteError::Value(value) => write!(f, "{value} does not fit the parameter's type"),
-            WriteError::Amount(tao) => {
-                write!(f, "{tao} TAO is more than can be issued, or less than an account may hold")
-            }
-        }
-    }
-}
-
-impl std::error::Error for WriteError {}
-
 /// Stores the emission of a recorded epoch by UID. It determines which neuron a registration replaces. It is within a
 /// unit of what the epoch itself would store.
 pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings]) {
@@ -84,12 +53,16 @@ pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings])
 }
 
 /// Applies a write. An error leaves the state unchanged.
-pub fn write(state: &mut Overlay<'_>, write: Write) -> Result<(), WriteError> {
+pub fn write(state: &mut Overlay<'_>, write: Write) -> Result<(), String> {
     match write {
         Write::Fund { account, amount } => state.attempt(|state| {
             let is_minted = issuance::mint(state, amount) == amount;
             let is_deposited = is_minted && accounts::deposit(state, &account, amount).is_ok();
-            if is_deposited { Ok(()) } else { Err(WriteError::Amount(amount)) }
+            if is_deposited {
+                Ok(())
+            } else {
+                Err(format!("{amount} TAO is more than can be issued, or less than an account may hold"))
+            }
         }),
         Write::Param { netuid: None, param, value } => {
             let mut network = params::network(state);
@@ -126,29 +99,31 @@ pub fn write(state: &mut Overlay<'_>, write: Write) -> Result<(), WriteError> {
     }
 }
 
-fn update(
-    state: &mut Overlay<'_>,
-    netuid: u16,
-    change: impl FnOnce(&mut SubnetState),
-) -> Result<(), WriteError> {
+fn update(state: &mut Overlay<'_>, netuid: u16, change: impl FnOnce(&mut SubnetState)) -> Result<(), String> {
     check_exists(state, netuid)?;
     subnets::update(state, netuid, change);
     Ok(())
 }
 
-fn check_exists(state: &Overlay<'_>, netuid: u16) -> Result<(), WriteError> {
-    if subnets::exists(state, netuid) { Ok(()) } else { Err(WriteError::Subnet(netuid)) }
+fn check_exists(state: &Overlay<'_>, netuid: u16) -> Result<(), String> {
+    if subnets::exists(state, netuid) {
+        Ok(())
+    } else {
+        Err(format!("there is no subnet {netuid}; create it first"))
+    }
 }
 
 /// Checks that a parameter exists, and that the new value fits.
-fn check_fits(param: ParamId, old: Option<i128>, is_set: bool, value: i128) -> Result<(), WriteError> {
-    old.ok_or(WriteError::Param(param))?;
-    if is_set { Ok(()) } else { Err(WriteError::Value(value)) }
+fn check_fits(param: ParamId, old: Option<i128>, is_set: bool, value: i128) -> Result<(), String> {
+    old.ok_or_else(|| {
+        format!("no parameter {} in this scope; only those of subnets have a netuid", param.0)
+    })?;
+    if is_set { Ok(()) } else { Err(format!("{value} does not fit the parameter's type")) }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Write, WriteError, record_epoch, write};
+    use super::{Write, record_epoch, write};
     use crate::{
         Call,
         ledger::{accounts, epochs::Earnings, issuance, neurons, params, subnets},
@@ -183,23 +158,18 @@ mod tests {
         let chain = chain();
         let nobody = account("//nobody");
         let table = [
-            (
-                Write::Fund { account: nobody, amount: Tao::new(MAX_SUPPLY) },
-                WriteError::Amount(Tao::new(MAX_SUPPLY)),
-            ),
-            (Write::Fund { account: nobody, amount: Tao::new(499) }, WriteError::Amount(Tao::new(499))),
-            (Write::Param { netuid: Some(9), param: id("tempo"), value: 1 }, WriteError::Subnet(9)),
-            (Write::Param { netuid: None, param: id("tempo"), value: 1 }, WriteError::Param(id("tempo"))),
-            (
-                Write::Param { netuid: Some(1), param: id("subnet_limit"), value: 1 },
-                WriteError::Param(id("subnet_limit")),
-            ),
-            (Write::Param { netuid: Some(1), param: id("tempo"), value: 65_536 }, WriteError::Value(65_536)),
-            (Write::MovingPrice { netuid: 9, price: I96F32::ZERO }, WriteError::Subnet(9)),
+            (Write::Fund { account: nobody, amount: Tao::new(MAX_SUPPLY) }, "more than can be issued"),
+            (Write::Fund { account: nobody, amount: Tao::new(499) }, "less than an account may hold"),
+            (Write::Param { netuid: Some(9), param: id("tempo"), value: 1 }, "no subnet 9"),
+            (Write::Param { netuid: None, param: id("tempo"), value: 1 }, "in this scope"),
+            (Write::Param { netuid: Some(1), param: id("subnet_limit"), value: 1 }, "in this scope"),
+            (Write::Param { netuid: Some(1), param: id("tempo"), value: 65_536 }, "65536 does not fit"),
+            (Write::MovingPrice { netuid: 9, price: I96F32::ZERO }, "no subnet 9"),
         ];
         for (what, why) in table {
             let mut state = Overlay::new(&chain.state);
-            assert_eq!(write(&mut state, what), Err(why));
+            let error = write(&mut state, what).expect_err(why);
+            assert!(error.contains(why), "{error}");
             assert!(state.into_changes().is_empty(), "{what:?}");
         }
     }

@@ -276,11 +276,14 @@ const PREFIX: u8 = 42;
 pub const MAX_ADDRESS_CHARS: usize = 48;
 
 errors! {
-    /// Why a text is not an address.
-    AddressError {
+    /// Why a text is not an address or a secret URI.
+    KeyError {
         NotBase58 "not base58; an address looks like 5FA9nQDV…";
         NotAnAccount "not an address with SS58 prefix 42";
         Checksum "the address has a wrong checksum; check it for typing errors";
+        Phrase "the part before // must be empty (development keys) or 64 hex digits of a seed";
+        SoftJunction "ed25519 keys have only hard junctions: write // instead of /";
+        EmptyJunction "a junction is empty; write a name or a number after each //";
     }
 }
 
@@ -305,17 +308,17 @@ impl fmt::Debug for AccountId {
 }
 
 impl FromStr for AccountId {
-    type Err = AddressError;
+    type Err = KeyError;
 
-    fn from_str(text: &str) -> Result<AccountId, AddressError> {
+    fn from_str(text: &str) -> Result<AccountId, KeyError> {
         if text.len() > MAX_ADDRESS_CHARS {
-            return Err(AddressError::NotAnAccount);
+            return Err(KeyError::NotAnAccount);
         }
-        let bytes = bs58::decode(text).into_vec().map_err(|_| AddressError::NotBase58)?;
-        let Some((body, sum)) = bytes.split_last_chunk::<2>() else { return Err(AddressError::NotAnAccount) };
-        let Some((&PREFIX, account)) = body.split_first() else { return Err(AddressError::NotAnAccount) };
-        let account = account.try_into().map_err(|_| AddressError::NotAnAccount)?;
-        if checksum(body) == *sum { Ok(AccountId(account)) } else { Err(AddressError::Checksum) }
+        let bytes = bs58::decode(text).into_vec().map_err(|_| KeyError::NotBase58)?;
+        let Some((body, sum)) = bytes.split_last_chunk::<2>() else { return Err(KeyError::NotAnAccount) };
+        let Some((&PREFIX, account)) = body.split_first() else { return Err(KeyError::NotAnAccount) };
+        let account = account.try_into().map_err(|_| KeyError::NotAnAccount)?;
+        if checksum(body) == *sum { Ok(AccountId(account)) } else { Err(KeyError::Checksum) }
     }
 }
 
@@ -333,19 +336,19 @@ impl<'de> Deserialize<'de> for AccountId {
 
 #[cfg(test)]
 mod tests {
-    use super::{AddressError, MAX_ADDRESS_CHARS};
+    use super::{KeyError, MAX_ADDRESS_CHARS};
     use crate::AccountId;
     use proptest::prelude::*;
 
     #[test]
     fn invalid_addresses_are_rejected() {
         let table = [
-            ("", AddressError::NotAnAccount),
-            ("0OIl", AddressError::NotBase58),
-            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTp", AddressError::NotAnAccount),
-            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv", AddressError::Checksum),
+            ("", KeyError::NotAnAccount),
+            ("0OIl", KeyError::NotBase58),
+            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTp", KeyError::NotAnAccount),
+            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv", KeyError::Checksum),
             // The same key with another network's prefix.
-            ("15oF4uVJwmo4TdGW7VfQxNLavjCXviqxT9S1MgbjMNHr6Sp5", AddressError::NotAnAccount),
+            ("15oF4uVJwmo4TdGW7VfQxNLavjCXviqxT9S1MgbjMNHr6Sp5", KeyError::NotAnAccount),
         ];
         for (text, error) in table {
             assert_eq!(text.parse::<AccountId>(), Err(error), "{text:?}");
@@ -358,7 +361,7 @@ mod tests {
         assert_eq!(longest, Some(MAX_ADDRESS_CHARS));
         // Decoding it would fail at the character that base58 does not have.
         let text = format!("{}0", "5".repeat(MAX_ADDRESS_CHARS));
-        assert_eq!(text.parse::<AccountId>(), Err(AddressError::NotAnAccount));
+        assert_eq!(text.parse::<AccountId>(), Err(KeyError::NotAnAccount));
     }
 
     proptest! {

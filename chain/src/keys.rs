@@ -9,10 +9,7 @@
 //!
 //! Here a phrase is the root seed itself, as 64 hex digits. The wallet derives a root seed from mnemonic words.
 
-use crate::{
-    crypto::{AccountId, Domain, Keypair, Signature, Sr25519Keypair},
-    error::errors,
-};
+use crate::crypto::{AccountId, Domain, KeyError, Keypair, Signature, Sr25519Keypair};
 use blake2::{Blake2b, Digest, digest::consts::U32};
 
 /// The root seed of the well-known development phrase. It is public: never use it for anything of value.
@@ -25,15 +22,6 @@ pub const DEV_SEED: [u8; 32] = [
 pub const DEV_ACCOUNTS: [&str; 10] =
     ["//Alice", "//Bob", "//Charlie", "//Dave", "//Eve", "//Ferdie", "//One", "//Two", "//Three", "//Four"];
 
-errors! {
-    /// Why a text is not a secret URI.
-    UriError {
-        Phrase "the part before // must be empty (development keys) or 64 hex digits of a seed";
-        SoftJunction "ed25519 keys have only hard junctions: write // instead of /";
-        EmptyJunction "a junction is empty; write a name or a number after each //";
-    }
-}
-
 impl Keypair {
     /// The key pair of a secret URI.
     ///
@@ -44,7 +32,7 @@ impl Keypair {
     ///
     /// # Errors
     /// The part of the URI that is not a phrase or a path.
-    pub fn from_uri(uri: &str) -> Result<Keypair, UriError> {
+    pub fn from_uri(uri: &str) -> Result<Keypair, KeyError> {
         let (seed, path) = parse(uri)?;
         Ok(Keypair::from_seed(path.into_iter().fold(seed, |seed, code| derive(&seed, &code))))
     }
@@ -88,37 +76,37 @@ impl Sr25519Keypair {
     ///
     /// # Errors
     /// The part of the URI that is not a phrase or a path.
-    pub fn from_uri(uri: &str) -> Result<Sr25519Keypair, UriError> {
+    pub fn from_uri(uri: &str) -> Result<Sr25519Keypair, KeyError> {
         let (seed, path) = parse(uri)?;
         Ok(path.into_iter().fold(Sr25519Keypair::from_seed(seed), |key, code| key.derive(code)))
     }
 }
 
 /// The root seed and the chain codes of a URI.
-fn parse(uri: &str) -> Result<([u8; 32], Vec<[u8; 32]>), UriError> {
+fn parse(uri: &str) -> Result<([u8; 32], Vec<[u8; 32]>), KeyError> {
     let (phrase, path) = uri.split_at(uri.find('/').unwrap_or(uri.len()));
     Ok((root_seed(phrase)?, junctions(path)?.into_iter().map(chain_code).collect()))
 }
 
-fn root_seed(phrase: &str) -> Result<[u8; 32], UriError> {
+fn root_seed(phrase: &str) -> Result<[u8; 32], KeyError> {
     if phrase.is_empty() {
         return Ok(DEV_SEED);
     }
     let mut seed = [0; 32];
     hex::decode_to_slice(phrase.strip_prefix("0x").unwrap_or(phrase), &mut seed)
-        .map_err(|_| UriError::Phrase)?;
+        .map_err(|_| KeyError::Phrase)?;
     Ok(seed)
 }
 
-fn junctions(path: &str) -> Result<Vec<&str>, UriError> {
+fn junctions(path: &str) -> Result<Vec<&str>, KeyError> {
     if path.is_empty() {
         return Ok(Vec::new());
     }
-    let path = path.strip_prefix("//").ok_or(UriError::SoftJunction)?;
+    let path = path.strip_prefix("//").ok_or(KeyError::SoftJunction)?;
     path.split("//")
         .map(|junction| match junction {
-            "" => Err(UriError::EmptyJunction),
-            soft if soft.contains('/') => Err(UriError::SoftJunction),
+            "" => Err(KeyError::EmptyJunction),
+            soft if soft.contains('/') => Err(KeyError::SoftJunction),
             hard => Ok(hard),
         })
         .collect()
@@ -160,7 +148,7 @@ fn derive(seed: &[u8; 32], chain_code: &[u8; 32]) -> [u8; 32] {
 
 #[cfg(test)]
 mod tests {
-    use super::{DEV_ACCOUNTS, UriError};
+    use super::{DEV_ACCOUNTS, KeyError};
     use crate::{AccountId, Keypair, Signature};
 
     /// Accounts made with the wallets of the ecosystem.
@@ -205,13 +193,13 @@ mod tests {
     #[test]
     fn invalid_uris_are_rejected() {
         let table = [
-            ("bottom drive obey", UriError::Phrase),
-            ("zz//Alice", UriError::Phrase),
-            ("/Alice", UriError::SoftJunction),
-            ("//Alice/soft", UriError::SoftJunction),
-            ("//", UriError::EmptyJunction),
-            ("//Alice//", UriError::EmptyJunction),
-            ("//a////b", UriError::EmptyJunction),
+            ("bottom drive obey", KeyError::Phrase),
+            ("zz//Alice", KeyError::Phrase),
+            ("/Alice", KeyError::SoftJunction),
+            ("//Alice/soft", KeyError::SoftJunction),
+            ("//", KeyError::EmptyJunction),
+            ("//Alice//", KeyError::EmptyJunction),
+            ("//a////b", KeyError::EmptyJunction),
         ];
         for (text, error) in table {
             assert_eq!(Keypair::from_uri(text).map(|key| key.account()), Err(error), "{text:?}");

@@ -36,9 +36,16 @@ pub mod registration;
 pub mod share_pool;
 pub mod yuma;
 
-/// Why a text is not a valid amount or policy, and how to write one.
+/// Why a text is not a valid amount, policy, challenge or answer, and how to write one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseError(String);
+
+impl ParseError {
+    /// The error for a text that does not have this form.
+    pub fn expected(form: &str) -> ParseError {
+        ParseError(format!("expected {form}"))
+    }
+}
 
 impl std::fmt::Display for ParseError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

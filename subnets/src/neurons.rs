@@ -22,10 +22,9 @@ pub mod tour;
 pub mod validator;
 
 pub use miner::{Caller, MAX_REQUESTS_PER_BLOCK, MinerRole, MinerView, RequestError};
-pub use policy::{MinerPolicy, Policy, Report, TraderAction, TraderPolicy, TraderView};
+pub use policy::{MinerPolicy, Policy, TraderAction, TraderPolicy, TraderView, WeightSource};
 pub use validator::{
-    Neuron, PublishedWeights, Standing, Standings, ValidatorAction, ValidatorEvent, ValidatorRole,
-    ValidatorView,
+    Neuron, PublishedWeights, Rating, Ratings, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
 };
 
 /// The number of a neuron on its subnet.

@@ -96,7 +96,7 @@ impl fmt::Display for Name {
 
 /// The source of taonet for the crate.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Origin {
+pub enum Dependency {
     /// A checkout on this computer.
     Checkout(PathBuf),
     /// A git repository.
@@ -108,14 +108,14 @@ pub enum Origin {
     },
 }
 
-impl Origin {
+impl Dependency {
     /// The checkout in this folder.
     ///
     /// # Errors
     /// If there is none.
-    pub fn checkout(folder: &Path) -> Result<Origin, ApiError> {
+    pub fn checkout(folder: &Path) -> Result<Dependency, ApiError> {
         let found = folder.canonicalize().ok().filter(|folder| is_checkout(folder));
-        found.map(Origin::Checkout).ok_or_else(|| {
+        found.map(Dependency::Checkout).ok_or_else(|| {
             let remedy =
                 "use --path with the folder of taonet's Cargo.toml, --git with a repository, or --python";
             ApiError::not_found(format!("no checkout of taonet in {}", folder.display()), remedy)
@@ -126,19 +126,19 @@ impl Origin {
     ///
     /// # Errors
     /// If there is none.
-    pub fn around<'p>(paths: impl IntoIterator<Item = &'p Path>) -> Result<Origin, ApiError> {
+    pub fn around<'p>(paths: impl IntoIterator<Item = &'p Path>) -> Result<Dependency, ApiError> {
         let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(""));
         let around = paths.into_iter().flat_map(Path::ancestors).find(|folder| is_checkout(folder));
-        Origin::checkout(around.unwrap_or(built_from))
+        Dependency::checkout(around.unwrap_or(built_from))
     }
 
     /// One of taonet's crates as a dependency: an inline table.
     fn dependency(&self, name: &str) -> String {
         let text = |text: &str| Value::from(text).to_string();
         let from = match self {
-            Origin::Checkout(folder) => format!("path = {}", text(&folder.join(name).to_string_lossy())),
-            Origin::Git { url, rev: None } => format!("git = {}", text(url)),
-            Origin::Git { url, rev: Some(rev) } => format!("git = {}, rev = {}", text(url), text(rev)),
+            Dependency::Checkout(folder) => format!("path = {}", text(&folder.join(name).to_string_lossy())),
+            Dependency::Git { url, rev: None } => format!("git = {}", text(url)),
+            Dependency::Git { url, rev: Some(rev) } => format!("git = {}, rev = {}", text(url), text(rev)),
         };
         format!("{{ {from} }}")
     }
@@ -146,12 +146,12 @@ impl Origin {
     /// The text of the crate's README about it.
     fn about(&self) -> String {
         match self {
-            Origin::Checkout(folder) => format!(
+            Dependency::Checkout(folder) => format!(
                 "From the checkout in `{}`. Other computers, and CI, need it from a repository:\n\
                  `{{ git = \"…\", rev = \"…\" }}` for each path into it in both `Cargo.toml`.",
                 folder.display()
             ),
-            Origin::Git { url, .. } => format!("From <{url}>, as `Cargo.toml` says."),
+            Dependency::Git { url, .. } => format!("From <{url}>, as `Cargo.toml` says."),
         }
     }
 }
@@ -171,7 +171,7 @@ pub struct File {
 }
 
 /// All files of a crate with this name.
-pub fn skeleton(name: &Name, origin: &Origin) -> Vec<File> {
+pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
     let fill = |text: &str| {
         text.replace("{{subnets}}", &origin.dependency("subnets"))
             .replace("{{simulator}}", &origin.dependency("testnet/simulator"))
@@ -228,8 +228,8 @@ pub fn write(folder: &Path, files: &[File]) -> Result<(), ApiError> {
 mod tests {
     use super::*;
 
-    fn git(rev: Option<&str>) -> Origin {
-        Origin::Git { url: "https://example.org/taonet".to_owned(), rev: rev.map(str::to_owned) }
+    fn git(rev: Option<&str>) -> Dependency {
+        Dependency::Git { url: "https://example.org/taonet".to_owned(), rev: rev.map(str::to_owned) }
     }
 
     #[test]
@@ -247,8 +247,8 @@ mod tests {
 
     #[test]
     fn all_files_are_filled_in_and_taonet_comes_from_its_origin() {
-        let table: [(Origin, &str); 3] = [
-            (Origin::Checkout("/check\"out".into()), "{ path = '/check\"out/testnet/simulator' }"),
+        let table: [(Dependency, &str); 3] = [
+            (Dependency::Checkout("/check\"out".into()), "{ path = '/check\"out/testnet/simulator' }"),
             (git(None), "{ git = \"https://example.org/taonet\" }"),
             (git(Some("v1")), "{ git = \"https://example.org/taonet\", rev = \"v1\" }"),
         ];
@@ -268,11 +268,11 @@ mod tests {
     #[test]
     fn a_checkout_is_found_around_a_path() {
         let here = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let around = Origin::around([Path::new("/"), &here.join("src")]);
+        let around = Dependency::around([Path::new("/"), &here.join("src")]);
         let workspace = here.parent().expect("the workspace").to_path_buf();
-        assert_eq!(around.expect("a checkout"), Origin::checkout(&workspace).expect("a checkout"));
-        let built_from = Origin::around([Path::new("/")]).expect("the checkout of this test");
-        assert_eq!(built_from, Origin::checkout(&workspace).expect("a checkout"));
-        assert!(Origin::checkout(here).is_err_and(|error| error.sentence.contains("no checkout")));
+        assert_eq!(around.expect("a checkout"), Dependency::checkout(&workspace).expect("a checkout"));
+        let built_from = Dependency::around([Path::new("/")]).expect("the checkout of this test");
+        assert_eq!(built_from, Dependency::checkout(&workspace).expect("a checkout"));
+        assert!(Dependency::checkout(here).is_err_and(|error| error.sentence.contains("no checkout")));
     }
 }

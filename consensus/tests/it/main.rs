@@ -5,7 +5,6 @@ mod byzantine;
 mod faults;
 mod network;
 mod oracle;
-mod sync;
 
 /// The in-memory network; the crate `taonet-simulator` compiles the same files.
 #[path = "../../../testnet/simulator/src/sim/mod.rs"]

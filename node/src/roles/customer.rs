@@ -11,9 +11,9 @@
 use super::{
     chain::{Chain, GrpcChain, Neuron},
     protocol::{
-        Offer, PAYMENT, Payment, Question, RECEIPT, Receipt, Reply, encode_header, post, read_header,
+        Offer, PAYMENT, Payment, Question, RECEIPT, Receipt, Reply, encode_header, may_connect, post,
+        read_header,
     },
-    validator::may_connect,
 };
 use crate::{
     ApiError, Client,

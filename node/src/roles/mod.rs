@@ -87,7 +87,7 @@ pub fn run_validator(args: ValidatorArgs, access: &Access, task: Option<AnyTask>
 
 /// A miner or a validator of this subnet
 #[derive(clap::Parser)]
-struct Neuron {
+struct CommandLine {
     #[command(subcommand)]
     role: Role,
     #[command(flatten)]
@@ -105,7 +105,7 @@ enum Role {
 /// The whole program of a subnet in Rust: `taonet miner` and `taonet validator` with the author's task. `args` are
 /// those of [`std::env::args`].
 pub fn run_neuron(task: impl Into<AnyTask>, args: impl IntoIterator<Item = String>) -> ExitCode {
-    let Neuron { role, access } = clap::Parser::parse_from(args);
+    let CommandLine { role, access } = clap::Parser::parse_from(args);
     match role {
         Role::Miner(miner) => run_miner(miner, &access, Some(task.into())),
         Role::Validator(validator) => run_validator(validator, &access, Some(task.into())),

@@ -26,7 +26,12 @@ use hyper::{body::Incoming, client, server, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
-use std::{error::Error, sync::Arc, time::Duration};
+use std::{
+    error::Error,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr},
+    sync::Arc,
+    time::Duration,
+};
 use taonet_chain::{AccountId, Domain, Keypair, Signature, call::Voucher, roles::payments::ChannelView};
 use taonet_subnets::amount::Tao;
 use tokio::{
@@ -327,6 +332,42 @@ fn root_cause(error: &dyn Error) -> String {
     error.source().map_or_else(|| error.to_string(), root_cause)
 }
 
+/// On development networks miners may have any address, on others only a global one.
+pub(crate) fn may_connect(miner: &Neuron, is_dev: bool) -> bool {
+    miner.axon.is_some_and(|axon| is_dev || is_global(axon.ip()))
+}
+
+/// Whether an address is globally reachable, by the IANA registries of special addresses. Any neuron can publish any
+/// address, also one that only the validator can reach: in its own network, or of the metadata service of its cloud.
+fn is_global(address: IpAddr) -> bool {
+    match address.to_canonical() {
+        IpAddr::V4(address) => is_global_v4(address),
+        IpAddr::V6(address) => is_global_v6(address),
+    }
+}
+
+fn is_global_v4(address: Ipv4Addr) -> bool {
+    let special = address.is_private()
+        || address.is_loopback()
+        || address.is_link_local()
+        || address.is_documentation()
+        || address.is_multicast();
+    !special
+        && match address.octets() {
+            // "This network", carrier-grade NAT, protocol assignments, and benchmarks.
+            [0, ..] | [100, 64..=127, ..] | [192, 0, 0, _] | [198, 18..=19, ..] => false,
+            [first, ..] => first < 240,
+        }
+}
+
+fn is_global_v6(address: Ipv6Addr) -> bool {
+    match address.segments() {
+        // Protocol assignments, documentation, and IPv4 addresses (6to4).
+        [0x2001, 0..=0x1ff, ..] | [0x2001, 0xdb8, ..] | [0x2002, ..] | [0x3fff, 0..=0xfff, ..] => false,
+        [first, ..] => (0x2000..0x4000).contains(&first),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -370,5 +411,41 @@ mod tests {
             }
             let _ = serde_json::from_str::<ErrorReply>(&text);
         });
+    }
+
+    #[test]
+    fn special_addresses_are_not_global() {
+        let is_global = |text: &str| is_global(text.parse().expect("an address"));
+        for special in [
+            "0.0.0.0",
+            "10.1.2.3",
+            "100.64.0.1",
+            "127.0.0.2",
+            "169.254.169.254",
+            "172.16.0.1",
+            "192.0.0.1",
+            "192.0.2.1",
+            "192.168.1.1",
+            "198.18.0.1",
+            "224.0.0.1",
+            "240.0.0.1",
+            "255.255.255.255",
+            "::",
+            "::1",
+            "::ffff:10.0.0.1",
+            "64:ff9b::a00:1",
+            "fe80::1",
+            "fd00::1",
+            "ff02::1",
+            "2001:db8::1",
+            "2002:a00:1::",
+        ] {
+            assert!(!is_global(special), "{special}");
+        }
+        for world in
+            ["1.1.1.1", "100.128.0.1", "172.32.0.1", "192.0.1.1", "2606:4700::1111", "::ffff:8.8.8.8"]
+        {
+            assert!(is_global(world), "{world}");
+        }
     }
 }

@@ -1,36 +1,44 @@
 //! `taonet validator`: asks all miners, scores their answers, and sets weights.
 //!
 //! The [`ValidatorLoop`] feeds blocks, answers and results into the pure state machine and carries out its actions:
-//! questions go out over HTTP ([`ask`]), weights over gRPC, encrypted where the subnet uses commit-reveal. The scores
+//! questions go out over HTTP, weights over gRPC, encrypted where the subnet uses commit-reveal. The scores
 //! of all miners and their reasons are at `/scores` ([`scores`]).
+//!
+//! In a paid round the validator asks as a customer. If it gets no answer, it asks again as in any other round,
+//! because other customers can keep a miner busy.
+//!
+//! It pays no miner without incentive, which could otherwise live on these payments without answering.
 
-mod ask;
 mod scores;
 
-pub(super) use ask::{Query, may_connect};
 pub use scores::{MinerScore, read_scores};
 
 use super::{
     RoleArgs,
-    chain::{Chain, Head, HeadFollower, Rules, Subnet},
+    chain::{Chain, Head, HeadFollower, Neuron, Rules, Subnet},
     customer::Customer,
-    invalid, open,
-    protocol::Question,
+    invalid, name, now_ns, open,
+    protocol::{FORWARD, Question, Reply, may_connect, post},
     subnet_name,
 };
-use crate::{api_error::ApiError, client::Access, error::Error, node::listen};
-use ask::Response;
+use crate::{api_error::ApiError, btauth::Request, client::Access, error::Error, node::listen};
 use futures::{
     FutureExt, StreamExt,
     future::{LocalBoxFuture, OptionFuture},
-    stream::FuturesUnordered,
+    stream::{self, FuturesUnordered},
 };
 use scores::{Notes, page};
-use std::{fs, net::SocketAddr, path::PathBuf, time::Duration};
-use taonet_chain::{AccountId, Call, Code, Domain, Hash, roles::Ballot};
-use taonet_subnets::neurons::registry::{AnyJudge, AnyTask, Json};
-use taonet_subnets::neurons::{Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView};
-use tokio::sync::watch;
+use serde_json::json;
+use std::{collections::BTreeMap, fs, net::SocketAddr, path::PathBuf, time::Duration};
+use taonet_chain::{
+    AccountId, Call, Code, Domain, Hash, Keypair,
+    roles::{Ballot, payments::DEFAULT_MAX_PRICE},
+};
+use taonet_subnets::neurons::{
+    Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
+    registry::{AnyJudge, AnyTask, Json},
+};
+use tokio::sync::{Semaphore, watch};
 
 /// The arguments of a validator.
 #[derive(Clone, Debug, clap::Args)]
@@ -69,7 +77,7 @@ fn hotkeys(policy: Policy<String>) -> Result<Policy, String> {
 pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTask>) -> Result<(), Error> {
     let (key, chain) = open(&args.role, access)?;
     let netuid = args.role.netuid;
-    tracing::info!("validator {} on subnet {netuid}", super::name(&key.account()));
+    tracing::info!("validator {} on subnet {netuid}", name(&key.account()));
     let query = Query::new(key, netuid, Duration::from_millis(args.timeout_ms));
     let (page, shown) = watch::channel(String::from("{}"));
     // The command line has checked the addresses.
@@ -96,7 +104,7 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTa
 }
 
 /// The result of a job.
-enum Done {
+enum JobResult {
     Asked { round: u64, responses: Vec<Response> },
     WeightsSet { accepted: bool },
 }
@@ -113,7 +121,7 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
     notes: Notes,
     page: watch::Sender<String>,
     /// At most one round of questions and one set of weights are in progress. The state machine ensures it.
-    jobs: FuturesUnordered<LocalBoxFuture<'c, Done>>,
+    jobs: FuturesUnordered<LocalBoxFuture<'c, JobResult>>,
 }
 
 impl<'c, C: Chain> ValidatorLoop<'c, C> {
@@ -175,15 +183,15 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         Ok(self.subnet.validator_view(&rules, &self.query.key.account(), secret, others))
     }
 
-    fn done(&mut self, done: Done) {
+    fn done(&mut self, done: JobResult) {
         match done {
-            Done::Asked { round, responses } => {
+            JobResult::Asked { round, responses } => {
                 let answers = responses.into_iter().map(|response| self.note(response)).collect();
                 self.step(ValidatorEvent::Answered { round, answers });
                 let page = page(self.task, &self.role, &self.subnet, &self.query.key.account(), &self.notes);
                 self.page.send_replace(page);
             }
-            Done::WeightsSet { accepted } => {
+            JobResult::WeightsSet { accepted } => {
                 self.step(ValidatorEvent::WeightsSettled { accepted });
                 if accepted {
                     self.log_scores();
@@ -220,17 +228,17 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         }
     }
 
-    fn ask(&self, round: u64, challenge: &str, uids: &[Uid]) -> LocalBoxFuture<'c, Done> {
+    fn ask(&self, round: u64, challenge: &str, uids: &[Uid]) -> LocalBoxFuture<'c, JobResult> {
         let miners = self.subnet.neurons.iter().filter(|neuron| uids.binary_search(&neuron.uid).is_ok());
         let question =
             Question { round, ..Question::new(self.task, self.query.netuid, challenge, self.query.timeout) };
         let customer =
             self.role.policy().pays_in(round).then(|| Customer::of_neuron(self.chain, &self.query.key));
         let responses = self.query.clone().send_all(question, miners.cloned().collect(), customer);
-        responses.map(move |responses| Done::Asked { round, responses }).boxed_local()
+        responses.map(move |responses| JobResult::Asked { round, responses }).boxed_local()
     }
 
-    fn set_weights(&self, weights: Vec<(Uid, u16)>) -> LocalBoxFuture<'c, Done> {
+    fn set_weights(&self, weights: Vec<(Uid, u16)>) -> LocalBoxFuture<'c, JobResult> {
         let (chain, rules, subnet) = (self.chain, self.rules.unwrap_or_default(), self.subnet.clone());
         let (hotkey, netuid) = (self.query.key.account(), self.query.netuid);
         let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
@@ -240,7 +248,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             if let Err(error) = &result {
                 tracing::warn!("weights were not set: {error} {}", error.remedy);
             }
-            Done::WeightsSet { accepted: result.is_ok() }
+            JobResult::WeightsSet { accepted: result.is_ok() }
         }
         .boxed_local()
     }
@@ -249,11 +257,11 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     fn log_scores(&self) {
         let rounds = self.role.rounds();
         tracing::info!("weights set at block {} after {rounds} rounds", self.subnet.height);
-        for (uid, standing) in self.role.standings().iter() {
-            let (method, score) = (self.notes.method(uid), standing.score());
-            let why = self.notes.error(uid).unwrap_or(&standing.last.why);
+        for (uid, rating) in self.role.ratings().iter() {
+            let (method, score) = (self.notes.method(uid), rating.score());
+            let why = self.notes.error(uid).unwrap_or(&rating.last.why);
             let miner = self.subnet.neurons.iter().find(|neuron| neuron.uid == uid);
-            let name = miner.map(|miner| super::name(&miner.hotkey)).unwrap_or_default();
+            let name = miner.map(|miner| name(&miner.hotkey)).unwrap_or_default();
             tracing::info!("  uid {uid:>4}  {name:<10}  {method:<10}  mean score {score}  last: {why}");
         }
     }
@@ -273,4 +281,68 @@ async fn weights_call<C: Chain>(
         ApiError::new(Code::Internal, "NoEntropy", sentence, "Try again.")
     })?;
     Ok(ballot.sealed(round, &chain.round_key(round).await?, &entropy))
+}
+
+/// Questions in progress: one for each neuron of a subnet of the default size.
+const MAX_IN_PROGRESS: usize = 256;
+/// Questions in progress to one axon. Neurons can publish the address of a competitor, which accepts only 32
+/// connections of one validator.
+const MAX_PER_AXON: usize = 16;
+
+/// The reply of one miner, or the reason why there is none.
+pub(super) struct Response {
+    uid: u16,
+    pub(super) result: Result<Reply, String>,
+}
+
+/// Sends questions, signed with the key of a validator.
+#[derive(Clone)]
+pub(crate) struct Query {
+    key: Keypair,
+    netuid: u16,
+    timeout: Duration,
+    pub(super) is_dev: bool,
+}
+
+impl Query {
+    pub(crate) fn new(key: Keypair, netuid: u16, timeout: Duration) -> Query {
+        Query { key, netuid, timeout, is_dev: false }
+    }
+
+    /// Sends one question to all miners, and returns one response for each of them, in the same order.
+    pub(super) async fn send_all<C: Chain>(
+        self,
+        question: Question,
+        miners: Vec<Neuron>,
+        customer: Option<Customer<'_, C>>,
+    ) -> Vec<Response> {
+        let body = json!(question).to_string();
+        let axon = |miner: &Neuron| miner.axon.map(|axon| (axon.ip().to_canonical(), axon.port()));
+        let permits: BTreeMap<_, _> =
+            miners.iter().map(|one| (axon(one), Semaphore::new(MAX_PER_AXON))).collect();
+        let ask = async |miner: &Neuron| {
+            if !may_connect(miner, self.is_dev) {
+                return Err("its address is not public".to_owned());
+            }
+            let _permit = permits[&axon(miner)].acquire().await;
+            if let Some(customer) = &customer
+                && miner.incentive > 0
+            {
+                let purchase = customer.buy_from(miner, &question, DEFAULT_MAX_PRICE).await;
+                if let Some(answer) = purchase.answer {
+                    return Ok(Reply { method: purchase.method, answer });
+                }
+                tracing::info!(
+                    "cannot buy from {}: {}",
+                    name(&miner.hotkey),
+                    purchase.error.unwrap_or_default()
+                );
+            }
+            let request = Request { method: "POST", target: FORWARD, body: body.as_bytes() };
+            let headers = request.sign(&self.key, Some(miner.hotkey), now_ns());
+            Reply::read(&post(miner, headers, &body, self.timeout).await?)
+        };
+        let respond = async |miner: Neuron| Response { uid: miner.uid, result: ask(&miner).await };
+        stream::iter(miners).map(respond).buffered(MAX_IN_PROGRESS).collect().await
+    }
 }

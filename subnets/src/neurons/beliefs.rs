@@ -23,12 +23,11 @@ mod tests;
 
 pub use methods::words;
 
-use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
-
+use super::task::{Miner, Score, SplitMix64, Task, Validator, Verdict};
+use crate::ParseError;
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, json};
-
-use super::task::{Malformed, Miner, Score, SplitMix64, Task, Validator, Verdict};
+use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 /// The sum of the shares of a belief.
 pub const WHOLE: u64 = 65_535;
@@ -138,12 +137,12 @@ impl Belief {
 }
 
 impl TryFrom<BTreeMap<String, Number>> for Belief {
-    type Error = Malformed;
+    type Error = ParseError;
 
-    fn try_from(numbers: BTreeMap<String, Number>) -> Result<Belief, Malformed> {
+    fn try_from(numbers: BTreeMap<String, Number>) -> Result<Belief, ParseError> {
         let weights: Option<Vec<_>> =
             numbers.iter().map(|(guess, number)| Some((guess.as_str(), billionths(number)?))).collect();
-        weights.map(Belief::new).ok_or(Malformed("shares from 0 to 10^10"))
+        weights.map(Belief::new).ok_or_else(|| ParseError::expected("shares from 0 to 10^10"))
     }
 }
 
@@ -171,18 +170,22 @@ impl Task for Beliefs {
         json!(questions).to_string()
     }
 
-    fn read_challenge(json: &str) -> Result<Vec<Question>, Malformed> {
+    fn read_challenge(json: &str) -> Result<Vec<Question>, ParseError> {
         let questions = serde_json::from_str(json).ok().filter(|all: &Vec<_>| all.len() <= MAX_QUESTIONS);
-        questions.ok_or(Malformed(r#"a JSON array of at most 64 questions {"input":"...","options":[...]}"#))
+        questions.ok_or_else(|| {
+            ParseError::expected(r#"a JSON array of at most 64 questions {"input":"...","options":[...]}"#)
+        })
     }
 
     fn write_answer(beliefs: &Vec<Belief>) -> String {
         json!(beliefs).to_string()
     }
 
-    fn read_answer(json: &str) -> Result<Vec<Belief>, Malformed> {
+    fn read_answer(json: &str) -> Result<Vec<Belief>, ParseError> {
         let beliefs = serde_json::from_str(json).ok().filter(|all: &Vec<_>| all.len() <= MAX_QUESTIONS);
-        beliefs.ok_or(Malformed(r#"a JSON array of at most 64 beliefs such as {"head":97,"life":3}"#))
+        beliefs.ok_or_else(|| {
+            ParseError::expected(r#"a JSON array of at most 64 beliefs such as {"head":97,"life":3}"#)
+        })
     }
 }
 
@@ -226,14 +229,16 @@ struct Judge {
 }
 
 impl Judge {
-    fn new(test_set: Vec<Example>, baseline: &Model, questions: usize) -> Result<Judge, Malformed> {
+    fn new(test_set: Vec<Example>, baseline: &Model, questions: usize) -> Result<Judge, ParseError> {
         let with_loss = |example: Example| {
             let loss = baseline.answer(&example.question).loss(&example.truth);
             (example, loss)
         };
         let test_set: Arc<[_]> = test_set.into_iter().map(with_loss).collect();
         let total: u64 = test_set.iter().map(|(_, loss)| loss).sum();
-        let mean_loss = total.checked_div(test_set.len() as u64).ok_or(Malformed("at least one question"))?;
+        let mean_loss = total
+            .checked_div(test_set.len() as u64)
+            .ok_or_else(|| ParseError::expected("at least one question"))?;
         Ok(Judge { test_set, mean_loss: mean_loss.max(1), asked: vec![0; questions] })
     }
 

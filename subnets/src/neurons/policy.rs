@@ -55,7 +55,7 @@ fn write_range(range: &Blocks) -> String {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Policy<K = Hotkey> {
     /// The source of its weights.
-    pub report: Report<K>,
+    pub report: WeightSource<K>,
     /// It asks once in this many tempos; 0 means five times per tempo.
     pub lazy: u64,
     /// The number of epochs by which it delays its weights.
@@ -70,7 +70,7 @@ pub struct Policy<K = Hotkey> {
 
 /// The source of a validator's weights.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Report<K = Hotkey> {
+pub enum WeightSource<K = Hotkey> {
     /// The average score of every miner.
     #[default]
     Honest,
@@ -87,7 +87,7 @@ pub enum Report<K = Hotkey> {
 
 impl<K> Default for Policy<K> {
     fn default() -> Policy<K> {
-        Policy { report: Report::Honest, lazy: 0, late: 0, withheld: 0, pays: 0, offline: None }
+        Policy { report: WeightSource::Honest, lazy: 0, late: 0, withheld: 0, pays: 0, offline: None }
     }
 }
 
@@ -98,13 +98,13 @@ impl<K> Policy<K> {
     }
 
     /// The standard behavior with another source of weights.
-    pub fn reporting(report: Report<K>) -> Policy<K> {
+    pub fn reporting(report: WeightSource<K>) -> Policy<K> {
         Policy { report, ..Policy::default() }
     }
 
     /// Whether the validator asks miners.
     pub fn asks(&self) -> bool {
-        matches!(self.report, Report::Honest | Report::LastRound)
+        matches!(self.report, WeightSource::Honest | WeightSource::LastRound)
     }
 
     /// Whether it asks as a paying customer in this round. Rounds are counted from 1.
@@ -114,7 +114,7 @@ impl<K> Policy<K> {
 
     /// Whether it needs the weights of other validators.
     pub fn reads_others(&self) -> bool {
-        matches!(self.report, Report::Copied)
+        matches!(self.report, WeightSource::Copied)
     }
 
     /// Whether it does nothing at this height.
@@ -125,13 +125,13 @@ impl<K> Policy<K> {
     /// Converts the members of a cabal. Returns the first error of `key`.
     pub fn try_map<L: Ord, E>(self, key: impl Fn(K) -> Result<L, E>) -> Result<Policy<L>, E> {
         let report = match self.report {
-            Report::Honest => Report::Honest,
-            Report::LastRound => Report::LastRound,
-            Report::Copied => Report::Copied,
-            Report::Members(members) => {
-                Report::Members(members.into_iter().map(key).collect::<Result<_, E>>()?)
+            WeightSource::Honest => WeightSource::Honest,
+            WeightSource::LastRound => WeightSource::LastRound,
+            WeightSource::Copied => WeightSource::Copied,
+            WeightSource::Members(members) => {
+                WeightSource::Members(members.into_iter().map(key).collect::<Result<_, E>>()?)
             }
-            Report::Itself => Report::Itself,
+            WeightSource::Itself => WeightSource::Itself,
         };
         let Policy { lazy, late, withheld, pays, offline, .. } = self;
         Ok(Policy { report, lazy, late, withheld, pays, offline })
@@ -141,7 +141,7 @@ impl<K> Policy<K> {
 /// The method that a miner uses from a block on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
-pub struct Phase {
+pub struct MethodChange {
     pub from: u64,
     pub method: String,
 }
@@ -152,7 +152,7 @@ pub struct MinerPolicy {
     /// Its first method; empty for the default of its task.
     pub method: String,
     /// Its later methods, by ascending block.
-    pub drift: Vec<Phase>,
+    pub drift: Vec<MethodChange>,
     /// The time that it takes for each answer, in milliseconds.
     pub slow_ms: u64,
     /// It does not answer every question whose number is a multiple of this; 0 means that it answers all.
@@ -300,11 +300,11 @@ fn write_parts(f: &mut fmt::Formatter<'_>, numbers: &[(&str, u64)], offline: &Op
 }
 
 /// The reports without members, by name.
-const REPORTS: [(&str, Report<String>); 4] = [
-    ("honest", Report::Honest),
-    ("noisy", Report::LastRound),
-    ("copier", Report::Copied),
-    ("self", Report::Itself),
+const REPORTS: [(&str, WeightSource<String>); 4] = [
+    ("honest", WeightSource::Honest),
+    ("noisy", WeightSource::LastRound),
+    ("copier", WeightSource::Copied),
+    ("self", WeightSource::Itself),
 ];
 
 impl FromStr for Policy<String> {
@@ -327,7 +327,7 @@ impl FromStr for Policy<String> {
                 "cabal" => {
                     let names = part.value.unwrap_or_default().split(',').map(|name| name.trim().to_owned());
                     let members: BTreeSet<String> = names.collect();
-                    let members = (!members.contains("")).then_some(Some(Report::Members(members)));
+                    let members = (!members.contains("")).then_some(Some(WeightSource::Members(members)));
                     part.set(&mut report, members, "cabal:alice,bob")?;
                 }
                 name => {
@@ -345,7 +345,7 @@ impl FromStr for Policy<String> {
 impl fmt::Display for Policy<String> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.report {
-            Report::Members(members) => {
+            WeightSource::Members(members) => {
                 write!(f, "cabal:{}", members.iter().map(String::as_str).collect::<Vec<_>>().join(","))?;
             }
             report => {
@@ -373,7 +373,7 @@ impl FromStr for MinerPolicy {
         for part in parts(text) {
             match part.name {
                 "drift" => {
-                    let phase = part.value.and_then(Phase::parse);
+                    let phase = part.value.and_then(MethodChange::parse);
                     policy.drift.push(phase.ok_or_else(|| invalid(part.text, "drift:100=sweep"))?);
                 }
                 "slow" => part.set(&mut policy.slow_ms, part.number(), "slow:900")?,
@@ -399,12 +399,12 @@ impl FromStr for MinerPolicy {
     }
 }
 
-impl Phase {
+impl MethodChange {
     /// Reads `100=sweep`.
-    fn parse(text: &str) -> Option<Phase> {
+    fn parse(text: &str) -> Option<MethodChange> {
         let (from, method) = text.split_once('=')?;
         let method = Some(method.trim()).filter(|method| is_method(method))?;
-        Some(Phase { from: from.trim().parse().ok()?, method: method.to_owned() })
+        Some(MethodChange { from: from.trim().parse().ok()?, method: method.to_owned() })
     }
 }
 
@@ -417,7 +417,7 @@ fn is_method(name: &str) -> bool {
 impl fmt::Display for MinerPolicy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(if self.method.is_empty() { "honest" } else { &self.method })?;
-        for Phase { from, method } in &self.drift {
+        for MethodChange { from, method } in &self.drift {
             write!(f, "+drift:{from}={method}")?;
         }
         self.price.iter().try_for_each(|price| write!(f, "+price:{price}"))?;
@@ -455,7 +455,7 @@ impl fmt::Display for TraderPolicy {
 mod tests {
     use super::*;
     use crate::neurons::task::{Score, Verdict};
-    use crate::neurons::{Neuron, PublishedWeights, Standings, Uid, ValidatorView};
+    use crate::neurons::{Neuron, PublishedWeights, Ratings, Uid, ValidatorView};
 
     fn policy(text: &str) -> Policy<String> {
         text.parse().unwrap_or_else(|error| panic!("{text}: {error}"))
@@ -523,13 +523,13 @@ mod tests {
             others: vec![row(0, 9, vec![(3, 1)]), row(7, 1, vec![(2, 10)]), row(8, 3, vec![(2, 1), (3, 1)])],
             ..ValidatorView::default()
         };
-        let mut standings = Standings::default();
+        let mut ratings = Ratings::default();
         for (uid, scores) in [(2, [0, 200]), (3, [600, 0])] {
             for score in scores {
-                standings.record(uid, 0, Verdict::new(Score(score), ""), false);
+                ratings.record(uid, 0, Verdict::new(Score(score), ""), false);
             }
         }
-        policy.weights(&view, &standings)
+        policy.weights(&view, &ratings)
     }
 
     #[test]

@@ -9,11 +9,12 @@
 //!    author.
 //! 4. The name of a subnet chooses its built-in task ([`AnyTask::of_subnet`]).
 
+use super::{
+    task::{Miner, Order, Task, Validator, Verdict},
+    tour::{Judge, Method, Tour},
+};
+use crate::ParseError;
 use std::{collections::BTreeMap, marker::PhantomData};
-
-use super::beliefs::subnets::{BuiltIn, custom};
-use super::task::{Malformed, Miner, Order, Task, Validator, Verdict};
-use super::tour::{Judge, Method, Tour};
 
 /// Any task, in the form in which challenges and answers travel.
 #[derive(Clone, Copy, Debug)]
@@ -28,7 +29,7 @@ impl Task for Json {
         challenge.clone()
     }
 
-    fn read_challenge(json: &str) -> Result<String, Malformed> {
+    fn read_challenge(json: &str) -> Result<String, ParseError> {
         Ok(json.to_owned())
     }
 
@@ -36,7 +37,7 @@ impl Task for Json {
         answer.clone()
     }
 
-    fn read_answer(json: &str) -> Result<String, Malformed> {
+    fn read_answer(json: &str) -> Result<String, ParseError> {
         Ok(json.to_owned())
     }
 }
@@ -50,9 +51,9 @@ pub trait AnyJudge: Validator<Json> + Send {
 /// A miner of any task.
 pub trait AnyMiner: Send {
     /// [`Miner::orders`] for a challenge in JSON.
-    fn orders(&self, challenge: &str) -> Result<Vec<Order>, Malformed>;
+    fn orders(&self, challenge: &str) -> Result<Vec<Order>, ParseError>;
     /// [`Miner::forward_with`] for a challenge in JSON.
-    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, Malformed>;
+    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, ParseError>;
     /// A copy with the same state.
     fn copy(&self) -> Box<dyn AnyMiner>;
 }
@@ -73,7 +74,7 @@ impl<T: Task, V: Validator<T>> Validator<Json> for Typed<T, V> {
             Err(error) => (None, Some(error)),
         };
         let (answers, errors): (Vec<_>, Vec<_>) = answers.iter().map(read).unzip();
-        let explained = |(verdict, error): (Verdict, Option<Malformed>)| match error {
+        let explained = |(verdict, error): (Verdict, Option<ParseError>)| match error {
             Some(error) => Verdict::new(verdict.score, format!("invalid answer: {error}")),
             None => verdict,
         };
@@ -88,11 +89,11 @@ impl<T: Task + 'static, V: Validator<T> + Clone + Send + 'static> AnyJudge for T
 }
 
 impl<T: Task + 'static, M: Miner<T> + Clone + Send + 'static> AnyMiner for Typed<T, M> {
-    fn orders(&self, challenge: &str) -> Result<Vec<Order>, Malformed> {
+    fn orders(&self, challenge: &str) -> Result<Vec<Order>, ParseError> {
         Ok(self.0.orders(&T::read_challenge(challenge)?))
     }
 
-    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, Malformed> {
+    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, ParseError> {
         Ok(T::write_answer(&self.0.forward_with(&T::read_challenge(challenge)?, bought)))
     }
 
@@ -181,27 +182,6 @@ impl<T> From<TaskRegistry<T>> for AnyTask {
 }
 
 impl AnyTask {
-    /// The task of the subnet with this name: a [`BuiltIn`] one, or else `tour`. `questions` replaces the test set of a
-    /// built-in subnet, and makes any other subnet ask for [beliefs](super::beliefs) about these questions.
-    ///
-    /// # Errors
-    /// The questions are invalid.
-    pub fn of_subnet(name: &str, questions: Option<&str>) -> Result<AnyTask, Malformed> {
-        match BuiltIn::named(name) {
-            Some(subnet) => subnet.task(questions),
-            None => questions.map_or_else(|| Ok(AnyTask::tour()), custom),
-        }
-    }
-
-    /// The default method and all methods of the subnet with this name. Unlike [`AnyTask::of_subnet`], this trains no
-    /// model.
-    pub fn methods_of(name: &str) -> (&'static str, Vec<&'static str>) {
-        match BuiltIn::named(name) {
-            Some(subnet) => (subnet.methods[2], subnet.methods.into()),
-            None => (Method::TwoOpt.name(), Method::ALL.map(Method::name).into()),
-        }
-    }
-
     /// The task `tour`, with its judge and its five methods.
     pub fn tour() -> AnyTask {
         let tour = TaskRegistry::<Tour>::new(Judge).method(Method::TwoOpt.name(), Method::TwoOpt);

@@ -45,6 +45,7 @@
 //! assert_eq!(scores, [65_535, 0, 0]);
 //! ```
 
+use crate::ParseError;
 use serde::{Serialize, de::DeserializeOwned};
 use std::fmt;
 
@@ -89,18 +90,6 @@ impl Verdict {
     }
 }
 
-/// The error for a text that is not a valid challenge or answer. It contains the expected form.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Malformed(pub &'static str);
-
-impl fmt::Display for Malformed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "expected {}", self.0)
-    }
-}
-
-impl std::error::Error for Malformed {}
-
 /// The challenges and answers of a subnet.
 ///
 /// The text form is one JSON value, so that miners can be written in any language. Texts come from untrusted peers: the
@@ -116,11 +105,11 @@ pub trait Task {
     /// The challenge as one JSON value.
     fn write_challenge(challenge: &Self::Challenge) -> String;
     /// Reads a challenge.
-    fn read_challenge(json: &str) -> Result<Self::Challenge, Malformed>;
+    fn read_challenge(json: &str) -> Result<Self::Challenge, ParseError>;
     /// The answer as one JSON value.
     fn write_answer(answer: &Self::Answer) -> String;
     /// Reads an answer. Whether it is correct is decided by [`Validator::score`].
-    fn read_answer(json: &str) -> Result<Self::Answer, Malformed>;
+    fn read_answer(json: &str) -> Result<Self::Answer, ParseError>;
 }
 
 /// A [`Task`] whose challenges and answers have the JSON form of serde.
@@ -147,16 +136,19 @@ impl<T: SerdeTask> Task for T {
         serde_json::to_string(challenge).unwrap_or_default()
     }
 
-    fn read_challenge(json: &str) -> Result<T::Challenge, Malformed> {
-        serde_json::from_str(json).ok().filter(T::is_valid).ok_or(Malformed("a valid challenge of this task"))
+    fn read_challenge(json: &str) -> Result<T::Challenge, ParseError> {
+        serde_json::from_str(json)
+            .ok()
+            .filter(T::is_valid)
+            .ok_or_else(|| ParseError::expected("a valid challenge of this task"))
     }
 
     fn write_answer(answer: &T::Answer) -> String {
         serde_json::to_string(answer).unwrap_or_default()
     }
 
-    fn read_answer(json: &str) -> Result<T::Answer, Malformed> {
-        serde_json::from_str(json).map_err(|_| Malformed("an answer of this task"))
+    fn read_answer(json: &str) -> Result<T::Answer, ParseError> {
+        serde_json::from_str(json).map_err(|_| ParseError::expected("an answer of this task"))
     }
 }
 

@@ -27,9 +27,9 @@ mod methods;
 
 pub use methods::Method;
 
+use super::task::{Miner, Score, SplitMix64, Task, Validator, Verdict};
+use crate::ParseError;
 use serde_json::json;
-
-use super::task::{Malformed, Miner, Score, SplitMix64, Task, Validator, Verdict};
 
 /// The number of points of a validator's challenge. With 60 points one round shows clearly which method is better, and
 /// the best method answers within a few milliseconds.
@@ -60,9 +60,9 @@ impl Task for Tour {
         json!(pairs).to_string()
     }
 
-    fn read_challenge(json: &str) -> Result<Challenge, Malformed> {
+    fn read_challenge(json: &str) -> Result<Challenge, ParseError> {
         let pairs: Vec<[u16; 2]> =
-            serde_json::from_str(json).map_err(|_| Malformed("a JSON array of pairs [x,y]"))?;
+            serde_json::from_str(json).map_err(|_| ParseError::expected("a JSON array of pairs [x,y]"))?;
         Challenge::new(pairs.into_iter().map(|[x, y]| Point { x, y }).collect())
     }
 
@@ -71,9 +71,9 @@ impl Task for Tour {
         json!(answer).to_string()
     }
 
-    fn read_answer(json: &str) -> Result<Answer, Malformed> {
+    fn read_answer(json: &str) -> Result<Answer, ParseError> {
         let answer = serde_json::from_str(json).ok().filter(|answer: &Answer| answer.len() <= MAX_POINTS);
-        answer.ok_or(Malformed("a JSON array of at most 256 integers from 0 to 65535"))
+        answer.ok_or_else(|| ParseError::expected("a JSON array of at most 256 integers from 0 to 65535"))
     }
 }
 
@@ -109,9 +109,11 @@ pub struct Challenge {
 
 impl Challenge {
     /// A challenge with these points. Fails if there are too few or too many.
-    pub fn new(points: Vec<Point>) -> Result<Challenge, Malformed> {
+    pub fn new(points: Vec<Point>) -> Result<Challenge, ParseError> {
         let is_valid = (MIN_POINTS..=MAX_POINTS).contains(&points.len());
-        is_valid.then_some(Challenge { points }).ok_or(Malformed("between 4 and 256 points"))
+        is_valid
+            .then_some(Challenge { points })
+            .ok_or_else(|| ParseError::expected("between 4 and 256 points"))
     }
 
     /// A challenge with `count` points, limited to the valid range, from a `seed`.

@@ -1,10 +1,10 @@
-//! A validator: when it asks miners, and when it sets weights.
+//! A validator: when it asks miners, how their scores become weights, and when it sets them.
 //!
 //! Rules:
 //! 1. In a round it sends the same challenge to every miner with an address. A round starts every fifth of a tempo, at
 //!    most [`LONGEST_PAUSE`] blocks after the last one, and only if no other round is open.
 //! 2. Without a validator permit it does nothing, because miners and the chain would reject it.
-//! 3. Verdicts enter a moving average ([`Standings`]). A missing verdict counts as 0.
+//! 3. Verdicts enter a moving average ([`Ratings`]). A missing verdict counts as 0.
 //! 4. Weights matter only when an epoch runs, so they are set once per epoch: in the last quarter before it, at most
 //!    [`LONGEST_LEAD`] blocks. The first weights are set at once. Rejected weights are sent again after the pause
 //!    between two rounds. There is never more than one transaction with weights on its way.
@@ -15,13 +15,13 @@
 
 #[cfg(test)]
 mod tests;
-mod weights;
 
-use std::collections::VecDeque;
-
-use super::task::{Task, Validator, Verdict};
-use super::{Hotkey, Policy, Uid, Weights};
-pub use weights::{Standing, Standings};
+use super::{
+    Hotkey, Policy, Uid, Weights,
+    task::{Task, Validator, Verdict},
+};
+use crate::neurons::{WeightSource, task::Score};
+use std::collections::{BTreeMap, VecDeque};
 
 /// The maximum number of blocks between two rounds, however long the tempo: ten minutes at twelve seconds a block.
 const LONGEST_PAUSE: u64 = 50;
@@ -138,7 +138,7 @@ pub struct ValidatorRole<T: Task, V> {
     policy: Policy,
     /// That of the last block.
     view: ValidatorView,
-    standings: Standings,
+    ratings: Ratings,
     rounds: u64,
     next_round_at: u64,
     /// The challenge of the open round, and the miners that got it.
@@ -164,7 +164,7 @@ where
             validator,
             policy,
             view: ValidatorView::default(),
-            standings: Standings::default(),
+            ratings: Ratings::default(),
             rounds: 0,
             next_round_at: 0,
             open: None,
@@ -182,8 +182,8 @@ where
     }
 
     /// What it remembers about the miners.
-    pub fn standings(&self) -> &Standings {
-        &self.standings
+    pub fn ratings(&self) -> &Ratings {
+        &self.ratings
     }
 
     /// The number of rounds so far.
@@ -200,7 +200,7 @@ where
                     (self.next_round_at, self.retry_at, self.weights_set_at) = (0, 0, None);
                     self.delayed.clear();
                 }
-                self.standings.retain(view.neurons.iter().map(|neuron| (neuron.uid, neuron.registered_at)));
+                self.ratings.retain(view.neurons.iter().map(|neuron| (neuron.uid, neuron.registered_at)));
                 self.view = view;
                 self.begin_round(out);
             }
@@ -240,7 +240,7 @@ where
         for (neuron, verdict) in miners.iter().zip(verdicts) {
             // If the UID has a new owner since the round began, the answer does not count.
             if self.view.registered_at(neuron.uid) == Some(neuron.registered_at) {
-                self.standings.record(neuron.uid, neuron.registered_at, verdict, self.policy.pays_in(number));
+                self.ratings.record(neuron.uid, neuron.registered_at, verdict, self.policy.pays_in(number));
                 self.unreported = true;
             }
         }
@@ -264,7 +264,7 @@ where
 
     /// The weights to set now: the current ones or, for a late validator, those of an earlier epoch.
     fn weights(&mut self) -> Weights {
-        let weights = self.policy.weights(&self.view, &self.standings);
+        let weights = self.policy.weights(&self.view, &self.ratings);
         let late = usize::try_from(self.policy.late).unwrap_or(usize::MAX);
         if late == 0 {
             return weights;
@@ -288,4 +288,167 @@ where
             self.retry_at = self.view.height.saturating_add(self.view.pause());
         }
     }
+}
+
+/// The largest weight.
+const WHOLE: u128 = u16::MAX as u128;
+
+/// The number of rounds in an average. A tempo has about five rounds, so that weights follow a change within two
+/// epochs.
+const MEMORY: u64 = 8;
+
+/// What a validator remembers about one miner.
+///
+/// Its score is the mean of the first [`MEMORY`] rounds. After that, each new score moves the average by one
+/// [`MEMORY`]th of the difference, so that an improvement counts within a few rounds and one missed round costs little.
+///
+/// Rounds in which the validator asks as a paying customer also have an average of their own, which limits the score.
+/// So a miner that gives customers worse answers loses more than these few rounds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rating {
+    /// The block in which the miner registered.
+    pub registered_at: u64,
+    /// The number of rounds in which it was asked.
+    pub rounds: u64,
+    /// The number of rounds in which it had a score above 0.
+    pub answered: u64,
+    /// The verdict of its last round.
+    pub last: Verdict,
+    /// The average, with 16 fraction bits, so that rounding down never stops it.
+    average: u64,
+    paid_rounds: u64,
+    paid_average: u64,
+}
+
+impl Rating {
+    fn new(registered_at: u64) -> Rating {
+        Rating {
+            registered_at,
+            rounds: 0,
+            answered: 0,
+            last: Verdict::missing(),
+            average: 0,
+            paid_rounds: 0,
+            paid_average: 0,
+        }
+    }
+
+    /// The average score.
+    pub fn score(&self) -> Score {
+        // Few paid rounds can be bad luck, so the limit has a margin that shrinks with their number.
+        let margin = self.average / self.paid_rounds.clamp(1, MEMORY);
+        Score(u16::try_from(self.average.min(self.paid_average + margin) >> 16).unwrap_or(u16::MAX))
+    }
+
+    fn record(&mut self, verdict: Verdict, is_paid: bool) {
+        let new = u64::from(verdict.score.0) << 16;
+        let add = |rounds: &mut u64, average: &mut u64| {
+            *rounds += 1;
+            let weight = MEMORY.min(*rounds);
+            *average = (*average * (weight - 1) + new) / weight;
+        };
+        add(&mut self.rounds, &mut self.average);
+        if is_paid {
+            add(&mut self.paid_rounds, &mut self.paid_average);
+        }
+        self.answered += u64::from(verdict.score > Score::ZERO);
+        self.last = verdict;
+    }
+}
+
+/// What a validator remembers about all miners of its subnet.
+#[derive(Clone, Debug, Default)]
+pub struct Ratings(BTreeMap<Uid, Rating>);
+
+impl Ratings {
+    /// All ratings, by ascending UID.
+    pub fn iter(&self) -> impl Iterator<Item = (Uid, &Rating)> {
+        self.0.iter().map(|(&uid, rating)| (uid, rating))
+    }
+
+    /// The rating of `uid`.
+    pub fn get(&self, uid: Uid) -> Option<&Rating> {
+        self.0.get(&uid)
+    }
+
+    /// Removes every miner whose UID is gone or has a new owner. `present` has all UIDs, ascending, with the blocks of
+    /// their registration. Both lists are read only once, because this happens after every block.
+    fn retain(&mut self, present: impl Iterator<Item = (Uid, u64)>) {
+        let mut present = present.peekable();
+        self.0.retain(|uid, rating| {
+            while present.next_if(|(other, _)| other < uid).is_some() {}
+            present.peek() == Some(&(*uid, rating.registered_at))
+        });
+    }
+
+    /// Adds the verdict of one round.
+    pub(super) fn record(&mut self, uid: Uid, registered_at: u64, verdict: Verdict, is_paid: bool) {
+        self.0.entry(uid).or_insert_with(|| Rating::new(registered_at)).record(verdict, is_paid);
+    }
+}
+
+impl Policy {
+    /// The weights to set. They include zeros, which mean "asked and worthless", but are empty if all are zero.
+    pub(super) fn weights(&self, view: &ValidatorView, ratings: &Ratings) -> Weights {
+        let scores = |score: fn(&Rating) -> Score| {
+            ratings.iter().map(|(uid, rating)| (uid, score(rating).0)).collect()
+        };
+        let weights = match &self.report {
+            WeightSource::Honest => scores(Rating::score),
+            WeightSource::LastRound => scores(|rating| rating.last.score),
+            WeightSource::Copied => copied(view),
+            WeightSource::Members(members) => everything_to(view, |hotkey| members.contains(hotkey)),
+            WeightSource::Itself => view.permitted.map(|me| (me, u16::MAX)).into_iter().collect(),
+        };
+        let weights = withhold(weights, view.owner, self.withheld);
+        if weights.iter().all(|(_, weight)| *weight == 0) { Vec::new() } else { weights }
+    }
+}
+
+/// The mean of the other validators' weights, each row normalized and weighted by stake.
+fn copied(view: &ValidatorView) -> Weights {
+    let mut sums = BTreeMap::<Uid, u128>::new();
+    for row in view.others.iter().filter(|row| Some(row.uid) != view.permitted) {
+        let whole = sum(&row.weights);
+        for &(uid, weight) in &row.weights {
+            let share = (u128::from(weight) * WHOLE).checked_div(whole).unwrap_or(0);
+            *sums.entry(uid).or_default() += share * u128::from(row.stake);
+        }
+    }
+    let most = sums.values().copied().max().unwrap_or(0);
+    // Sums are below 2^16 * 2^64 * 2^12 rows; another 16 bits fit.
+    let scaled = |sum: u128| sum.saturating_mul(WHOLE).checked_div(most).unwrap_or(0);
+    sums.into_iter().map(|(uid, sum)| (uid, to_weight(scaled(sum)))).collect()
+}
+
+/// The highest weight for the neurons that deserve it, and 0 for all others that serve.
+fn everything_to(view: &ValidatorView, deserves: impl Fn(&Hotkey) -> bool) -> Weights {
+    let others = view.neurons.iter().filter(|neuron| Some(neuron.uid) != view.permitted);
+    others
+        .filter(|neuron| neuron.serves || deserves(&neuron.hotkey))
+        .map(|neuron| (neuron.uid, if deserves(&neuron.hotkey) { u16::MAX } else { 0 }))
+        .collect()
+}
+
+/// Gives `percent` of the weight to the subnet's owner.
+fn withhold(mut weights: Weights, owner: Option<Uid>, percent: u8) -> Weights {
+    let percent = u128::from(percent.min(100));
+    let Some(owner) = owner.filter(|_| percent > 0) else { return weights };
+    weights.retain(|(uid, _)| *uid != owner);
+    let whole = sum(&weights);
+    for (_, weight) in &mut weights {
+        let share = (u128::from(*weight) * WHOLE).checked_div(whole).unwrap_or(0);
+        *weight = to_weight(share * (100 - percent) / 100);
+    }
+    weights.push((owner, to_weight(WHOLE * percent / 100)));
+    weights.sort_unstable();
+    weights
+}
+
+fn sum(weights: &[(Uid, u16)]) -> u128 {
+    weights.iter().map(|(_, weight)| u128::from(*weight)).sum()
+}
+
+fn to_weight(value: u128) -> u16 {
+    u16::try_from(value).unwrap_or(u16::MAX)
 }

@@ -74,15 +74,15 @@ impl fmt::Display for Report {
 
 /// Why a case or a file cannot be run; reported as a failure.
 #[derive(Debug)]
-pub(crate) struct Malformed(String);
+pub(crate) struct InvalidVector(String);
 
-impl<T: fmt::Display> From<T> for Malformed {
+impl<T: fmt::Display> From<T> for InvalidVector {
     fn from(reason: T) -> Self {
         Self(reason.to_string())
     }
 }
 
-type Outcome<T = ()> = Result<T, Malformed>;
+type Outcome<T = ()> = Result<T, InvalidVector>;
 
 /// Runs all JSON files of `dir` in the order of their names; `check` runs the cases of one file. With `strict`, a case
 /// that has a field without a meaning fails.
@@ -105,7 +105,7 @@ fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outco
     for path in paths {
         let file = path.file_name().unwrap_or_default().to_string_lossy();
         let mut cases = Cases { file: &file, strict, report: &mut report };
-        if let Err(Malformed(reason)) = read(&path).and_then(|root| check(&mut cases, &root)) {
+        if let Err(InvalidVector(reason)) = read(&path).and_then(|root| check(&mut cases, &root)) {
             cases.fail("", "", "a file of golden vectors", reason);
         }
     }
@@ -127,7 +127,7 @@ impl Cases<'_> {
     /// Runs one case and returns whether it passed: `body` found no difference and no error.
     fn case(&mut self, name: &str, body: impl FnOnce(&mut Case) -> Outcome) -> bool {
         let mut case = Case::default();
-        if let Err(Malformed(reason)) = body(&mut case) {
+        if let Err(InvalidVector(reason)) = body(&mut case) {
             case.differences.push((String::new(), "a case that can be run".into(), reason));
         }
         let passed = case.differences.is_empty();

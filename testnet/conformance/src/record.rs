@@ -1,6 +1,6 @@
 //! How files write inputs and results: [`Fields`] reads a JSON object field by field, [`Recorded`] converts each type.
 
-use super::{Malformed, Outcome};
+use super::{InvalidVector, Outcome};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{cell::Cell, collections::BTreeMap, collections::BTreeSet};
@@ -82,7 +82,7 @@ impl<'a> Fields<'a> {
     pub(super) fn get<T: Recorded>(&self, name: &str) -> Outcome<T> {
         let value = self.value(name);
         let is_missing = !self.fields.contains_key(name);
-        T::read(value).map_err(|Malformed(reason)| match value {
+        T::read(value).map_err(|InvalidVector(reason)| match value {
             _ if is_missing => format!("missing field `{name}`").into(),
             Value::Array(_) | Value::Object(_) => format!("{name}: {reason}").into(),
             _ => format!("{name} is {value}: {reason}").into(),

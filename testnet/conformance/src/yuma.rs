@@ -1,7 +1,7 @@
 //! Vectors of the Yuma epoch: the rules around it one by one, then whole epochs with their intermediate results.
 
 use super::{
-    Case, Cases, Malformed, Outcome, Report,
+    Case, Cases, InvalidVector, Outcome, Report,
     record::{Fields, Recorded, Results, object, read, results},
 };
 use serde_json::{Map, Value, json};
@@ -121,7 +121,7 @@ fn inherited(item: &Fields<'_>) -> Outcome<Results> {
             let parents =
                 links.iter().filter(|(_, child, _)| *child == key).map(|&(parent, _, proportion)| {
                     let stake = base.get(parent).ok_or("a link names a key that does not exist")?;
-                    Ok::<_, Malformed>((*stake, proportion))
+                    Ok::<_, InvalidVector>((*stake, proportion))
                 });
             let parents = parents.collect::<Outcome<Vec<_>>>()?;
             Ok(stakes::inherited(own, &children.collect::<Vec<_>>(), &parents))

@@ -4,7 +4,7 @@ use super::{
     keys, names, networks, session,
     ui::{Outcome, Output, Signals, Table, amount, block_on, exact, harmless, shorten},
 };
-use crate::network::development::TOUR;
+use crate::network::neurons::TOUR;
 use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};

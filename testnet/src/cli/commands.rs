@@ -8,9 +8,8 @@
 //! 4. Every query about the state takes `--block`.
 
 use super::{
-    keys, names, queries,
-    session::{Past, Plan, Session, Signing},
-    transactions,
+    names,
+    session::{BlockOption, PlannedCall, Session, Signing},
     ui::Output,
 };
 use clap::{ArgMatches, Args, Command};
@@ -66,12 +65,7 @@ pub(super) enum Action {
     /// Makes a call for the signer.
     Call(Box<dyn Fn(&ArgMatches, AccountId) -> Result<Call, ApiError>>),
     /// Makes a call for the signer after asking a node.
-    Plan(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches, AccountId) -> Task<'a, Plan>>),
-}
-
-/// All of them.
-pub(super) fn all() -> Vec<ChainCommand> {
-    [keys::commands(), queries::commands(), transactions::commands()].into_iter().flatten().collect()
+    Plan(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches, AccountId) -> Task<'a, PlannedCall>>),
 }
 
 impl ChainCommand {
@@ -166,7 +160,7 @@ pub(super) fn tx<T: Args>(
 /// A transaction that needs an answer of the node first.
 pub(super) fn plan_tx<T: Args>(
     name: &str,
-    plan: impl AsyncFn(&Session, T, AccountId) -> Result<Plan, ApiError> + Copy + 'static,
+    plan: impl AsyncFn(&Session, T, AccountId) -> Result<PlannedCall, ApiError> + Copy + 'static,
 ) -> ChainCommand {
     let action = Action::Plan(Box::new(move |session, matches, signer| {
         Box::pin(async move { plan(session, read(matches)?, signer).await })
@@ -186,7 +180,8 @@ pub(super) fn add_to(mut line: Command, commands: &[ChainCommand]) -> Command {
         line = insert(line, name, &group);
     }
     for command in commands {
-        let empty = if command.reads_state { Past::augment_args(Command::new("")) } else { Command::new("") };
+        let empty =
+            if command.reads_state { BlockOption::augment_args(Command::new("")) } else { Command::new("") };
         let arguments = (command.arguments)(empty).about(command.about).long_about(None::<&str>);
         line = command.names.iter().fold(line, |line, name| insert(line, name, &arguments));
     }

@@ -4,13 +4,8 @@
 //! of a key made with `taonet wallet create`, a name that screens show (`m5`), or that of a development account
 //! (`alice`). An account is any of these, or an SS58 address.
 
-use super::{
-    commands::{ChainCommand, local},
-    names,
-    ui::{Output, Table, system},
-};
+use super::{names, ui::system};
 use crate::network::record::Home;
-use clap::Args;
 use serde::Serialize;
 use std::{
     env, fs, io,
@@ -27,51 +22,12 @@ use taonet_node::{ApiError, config};
 /// The variable with the path of a neuron's key file, for the neuron's program.
 const NEURON_KEY: &str = "TAONET_KEY_FILE";
 
-/// The commands that need no node.
-pub(super) fn commands() -> Vec<ChainCommand> {
-    vec![
-        local("wallet list", |output, ()| {
-            let keys = list()?;
-            let kind = |key: &NamedKey| if key.file.is_some() { "yours" } else { "development" };
-            output.result(&keys, || {
-                let table = Table::new(&keys)
-                    .uncut()
-                    .text("KEY", |key| &key.name)
-                    .text("ACCOUNT", |key| &key.account);
-                table.text("KIND", kind).to_string()
-            });
-            Ok(())
-        })
-        .about("List the keys on this computer and the development accounts"),
-        local("wallet create|new-coldkey|new-hotkey", |output: Output, new: NewKey| {
-            let from = new.seed.as_deref().map(key).transpose()?;
-            let key = create(&new.name, from)?;
-            output.note("Anyone who can read this file controls the key. There is no other copy.");
-            output.result(&key, || {
-                format!("{}  {}\nfile  {}", key.name, key.account, key.file.as_deref().unwrap_or_default())
-            });
-            Ok(())
-        })
-        .about("Create a key"),
-    ]
-}
-
-#[derive(Args)]
-struct NewKey {
-    /// Its name
-    #[arg(value_name = "NAME")]
-    name: String,
-    /// Store this key instead of a random one: a URI, a seed, or a file (which keeps it out of the process list)
-    #[arg(long, value_name = "KEY")]
-    seed: Option<String>,
-}
-
 /// A key as it is listed.
 #[derive(Serialize)]
 pub(super) struct NamedKey {
     pub(super) name: String,
     pub(super) account: String,
-    file: Option<String>,
+    pub(super) file: Option<String>,
 }
 
 impl NamedKey {
@@ -158,7 +114,7 @@ fn folder() -> PathBuf {
 }
 
 /// Stores a key under a name; without one, a new random key.
-fn create(name: &str, from: Option<Keypair>) -> Result<NamedKey, ApiError> {
+pub(super) fn create(name: &str, from: Option<Keypair>) -> Result<NamedKey, ApiError> {
     if !is_name(name) {
         return Err(ApiError::invalid(format!("invalid name `{name}`"), "Use letters, digits, `-` and `_`."));
     }

@@ -7,51 +7,25 @@
 
 use super::{
     Taonet, offline,
-    scenario::files::Source,
-    sim,
+    scenario::files::network,
+    sim::{self, Partial, ShardResult},
     ui::{CliError, EXIT_USAGE, Outcome, Output, block_on, system},
 };
 use crate::network::{
-    Options, hosts,
+    hosts,
     kubernetes::{Manifests, yaml},
     record::Home,
 };
 use clap::{Args, Parser, Subcommand};
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
-    collections::BTreeMap,
-    env,
-    fmt::Display,
-    fs, io,
-    os::unix::process::CommandExt,
-    path::{Path, PathBuf},
+    collections::BTreeMap, env, fmt::Display, fs, io, os::unix::process::CommandExt, path::PathBuf,
     process::ExitCode,
-    str::FromStr,
-    sync::Once,
 };
-use taonet_simulator::{lab, sim::storm::Report};
+use taonet_simulator::lab;
 
 fn usage(message: impl Display, hint: &str) -> CliError {
     CliError::new(message, hint).exit_code(EXIT_USAGE)
-}
-
-/// The options and the text of a network file.
-fn network(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
-    let source = Source::read(file)?;
-    let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
-    let wrong = |what| usage(format!("{}: {what}", file.display()), "Correct the file and run it again.");
-    Ok((options.map_err(wrong)?, source.text))
-}
-
-/// The network of the file that the environment names. A command can work without it, so an error is only a warning.
-pub(super) fn described(output: Output) -> Option<Options> {
-    static WARNED: Once = Once::new();
-    let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
-    let warn = |error: CliError| {
-        WARNED.call_once(|| output.warn(format!("warning: no names from {}: {}", hosts::SETUP, error.error)));
-    };
-    network(file.as_ref(), None).map(|(options, _)| options).map_err(warn).ok()
 }
 
 #[derive(Debug, Args)]
@@ -167,50 +141,6 @@ impl Export {
     }
 }
 
-/// One of several equal parts of a command's work.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct Shard {
-    pub(super) index: usize,
-    pub(super) count: usize,
-}
-
-impl FromStr for Shard {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Shard, &'static str> {
-        let numbers =
-            text.split_once('/').and_then(|(index, count)| index.parse().ok().zip(count.parse().ok()));
-        let numbers = numbers.filter(|(index, count): &(u16, u16)| index < count);
-        let (index, count) =
-            numbers.ok_or("expected an index from 0 and the number of shards, such as 0/4")?;
-        Ok(Shard { index: index.into(), count: count.into() })
-    }
-}
-
-impl Shard {
-    /// Prints the result of this shard; `work` describes the whole work.
-    pub(super) fn print(self, work: String, result: Partial) {
-        let work = format!("{work} in {} shards, taonet {}", self.count, env!("CARGO_PKG_VERSION"));
-        Output { json: true, quiet: true }.line(&Line { shard: self, work, result }, String::new);
-    }
-}
-
-/// The result of a shard.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Partial {
-    Storms { report: Report, seconds: f64 },
-    Trials { question: lab::Question, sums: Vec<u64> },
-    Failed { sentence: String, remedy: String },
-}
-
-#[derive(Debug, Serialize, Deserialize)]
-struct Line {
-    shard: Shard,
-    work: String,
-    result: Partial,
-}
-
 #[derive(Debug, Args)]
 pub(super) struct Join {
     /// Files with the output of the shards [default: the standard input]
@@ -242,7 +172,7 @@ impl Join {
 /// The sum of all shards in a text, or the first that failed.
 fn joined(text: &str) -> Result<Partial, CliError> {
     let wrong = |message: String| usage(message, "Pass the output of every shard of one command.");
-    let lines: Vec<Line> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+    let lines: Vec<ShardResult> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     if let Some(pair) = lines.windows(2).find(|pair| pair[0].work != pair[1].work) {
         return Err(wrong(format!(
             "the shards are of different commands: {}; {}",
@@ -275,9 +205,12 @@ fn joined(text: &str) -> Result<Partial, CliError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use sim::Shard;
+    use taonet_simulator::sim::storm::Report;
 
     fn line(index: usize, work: &str, result: Partial) -> String {
-        json!(Line { shard: Shard { index, count: 2 }, work: work.to_owned(), result }).to_string() + "\n"
+        json!(ShardResult { shard: Shard { index, count: 2 }, work: work.to_owned(), result }).to_string()
+            + "\n"
     }
 
     fn storm(index: usize, work: &str) -> String {

@@ -10,7 +10,6 @@ mod commands;
 mod dev;
 mod exit_code;
 mod explain;
-mod fork;
 mod history;
 mod keys;
 mod load;
@@ -60,7 +59,7 @@ enum Command {
     /// Serve the chat-completions interface, and buy its answers from subnets
     Gateway(ask::Gateway),
     /// Read a subnet of another network, and print a genesis that continues it
-    Fork(fork::Fork),
+    Fork(up::ForkCommand),
     /// Stop a network that runs in the background
     Down(networks::Down),
     /// List the networks on this computer
@@ -126,7 +125,7 @@ enum Command {
 
 /// Parses the command line and runs the command.
 pub fn run() -> ExitCode {
-    let commands = commands::all();
+    let commands = chain_commands();
     let parse = || commands::add_to(Taonet::command(), &commands).get_matches();
     let matches = parse();
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
@@ -180,6 +179,14 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
     }
 }
 
+/// The commands of wallets, queries and transactions.
+fn chain_commands() -> Vec<commands::ChainCommand> {
+    [offline::wallet_commands(), queries::commands(), transactions::commands()]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::{commands::ChainCommand, *};
@@ -193,7 +200,7 @@ mod tests {
 
     /// Parses a command line as [`run`] does.
     fn parse(words: &str) -> Result<(), clap::Error> {
-        let commands = commands::all();
+        let commands = chain_commands();
         let matches = line(&commands).try_get_matches_from(words.split(' '))?;
         match commands::typed(&commands, &matches) {
             Some(_) => Ok(()),
@@ -203,7 +210,7 @@ mod tests {
 
     #[test]
     fn the_grammar_is_consistent() {
-        line(&commands::all()).debug_assert();
+        line(&chain_commands()).debug_assert();
     }
 
     #[test]
@@ -214,7 +221,7 @@ mod tests {
             }
             command.get_subcommands_mut().for_each(check);
         }
-        let mut line = line(&commands::all());
+        let mut line = line(&chain_commands());
         line.build();
         check(&mut line);
     }
@@ -232,12 +239,12 @@ mod tests {
             assert!(all.is_empty() || has_option || command.get_name() == "ask", "{}", command.get_name());
             command.get_subcommands().for_each(check);
         }
-        check(&line(&commands::all()));
+        check(&line(&chain_commands()));
     }
 
     #[test]
     fn every_call_has_a_command_with_its_name() {
-        let line = line(&commands::all());
+        let line = line(&chain_commands());
         let transactions = line.find_subcommand("tx").expect("a group");
         // Every call decodes from its number and enough zeros.
         let call = |number| Call::deserialize(&mut [&[number][..], &[0; 512]].concat().as_slice()).ok();

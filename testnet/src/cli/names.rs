@@ -11,7 +11,7 @@
 //!    name signs only on a development network.
 //! 6. A network that has no record on this computer gets its names from the network file in `TAONET_SETUP`.
 
-use super::{keys, machines, networks, ui::CliError};
+use super::{keys, networks, scenario::files, ui::CliError};
 use crate::network::{
     plan,
     record::{Home, Record},
@@ -86,7 +86,7 @@ pub(super) fn record(global: &Global) -> Option<Record> {
 
 fn known(global: &Global) -> Vec<Named> {
     let of_file = || {
-        let options = machines::described(global.into())?;
+        let options = files::described(global.into())?;
         Some((plan::names(&options), options.neurons().ok()?))
     };
     let (uris, neurons) =

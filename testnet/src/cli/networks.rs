@@ -182,7 +182,7 @@ impl Down {
         let age = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
         let is_old = age.is_ok_and(|made| made.elapsed().is_ok_and(|age| age > WORTH_KEEPING));
         let question = format!("Delete {} with all its blocks?", record.id);
-        if is_old && !self.keep && !global.yes && super::session::ask(&question) == Some(false) {
+        if is_old && !self.keep && !global.yes && super::ui::ask(&question) == Some(false) {
             return Err(CliError::new(
                 "the network was not stopped",
                 "Stop it and keep its blocks with --keep.",

@@ -1,11 +1,13 @@
-//! The commands that need no network: `taonet init`, `lab` and `conformance`.
+//! The commands that need no network: `taonet init`, `lab`, `conformance`, `wallet list` and `wallet create`.
 
 use super::{
-    machines::{Partial, Shard},
-    ui::{CliError, EXIT_USAGE, Outcome, Output},
+    commands::{ChainCommand, local},
+    keys::{self, NamedKey},
+    sim::{Partial, Shard},
+    ui::{CliError, EXIT_USAGE, Outcome, Output, Table},
 };
 use crate::{
-    init::{self, Name, Origin},
+    init::{self, Dependency, Name},
     screen::{Screen, program},
 };
 use clap::{Args, Subcommand};
@@ -47,8 +49,8 @@ impl Init {
         }
         let (name, origin, files) = self.write()?;
         let (from, value) = match &origin {
-            Origin::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
-            Origin::Git { url, rev } => {
+            Dependency::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
+            Dependency::Git { url, rev } => {
                 let at = rev.as_ref().map_or(String::new(), |rev| format!(" at {rev}"));
                 (format!("from {url}{at}"), json!({ "git": url, "rev": rev }))
             }
@@ -92,15 +94,15 @@ impl Init {
         Name::new(&folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy())
     }
 
-    fn write(&self) -> Result<(Name, Origin, Vec<String>), ApiError> {
+    fn write(&self) -> Result<(Name, Dependency, Vec<String>), ApiError> {
         let name = self.name()?;
         let origin = match (&self.path, &self.git) {
-            (Some(folder), _) => Origin::checkout(folder)?,
-            (None, Some(url)) => Origin::Git { url: url.clone(), rev: self.rev.clone() },
+            (Some(folder), _) => Dependency::checkout(folder)?,
+            (None, Some(url)) => Dependency::Git { url: url.clone(), rev: self.rev.clone() },
             (None, None) => {
                 let near: Vec<PathBuf> =
                     [env::current_exe(), env::current_dir()].into_iter().flatten().collect();
-                Origin::around(near.iter().map(PathBuf::as_path))?
+                Dependency::around(near.iter().map(PathBuf::as_path))?
             }
         };
         let files = init::skeleton(&name, &origin);
@@ -259,4 +261,43 @@ pub(super) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output
     output
         .result(answer, || lab::text(answer, stdout().is_terminal() && wants_color()).trim_end().to_owned());
     Ok(())
+}
+
+/// The commands of `wallet` that need no node.
+pub(super) fn wallet_commands() -> Vec<ChainCommand> {
+    vec![
+        local("wallet list", |output, ()| {
+            let keys = keys::list()?;
+            let kind = |key: &NamedKey| if key.file.is_some() { "yours" } else { "development" };
+            output.result(&keys, || {
+                let table = Table::new(&keys)
+                    .uncut()
+                    .text("KEY", |key| &key.name)
+                    .text("ACCOUNT", |key| &key.account);
+                table.text("KIND", kind).to_string()
+            });
+            Ok(())
+        })
+        .about("List the keys on this computer and the development accounts"),
+        local("wallet create|new-coldkey|new-hotkey", |output: Output, new: NewKey| {
+            let from = new.seed.as_deref().map(keys::key).transpose()?;
+            let key = keys::create(&new.name, from)?;
+            output.note("Anyone who can read this file controls the key. There is no other copy.");
+            output.result(&key, || {
+                format!("{}  {}\nfile  {}", key.name, key.account, key.file.as_deref().unwrap_or_default())
+            });
+            Ok(())
+        })
+        .about("Create a key"),
+    ]
+}
+
+#[derive(Args)]
+struct NewKey {
+    /// Its name
+    #[arg(value_name = "NAME")]
+    name: String,
+    /// Store this key instead of a random one: a URI, a seed, or a file (which keeps it out of the process list)
+    #[arg(long, value_name = "KEY")]
+    seed: Option<String>,
 }

@@ -21,8 +21,8 @@ use super::{
     ui::{Outcome, Output, block_on, system},
 };
 use crate::network::{
-    process::{Writers, taonet},
-    record::Record,
+    process::Writers,
+    record::{Record, taonet},
 };
 use clap::Args;
 use read::Live;

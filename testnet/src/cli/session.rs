@@ -10,17 +10,10 @@ use super::{
     commands::{Action, ChainCommand},
     keys, names, networks, screens,
     transactions::{Secret, missing_limit},
-    ui::{EXIT_INTERRUPTED, Outcome, Output, amount, block_on, reader_gone, wrap},
+    ui::{EXIT_INTERRUPTED, Outcome, Output, amount, ask, block_on, reader_gone, wrap},
 };
 use clap::{ArgMatches, Args};
-use std::{
-    cell::OnceCell,
-    fs,
-    io::{self, IsTerminal, Write},
-    path::PathBuf,
-    process::ExitCode,
-    rc::Rc,
-};
+use std::{cell::OnceCell, fs, path::PathBuf, process::ExitCode, rc::Rc};
 use taonet_chain::{
     AccountId, Call, CallError, Code, Hash, Keypair, ledger::subnets::ROOT, state::StateRead,
 };
@@ -54,7 +47,7 @@ pub(super) struct Session {
 
 /// The block that a query means.
 #[derive(Args)]
-pub(super) struct Past {
+pub(super) struct BlockOption {
     /// Show the state after this block, one of the last 1,000 [default: the last one]
     #[arg(long = "block", value_name = "HEIGHT")]
     after_block: Option<u64>,
@@ -91,7 +84,7 @@ pub(super) struct Signing {
 
 /// A call, and the secrets that belong to it.
 #[derive(Debug)]
-pub(super) struct Plan {
+pub(super) struct PlannedCall {
     pub(super) call: Call,
     /// Stored before the call is submitted.
     pub(super) secret: Option<Secret>,
@@ -99,9 +92,9 @@ pub(super) struct Plan {
     pub(super) revealed: Vec<PathBuf>,
 }
 
-impl From<Call> for Plan {
-    fn from(call: Call) -> Plan {
-        Plan { call, secret: None, revealed: Vec::new() }
+impl From<Call> for PlannedCall {
+    fn from(call: Call) -> PlannedCall {
+        PlannedCall { call, secret: None, revealed: Vec::new() }
     }
 }
 
@@ -120,7 +113,7 @@ pub(super) fn run(
         }
         let mut client = global.access.connect(&networks::address(global)?).await?;
         if command.reads_state
-            && let Some(height) = super::commands::read::<Past>(matches)?.after_block
+            && let Some(height) = super::commands::read::<BlockOption>(matches)?.after_block
         {
             client = client.at(height);
         }
@@ -201,16 +194,6 @@ fn not_confirmed(sentence: &str) -> ApiError {
     ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, "Use --yes to sign without confirmation.")
 }
 
-/// Whether the user answers yes; `None` without a terminal.
-pub(super) fn ask(question: &str) -> Option<bool> {
-    (io::stdin().is_terminal() && io::stderr().is_terminal()).then(|| {
-        let _ = write!(io::stderr(), "{question} [y/N] ");
-        let mut answer = String::new();
-        let _ = io::stdin().read_line(&mut answer);
-        matches!(answer.trim(), "y" | "Y" | "yes")
-    })
-}
-
 impl Session {
     /// The call of a command for a signer.
     pub(super) async fn plan(
@@ -218,7 +201,7 @@ impl Session {
         command: &ChainCommand,
         matches: &ArgMatches,
         signer: AccountId,
-    ) -> Result<Plan, ApiError> {
+    ) -> Result<PlannedCall, ApiError> {
         match &command.action {
             Action::Call(call) => Ok(call(matches, signer)?.into()),
             Action::Plan(plan) => plan(self, matches, signer).await,
@@ -282,7 +265,7 @@ impl Session {
     async fn send(
         &self,
         signer: &Signer,
-        plan: Plan,
+        plan: PlannedCall,
         signing: &Signing,
         status: &Status,
     ) -> Result<(), ApiError> {
@@ -335,11 +318,11 @@ impl Session {
     async fn submit(
         &self,
         signer: &Signer,
-        plan: Plan,
+        plan: PlannedCall,
         signing: &Signing,
         status: &Status,
     ) -> Result<(), ApiError> {
-        let Plan { call, secret, revealed } = plan;
+        let PlannedCall { call, secret, revealed } = plan;
         let stored = secret.as_ref().map(Secret::store).transpose()?.flatten();
         // A leftover file does no harm, because no commit has its name.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));

@@ -1,13 +1,12 @@
-//! `taonet sim`: storms of faults over simulated networks, and the replay of one.
+//! `taonet sim`: storms of faults over simulated networks, and the replay of one. Also the shards into which
+//! storms and experiments are divided.
 //!
 //! Exit codes: 0 no rule was broken; 1 one was, and the error has the command that reproduces it.
 
-use super::{
-    machines::{Partial, Shard},
-    ui::{CliError, Outcome, Output},
-};
+use super::ui::{CliError, Outcome, Output};
 use crate::screen::Screen;
 use clap::{Args, Subcommand};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
     fmt::Display,
@@ -15,6 +14,7 @@ use std::{
     num::NonZeroUsize,
     ops::{Range, RangeInclusive},
     process::ExitCode,
+    str::FromStr,
     sync::{
         Mutex, PoisonError,
         atomic::{AtomicUsize, Ordering::Relaxed},
@@ -22,9 +22,12 @@ use std::{
     thread,
 };
 use taonet_chain::ConsensusMode;
-use taonet_simulator::sim::{
-    storm::{Failed, HOUR_MS, Report, Storm},
-    trace::COLUMNS,
+use taonet_simulator::{
+    lab,
+    sim::{
+        storm::{Failed, HOUR_MS, Report, Storm},
+        trace::COLUMNS,
+    },
 };
 
 /// The number of nodes in a storm. With fewer, none may fail; with more, the work grows with their square.
@@ -277,6 +280,50 @@ fn run_all(
     });
     let (total, first_failed) = sum.into_inner().unwrap_or_else(PoisonError::into_inner);
     first_failed.map_or(Ok(total), Err)
+}
+
+/// One of several equal parts of a command's work.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Shard {
+    pub(super) index: usize,
+    pub(super) count: usize,
+}
+
+impl FromStr for Shard {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Shard, &'static str> {
+        let numbers =
+            text.split_once('/').and_then(|(index, count)| index.parse().ok().zip(count.parse().ok()));
+        let numbers = numbers.filter(|(index, count): &(u16, u16)| index < count);
+        let (index, count) =
+            numbers.ok_or("expected an index from 0 and the number of shards, such as 0/4")?;
+        Ok(Shard { index: index.into(), count: count.into() })
+    }
+}
+
+impl Shard {
+    /// Prints the result of this shard; `work` describes the whole work.
+    pub(super) fn print(self, work: String, result: Partial) {
+        let work = format!("{work} in {} shards, taonet {}", self.count, env!("CARGO_PKG_VERSION"));
+        Output { json: true, quiet: true }.line(&ShardResult { shard: self, work, result }, String::new);
+    }
+}
+
+/// The result of a shard.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Partial {
+    Storms { report: Report, seconds: f64 },
+    Trials { question: lab::Question, sums: Vec<u64> },
+    Failed { sentence: String, remedy: String },
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct ShardResult {
+    pub(super) shard: Shard,
+    pub(super) work: String,
+    pub(super) result: Partial,
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::{
     fmt::{self, Display},
-    io::{self, Write},
+    io::{self, IsTerminal, Write},
     os::fd::AsFd,
     process::ExitCode,
 };
@@ -163,7 +163,7 @@ fn unfold(value: Value) -> Value {
 
 /// How the cells of a column are aligned and shortened.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum ColumnKind {
     /// To the left; cut at the end.
     Text,
     /// To the right; never cut.
@@ -173,7 +173,7 @@ enum Kind {
 }
 
 struct Column {
-    kind: Kind,
+    kind: ColumnKind,
     /// The title, then one cell for each row.
     cells: Vec<String>,
 }
@@ -208,20 +208,25 @@ impl<'r, T> Table<'r, T> {
 
     /// Adds a column with text.
     pub(super) fn text<C: ToString>(self, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
-        self.column(Kind::Text, title, cell)
+        self.column(ColumnKind::Text, title, cell)
     }
 
     /// Adds a column with numbers.
     pub(super) fn number<C: ToString>(self, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
-        self.column(Kind::Number, title, cell)
+        self.column(ColumnKind::Number, title, cell)
     }
 
     /// Adds a column with addresses or hashes. An account that has a name is shown by it.
     pub(super) fn address<C: ToString>(self, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
-        self.column(Kind::Address, title, |row| super::names::of(&cell(row).to_string()).to_owned())
+        self.column(ColumnKind::Address, title, |row| super::names::of(&cell(row).to_string()).to_owned())
     }
 
-    fn column<C: ToString>(mut self, kind: Kind, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
+    fn column<C: ToString>(
+        mut self,
+        kind: ColumnKind,
+        title: &str,
+        cell: impl Fn(&'r T) -> C,
+    ) -> Table<'r, T> {
         let cells = self.rows.iter().map(|row| cell(row).to_string());
         self.columns.push(Column { kind, cells: [title.to_owned()].into_iter().chain(cells).collect() });
         self
@@ -232,11 +237,12 @@ impl<'r, T> Table<'r, T> {
         let mut widths: Vec<usize> = self.columns.iter().map(width).collect();
         let gaps = widths.len().saturating_sub(1);
         while widths.iter().sum::<usize>() + gaps > self.max_width {
-            let is_address = |index: &usize| self.columns[*index].kind == Kind::Address;
+            let is_address = |index: &usize| self.columns[*index].kind == ColumnKind::Address;
             let addresses = (0..widths.len())
                 .filter(|index| is_address(index) && widths[*index] > self.columns[*index].least());
-            let all = (0..widths.len())
-                .filter(|index| self.columns[*index].kind == Kind::Text && widths[*index] > Self::MIN_COLUMN);
+            let all = (0..widths.len()).filter(|index| {
+                self.columns[*index].kind == ColumnKind::Text && widths[*index] > Self::MIN_COLUMN
+            });
             let widest = addresses.max_by_key(|index| widths[*index]);
             match widest.or_else(|| all.max_by_key(|index| widths[*index])) {
                 Some(index) => widths[index] -= 1,
@@ -252,8 +258,8 @@ impl<T> Display for Table<'_, T> {
         let widths = self.widths();
         for row in 0..=self.rows.len() {
             let cell = |(column, &width): (&Column, &usize)| {
-                let cell = shorten(&column.cells[row], width, column.kind == Kind::Address);
-                if column.kind == Kind::Number {
+                let cell = shorten(&column.cells[row], width, column.kind == ColumnKind::Address);
+                if column.kind == ColumnKind::Number {
                     format!("{cell:>width$}")
                 } else {
                     format!("{cell:<width$}")
@@ -346,6 +352,16 @@ impl Signals {
 /// A stranger's text without the characters that control a terminal.
 pub(super) fn harmless(text: &str) -> String {
     text.replace(char::is_control, " ")
+}
+
+/// Whether the user answers yes; `None` without a terminal.
+pub(super) fn ask(question: &str) -> Option<bool> {
+    (io::stdin().is_terminal() && io::stderr().is_terminal()).then(|| {
+        let _ = write!(io::stderr(), "{question} [y/N] ");
+        let mut answer = String::new();
+        let _ = io::stdin().read_line(&mut answer);
+        matches!(answer.trim(), "y" | "Y" | "yes")
+    })
 }
 
 #[cfg(test)]

@@ -1,11 +1,10 @@
-//! `taonet up`: starts a network and watches it.
+//! `taonet up` starts a network and watches it. `taonet fork` writes the genesis file for `taonet up --fork`.
 //!
 //! The network is up when every node has the same block and the same state root. Otherwise the error names the node and
 //! the failed check. In the foreground the command watches until Ctrl-C and then removes everything; with `--detach`
 //! the network keeps running; with `--until-epoch` it ends with a report on the economy.
 
 use super::{
-    fork,
     networks::{account_line, accounts_heading, substrate},
     scenario::files::Source,
     ui::{CliError, EXIT_USAGE, Outcome, Output, Signals, block_on},
@@ -13,9 +12,9 @@ use super::{
 };
 use crate::{
     network::{
-        Fork, Running,
-        development::TOUR,
-        epochs, pacing, plan,
+        Fork, Running, epochs,
+        neurons::TOUR,
+        pacing, plan,
         record::{Home, Record},
         time::TimeControl,
     },
@@ -25,16 +24,17 @@ use clap::{Args, builder::PossibleValuesParser};
 use serde_json::json;
 use std::{
     collections::BTreeSet,
+    fs,
     io::{self, Write},
     path::{Path, PathBuf},
     process::ExitCode,
 };
 use taonet_chain::{
-    ConsensusMode,
+    ConsensusMode, Genesis,
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
     genesis::DEV_NETUID,
 };
-use taonet_node::proto::Production;
+use taonet_node::{fork_subnet, proto::Production};
 use taonet_simulator::harness::setup::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
@@ -149,7 +149,7 @@ impl Up {
 
     async fn start(&self, screen: &mut Screen, output: Output) -> Outcome {
         let fork = match &self.fork {
-            Some(source) => Some(fork::open(source, self.netuid, screen).await?),
+            Some(source) => Some(open(source, self.netuid, screen).await?),
             None => None,
         };
         let netuid = fork.as_ref().map_or(DEV_NETUID, |fork| fork.netuid);
@@ -337,6 +337,58 @@ fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
         let _ = write!(io::stderr(), "{}", CliError::new(problem, &hint));
     }
     ExitCode::from(u8::from(!report.problems.is_empty()))
+}
+
+#[derive(Debug, Args)]
+pub(super) struct ForkCommand {
+    /// A node of that network, such as wss://entrypoint-finney.opentensor.ai:443
+    url: String,
+    /// The subnet
+    #[arg(long, short = 'u')]
+    netuid: u16,
+}
+
+impl ForkCommand {
+    pub(super) fn run(self, output: Output) -> Outcome {
+        let mut screen = output.screen();
+        let genesis = block_on(read(&self.url, self.netuid, &mut screen))?;
+        output.result(&genesis, || genesis.to_toml());
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, CliError> {
+    let genesis = fork_subnet(url, netuid, |values| {
+        screen.status(&format!(" reading subnet {netuid}: {values} values"));
+    });
+    let genesis = genesis.await?;
+    screen.done("fork", format!("subnet {netuid} after block {}", genesis.height));
+    Ok(genesis)
+}
+
+/// The fork of a subnet, from a node or from a file.
+pub(super) async fn open(source: &str, netuid: Option<u16>, screen: &mut Screen) -> Result<Fork, CliError> {
+    let genesis = match (source.contains("://"), netuid) {
+        (true, Some(netuid)) => read(source, netuid, screen).await?,
+        (true, None) => {
+            let message = "no subnet was named";
+            return Err(CliError::new(message, "Add --netuid, as in --netuid 64.").exit_code(EXIT_USAGE));
+        }
+        (false, _) => {
+            let wrong = |what: String, hint| CliError::new(format!("{source}: {what}"), hint);
+            let text = fs::read_to_string(source).map_err(|error| {
+                wrong(format!("cannot be read: {error}"), "Name a file, or a node with ws:// or wss://.")
+            })?;
+            Genesis::from_toml(&text)
+                .map_err(|error| wrong(error.to_string(), "Correct the file, or fork the subnet again."))?
+        }
+    };
+    Fork::new(genesis, netuid).ok_or_else(|| {
+        CliError::new(
+            format!("{source} has no such subnet with neurons"),
+            "Name one of its subnets with --netuid.",
+        )
+    })
 }
 
 #[cfg(test)]

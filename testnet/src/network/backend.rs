@@ -29,9 +29,12 @@ use taonet_node::{
 use taonet_p2p::LinkFaults;
 use taonet_simulator::{
     explain::{Record, epoch::Epoch},
-    harness::{MinerSetup, RemoteChain, Setup, View, keys, keys::KeyName},
+    harness::{
+        HarnessError, MinerSetup, RemoteChain, Setup, View,
+        keys::{self, KeyName},
+    },
     scenario::{
-        Backend, BackendError, Checked, ScenarioError, backend,
+        self, Backend, Checked, ScenarioError,
         file::{Action, BackendKind, Scenario},
         validate,
     },
@@ -76,11 +79,11 @@ pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
 ///
 /// # Errors
 /// If the backend cannot run the scenario, or the network does not start.
-pub fn start(checked: &Checked, folder: &Path) -> Result<Box<dyn Backend>, BackendError> {
+pub fn start(checked: &Checked, folder: &Path) -> Result<Box<dyn Backend>, HarnessError> {
     if checked.scenario.on != BackendKind::Processes {
-        return backend::start(checked);
+        return scenario::start(checked);
     }
-    check(checked).map_err(BackendError::of)?;
+    check(checked).map_err(HarnessError::backend)?;
     Ok(Box::new(ProcessBackend::new(&checked.scenario, folder)?))
 }
 
@@ -118,12 +121,13 @@ impl ProcessBackend {
     ///
     /// # Errors
     /// If the scenario describes an invalid network, or a process fails.
-    pub fn new(scenario: &Scenario, folder: &Path) -> Result<ProcessBackend, BackendError> {
-        let runtime = Builder::new_current_thread().enable_all().build().map_err(BackendError::of)?;
+    pub fn new(scenario: &Scenario, folder: &Path) -> Result<ProcessBackend, HarnessError> {
+        let runtime = Builder::new_current_thread().enable_all().build().map_err(HarnessError::backend)?;
         let setup = sdk::declared(scenario.setup(), folder);
-        let chain = RemoteChain::new(setup.clone()).map_err(BackendError::of)?;
+        let chain = RemoteChain::new(setup.clone())?;
         let options = Options { held: true, folder: folder.into(), sdk_port: 0, ..Options::of(setup) };
-        let network = runtime.block_on(Running::start(&Home::find(), &options)).map_err(BackendError::of)?;
+        let network =
+            runtime.block_on(Running::start(&Home::find(), &options)).map_err(HarnessError::backend)?;
         let nodes = network.nodes.len();
         let links = Faults::uniform(scenario.seed, nodes, &change(&scenario.network.link));
         let mut backend = ProcessBackend {
@@ -140,7 +144,7 @@ impl ProcessBackend {
         backend.set_links()?;
         backend.wait_for_miners()?;
         let genesis = backend.runtime.block_on(state_after(backend.client(), 0));
-        backend.head.state = genesis.map_err(BackendError::of)?;
+        backend.head.state = genesis.map_err(HarnessError::backend)?;
         backend.send_for_participants();
         Ok(backend)
     }
@@ -161,17 +165,17 @@ impl ProcessBackend {
         (0..self.network.nodes.len()).filter(|node| self.is_up(*node))
     }
 
-    fn set_links(&self) -> Result<(), BackendError> {
-        self.runtime.block_on(self.network.set_links(&self.links)).map_err(BackendError::of)
+    fn set_links(&self) -> Result<(), HarnessError> {
+        self.runtime.block_on(self.network.set_links(&self.links)).map_err(HarnessError::backend)
     }
 
     /// Rule 4.
-    fn wait_for_miners(&self) -> Result<(), BackendError> {
+    fn wait_for_miners(&self) -> Result<(), HarnessError> {
         let expected = first_miners(self.chain.setup());
         let waiting = async {
-            while !self.have_published(&expected).await.map_err(BackendError::of)? {
+            while !self.have_published(&expected).await.map_err(HarnessError::backend)? {
                 if let Some(ended) = epochs::ended(&self.network.record).next() {
-                    return Err(BackendError::of(epochs::has_ended(ended)));
+                    return Err(HarnessError::backend(epochs::has_ended(ended)));
                 }
                 sleep(POLL_INTERVAL).await;
             }
@@ -180,7 +184,7 @@ impl ProcessBackend {
         let late = format!("not all of {} miners published an address in {BLOCK_TIMEOUT:?}", expected.len());
         self.runtime
             .block_on(async { timeout(BLOCK_TIMEOUT, waiting).await })
-            .unwrap_or(Err(BackendError(late)))
+            .unwrap_or(Err(HarnessError::Backend(late)))
     }
 
     /// Whether a transaction of each miner waits at the node that it uses, which changes its next nonce there.
@@ -198,7 +202,7 @@ impl ProcessBackend {
     }
 
     /// Lets the nodes start the next height, and returns the node that had the block first.
-    fn produce(&self, height: u64) -> Result<usize, BackendError> {
+    fn produce(&self, height: u64) -> Result<usize, HarnessError> {
         let slot = Duration::from_millis(self.network.record.slot_ms);
         let made = async {
             let mut waiting = JoinSet::new();
@@ -220,7 +224,7 @@ impl ProcessBackend {
         first.ok().flatten().ok_or_else(|| self.no_block(height))
     }
 
-    fn no_block(&self, height: u64) -> BackendError {
+    fn no_block(&self, height: u64) -> HarnessError {
         let asked = async {
             let mut statuses = Vec::new();
             for (index, node) in self.network.nodes.iter().enumerate() {
@@ -229,16 +233,16 @@ impl ProcessBackend {
             statuses
         };
         let quorum = Quorum::of(&self.network.record, &self.runtime.block_on(asked));
-        BackendError(format!("block {height} was not made in {BLOCK_TIMEOUT:?}: {quorum}"))
+        HarnessError::Backend(format!("block {height} was not made in {BLOCK_TIMEOUT:?}: {quorum}"))
     }
 
     /// Rule 2: reads the block, and the state after it.
-    fn read_block(&mut self, node: usize, height: u64) -> Result<(), BackendError> {
+    fn read_block(&mut self, node: usize, height: u64) -> Result<(), HarnessError> {
         let client = &self.network.nodes[node].client;
         let read = async {
             Ok::<_, ApiError>((client.raw_block(height).await?, state_after(client, height).await?))
         };
-        let (block, state) = self.runtime.block_on(read).map_err(BackendError::of)?;
+        let (block, state) = self.runtime.block_on(read).map_err(HarnessError::backend)?;
         let block = Record { block: block.committed.block, receipts: block.receipts, events: block.events };
         let header = &block.block.header;
         let root = Tree::of(&state).root();
@@ -246,7 +250,7 @@ impl ProcessBackend {
             let name = &self.network.record.nodes[node].name;
             let expected = header.state_root;
             let message = format!("{name} has state root {root} after block {height}, expected {expected}");
-            return Err(BackendError(message));
+            return Err(HarnessError::Backend(message));
         }
         if height == 1 {
             self.started_ms = header.timestamp_ms;
@@ -273,23 +277,23 @@ impl ProcessBackend {
         }
     }
 
-    fn submit(&self, key: Keypair, call: Call, tip: Tao) -> Result<(), BackendError> {
+    fn submit(&self, key: Keypair, call: Call, tip: Tao) -> Result<(), HarnessError> {
         let signer = self.client().signer(key).with_tip(tip);
-        self.runtime.block_on(signer.submit(call)).map(drop).map_err(BackendError::of)
+        self.runtime.block_on(signer.submit(call)).map(drop).map_err(HarnessError::backend)
     }
 
-    fn node(&self, name: &str) -> Result<usize, BackendError> {
+    fn node(&self, name: &str) -> Result<usize, HarnessError> {
         let position = self.network.record.nodes.iter().position(|node| node.name == name);
-        position.ok_or_else(|| BackendError(format!("unknown node `{name}`")))
+        position.ok_or_else(|| HarnessError::Backend(format!("unknown node `{name}`")))
     }
 
-    fn restart(&mut self, name: &str) -> Result<(), BackendError> {
+    fn restart(&mut self, name: &str) -> Result<(), HarnessError> {
         let node = self.node(name)?;
         if self.is_up(node) {
-            return Err(BackendError(format!("{name} is already running")));
+            return Err(HarnessError::Backend(format!("{name} is already running")));
         }
         let restarted = self.runtime.block_on(node::restart(&mut self.network.record, node));
-        self.network.nodes[node] = restarted.map_err(BackendError::of)?;
+        self.network.nodes[node] = restarted.map_err(HarnessError::backend)?;
         Ok(())
     }
 }
@@ -344,22 +348,22 @@ impl Backend for ProcessBackend {
         self.chain.setup()
     }
 
-    fn advance(&mut self) -> Result<(), BackendError> {
+    fn advance(&mut self) -> Result<(), HarnessError> {
         let next = self.head.height + 1;
         let client = self.client().clone();
         let neurons = pacing::before_block(&client, &mut self.network.record, true, |_| {});
-        self.runtime.block_on(neurons).map_err(BackendError::of)?;
+        self.runtime.block_on(neurons).map_err(HarnessError::backend)?;
         let node = self.produce(next)?;
         self.read_block(node, next)?;
         self.send_for_participants();
         Ok(())
     }
 
-    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), BackendError> {
-        self.submit(self.chain.signer(who, &call).map_err(BackendError::of)?, call, tip)
+    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), HarnessError> {
+        self.submit(self.chain.signer(who, &call)?, call, tip)
     }
 
-    fn fault(&mut self, action: &Action) -> Result<(), BackendError> {
+    fn fault(&mut self, action: &Action) -> Result<(), HarnessError> {
         let nodes = self.network.nodes.len();
         match action {
             Action::Partition(groups) => {
@@ -377,7 +381,7 @@ impl Backend for ProcessBackend {
             }
             Action::Crash(name) => {
                 let node = &self.network.record.nodes[self.node(name)?];
-                return node::kill(node).map_err(BackendError::of);
+                return node::kill(node).map_err(HarnessError::backend);
             }
             Action::Start(name) => return self.restart(name),
             _ => {}
@@ -385,7 +389,7 @@ impl Backend for ProcessBackend {
         self.set_links()
     }
 
-    fn view(&self) -> Result<View<'_>, BackendError> {
+    fn view(&self) -> Result<View<'_>, HarnessError> {
         Ok(self.chain.view(&self.head.state, self.head.height))
     }
 
@@ -393,9 +397,10 @@ impl Backend for ProcessBackend {
         self.head.block.as_ref().map_or(&[], |(block, _)| &block.events)
     }
 
-    fn epoch(&self, subnet: &str) -> Result<Epoch, BackendError> {
-        let (block, before) = self.head.block.as_ref().ok_or_else(|| BackendError::of("no block yet"))?;
-        self.view()?.epoch(subnet, block, before).map_err(BackendError::of)
+    fn epoch(&self, subnet: &str) -> Result<Epoch, HarnessError> {
+        let (block, before) =
+            self.head.block.as_ref().ok_or_else(|| HarnessError::backend("no block yet"))?;
+        self.view()?.epoch(subnet, block, before)
     }
 
     fn root(&self) -> Hash {

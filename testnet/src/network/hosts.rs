@@ -10,9 +10,9 @@
 
 use super::{
     neurons,
-    plan::{self, Options, Ports, invalid},
-    process::taonet,
-    record::{Home, NodeRecord, Record, SCHEMA},
+    plan::{self, Options, invalid},
+    process::Ports,
+    record::{Home, NodeRecord, Record, SCHEMA, taonet},
     sdk,
 };
 use crate::screen::Screen;

@@ -10,9 +10,7 @@
 //! [`hosts`] and [`kubernetes`] run the same network on several computers.
 
 pub mod backend;
-pub mod development;
 pub mod epochs;
-mod fork;
 pub mod hosts;
 pub mod kubernetes;
 pub mod links;
@@ -28,8 +26,8 @@ mod sdk;
 mod tests;
 pub mod time;
 
-pub use fork::Fork;
 pub use neurons::wrap;
 pub use node::NetworkError;
+pub use plan::Fork;
 pub use plan::Options;
 pub use running::Running;

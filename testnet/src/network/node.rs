@@ -11,8 +11,8 @@
 //! 5. A node is not started where another process answers: clients would take that process for the node.
 
 use super::{
-    process::{Process, stop_all, taonet},
-    record::{NodeRecord, Record},
+    process::{Process, stop_all},
+    record::{NodeRecord, Record, taonet},
 };
 use std::{
     fmt,
@@ -108,7 +108,7 @@ pub struct Node {
 /// The block that all nodes have in common.
 #[derive(Clone, Debug, Default)]
 #[allow(missing_docs)]
-pub struct Agreement {
+pub struct CommonBlock {
     pub height: u64,
     pub hash: String,
     pub state_root: String,
@@ -211,11 +211,11 @@ pub async fn connected(nodes: &[Node]) -> Result<(), NetworkError> {
 ///
 /// # Errors
 /// The first node that is late, gone, or has another block.
-pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<Agreement, NetworkError> {
-    let mut agreement: Option<Agreement> = None;
+pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<CommonBlock, NetworkError> {
+    let mut agreement: Option<CommonBlock> = None;
     for node in nodes {
         let block = block_of(node, height, time_limit).await?;
-        let seen = Agreement { height, hash: block.hash, state_root: block.state_root };
+        let seen = CommonBlock { height, hash: block.hash, state_root: block.state_root };
         match &agreement {
             None => agreement = Some(seen),
             Some(first) if (&first.hash, &first.state_root) == (&seen.hash, &seen.state_root) => {}

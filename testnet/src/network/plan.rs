@@ -2,32 +2,37 @@
 //!
 //! A plan is complete: every node's file has its own addresses and those of all others, so a node can be started from
 //! its folder alone at any time.
+//!
+//! A [`Fork`] continues a subnet of another network, so nobody here has the keys of its neurons. A program can run as
+//! one of them: the neuron gets new keys, and keeps its stake, weights and bonds. It is named by its UID, and its role
+//! follows from its validator permit.
 
 use super::{
-    development,
-    fork::Fork,
-    neurons,
+    neurons::{self, MINER, VALIDATOR, neuron},
+    process::Ports,
     record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record, SCHEMA},
     sdk,
 };
 use std::{
     collections::BTreeMap,
     fs, io,
-    net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream},
+    net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
 };
 use taonet_chain::{
     ConsensusMode, Genesis, Keypair, Sr25519Keypair,
     ethereum::{self, DEV_KEYS},
-    genesis::GenesisAccount,
-    genesis::{DevOptions, MainnetOptions},
+    genesis::{DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, MainnetOptions},
     keys::DEV_ACCOUNTS,
 };
 use taonet_node::config::{
     FILE_NAME, NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed, save_key,
 };
 use taonet_p2p::Address;
-use taonet_simulator::harness::Setup;
+use taonet_simulator::harness::{
+    Setup,
+    keys::{self, KeyName},
+};
 use taonet_subnets::amount::Tao;
 
 /// The defaults of a new network.
@@ -99,7 +104,7 @@ impl Default for Options {
     fn default() -> Options {
         Options {
             preset: Preset::Dev,
-            subnets: vec![development::TOUR.to_owned()],
+            subnets: vec![neurons::TOUR.to_owned()],
             setup: None,
             fork: None,
             nodes: 4,
@@ -142,7 +147,7 @@ impl Options {
             _ if self.bare => Vec::new(),
             (Some(fork), _) => fork.neurons(&self.programs)?,
             (_, Some(setup)) => neurons::of_setup(setup, self.held)?,
-            _ if self.preset == Preset::Dev => development::neurons(&self.subnets)?,
+            _ if self.preset == Preset::Dev => neurons::neurons(&self.subnets)?,
             _ => Vec::new(),
         };
         for neuron in &mut all {
@@ -180,31 +185,6 @@ impl Options {
     pub fn binary(mut self, file: impl Into<PathBuf>) -> Options {
         self.binary = file.into();
         self
-    }
-}
-
-/// Free loopback ports, reserved while a network is planned, so that two networks do not choose the same ones. If
-/// another program takes one before its node starts, the node exits with code 75, and the network is planned again.
-#[derive(Debug, Default)]
-pub(super) struct Ports(Vec<TcpListener>);
-
-impl Ports {
-    /// The wanted port if it is free, otherwise any free one; port 0 means any. A closed connection stays on it for a
-    /// minute (`TIME_WAIT`), so that the system does not give it to a process that asks for any port.
-    pub(super) fn reserve(&mut self, wanted: u16) -> io::Result<u16> {
-        let port = self.reserve_plain(wanted)?;
-        let _client = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
-        self.0.last().map(TcpListener::accept).transpose()?;
-        Ok(port)
-    }
-
-    /// The same without that connection, for programs that may listen without `SO_REUSEADDR`.
-    pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
-        let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-        let listener = bind(wanted).or_else(|_| bind(0))?;
-        let port = listener.local_addr()?.port();
-        self.0.push(listener);
-        Ok(port)
     }
 }
 
@@ -317,7 +297,7 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
         (.., Preset::Localnet) => Genesis::localnet(String::new(), authorities),
         _ => {
             let genesis = Genesis::dev(DevOptions { authorities, consensus, ..Default::default() });
-            development::with_subnets(genesis, &options.subnets).map_err(invalid)?
+            neurons::with_subnets(genesis, &options.subnets).map_err(invalid)?
         }
     };
     if preset == Preset::Dev && options.fork.is_none() && options.setup.is_none() {
@@ -441,4 +421,58 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
         })
     };
     DEV_ACCOUNTS.iter().map(one).collect()
+}
+
+/// A genesis that continues another network, and its subnet.
+#[derive(Clone, Debug)]
+pub struct Fork {
+    /// The genesis.
+    pub genesis: Genesis,
+    /// The subnet whose neurons programs can replace.
+    pub netuid: u16,
+}
+
+impl Fork {
+    /// Forks subnet `netuid`, or by default the first subnet that has neurons. `None` if no such subnet exists.
+    pub fn new(genesis: Genesis, netuid: Option<u16>) -> Option<Fork> {
+        let mut subnets = genesis.subnets.iter();
+        let subnet =
+            subnets.find(|one| netuid.map_or(!one.neurons.is_empty(), |netuid| netuid == one.netuid));
+        let netuid = subnet?.netuid;
+        Some(Fork { genesis, netuid })
+    }
+
+    fn neuron(&self, uid: &str) -> Option<&GenesisNeuron> {
+        let subnet = self.genesis.subnets.iter().find(|subnet| subnet.netuid == self.netuid)?;
+        subnet.neurons.get(uid.parse::<usize>().ok()?)
+    }
+
+    /// The neurons that have programs.
+    pub(super) fn neurons(&self, programs: &BTreeMap<String, String>) -> Result<Vec<NeuronRecord>, String> {
+        let known = programs.keys().filter_map(|uid| Some((uid, self.neuron(uid)?)));
+        let record = |(uid, one): (&String, &GenesisNeuron)| {
+            let uri = |which| keys::uri(uid, which).ok_or_else(|| format!("invalid name `{uid}`"));
+            let role = if one.permit { VALIDATOR } else { MINER };
+            neuron(uid, (uri(KeyName::Hot)?, uri(KeyName::Cold)?), self.netuid, role)
+        };
+        known.map(record).collect()
+    }
+
+    /// The genesis with these authorities, and with the keys of these neurons.
+    pub(super) fn genesis(&self, authorities: u16, neurons: &[NeuronRecord]) -> Result<Genesis, String> {
+        let account = |uri: &str| sdk::account(uri).map_err(|error| error.to_string());
+        let mut genesis = self.genesis.clone();
+        genesis.authorities.clear();
+        for index in 0..authorities {
+            let account = account(&DevOptions::authority_uri(index))?;
+            genesis.authorities.push(GenesisAuthority { account, power: 1 });
+        }
+        for neuron in neurons {
+            let Some(real) = self.neuron(&neuron.name) else { continue };
+            let (hotkey, coldkey) = (account(&neuron.uri)?, account(&neuron.coldkey_uri)?);
+            sdk::change_keys(&mut genesis, (real.hotkey, hotkey), (real.coldkey, coldkey));
+            genesis.accounts.push(GenesisAccount { account: coldkey, balance: Tao::whole(1_000) });
+        }
+        Ok(genesis)
+    }
 }

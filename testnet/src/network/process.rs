@@ -12,13 +12,13 @@
 //!    again, it is reported: it waits in the kernel, or cannot be signaled.
 //! 6. Systems other than Linux have neither such handles nor `/proc`. There `ps` and `lsof` are asked.
 
-use super::record::Record;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, waitid};
 use serde::{Deserialize, Serialize};
 use std::{
     env,
     fs::{self, File},
     io,
+    net::{Ipv4Addr, TcpListener, TcpStream},
     os::unix::{
         fs::{OpenOptionsExt, PermissionsExt},
         process::CommandExt,
@@ -31,7 +31,7 @@ use std::{
 use taonet_node::{files, telemetry::LOG_FILE_VARIABLE};
 
 /// The variable that makes processes end with their supervisor; its value is the path of the owner lock.
-const SUPERVISOR_VARIABLE: &str = "TAONET_SUPERVISOR";
+pub(super) const SUPERVISOR_VARIABLE: &str = "TAONET_SUPERVISOR";
 
 /// How long a process may take to stop; a node needs well under a second.
 pub const STOP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -323,16 +323,29 @@ fn written_files(output: &str) -> Vec<(PathBuf, u32)> {
     all
 }
 
-/// A command of the program `taonet` for a process of this network, which ends with the network's supervisor.
-pub(crate) fn taonet(network: &Record) -> io::Result<Command> {
-    let own = network.binary == PathBuf::new();
-    let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
-    if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {
-        command.env(SUPERVISOR_VARIABLE, OwnerLock::file(&network.dir));
-    } else {
-        command.env_remove(SUPERVISOR_VARIABLE);
+/// Free loopback ports, reserved while a network is planned, so that two networks do not choose the same ones. If
+/// another program takes one before its node starts, the node exits with code 75, and the network is planned again.
+#[derive(Debug, Default)]
+pub(super) struct Ports(Vec<TcpListener>);
+
+impl Ports {
+    /// The wanted port if it is free, otherwise any free one; port 0 means any. A closed connection stays on it for a
+    /// minute (`TIME_WAIT`), so that the system does not give it to a process that asks for any port.
+    pub(super) fn reserve(&mut self, wanted: u16) -> io::Result<u16> {
+        let port = self.reserve_plain(wanted)?;
+        let _client = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
+        self.0.last().map(TcpListener::accept).transpose()?;
+        Ok(port)
     }
-    Ok(command)
+
+    /// The same without that connection, for programs that may listen without `SO_REUSEADDR`.
+    pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
+        let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
+        let listener = bind(wanted).or_else(|_| bind(0))?;
+        let port = listener.local_addr()?.port();
+        self.0.push(listener);
+        Ok(port)
+    }
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@
 //! 2. The operating system tells which processes belong to the network ([`Writers`]), not the file.
 //! 3. A custom program that the file names is started only in the folder for which it was planned, not in a copy.
 
-use super::process::{OwnerLock, Process, Writers, stop_all};
+use super::process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, stop_all};
 use serde::{Deserialize, Serialize};
 use std::{
     env,
@@ -18,6 +18,7 @@ use std::{
     net::UdpSocket,
     os::unix::fs::DirBuilderExt,
     path::{Component, Path, PathBuf},
+    process::Command,
 };
 use taonet_chain::AccountId;
 use taonet_node::{
@@ -389,4 +390,16 @@ impl Home {
     pub fn path(&self) -> &Path {
         &self.0
     }
+}
+
+/// A command of the program `taonet` for a process of this network, which ends with the network's supervisor.
+pub(crate) fn taonet(network: &Record) -> io::Result<Command> {
+    let own = network.binary == PathBuf::new();
+    let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
+    if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {
+        command.env(SUPERVISOR_VARIABLE, OwnerLock::file(&network.dir));
+    } else {
+        command.env_remove(SUPERVISOR_VARIABLE);
+    }
+    Ok(command)
 }

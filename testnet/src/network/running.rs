@@ -40,7 +40,7 @@ use super::{
     epochs,
     links::Faults,
     neurons,
-    node::{self, Agreement, NetworkError, Node},
+    node::{self, CommonBlock, NetworkError, Node},
     plan::{self, Options, Preset},
     process::{OwnerLock, Process},
     record::{Home, NeuronRecord, Record},
@@ -58,7 +58,7 @@ pub struct Running {
     /// The nodes and the connections to them.
     pub nodes: Vec<Node>,
     /// The common block of all nodes at the start.
-    pub agreement: Agreement,
+    pub agreement: CommonBlock,
     /// The other processes end with this lock; `None` if they must continue.
     lock: Option<OwnerLock>,
     keep_folder: bool,
@@ -155,7 +155,7 @@ impl Running {
             NetworkError::of_system("the network's folder cannot be written", &error)
         })?;
         announce(&record, options.subnet_names().len(), screen);
-        let (nodes, agreement) = (Vec::new(), Agreement::default());
+        let (nodes, agreement) = (Vec::new(), CommonBlock::default());
         Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false })
     }
 

@@ -23,9 +23,8 @@ use std::{
     path::Path,
 };
 use taonet_chain::{
-    AccountId, Genesis, Keypair, Sr25519Keypair,
-    genesis::GenesisAccount,
-    keys::{DEV_ACCOUNTS, UriError},
+    AccountId, Genesis, Keypair, Sr25519Keypair, crypto::KeyError, genesis::GenesisAccount,
+    keys::DEV_ACCOUNTS,
 };
 use taonet_simulator::harness::Setup;
 
@@ -36,7 +35,7 @@ pub(super) const PORT: u16 = 9944;
 const LOCALHOST: &str = "127.0.0.1";
 
 /// The account of a URI, and its secret key as wallets store it.
-fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), UriError> {
+fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), KeyError> {
     if of_sdk {
         return Sr25519Keypair::from_uri(uri).map(|key| (key.account(), key.secret().to_vec()));
     }
@@ -44,7 +43,7 @@ fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), UriError> {
 }
 
 /// The account of a URI for `taonet`.
-pub(super) fn account(uri: &str) -> Result<AccountId, UriError> {
+pub(super) fn account(uri: &str) -> Result<AccountId, KeyError> {
     Ok(key(uri, false)?.0)
 }
 
@@ -109,7 +108,7 @@ pub(super) fn add_to(
     genesis: &mut Genesis,
     neurons: &[NeuronRecord],
     in_scenario: bool,
-) -> Result<(), UriError> {
+) -> Result<(), KeyError> {
     for uri in DEV_ACCOUNTS.into_iter().filter(|_| !in_scenario) {
         copy_balance(genesis, account(uri)?, key(uri, true)?.0);
     }

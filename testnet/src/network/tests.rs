@@ -1,9 +1,8 @@
 //! Records, processes, plans, links and time, without a running network.
 
 use super::{
-    development,
     links::{Change, Faults, Quorum},
-    neurons::of_setup,
+    neurons::{self, of_setup},
     node::{NodeState, connect, restart},
     plan::{Options, Preset, make},
     process::{Process, Writers, stop_all},
@@ -370,7 +369,7 @@ fn a_warp_keeps_a_validator_active_unless_it_is_or_will_be_offline() {
 
 #[test]
 fn the_development_network_has_three_validators_and_a_miner_for_each_method() {
-    let all = development::neurons(&Options::default().subnets).expect("valid keys");
+    let all = neurons::neurons(&Options::default().subnets).expect("valid keys");
     let miners = all.iter().filter(|one| one.role == "miner").count();
     assert_eq!((all.len() - miners, miners), (3, Method::ALL.len()));
 }
@@ -484,7 +483,7 @@ fn an_absent_node_is_named_with_a_remedy() {
 
 #[test]
 fn a_planned_port_is_not_given_to_a_process_that_asks_for_any() {
-    let planned = [(); 20].map(|()| super::plan::Ports::default().reserve(0).expect("a port"));
+    let planned = [(); 20].map(|()| super::process::Ports::default().reserve(0).expect("a port"));
     let bind = |port| std::net::TcpListener::bind(("127.0.0.1", port))?.local_addr();
     assert!((0..5_000).all(|_| !planned.contains(&bind(0).expect("a port").port())));
     bind(planned[0]).expect("its owner can listen");

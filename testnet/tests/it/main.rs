@@ -6,7 +6,6 @@ mod commands;
 mod dependencies;
 mod faults;
 mod home;
-mod init;
 mod limits;
 mod load;
 mod market;

@@ -12,16 +12,18 @@
 //! 5. Such answers cost the miner something, and a permit can cost almost nothing. So only validators with 1 % of the
 //!    validators' stake get them for free, and at most twice as many as an honest validator needs.
 
-use super::super::{
-    chain::{Chain, Neuron, Subnet},
-    customer::Customer,
-    now_ns,
-    protocol::{
-        ErrorReply, FORWARD, HttpRequest, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question, RECEIPT, Receipt,
-        Reply, encode_header, protect, read_header,
+use super::{
+    super::{
+        chain::{Chain, Neuron, Subnet},
+        customer::Customer,
+        now_ns,
+        protocol::{
+            ErrorReply, FORWARD, HttpRequest, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question, RECEIPT,
+            Receipt, Reply, encode_header, protect, read_header,
+        },
     },
+    Endpoint,
 };
-use super::endpoint::Endpoint;
 use crate::{
     btauth::{AuthError, Request, Verifier, header},
     connections::locked,

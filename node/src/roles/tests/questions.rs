@@ -15,7 +15,7 @@ use std::{io::ErrorKind, time::Duration};
 use taonet_chain::beacon::{LocalBeacon, Opened};
 use taonet_subnets::neurons::task::Task;
 use taonet_subnets::neurons::tour::{Challenge, Method, Tour};
-use taonet_subnets::neurons::{MAX_REQUESTS_PER_BLOCK, Report, registry::AnyTask};
+use taonet_subnets::neurons::{MAX_REQUESTS_PER_BLOCK, WeightSource, registry::AnyTask};
 use taonet_subnets::yuma::submission::WeightsPayload;
 use tokio::net::TcpStream;
 
@@ -141,7 +141,7 @@ async fn a_copier_sets_the_weights_of_others() {
         let (page, _shown) = watch::channel(String::new());
         let query = Query::new(key.clone(), NETUID, TIMEOUT);
         let validator =
-            ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::reporting(Report::Copied), page);
+            ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::reporting(WeightSource::Copied), page);
         *world.rows.lock().expect("held for one line") =
             vec![PublishedWeights { uid: 6, stake: 9, weights: vec![(1, 5), (2, 10)] }];
         let (_, call) = tokio::select! {

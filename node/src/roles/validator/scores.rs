@@ -12,7 +12,7 @@ use std::{collections::BTreeMap, time::Duration};
 use taonet_chain::AccountId;
 use taonet_subnets::neurons::registry::{AnyJudge, Json};
 use taonet_subnets::neurons::task::Score;
-use taonet_subnets::neurons::{Standing, Uid, ValidatorRole};
+use taonet_subnets::neurons::{Rating, Uid, ValidatorRole};
 use tokio::{net::TcpListener, sync::watch};
 
 /// The most characters of an error that are kept.
@@ -103,15 +103,15 @@ pub(super) fn page(
     hotkey: &AccountId,
     notes: &Notes,
 ) -> String {
-    let row = |(uid, standing): (Uid, &Standing)| MinerScore {
+    let row = |(uid, rating): (Uid, &Rating)| MinerScore {
         uid,
         hotkey: subnet.neurons.iter().find(|neuron| neuron.uid == uid).map(|neuron| neuron.hotkey),
         method: notes.method(uid).to_owned(),
-        score: fraction(standing.score()),
-        last_score: fraction(standing.last.score),
-        why: notes.error(uid).unwrap_or(&standing.last.why).to_owned(),
-        asked: standing.rounds,
-        earned: standing.answered,
+        score: fraction(rating.score()),
+        last_score: fraction(rating.last.score),
+        why: notes.error(uid).unwrap_or(&rating.last.why).to_owned(),
+        asked: rating.rounds,
+        earned: rating.answered,
     };
     let page = Page {
         task,
@@ -119,7 +119,7 @@ pub(super) fn page(
         hotkey: *hotkey,
         height: subnet.height,
         rounds: role.rounds(),
-        miners: role.standings().iter().map(row).collect(),
+        miners: role.ratings().iter().map(row).collect(),
     };
     // Plain JSON values can always be written.
     serde_json::to_string(&page).unwrap_or_default()

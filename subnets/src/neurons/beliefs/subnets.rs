@@ -9,12 +9,19 @@
 //!
 //! The skill of a method is the part of the baseline's loss that it avoids. A test checks the table.
 
+use super::{
+    Belief, Beliefs, Example, GAP, Judge, MAX_QUESTIONS, Model, Question,
+    methods::{Bigrams, Reseller, Student, TrainingSet, leaked, measurements, words},
+};
+use crate::{
+    ParseError,
+    neurons::{
+        registry::{AnyTask, TaskRegistry},
+        task::SplitMix64,
+        tour::Method,
+    },
+};
 use std::{collections::BTreeSet, sync::Arc};
-
-use super::methods::{Bigrams, Reseller, Student, TrainingSet, leaked, measurements, words};
-use super::{Belief, Beliefs, Example, GAP, Judge, MAX_QUESTIONS, Model, Question};
-use crate::neurons::registry::{AnyTask, TaskRegistry};
-use crate::neurons::task::{Malformed, SplitMix64};
 
 const TEXT: &str = include_str!("../../../data/text.txt");
 const HEAR: &str = include_str!("../../../data/hear.txt");
@@ -84,6 +91,29 @@ pub const BUILT_IN: &[BuiltIn] = &[
     },
 ];
 
+impl AnyTask {
+    /// The task of the subnet with this name: a [`BuiltIn`] one, or else `tour`. `questions` replaces the test set of a
+    /// built-in subnet, and makes any other subnet ask for [beliefs](super) about these questions.
+    ///
+    /// # Errors
+    /// The questions are invalid.
+    pub fn of_subnet(name: &str, questions: Option<&str>) -> Result<AnyTask, ParseError> {
+        match BuiltIn::named(name) {
+            Some(subnet) => subnet.task(questions),
+            None => questions.map_or_else(|| Ok(AnyTask::tour()), custom),
+        }
+    }
+
+    /// The default method and all methods of the subnet with this name. Unlike [`AnyTask::of_subnet`], this trains no
+    /// model.
+    pub fn methods_of(name: &str) -> (&'static str, Vec<&'static str>) {
+        match BuiltIn::named(name) {
+            Some(subnet) => (subnet.methods[2], subnet.methods.into()),
+            None => (Method::TwoOpt.name(), Method::ALL.map(Method::name).into()),
+        }
+    }
+}
+
 impl BuiltIn {
     /// The built-in subnet with a name.
     pub fn named(name: &str) -> Option<&'static BuiltIn> {
@@ -100,19 +130,22 @@ impl BuiltIn {
     }
 
     /// Checks that the built-in methods can read an input.
-    pub fn check(&self, input: &str) -> Result<(), Malformed> {
+    pub fn check(&self, input: &str) -> Result<(), ParseError> {
         let fits = |input, file: &str| measurements(input, file.split([' ', '\n']).nth(1)?.len());
         let read = match self.data {
             Data::Sentences => return Ok(()),
             Data::Samples(file) => fits(input, file),
             Data::Pairs => input.split_once(' ').and_then(|(see, hear)| fits(see, SEE).and(fits(hear, HEAR))),
         };
-        read.map(drop)
-            .ok_or(Malformed("one hex digit for each measurement: 64 for see, 104 for hear, 30 for health"))
+        read.map(drop).ok_or_else(|| {
+            ParseError::expected(
+                "one hex digit for each measurement: 64 for see, 104 for hear, 30 for health",
+            )
+        })
     }
 
     /// The task with all its methods. `questions` replaces the test set, and has the format of the subnet's data file.
-    pub(in crate::neurons) fn task(&self, questions: Option<&str>) -> Result<AnyTask, Malformed> {
+    fn task(&self, questions: Option<&str>) -> Result<AnyTask, ParseError> {
         let (models, public) = (self.models(), self.test_set());
         let leaked = leaked(&public, models[0].clone());
         let test_set = questions.map_or(Ok(public), |questions| self.read(questions))?;
@@ -150,7 +183,7 @@ impl BuiltIn {
         }
     }
 
-    fn read(&self, questions: &str) -> Result<Vec<Example>, Malformed> {
+    fn read(&self, questions: &str) -> Result<Vec<Example>, ParseError> {
         if let Data::Sentences = self.data {
             // With a known seed, miners could recognize the wrong options.
             let seed = questions.bytes().fold(0, |seed, byte| SplitMix64(seed ^ u64::from(byte)).next());
@@ -160,13 +193,15 @@ impl BuiltIn {
         let examples = examples(questions, &options)?;
         examples.iter().try_for_each(|example| self.check(&example.question.input))?;
         let are_known = examples.iter().all(|example| options.contains(&example.truth));
-        are_known.then_some(examples).ok_or(Malformed("only labels that the subnet's data file has"))
+        are_known
+            .then_some(examples)
+            .ok_or_else(|| ParseError::expected("only labels that the subnet's data file has"))
     }
 }
 
 /// The task of an author's subnet. Each line of `questions` is the right answer, a space, and the input. The baseline
 /// knows only how frequent each answer is. The task has no methods.
-pub(in crate::neurons) fn custom(questions: &str) -> Result<AnyTask, Malformed> {
+fn custom(questions: &str) -> Result<AnyTask, ParseError> {
     let test_set = examples(questions, &[])?;
     let prior = Belief::new(test_set.iter().map(|example| (example.truth.as_str(), 1)));
     let judge = Judge::new(test_set, &Model::new(move |_| prior.clone()), TEXT_QUESTIONS)?;
@@ -174,20 +209,20 @@ pub(in crate::neurons) fn custom(questions: &str) -> Result<AnyTask, Malformed> 
 }
 
 /// The lines that are not empty.
-fn lines(text: &str) -> Result<impl Iterator<Item = &str>, Malformed> {
+fn lines(text: &str) -> Result<impl Iterator<Item = &str>, ParseError> {
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).filter(|line| !line.is_empty());
     let are_short = lines.clone().all(|line| line.len() <= MAX_LINE_BYTES);
-    are_short.then_some(lines).ok_or(Malformed("lines of at most 900 bytes"))
+    are_short.then_some(lines).ok_or_else(|| ParseError::expected("lines of at most 900 bytes"))
 }
 
-fn examples(text: &str, options: &[String]) -> Result<Vec<Example>, Malformed> {
+fn examples(text: &str, options: &[String]) -> Result<Vec<Example>, ParseError> {
     let example = |line: &str| {
         let (truth, input) = line.split_once([' ', '\t'])?;
         let question = Question { input: input.trim().to_owned(), options: options.to_vec() };
         Some(Example { question, truth: truth.to_owned() })
     };
     let examples: Option<_> = lines(text)?.map(example).collect();
-    examples.ok_or(Malformed("the right answer, a space and the input in each line"))
+    examples.ok_or_else(|| ParseError::expected("the right answer, a space and the input in each line"))
 }
 
 fn labels(file: &str) -> Vec<String> {

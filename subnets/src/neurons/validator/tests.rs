@@ -1,7 +1,7 @@
 //! The behavior of a validator, block by block, with a simple task: the answer is the score.
 
 use super::*;
-use crate::neurons::task::{Malformed, Score};
+use crate::{ParseError, neurons::task::Score};
 
 #[derive(Clone, Debug)]
 struct Number;
@@ -13,14 +13,14 @@ impl Task for Number {
     fn write_challenge(challenge: &u64) -> String {
         challenge.to_string()
     }
-    fn read_challenge(json: &str) -> Result<u64, Malformed> {
-        json.parse().map_err(|_| Malformed("a number"))
+    fn read_challenge(json: &str) -> Result<u64, ParseError> {
+        json.parse().map_err(|_| ParseError::expected("a number"))
     }
     fn write_answer(answer: &u16) -> String {
         answer.to_string()
     }
-    fn read_answer(json: &str) -> Result<u16, Malformed> {
-        json.parse().map_err(|_| Malformed("a number"))
+    fn read_answer(json: &str) -> Result<u16, ParseError> {
+        json.parse().map_err(|_| ParseError::expected("a number"))
     }
 }
 
@@ -194,8 +194,8 @@ fn missing_answers_count_as_zero() {
     assert_eq!(bench.set[0].1, [(1, 4_000), (2, 0)]);
     bench.answers = vec![];
     bench.run_to(5);
-    let standing = bench.role.standings().get(1).expect("it was asked");
-    assert_eq!((standing.score(), standing.rounds, standing.answered), (Score(2_000), 2, 1));
+    let rating = bench.role.ratings().get(1).expect("it was asked");
+    assert_eq!((rating.score(), rating.rounds, rating.answered), (Score(2_000), 2, 1));
 }
 
 #[test]
@@ -248,10 +248,10 @@ fn only_one_transaction_with_weights_is_on_its_way() {
 fn a_uid_with_a_new_owner_has_no_history() {
     let mut bench = Bench::new();
     bench.run_to(1);
-    assert!(bench.role.standings().get(1).is_some());
+    assert!(bench.role.ratings().get(1).is_some());
     bench.view.neurons[1] = neuron(1, 2, false);
     bench.run_to(2);
-    assert!(bench.role.standings().get(1).is_none(), "the old owner's scores are gone");
+    assert!(bench.role.ratings().get(1).is_none(), "the old owner's scores are gone");
 
     bench.view.height = 4;
     bench.block();
@@ -259,7 +259,7 @@ fn a_uid_with_a_new_owner_has_no_history() {
     bench.block();
     bench.step(ValidatorEvent::Answered { round: 2, answers: vec![Some(5)] });
     assert!(
-        bench.role.standings().get(2).is_none(),
+        bench.role.ratings().get(2).is_none(),
         "an answer of the old owner does not count for the new one"
     );
 }
@@ -300,4 +300,36 @@ fn a_cabal_asks_no_miners_and_sets_weights_every_epoch() {
     assert!(bench.asked.is_empty());
     let row = vec![(1, 0), (2, u16::MAX)];
     assert_eq!(bench.set, [(1, row.clone()), (15, row.clone()), (35, row)]);
+}
+
+fn after(scores: &[u16]) -> u16 {
+    let mut rating = Rating::new(0);
+    for &score in scores {
+        rating.record(Verdict::new(Score(score), ""), false);
+    }
+    rating.score().0
+}
+
+#[test]
+fn one_bad_paid_round_does_not_limit_the_score_but_two_do() {
+    let mut rating = Rating::new(0);
+    let scores = [(900, false), (0, true), (0, true)].map(|(score, is_paid)| {
+        rating.record(Verdict::new(Score(score), ""), is_paid);
+        rating.score().0
+    });
+    assert_eq!(scores, [900, 450, 150]);
+}
+
+#[test]
+fn the_average_is_a_mean_first_and_moves_later() {
+    assert_eq!(after(&[]), 0);
+    assert_eq!(after(&[1_000]), 1_000);
+    assert_eq!(after(&[1_000, 2_000, 3_000]), 2_000);
+    assert_eq!(after(&[[800; 8].as_slice(), &[0]].concat()), 700, "one missed round costs an eighth");
+    assert_eq!(after(&[u16::MAX; 1_000]), u16::MAX, "a perfect miner stays perfect");
+    assert_eq!(
+        after(&[[u16::MAX; 9].as_slice(), &[0; 200]].concat()),
+        0,
+        "a dead miner comes down to nothing"
+    );
 }

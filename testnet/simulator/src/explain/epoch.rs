@@ -6,12 +6,14 @@
 //!    Rounding loses less than one unit per number, plus the amounts below the precision of an epoch. Anything else is
 //!    a disagreement with the chain.
 
+pub mod reasons;
+
 use super::{
     BlockTrace, ExplainError, Names, decimal, ratio,
-    reasons::{self, Ignored},
     trace::{EpochRun, adds_up},
     wide_decimal,
 };
+use reasons::Ignored;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -54,7 +56,7 @@ pub struct Epoch {
     /// The share of the voting stake without a weight that counted.
     pub silent_stake: f64,
     /// How child keys shared their dividends.
-    pub shared: Vec<Shared>,
+    pub shared: Vec<ChildDividends>,
     /// The earnings of each hotkey from validating, after sharing with hotkeys that lent it stake.
     pub earned: Vec<EarnedBy>,
     /// The payments, in order.
@@ -186,7 +188,7 @@ impl Neuron {
 
 /// The dividends of a child key.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Shared {
+pub struct ChildDividends {
     /// Its number.
     pub uid: Option<usize>,
     /// Its name.
@@ -396,7 +398,13 @@ fn add(note: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &Names) {
         StepEvent::Shared { netuid, child, parents, kept, recycled } if *netuid == epoch.netuid => {
             let parents = parents.iter().map(|(parent, part)| (names.of(parent), part.units())).collect();
             let (kept, recycled) = (kept.units(), recycled.units());
-            epoch.shared.push(Shared { uid: uid(child), name: names.of(child), parents, kept, recycled });
+            epoch.shared.push(ChildDividends {
+                uid: uid(child),
+                name: names.of(child),
+                parents,
+                kept,
+                recycled,
+            });
         }
         StepEvent::Recycled { netuid, amount } if *netuid == epoch.netuid => {
             epoch.sums.recycled_beside += amount.units();

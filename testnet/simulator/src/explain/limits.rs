@@ -30,7 +30,7 @@ pub fn advice(
         return advice(state, height, account, call.call(), error);
     }
     let failure =
-        Failure { state, next: height.saturating_add(1), origin, call, error, netuid: netuid(call) };
+        FailedCall { state, next: height.saturating_add(1), origin, call, error, netuid: netuid(call) };
     let text = failure.wait().or_else(|| failure.range()).unwrap_or_else(|| match (error, call) {
         (CallError::AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
             "Sell alpha that is worth min_stake, or the whole stake with --all.".into()
@@ -72,7 +72,7 @@ fn netuid(call: &Call) -> Option<u16> {
     }
 }
 
-struct Failure<'f> {
+struct FailedCall<'f> {
     state: &'f dyn StateRead,
     /// The height of the next block.
     next: u64,
@@ -87,7 +87,7 @@ fn parameter(word: &str) -> Option<&'static Param> {
     Param::by_name(word.trim_end_matches([',', '.', ';', ':'])).filter(|param| param.name.contains('_'))
 }
 
-impl Failure<'_> {
+impl FailedCall<'_> {
     fn with_value(&self, word: &str) -> String {
         let with_value = parameter(word).and_then(|param| {
             let of_subnet = self.netuid.and_then(|netuid| params::subnet(self.state, netuid).get(param.id));

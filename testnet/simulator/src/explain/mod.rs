@@ -16,7 +16,6 @@ pub mod epoch;
 pub mod error;
 pub mod limits;
 pub mod price;
-pub mod reasons;
 pub mod removal;
 pub mod screen;
 pub mod stake;

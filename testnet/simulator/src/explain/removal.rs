@@ -35,16 +35,16 @@ pub struct Removal {
     /// Its parameter `min_non_immune_uids`.
     pub min_non_immune: u16,
     /// Its neurons; `None` if it does not exist.
-    pub neurons: Option<Order>,
+    pub neurons: Option<Ranking>,
     /// All subnets.
-    pub subnets: Order,
+    pub subnets: Ranking,
     /// The removed neurons of the subnet and the removed subnets, oldest first.
     pub removed: Vec<Removed>,
 }
 
 /// Neurons or subnets in the order of their removal.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Order {
+pub struct Ranking {
     /// The number of slots. Nobody is removed while one is free.
     pub slots: usize,
     /// Those that can be removed, then the others by their score.
@@ -114,7 +114,7 @@ fn in_order<T>(mut rest: Vec<T>, choose: impl Fn(&[T]) -> Option<usize>) -> impl
     chosen.into_iter().chain(rest.into_iter().map(|slot| (slot, false)))
 }
 
-fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names) -> Order {
+fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names) -> Ranking {
     let (rules, all) = (params::subnet(state, netuid), neurons::neurons(state, netuid));
     let (mut slots, immortal) = registration::pruning_scores(state, netuid);
     let mut rule = PruneRule {
@@ -151,13 +151,13 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
             protected_by: (!is_chosen).then_some(protection),
         }
     };
-    Order {
+    Ranking {
         slots: rules.max_allowed_uids.into(),
         candidates: in_order(slots, choose).map(candidate).collect(),
     }
 }
 
-fn order_of_subnets(state: &dyn StateRead, now: u64) -> Order {
+fn order_of_subnets(state: &dyn StateRead, now: u64) -> Ranking {
     let (network, mut slots) = (params::network(state), subnet_slots(state));
     slots.sort_by_key(|slot| (slot.moving_price, slot.registered));
     let choose = |rest: &[SubnetSlot]| {
@@ -173,7 +173,10 @@ fn order_of_subnets(state: &dyn StateRead, now: u64) -> Order {
         immunity_left: slot.registered.saturating_add(network.network_immunity_period).saturating_sub(now),
         protected_by: (!is_chosen).then_some("immunity"),
     };
-    Order { slots: network.subnet_limit.into(), candidates: in_order(slots, choose).map(candidate).collect() }
+    Ranking {
+        slots: network.subnet_limit.into(),
+        candidates: in_order(slots, choose).map(candidate).collect(),
+    }
 }
 
 fn removed(of: u16, events: &[(u64, Event)], names: &Names) -> Vec<Removed> {

@@ -59,7 +59,7 @@ pub struct Position {
     /// The name of each hotkey, and the alpha that is staked with it.
     pub hotkeys: Vec<(String, u64)>,
     /// The trades of the coldkey, oldest first. Stake from the genesis is [`Kind::Received`] in block 0.
-    pub trades: Vec<Trade>,
+    pub trades: Vec<StakeChange>,
     /// The TAO of all purchases.
     pub paid: u64,
     /// The TAO of all sales.
@@ -87,12 +87,12 @@ pub struct Position {
     /// The TAO for which others sold since then.
     pub others_sold: u64,
     /// The largest of these trades.
-    pub largest: Vec<Trade>,
+    pub largest: Vec<StakeChange>,
 }
 
 /// A change of a stake.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Trade {
+pub struct StakeChange {
     /// Its block.
     pub block: u64,
     /// The subnet.
@@ -136,7 +136,8 @@ pub fn stake(
     let first = genesis.map(|genesis| query::account(genesis, &original).stakes).unwrap_or_default();
     let received =
         |one: &StakeInfo| trade(0, one.netuid, original, Kind::Received, one.alpha, one.worth.units());
-    let (mut trades, mut dissolved): (Vec<Trade>, _) = (first.iter().map(received).collect(), Vec::new());
+    let (mut trades, mut dissolved): (Vec<StakeChange>, _) =
+        (first.iter().map(received).collect(), Vec::new());
     let mut events = events.iter();
     while let Some((block, event)) = events.next() {
         if matches!(event, Event::PaymentCollected { alpha, .. } if !alpha.is_zero()) {
@@ -167,12 +168,12 @@ pub fn stake(
     Stake { name: names.of(coldkey), complete: genesis.is_some(), subnets, dissolved }
 }
 
-fn trade(block: u64, netuid: u16, coldkey: AccountId, kind: Kind, alpha: Alpha, tao: u64) -> Trade {
-    Trade { block, netuid, coldkey, name: String::new(), kind, alpha: alpha.units(), tao }
+fn trade(block: u64, netuid: u16, coldkey: AccountId, kind: Kind, alpha: Alpha, tao: u64) -> StakeChange {
+    StakeChange { block, netuid, coldkey, name: String::new(), kind, alpha: alpha.units(), tao }
 }
 
 /// Applies an event to the trades of all accounts.
-fn record(trades: &mut Vec<Trade>, block: u64, event: &Event) {
+fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
     match *event {
         Event::StakeAdded { coldkey, tao_in, alpha_out, netuid, .. } => {
             trades.push(trade(block, netuid, coldkey, Kind::Bought, alpha_out, tao_in.units()));
@@ -216,7 +217,7 @@ fn record(trades: &mut Vec<Trade>, block: u64, event: &Event) {
 }
 
 /// The alpha and the TAO of the trades of some kinds.
-fn sum<'t>(trades: impl IntoIterator<Item = &'t Trade>, kinds: &[Kind]) -> (u64, u64) {
+fn sum<'t>(trades: impl IntoIterator<Item = &'t StakeChange>, kinds: &[Kind]) -> (u64, u64) {
     let trades = trades.into_iter().filter(|trade| kinds.contains(&trade.kind));
     trades.fold((0, 0), |(alpha, tao), trade| {
         (trade.alpha.saturating_add(alpha), trade.tao.saturating_add(tao))
@@ -228,7 +229,7 @@ fn difference(more: u64, less: u64) -> i64 {
 }
 
 impl Position {
-    fn add_trades(&mut self, all: &[Trade], coldkey: &AccountId, names: &Names) {
+    fn add_trades(&mut self, all: &[StakeChange], coldkey: &AccountId, names: &Names) {
         let here = all.iter().filter(|trade| trade.netuid == self.netuid);
         let since_first = here.skip_while(|trade| trade.coldkey != *coldkey);
         let (own, mut others): (Vec<_>, Vec<_>) = since_first.partition(|trade| trade.coldkey == *coldkey);
@@ -236,7 +237,7 @@ impl Position {
         others.sort_by_key(|trade| Reverse(trade.tao));
         self.others_bought = sum(others.iter().copied(), &[Kind::Bought]).1;
         self.others_sold = sum(others.iter().copied(), &[Kind::Sold]).1;
-        let named = |trade: &Trade| Trade { name: names.of(&trade.coldkey), ..trade.clone() };
+        let named = |trade: &StakeChange| StakeChange { name: names.of(&trade.coldkey), ..trade.clone() };
         self.largest = others.into_iter().take(NAMED_TRADES).map(named).collect();
         self.trades = own.into_iter().map(named).collect();
     }

@@ -13,9 +13,9 @@
 
 use super::{
     AnyTask, Done, HarnessError, Setup, View,
-    history::History,
     keys::{self, Directory},
     participants::{Actor, BlockView, Participants, Request},
+    view::History,
 };
 use crate::{
     explain::{Record, epoch::Epoch, screen},

@@ -298,7 +298,7 @@ impl SubnetSetup {
 
     /// Its built-in task.
     pub(crate) fn task(&self) -> Result<AnyTask, super::HarnessError> {
-        Ok(AnyTask::of_subnet(&self.name, self.questions.as_deref())?)
+        AnyTask::of_subnet(&self.name, self.questions.as_deref()).map_err(super::HarnessError::Questions)
     }
 
     /// Its validators, then its miners.

@@ -10,9 +10,9 @@
 
 use super::{
     AnyTask, Builder, Done, HarnessError, Metagraph, Pool, Setup, View,
-    history::History,
     keys::{self, Directory},
     participants::{BlockView, Participants, Request},
+    view::History,
 };
 use crate::explain::{Record, epoch::Epoch, screen};
 use std::{collections::BTreeMap, fmt, sync::Arc};

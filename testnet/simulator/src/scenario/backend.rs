@@ -4,29 +4,19 @@
 
 use super::{
     file::{Action, AlphaAction, BackendKind, Scenario},
-    read::Checked,
-    requests, validate,
-    validate::NO_NETWORK,
+    requests,
 };
 use crate::{
     explain::epoch::Epoch,
-    harness::{AnyTask, Builder, Cluster, Setup, Sim, View, keys},
+    harness::{AnyTask, Builder, Cluster, HarnessError, Setup, Sim, View, keys},
     sim::Link,
 };
 use taonet_chain::{Call, ConsensusMode, Event, Hash, ledger::subnets::ROOT};
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// Why a scenario cannot continue.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct BackendError(pub String);
-
-impl BackendError {
-    /// The error with the message of another one.
-    pub fn of(error: impl std::fmt::Display) -> BackendError {
-        BackendError(error.to_string())
-    }
-}
+/// Why one chain cannot run a scenario that needs a network.
+pub(super) const NO_NETWORK: &str =
+    "one chain has no links and no nodes to break; run it with `--on cluster`";
 
 /// A network that a scenario runs on.
 ///
@@ -40,22 +30,22 @@ pub trait Backend {
     fn setup(&self) -> &Setup;
 
     /// Makes, or waits for, one more block.
-    fn advance(&mut self) -> Result<(), BackendError>;
+    fn advance(&mut self) -> Result<(), HarnessError>;
 
     /// Sends a call on behalf of a participant.
-    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), BackendError>;
+    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), HarnessError>;
 
     /// Applies an action that changes nodes or links.
-    fn fault(&mut self, action: &Action) -> Result<(), BackendError>;
+    fn fault(&mut self, action: &Action) -> Result<(), HarnessError>;
 
     /// The network after the last block.
-    fn view(&self) -> Result<View<'_>, BackendError>;
+    fn view(&self) -> Result<View<'_>, HarnessError>;
 
     /// The events of the last block.
     fn events(&self) -> &[Event];
 
     /// Explains the epoch that a subnet ran in the last block.
-    fn epoch(&self, subnet: &str) -> Result<Epoch, BackendError>;
+    fn epoch(&self, subnet: &str) -> Result<Epoch, HarnessError>;
 
     /// The state root after the last block.
     fn root(&self) -> Hash;
@@ -77,13 +67,13 @@ pub trait Backend {
     fn trace(&self) -> Vec<String>;
 
     /// Applies an action after the last block.
-    fn apply(&mut self, action: &Action) -> Result<(), BackendError> {
+    fn apply(&mut self, action: &Action) -> Result<(), HarnessError> {
         if action.is_fault() {
             return self.fault(action);
         }
         let calls = match action {
             Action::Send(all) | Action::Try(all) => {
-                requests::calls(all, self.setup()).map_err(BackendError)?
+                requests::calls(all, self.setup()).map_err(HarnessError::Backend)?
             }
             _ => calls(action, self.setup())?.into_iter().map(|(who, call)| (who, call, Tao::ZERO)).collect(),
         };
@@ -97,33 +87,18 @@ pub trait Backend {
     }
 }
 
-/// Starts the network of a scenario in this process, on the backend that it names.
-///
-/// # Errors
-/// If the backend cannot run the scenario, or the network does not start.
-pub fn start(checked: &Checked) -> Result<Box<dyn Backend>, BackendError> {
-    validate::for_backend(checked).map_err(BackendError::of)?;
-    let scenario = &checked.scenario;
-    match scenario.on {
-        BackendKind::Sim => Ok(Box::new(SimBackend::new(scenario)?)),
-        BackendKind::Cluster => Ok(Box::new(ClusterBackend::new(scenario)?)),
-        BackendKind::Processes => {
-            Err(BackendError("only `taonet scenario run` can start processes".to_owned()))
-        }
-    }
-}
-
 /// The calls of an action other than `send` and `try`, each with its sender. Faults have none.
-fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, BackendError> {
+fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, HarnessError> {
     let netuid = |name: &str| {
-        let index = setup.subnet(name).ok_or_else(|| BackendError(format!("unknown subnet `{name}`")))?;
-        Ok::<u16, BackendError>(index as u16 + 1)
+        let index =
+            setup.subnet(name).ok_or_else(|| HarnessError::Backend(format!("unknown subnet `{name}`")))?;
+        Ok::<u16, HarnessError>(index as u16 + 1)
     };
-    let hot = |name: &str| setup.hotkey(name).map_err(BackendError::of);
+    let hot = |name: &str| setup.hotkey(name);
     let (sender, call) = match action {
         Action::SetParam { subnet, name, value } => {
             let netuid = subnet.as_deref().map(netuid).transpose()?;
-            (keys::SUDO, keys::set_param(netuid, name, value).map_err(BackendError::of)?)
+            (keys::SUDO, keys::set_param(netuid, name, value)?)
         }
         Action::Dissolve(subnet) => (keys::SUDO, Call::DissolveNetwork { netuid: netuid(subnet)? }),
         Action::StakeMode => (keys::SUDO, Call::SetConsensusMode { mode: ConsensusMode::Stake }),
@@ -150,7 +125,7 @@ fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, BackendE
         }
         Action::TransferStake(AlphaAction { from, to, alpha }) => {
             let call = Call::TransferStake {
-                destination_coldkey: keys::cold(to).map_err(BackendError::of)?,
+                destination_coldkey: keys::cold(to)?,
                 hotkey: hot(from)?,
                 origin_netuid: 1,
                 destination_netuid: 1,
@@ -165,9 +140,9 @@ fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, BackendE
 }
 
 /// A node becomes its own owner, stakes to itself, and becomes a candidate.
-fn stand(node: &str, amount: Tao, setup: &Setup) -> Result<Vec<(String, Call)>, BackendError> {
+fn stand(node: &str, amount: Tao, setup: &Setup) -> Result<Vec<(String, Call)>, HarnessError> {
     let key = keys::node(node, setup.authorities);
-    let hotkey = key.ok_or_else(|| BackendError(format!("unknown node `{node}`")))?.account();
+    let hotkey = key.ok_or_else(|| HarnessError::Backend(format!("unknown node `{node}`")))?.account();
     let calls = [
         Call::TryAssociateHotkey { hotkey },
         Call::AddStake { hotkey, netuid: ROOT, amount },
@@ -187,7 +162,7 @@ impl SimBackend {
     ///
     /// # Errors
     /// If the scenario needs a network of nodes, or describes an invalid one.
-    pub fn new(scenario: &Scenario) -> Result<SimBackend, BackendError> {
+    pub fn new(scenario: &Scenario) -> Result<SimBackend, HarnessError> {
         SimBackend::start(scenario, None)
     }
 
@@ -195,17 +170,17 @@ impl SimBackend {
     ///
     /// # Errors
     /// As [`SimBackend::new`].
-    pub fn with_task(scenario: &Scenario, task: impl Into<AnyTask>) -> Result<SimBackend, BackendError> {
+    pub fn with_task(scenario: &Scenario, task: impl Into<AnyTask>) -> Result<SimBackend, HarnessError> {
         SimBackend::start(scenario, Some(task.into()))
     }
 
-    fn start(scenario: &Scenario, task: Option<AnyTask>) -> Result<SimBackend, BackendError> {
+    fn start(scenario: &Scenario, task: Option<AnyTask>) -> Result<SimBackend, HarnessError> {
         if scenario.needs_network() {
-            return Err(BackendError(NO_NETWORK.to_owned()));
+            return Err(HarnessError::Backend(NO_NETWORK.to_owned()));
         }
         let tasks =
             scenario.subnets.iter().filter_map(|one| Some((one.name.clone(), task.clone()?))).collect();
-        let sim = Sim::new(scenario.setup(), &tasks).map_err(BackendError::of)?;
+        let sim = Sim::new(scenario.setup(), &tasks)?;
         Ok(SimBackend { started: sim.time(), sim })
     }
 }
@@ -219,20 +194,20 @@ impl Backend for SimBackend {
         self.sim.setup()
     }
 
-    fn advance(&mut self) -> Result<(), BackendError> {
+    fn advance(&mut self) -> Result<(), HarnessError> {
         self.sim.run_blocks(1);
         Ok(())
     }
 
-    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), BackendError> {
-        self.sim.send_with_tip(who, call, tip).map(drop).map_err(BackendError::of)
+    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), HarnessError> {
+        self.sim.send_with_tip(who, call, tip).map(drop)
     }
 
-    fn fault(&mut self, _: &Action) -> Result<(), BackendError> {
-        Err(BackendError(NO_NETWORK.to_owned()))
+    fn fault(&mut self, _: &Action) -> Result<(), HarnessError> {
+        Err(HarnessError::Backend(NO_NETWORK.to_owned()))
     }
 
-    fn view(&self) -> Result<View<'_>, BackendError> {
+    fn view(&self) -> Result<View<'_>, HarnessError> {
         Ok(self.sim.view())
     }
 
@@ -240,8 +215,8 @@ impl Backend for SimBackend {
         self.sim.events_of(self.sim.height())
     }
 
-    fn epoch(&self, subnet: &str) -> Result<Epoch, BackendError> {
-        self.sim.epoch(subnet).map_err(BackendError::of)
+    fn epoch(&self, subnet: &str) -> Result<Epoch, HarnessError> {
+        self.sim.epoch(subnet)
     }
 
     fn root(&self) -> Hash {
@@ -272,10 +247,10 @@ impl ClusterBackend {
     ///
     /// # Errors
     /// If the scenario describes an invalid network.
-    pub fn new(scenario: &Scenario) -> Result<ClusterBackend, BackendError> {
+    pub fn new(scenario: &Scenario) -> Result<ClusterBackend, HarnessError> {
         let link = link_of(&scenario.network.link);
         let builder = Builder::from(scenario.setup()).cluster().link_default(link);
-        let cluster = builder.build().map_err(BackendError::of)?;
+        let cluster = builder.build()?;
         let names = (0..scenario.network.authorities).map(|index| format!("n{index}")).collect();
         Ok(ClusterBackend { started: cluster.time(), cluster, names, link })
     }
@@ -297,22 +272,22 @@ impl Backend for ClusterBackend {
         self.cluster.setup()
     }
 
-    fn advance(&mut self) -> Result<(), BackendError> {
+    fn advance(&mut self) -> Result<(), HarnessError> {
         let next = self.first().1 + 1;
         let names = self.names.clone();
         let has_next = |cluster: &Cluster| {
             names.iter().any(|name| cluster.finalized(name).is_ok_and(|height| height >= next))
         };
-        self.cluster.until(has_next).map_err(BackendError::of)
+        self.cluster.until(has_next)
     }
 
-    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), BackendError> {
+    fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), HarnessError> {
         let node = self.first().0.to_owned();
-        self.cluster.send_with_tip(&node, who, call, tip).map(drop).map_err(BackendError::of)
+        self.cluster.send_with_tip(&node, who, call, tip).map(drop)
     }
 
-    fn fault(&mut self, action: &Action) -> Result<(), BackendError> {
-        let done = match action {
+    fn fault(&mut self, action: &Action) -> Result<(), HarnessError> {
+        match action {
             Action::Partition(groups) => {
                 let groups: Vec<Vec<&str>> =
                     groups.iter().map(|group| group.iter().map(String::as_str).collect()).collect();
@@ -330,20 +305,19 @@ impl Backend for ClusterBackend {
                 self.cluster.set_link(from, to, link).and_then(|()| self.cluster.set_link(to, from, link))
             }
             _ => Ok(()),
-        };
-        done.map_err(BackendError::of)
+        }
     }
 
-    fn view(&self) -> Result<View<'_>, BackendError> {
-        self.cluster.view(self.first().0).map_err(BackendError::of)
+    fn view(&self) -> Result<View<'_>, HarnessError> {
+        self.cluster.view(self.first().0)
     }
 
     fn events(&self) -> &[Event] {
         self.cluster.events_of(self.first().1)
     }
 
-    fn epoch(&self, subnet: &str) -> Result<Epoch, BackendError> {
-        self.cluster.epoch(self.first().0, subnet).map_err(BackendError::of)
+    fn epoch(&self, subnet: &str) -> Result<Epoch, HarnessError> {
+        self.cluster.epoch(self.first().0, subnet)
     }
 
     fn root(&self) -> Hash {

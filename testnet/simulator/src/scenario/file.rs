@@ -27,7 +27,7 @@
 //! 5. A network file has only the keys that describe the network. With `setup = "FILE"`, a scenario takes its network
 //!    from such a file.
 
-use super::requests::Requests;
+use super::expr::Expr;
 use crate::{
     harness::{AccountSetup, Preset, Setup, SubnetSetup, as_text},
     sim::Link,
@@ -36,7 +36,10 @@ use serde::{Deserialize, Deserializer, Serialize, de};
 use std::{collections::BTreeMap, fmt};
 use taonet_chain::genesis::ParamTexts;
 use taonet_subnets::amount::{Alpha, Tao};
-use toml::Spanned;
+use toml::{
+    Spanned,
+    de::{DeTable, DeValue},
+};
 
 /// The version of the format that this program reads.
 pub const SCHEMA: u32 = 1;
@@ -353,4 +356,117 @@ impl fmt::Display for BackendKind {
             BackendKind::Processes => "processes",
         })
     }
+}
+
+/// The requests of each sender, in the order in which it sends them.
+pub type Requests = BTreeMap<String, Vec<Request>>;
+
+/// What a participant asks the chain for. The chapter on scenarios describes each.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[allow(missing_docs)]
+pub enum Request {
+    Transfer { to: String, tao: Amount },
+    TransferAll(String),
+    Tip(Amount),
+    StakeOnRoot { hotkey: String, tao: Amount },
+    LockOnRoot { hotkey: String, tao: Amount },
+    GiveRootStake { to: String, hotkey: String, tao: Amount },
+    UnstakeAll(String),
+    MoveLock(String),
+    AcceptLocks,
+    Guard { daily: Option<Amount>, rescuer: Option<String> },
+    Freeze(String),
+    AnnounceSwap(String),
+    SwapColdkey { from: String, to: String },
+    EnterSafeMode,
+    LeaveSafeMode,
+    HandOver(String),
+    AcceptGovernance,
+    SetGuardian(String),
+    Propose(Vec<Request>),
+    Aye(u32),
+    Nay(u32),
+    HotkeyAye(u32),
+    HotkeyNay(u32),
+    Withdraw(u32),
+    Veto(u32),
+    SetParam { subnet: Option<String>, name: String, value: String },
+    SetAuthorities(Vec<String>),
+    Dissolve(String),
+    Remark(String),
+}
+
+/// TAO, written as a whole number or as text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub struct Amount(#[serde(with = "as_text")] pub(super) Tao);
+
+/// A valid scenario.
+#[derive(Clone, Debug)]
+pub struct Checked {
+    /// The scenario.
+    pub scenario: Scenario,
+    /// Its assertions as expressions, in order.
+    pub expressions: Vec<Expr>,
+    /// Its text.
+    pub text: String,
+}
+
+/// An error in a scenario file.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub struct ScenarioError {
+    /// The line, from 1.
+    pub line: usize,
+    /// The column, from 1, in characters.
+    pub column: usize,
+    /// The problem and a remedy.
+    pub sentence: String,
+}
+
+impl fmt::Display for ScenarioError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}, column {}: {}", self.line, self.column, self.sentence)
+    }
+}
+
+impl ScenarioError {
+    /// An error at a byte of a file.
+    pub(super) fn at(text: &str, at: usize, sentence: impl Into<String>) -> ScenarioError {
+        let head = text.get(..at).unwrap_or(text);
+        let line_start = head.rfind('\n').map_or(0, |newline| newline + 1);
+        ScenarioError {
+            line: head.matches('\n').count() + 1,
+            column: head[line_start..].chars().count() + 1,
+            sentence: sentence.into(),
+        }
+    }
+
+    /// An error at the value with this path.
+    pub(super) fn at_value(text: &str, path: &str, sentence: impl Into<String>) -> ScenarioError {
+        ScenarioError::at(text, position(text, path).1, sentence)
+    }
+}
+
+/// The first bytes of the key and of the value with this path: keys and indices from 0, joined by dots, such as
+/// `subnet.0.miners.1.policy`. A missing value has the position of the table or list that would hold it.
+pub(super) fn position(text: &str, path: &str) -> (usize, usize) {
+    let Ok(root) = DeTable::parse(text) else { return (0, 0) };
+    let span = root.span();
+    let (mut key, mut found) = (span.start, &Spanned::new(span, DeValue::Table(root.into_inner())));
+    for step in path.split('.') {
+        let next = match found.get_ref() {
+            DeValue::Table(table) => table
+                .iter()
+                .find(|(name, _)| name.get_ref() == step)
+                .map(|(name, value)| (name.span(), value)),
+            DeValue::Array(array) => {
+                let value = step.parse().ok().and_then(|index: usize| array.get(index));
+                value.map(|value| (value.span(), value))
+            }
+            _ => None,
+        };
+        let Some((span, value)) = next else { break };
+        (key, found) = (span.start, value);
+    }
+    (key, found.span().start)
 }

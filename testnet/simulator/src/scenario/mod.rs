@@ -15,10 +15,10 @@ pub mod requests;
 pub mod run;
 pub mod validate;
 
-pub use backend::{Backend, BackendError, SimBackend};
-pub use file::{BackendKind, Scenario};
-pub use read::{Checked, ScenarioError, broken, read, read_setup};
-pub use run::{Report, run};
+pub use backend::{Backend, SimBackend};
+pub use file::{BackendKind, Checked, Scenario, ScenarioError};
+pub use read::{broken, read, read_setup};
+pub use run::{Report, run, start};
 
 /// The bundled scenarios, in reading order. Each names a change that must make it fail; the tests run it both ways.
 pub const LIBRARY: [(&str, &str); 39] = [
@@ -71,13 +71,13 @@ pub fn bundled(name: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::{
-        LIBRARY, backend,
+        Checked, LIBRARY,
         file::{BackendKind, When},
-        read::{Checked, broken, read, read_setup},
+        read::{broken, read, read_setup},
         record::{EpochRecord, NeuronRecord, Recording},
         report::{Case, csv, html, index, junit},
         run::{Report, run},
-        validate,
+        start, validate,
     };
 
     const GOOD: &str = r#"schema = 1
@@ -363,7 +363,7 @@ do = { crash = "n0" }
 
     fn ran(checked: &Checked) -> Report {
         let name = checked.scenario.name.get_ref();
-        let mut backend = backend::start(checked).unwrap_or_else(|error| panic!("{name}: {error}"));
+        let mut backend = start(checked).unwrap_or_else(|error| panic!("{name}: {error}"));
         run(checked, &mut *backend, &mut |_| {}).unwrap_or_else(|error| panic!("{name}: {error}"))
     }
 

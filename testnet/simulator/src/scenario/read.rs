@@ -1,95 +1,18 @@
 //! Reads scenario files: TOML, positions of errors, and the change that must make a scenario fail.
 
 use super::{
-    expr::Expr,
-    file::{BackendKind, Change, NetworkFile, Scenario},
+    file::{BackendKind, Change, Checked, NetworkFile, Scenario, ScenarioError, position},
+    requests::nearest,
     validate,
 };
 use crate::{harness::Setup, sim::Link};
 use serde::de::DeserializeOwned;
-use std::fmt;
-use toml::{
-    Spanned, Table, Value,
-    de::{DeTable, DeValue},
-};
-
-/// Names at least this similar, from 0 to 1, are taken for misspellings of each other.
-const SIMILAR: f64 = 0.6;
-
-/// An error in a scenario file.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub struct ScenarioError {
-    /// The line, from 1.
-    pub line: usize,
-    /// The column, from 1, in characters.
-    pub column: usize,
-    /// The problem and a remedy.
-    pub sentence: String,
-}
-
-impl fmt::Display for ScenarioError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}, column {}: {}", self.line, self.column, self.sentence)
-    }
-}
-
-impl ScenarioError {
-    /// An error at a byte of a file.
-    pub(super) fn at(text: &str, at: usize, sentence: impl Into<String>) -> ScenarioError {
-        let head = text.get(..at).unwrap_or(text);
-        let line_start = head.rfind('\n').map_or(0, |newline| newline + 1);
-        ScenarioError {
-            line: head.matches('\n').count() + 1,
-            column: head[line_start..].chars().count() + 1,
-            sentence: sentence.into(),
-        }
-    }
-
-    /// An error at the value with this path.
-    pub(super) fn at_value(text: &str, path: &str, sentence: impl Into<String>) -> ScenarioError {
-        ScenarioError::at(text, position(text, path).1, sentence)
-    }
-}
+use toml::{Table, Value};
 
 /// An error of a changed scenario, at the change: positions in the changed text mean nothing to the author.
 pub fn of_change(text: &str, error: &ScenarioError) -> ScenarioError {
     let sentence = format!("this change makes the scenario invalid: {}", error.sentence);
     ScenarioError::at_value(text, "fails_if.to", sentence)
-}
-
-/// The first bytes of the key and of the value with this path: keys and indices from 0, joined by dots, such as
-/// `subnet.0.miners.1.policy`. A missing value has the position of the table or list that would hold it.
-pub(super) fn position(text: &str, path: &str) -> (usize, usize) {
-    let Ok(root) = DeTable::parse(text) else { return (0, 0) };
-    let span = root.span();
-    let (mut key, mut found) = (span.start, &Spanned::new(span, DeValue::Table(root.into_inner())));
-    for step in path.split('.') {
-        let next = match found.get_ref() {
-            DeValue::Table(table) => table
-                .iter()
-                .find(|(name, _)| name.get_ref() == step)
-                .map(|(name, value)| (name.span(), value)),
-            DeValue::Array(array) => {
-                let value = step.parse().ok().and_then(|index: usize| array.get(index));
-                value.map(|value| (value.span(), value))
-            }
-            _ => None,
-        };
-        let Some((span, value)) = next else { break };
-        (key, found) = (span.start, value);
-    }
-    (key, found.span().start)
-}
-
-/// A valid scenario.
-#[derive(Clone, Debug)]
-pub struct Checked {
-    /// The scenario.
-    pub scenario: Scenario,
-    /// Its assertions as expressions, in order.
-    pub expressions: Vec<Expr>,
-    /// Its text.
-    pub text: String,
 }
 
 /// Reads a scenario.
@@ -225,11 +148,4 @@ fn with_nearest(message: &str) -> String {
         _ => None,
     };
     right.map(|right| format!("{message}; did you mean `{right}`?")).unwrap_or(message)
-}
-
-/// The most similar name, if any is similar enough.
-pub fn nearest<'a>(wrong: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let similarity = |name: &&str| strsim::jaro_winkler(wrong, name);
-    let best = names.into_iter().max_by(|a, b| similarity(a).total_cmp(&similarity(b)))?;
-    (similarity(&best) >= SIMILAR).then_some(best)
 }

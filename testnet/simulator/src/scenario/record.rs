@@ -479,7 +479,7 @@ impl From<&Epoch> for EpochRecord {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::{backend, bundled, read, run};
+    use crate::scenario::{bundled, read, run, start};
 
     #[test]
     fn a_full_series_keeps_its_ends_and_every_second_point() {
@@ -493,7 +493,7 @@ mod tests {
 
     fn recorded(name: &str) -> Recording {
         let checked = read(bundled(name).expect("a bundled scenario")).expect("it is valid");
-        let mut backend = backend::start(&checked).expect("it starts");
+        let mut backend = start(&checked).expect("it starts");
         run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording
     }
 

@@ -4,10 +4,8 @@
 //! 1. `sudo` is the key that governs when the network starts. Governance can also be handed to `holders`.
 //! 2. Validation builds the calls of a file with the same code as a run, so both accept the same names.
 
-use super::validate::Names;
-use crate::harness::{Setup, as_text, keys};
-use serde::Deserialize;
-use std::collections::BTreeMap;
+use super::file::{Amount, Request, Requests};
+use crate::harness::{Setup, keys};
 use taonet_chain::{
     AccountId, Authority, Call, Inner,
     ledger::{governance::HOLDERS, subnets::ROOT, swaps::coldkey_hash},
@@ -17,52 +15,9 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// What is staked beyond a lock, because a share pool rounds a stake down.
 const ROUNDING: Tao = Tao::new(1_000);
 
-/// The requests of each sender, in the order in which it sends them.
-pub type Requests = BTreeMap<String, Vec<Request>>;
-
-/// What a participant asks the chain for. The chapter on scenarios describes each.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-#[allow(missing_docs)]
-pub enum Request {
-    Transfer { to: String, tao: Amount },
-    TransferAll(String),
-    Tip(Amount),
-    StakeOnRoot { hotkey: String, tao: Amount },
-    LockOnRoot { hotkey: String, tao: Amount },
-    GiveRootStake { to: String, hotkey: String, tao: Amount },
-    UnstakeAll(String),
-    MoveLock(String),
-    AcceptLocks,
-    Guard { daily: Option<Amount>, rescuer: Option<String> },
-    Freeze(String),
-    AnnounceSwap(String),
-    SwapColdkey { from: String, to: String },
-    EnterSafeMode,
-    LeaveSafeMode,
-    HandOver(String),
-    AcceptGovernance,
-    SetGuardian(String),
-    Propose(Vec<Request>),
-    Aye(u32),
-    Nay(u32),
-    HotkeyAye(u32),
-    HotkeyNay(u32),
-    Withdraw(u32),
-    Veto(u32),
-    SetParam { subnet: Option<String>, name: String, value: String },
-    SetAuthorities(Vec<String>),
-    Dissolve(String),
-    Remark(String),
-}
-
-/// TAO, written as a whole number or as text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub struct Amount(#[serde(with = "as_text")] Tao);
-
 /// The calls of all requests, each with its sender and tip; the error describes the first invalid name or value.
 pub(super) fn calls(requests: &Requests, setup: &Setup) -> Result<Vec<(String, Call, Tao)>, String> {
-    let (network, mut calls) = (Network { setup, names: Names::of(setup) }, Vec::new());
+    let (network, mut calls) = (CallBuilder { setup, names: Names::of(setup) }, Vec::new());
     for (sender, requests) in requests {
         let name = network.name(sender)?;
         for request in requests {
@@ -74,12 +29,12 @@ pub(super) fn calls(requests: &Requests, setup: &Setup) -> Result<Vec<(String, C
     Ok(calls)
 }
 
-struct Network<'a> {
+struct CallBuilder<'a> {
     setup: &'a Setup,
     names: Names<'a>,
 }
 
-impl Network<'_> {
+impl CallBuilder<'_> {
     fn name<'n>(&self, name: &'n str) -> Result<&'n str, String> {
         match self.names.participant(name) {
             Err(_) if name == "sudo" => Ok(keys::SUDO),
@@ -172,4 +127,66 @@ impl Network<'_> {
         };
         Ok(vec![call])
     }
+}
+
+/// The names in a scenario.
+pub(super) struct Names<'a> {
+    subnets: Vec<&'a str>,
+    participants: Vec<&'a str>,
+    nodes: Vec<String>,
+}
+
+impl<'a> Names<'a> {
+    pub(super) fn of(setup: &'a Setup) -> Names<'a> {
+        let neurons = setup.subnets.iter().flat_map(|subnet| {
+            let validators = subnet.validators.iter().map(|validator| &validator.name);
+            validators.chain(subnet.miners.iter().map(|miner| &miner.name)).chain([&subnet.owner])
+        });
+        let accounts = setup.accounts.iter().map(|account| &account.name);
+        Names {
+            subnets: setup.subnets.iter().map(|subnet| subnet.name.as_str()).collect(),
+            participants: neurons.chain(accounts).map(String::as_str).collect(),
+            nodes: (0..setup.authorities).map(|index| format!("n{index}")).collect(),
+        }
+    }
+
+    pub(super) fn node(&self, name: &str) -> Result<(), String> {
+        known("node", name, self.nodes.iter().map(String::as_str))
+    }
+
+    pub(super) fn subnet(&self, name: &str) -> Result<(), String> {
+        known("subnet", name, self.subnets.iter().copied())
+    }
+
+    pub(super) fn participant(&self, name: &str) -> Result<(), String> {
+        known("neuron or account", name, self.participants.iter().copied())
+    }
+}
+
+/// Whether a name exists; if not, the error has the nearest known name, or all of them.
+pub(super) fn known<'n>(
+    what: &str,
+    name: &str,
+    names: impl IntoIterator<Item = &'n str>,
+) -> Result<(), String> {
+    let names: Vec<&str> = names.into_iter().collect();
+    if names.contains(&name) {
+        return Ok(());
+    }
+    let hint = nearest(name, names.iter().copied()).map(|right| format!("did you mean `{right}`?"));
+    let all = || {
+        let names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
+        format!("there are {}", names.join(", "))
+    };
+    Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
+}
+
+/// Names at least this similar, from 0 to 1, are taken for misspellings of each other.
+const SIMILAR: f64 = 0.6;
+
+/// The most similar name, if any is similar enough.
+pub fn nearest<'a>(wrong: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let similarity = |name: &&str| strsim::jaro_winkler(wrong, name);
+    let best = names.into_iter().max_by(|a, b| similarity(a).total_cmp(&similarity(b)))?;
+    (similarity(&best) >= SIMILAR).then_some(best)
 }

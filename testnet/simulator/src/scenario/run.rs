@@ -6,17 +6,17 @@
 //! 2. The first assertion that fails after a block ends the run. The assertions at the end are all checked.
 //! 3. If the run ends early, the assertions and actions of later blocks count as failures, unless an assertion failed
 //!    before.
-//! 4. An error that stops the run is not a failed assertion: it is reported as [`BackendError`].
+//! 4. An error that stops the run is not a failed assertion: it is reported as [`HarnessError`].
 
 use super::{
-    backend::{Backend, BackendError},
+    backend::{Backend, ClusterBackend, SimBackend},
     expr::{Expr, Value},
     facts::Now,
-    file::{BackendKind, Until, When},
-    read::Checked,
+    file::{BackendKind, Checked, Until, When},
     record::{Recording, marks},
-    validate::MAX_BLOCKS,
+    validate::{self, MAX_BLOCKS},
 };
+use crate::harness::HarnessError;
 use serde::Serialize;
 use std::{collections::BTreeSet, fmt};
 use taonet_chain::{Hash, query};
@@ -104,11 +104,13 @@ pub fn run(
     checked: &Checked,
     backend: &mut dyn Backend,
     progress: &mut dyn FnMut(u64),
-) -> Result<Report, BackendError> {
+) -> Result<Report, HarnessError> {
     let mut run = Run::new(checked);
     while !run.is_over(backend)? {
         if backend.view()?.height() >= MAX_BLOCKS {
-            return Err(BackendError(format!("the scenario did not end within {MAX_BLOCKS} blocks")));
+            return Err(HarnessError::Backend(format!(
+                "the scenario did not end within {MAX_BLOCKS} blocks"
+            )));
         }
         backend.advance()?;
         let height = backend.view()?.height();
@@ -144,7 +146,7 @@ impl<'a> Run<'a> {
         Run { checked, recording: Recording::default(), results: results.collect() }
     }
 
-    fn is_over(&self, backend: &dyn Backend) -> Result<bool, BackendError> {
+    fn is_over(&self, backend: &dyn Backend) -> Result<bool, HarnessError> {
         let view = backend.view()?;
         Ok(match self.checked.scenario.time.until {
             Until::Blocks(blocks) => view.height() >= blocks,
@@ -154,7 +156,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    fn record(&mut self, backend: &dyn Backend) -> Result<(), BackendError> {
+    fn record(&mut self, backend: &dyn Backend) -> Result<(), HarnessError> {
         let view = backend.view()?;
         let (block, recording) = (view.height(), &mut self.recording);
         for subnet in query::subnets(view.state()).iter().filter(|subnet| subnet.netuid != 0) {
@@ -187,7 +189,7 @@ impl<'a> Run<'a> {
     }
 
     /// Checks the assertions for the last block; whether all held.
-    fn check_block(&mut self, backend: &dyn Backend) -> Result<bool, BackendError> {
+    fn check_block(&mut self, backend: &dyn Backend) -> Result<bool, HarnessError> {
         let view = backend.view()?;
         let height = view.height();
         let epoch_ran = query::subnets(view.state()).iter().any(|subnet| subnet.epochs.last_block == height);
@@ -199,7 +201,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    fn check(&mut self, backend: &dyn Backend, is_due: impl Fn(When) -> bool) -> Result<bool, BackendError> {
+    fn check(&mut self, backend: &dyn Backend, is_due: impl Fn(When) -> bool) -> Result<bool, HarnessError> {
         let assertions = self.checked.scenario.assertions.iter().zip(&self.checked.expressions);
         let mut all_held = true;
         for ((assertion, expression), result) in assertions.zip(&mut self.results) {
@@ -210,7 +212,7 @@ impl<'a> Run<'a> {
         Ok(all_held)
     }
 
-    fn report(mut self, backend: &dyn Backend) -> Result<Report, BackendError> {
+    fn report(mut self, backend: &dyn Backend) -> Result<Report, HarnessError> {
         let height = backend.view()?.height();
         self.add_missed(height);
         let held = self.results.iter().all(|result| result.held);
@@ -252,10 +254,10 @@ fn check_one(
     expression: &Expr,
     result: &mut CheckResult,
     backend: &dyn Backend,
-) -> Result<bool, BackendError> {
+) -> Result<bool, HarnessError> {
     let view = backend.view()?;
     let evaluation = expression.check(&Now { backend, view }).map_err(|error| {
-        BackendError(format!("`{}`, at character {}: {error}", result.expr, error.at + 1))
+        HarnessError::Backend(format!("`{}`, at character {}: {error}", result.expr, error.at + 1))
     })?;
     result.held = evaluation.holds;
     result.asked += 1;
@@ -273,4 +275,20 @@ pub fn distinct<'a>(names: impl IntoIterator<Item = &'a str>) -> Result<(), Stri
     names.into_iter().try_for_each(|name| {
         if seen.insert(name) { Ok(()) } else { Err(format!("two scenarios have the name `{name}`")) }
     })
+}
+
+/// Starts the network of a scenario in this process, on the backend that it names.
+///
+/// # Errors
+/// If the backend cannot run the scenario, or the network does not start.
+pub fn start(checked: &Checked) -> Result<Box<dyn Backend>, HarnessError> {
+    validate::for_backend(checked).map_err(HarnessError::backend)?;
+    let scenario = &checked.scenario;
+    match scenario.on {
+        BackendKind::Sim => Ok(Box::new(SimBackend::new(scenario)?)),
+        BackendKind::Cluster => Ok(Box::new(ClusterBackend::new(scenario)?)),
+        BackendKind::Processes => {
+            Err(HarnessError::Backend("only `taonet scenario run` can start processes".to_owned()))
+        }
+    }
 }

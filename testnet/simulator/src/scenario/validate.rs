@@ -13,12 +13,12 @@
 //! | processes | link settings out of range, more than 32 nodes |
 
 use super::{
+    backend::NO_NETWORK,
     expr::{self, Call, Expr, ExprError, FUNCTIONS, Value},
     facts::{Fact, Kind},
-    file::{Action, Assertion, BackendKind, SCHEMA, Scenario, Until, When},
-    read::{Checked, ScenarioError, nearest, position},
+    file::{Action, Assertion, BackendKind, Checked, SCHEMA, Scenario, ScenarioError, Until, When, position},
     report::plot_names,
-    requests,
+    requests::{self, Names, known, nearest},
 };
 use crate::{
     harness::{HarnessError, Setup},
@@ -28,7 +28,7 @@ use taonet_chain::{
     genesis::{ParamText, ParamTexts},
     params::{Param, Scope, Who},
 };
-use taonet_subnets::neurons::{Report, registry::AnyTask};
+use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
 
 /// The largest number of blocks of a run: a day of the public network.
 pub const MAX_BLOCKS: u64 = 7_200;
@@ -38,10 +38,6 @@ const MAX_PROCESSES: u16 = 32;
 
 /// The longest slot, in milliseconds: an hour.
 const MAX_SLOT_MS: u64 = 3_600_000;
-
-/// Why one chain cannot run a scenario that needs a network.
-pub(super) const NO_NETWORK: &str =
-    "one chain has no links and no nodes to break; run it with `--on cluster`";
 
 /// How a neuron can use a method that the built-in task lacks.
 const OR_COMMAND: &str = "; use `command` to run a program of your own";
@@ -132,53 +128,7 @@ fn names(scenario: &Scenario, setup: &Setup) -> Valid<Vec<Expr>> {
     scenario.assertions.iter().enumerate().map(expression).collect()
 }
 
-/// Whether a name exists; if not, the error has the nearest known name, or all of them.
-fn known<'n>(what: &str, name: &str, names: impl IntoIterator<Item = &'n str>) -> Result<(), String> {
-    let names: Vec<&str> = names.into_iter().collect();
-    if names.contains(&name) {
-        return Ok(());
-    }
-    let hint = nearest(name, names.iter().copied()).map(|right| format!("did you mean `{right}`?"));
-    let all = || {
-        let names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
-        format!("there are {}", names.join(", "))
-    };
-    Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
-}
-
-/// The names in a scenario.
-pub(super) struct Names<'a> {
-    subnets: Vec<&'a str>,
-    participants: Vec<&'a str>,
-    nodes: Vec<String>,
-}
-
-impl<'a> Names<'a> {
-    pub(super) fn of(setup: &'a Setup) -> Names<'a> {
-        let neurons = setup.subnets.iter().flat_map(|subnet| {
-            let validators = subnet.validators.iter().map(|validator| &validator.name);
-            validators.chain(subnet.miners.iter().map(|miner| &miner.name)).chain([&subnet.owner])
-        });
-        let accounts = setup.accounts.iter().map(|account| &account.name);
-        Names {
-            subnets: setup.subnets.iter().map(|subnet| subnet.name.as_str()).collect(),
-            participants: neurons.chain(accounts).map(String::as_str).collect(),
-            nodes: (0..setup.authorities).map(|index| format!("n{index}")).collect(),
-        }
-    }
-
-    pub(super) fn node(&self, name: &str) -> Result<(), String> {
-        known("node", name, self.nodes.iter().map(String::as_str))
-    }
-
-    pub(super) fn subnet(&self, name: &str) -> Result<(), String> {
-        known("subnet", name, self.subnets.iter().copied())
-    }
-
-    pub(super) fn participant(&self, name: &str) -> Result<(), String> {
-        known("neuron or account", name, self.participants.iter().copied())
-    }
-
+impl Names<'_> {
     fn of_action(&self, action: &Action, setup: &Setup) -> Result<(), String> {
         match action {
             Action::Partition(groups) => groups.iter().flatten().try_for_each(|node| self.node(node)),
@@ -245,41 +195,32 @@ fn network(setup: &Setup) -> Valid {
 fn params(path: &str, params: &ParamTexts, of_network: bool) -> Valid {
     params.iter().try_for_each(|(name, ParamText(value))| {
         let path = format!("{path}.{name}");
-        param(name, value, of_network).map(drop).map_err(|error| match error {
-            ParamError::Name(sentence) => Invalid(At::Key(path), sentence),
-            ParamError::Value(sentence) => Invalid(At::Value(path), sentence),
-        })
+        param(name, value, of_network, At::Key(path.clone()), At::Value(path)).map(drop)
     })
 }
 
-/// An error in the name or in the value of a parameter.
-enum ParamError {
-    Name(String),
-    Value(String),
-}
-
 /// The parameter with this name, if it exists there and allows the value.
-fn param(name: &str, value: &str, of_network: bool) -> Result<&'static Param, ParamError> {
+fn param(name: &str, value: &str, of_network: bool, name_at: At, value_at: At) -> Valid<&'static Param> {
     let fits = |param: &Param| (param.scope == Scope::Network) == of_network;
     let Some(param) = Param::by_name(name) else {
         let right = nearest(name, Param::all().filter(|param| fits(param)).map(|param| param.name));
         let hint = right.map(|right| format!("did you mean `{right}`?"));
         let hint = hint.unwrap_or_else(|| "`taonet hparams list` shows all".to_owned());
-        return Err(ParamError::Name(format!("there is no parameter `{name}`; {hint}")));
+        return Err(Invalid(name_at, format!("there is no parameter `{name}`; {hint}")));
     };
     if !fits(param) {
         let (is, is_not) = if of_network { ("subnets", "the network") } else { ("the network", "a subnet") };
         let sentence = format!("`{name}` is a parameter of {is}, not of {is_not}: set it there");
-        return Err(ParamError::Name(sentence));
+        return Err(Invalid(name_at, sentence));
     }
     if param.who == Who::Constant {
-        return Err(ParamError::Name(format!("`{name}` is a constant and cannot be set")));
+        return Err(Invalid(name_at, format!("`{name}` is a constant and cannot be set")));
     }
     if param.parse(value).is_some_and(|number| param.allows(number)) {
         return Ok(param);
     }
     let (min, max) = (param.show(param.min), param.show(param.max));
-    Err(ParamError::Value(format!("invalid value `{value}` for the parameter `{name}`; use {min} to {max}")))
+    Err(Invalid(value_at, format!("invalid value `{value}` for the parameter `{name}`; use {min} to {max}")))
 }
 
 /// Whether all subnets and participants that trades and policies name exist.
@@ -296,7 +237,7 @@ fn references(setup: &Setup) -> Valid {
     }
     for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
         for (index, validator) in subnet.validators.iter().enumerate() {
-            let Report::Members(members) = &validator.policy.report else { continue };
+            let WeightSource::Members(members) = &validator.policy.report else { continue };
             let path = format!("subnet.{subnet_index}.validators.{index}.policy");
             members.iter().try_for_each(participant).or_else(|error| invalid(path, error))?;
         }
@@ -392,15 +333,14 @@ fn tempo(setup: &Setup) -> Option<u64> {
 
 fn set_param(action: &Action, path: &str) -> Valid {
     let Action::SetParam { subnet, name, value } = action else { return Ok(()) };
-    match param(name, value, subnet.is_none()) {
-        Ok(param) if param.who == Who::Fixed => {
-            let sentence = format!("`{name}` is fixed when a network starts: set it under `params`");
-            invalid(format!("{path}.name"), sentence)
-        }
-        Ok(_) => Ok(()),
-        Err(ParamError::Name(sentence)) => invalid(format!("{path}.name"), sentence),
-        Err(ParamError::Value(sentence)) => invalid(format!("{path}.value"), sentence),
+    let at = |field| At::Value(format!("{path}.{field}"));
+    if param(name, value, subnet.is_none(), at("name"), at("value"))?.who == Who::Fixed {
+        return Err(Invalid(
+            at("name"),
+            format!("`{name}` is fixed when a network starts: set it under `params`"),
+        ));
     }
+    Ok(())
 }
 
 /// Whether the backend of a scenario can run it.

@@ -9,7 +9,7 @@
 use super::read::Live;
 use crate::{
     cli::ui::{block_on, system},
-    network::{process::taonet, record::Record},
+    network::record::{Record, taonet},
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;

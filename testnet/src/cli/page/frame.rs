@@ -5,7 +5,7 @@
 //! 2. Names come from the chain, so every line loses its control characters.
 //! 3. While the reader looks at a past epoch or follows the story, the epochs stay as they are.
 
-use super::tabs::{COLUMN, Line, Snapshot, TABS, Tab, header, heading, plain};
+use super::tabs::{COLUMN, Line, Overview, TABS, Tab, header, heading, plain};
 use crate::cli::ui::harmless;
 use std::fmt::Write;
 use taonet_simulator::explain::story::Story;
@@ -39,7 +39,7 @@ const INDENT: usize = 14;
 /// What is on the screen.
 #[derive(Debug, Default)]
 pub(super) struct View {
-    pub(super) seen: Snapshot,
+    pub(super) seen: Overview,
     pub(super) tab: usize,
     /// The chosen column of a matrix, and the chosen one of the rows that have a command.
     pub(super) cursor: (usize, usize),
@@ -55,7 +55,7 @@ pub(super) struct View {
 }
 
 impl View {
-    pub(super) fn update(&mut self, seen: Snapshot) {
+    pub(super) fn update(&mut self, seen: Overview) {
         let old = std::mem::replace(&mut self.seen, seen);
         let is_same = (old.netuid, old.network.branch) == (self.seen.netuid, self.seen.network.branch);
         if is_same && old.chosen.is_some() {
@@ -253,7 +253,7 @@ pub(super) mod tests {
         };
         let epochs = vec![EpochRecord { block: 20, neurons, cells, ..EpochRecord::default() }];
         View {
-            seen: Snapshot { network, netuid: 1, epochs, ..Snapshot::default() },
+            seen: Overview { network, netuid: 1, epochs, ..Overview::default() },
             width: 80,
             height: 24,
             ..View::default()

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use taonet_simulator::scenario::record::{EpochRecord, Mark, NeuronRecord};
 
 /// The name of a tab, and its lines if a given column is chosen.
-pub(super) type Tab = (&'static str, fn(&Snapshot, usize) -> Vec<Line>);
+pub(super) type Tab = (&'static str, fn(&Overview, usize) -> Vec<Line>);
 
 pub(super) const TABS: [Tab; 8] = [
     ("Neurons", |seen, _| neurons(seen)),
@@ -32,7 +32,7 @@ pub(super) const COLUMN: usize = 12;
 
 /// The network, and the recent past of one subnet.
 #[derive(Clone, Debug, Default, Serialize)]
-pub(super) struct Snapshot {
+pub(super) struct Overview {
     pub(super) network: Network,
     pub(super) netuid: u16,
     pub(super) epochs: Vec<EpochRecord>,
@@ -61,7 +61,7 @@ pub(super) fn heading(text: impl Into<String>) -> Line {
     Line { is_heading: true, ..plain(text) }
 }
 
-impl Snapshot {
+impl Overview {
     pub(super) fn subnet(&self) -> Option<&Subnet> {
         self.network.subnets.iter().find(|subnet| subnet.netuid == self.netuid)
     }
@@ -124,7 +124,7 @@ fn light(is_on: bool) -> char {
     if is_on { '●' } else { '○' }
 }
 
-pub(super) fn header(seen: &Snapshot) -> Vec<Line> {
+pub(super) fn header(seen: &Overview) -> Vec<Line> {
     let Network { id, height, nodes, links, production, slot_ms, problem, .. } = &seen.network;
     let lights: String = nodes.iter().map(|node| light(node.state == "running")).collect();
     let (open, all) = (links.iter().filter(|link| link.state == "open").count(), links.len());
@@ -154,7 +154,7 @@ pub(super) fn header(seen: &Snapshot) -> Vec<Line> {
     lines
 }
 
-fn neurons(seen: &Snapshot) -> Vec<Line> {
+fn neurons(seen: &Overview) -> Vec<Line> {
     let mut miners = seen.miners();
     miners.sort_by(|a, b| b.mined.total_cmp(&a.mined));
     let mut lines = vec![heading(format!("MINER       METHOD       EARNED(α)  {:20}  BY EPOCH", ""))];
@@ -178,7 +178,7 @@ fn neurons(seen: &Snapshot) -> Vec<Line> {
     lines
 }
 
-fn matrix(seen: &Snapshot, column: usize, of_bonds: bool) -> Vec<Line> {
+fn matrix(seen: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
     let (topic, legend) = match of_bonds {
         true => ("bond", "Each validator's share of the bonds with a miner."),
         false => ("weight", "How validators rate miners. 0.50>0.20: clipped to 0.20."),
@@ -209,7 +209,7 @@ fn matrix(seen: &Snapshot, column: usize, of_bonds: bool) -> Vec<Line> {
     lines
 }
 
-fn subnets(seen: &Snapshot) -> Vec<Line> {
+fn subnets(seen: &Overview) -> Vec<Line> {
     let Network { subnets, height, .. } = &seen.network;
     let most = subnets.iter().map(|subnet| subnet.emission).fold(0.0, f64::max);
     let row = |Subnet { netuid, name, price, emission, .. }: &Subnet| Line {
@@ -222,7 +222,7 @@ fn subnets(seen: &Snapshot) -> Vec<Line> {
         .collect()
 }
 
-fn nodes(seen: &Snapshot) -> Vec<Line> {
+fn nodes(seen: &Overview) -> Vec<Line> {
     let mut lines = vec![heading("NODE        STATE       BLOCK")];
     for node in &seen.network.nodes {
         let (verb, block) = match node.state {
@@ -243,7 +243,7 @@ fn nodes(seen: &Snapshot) -> Vec<Line> {
     lines
 }
 
-fn payments(seen: &Snapshot) -> Vec<Line> {
+fn payments(seen: &Overview) -> Vec<Line> {
     let paid = seen.past().last().into_iter().flat_map(|epoch| &epoch.paid);
     let total: f64 = paid.clone().map(|(_, alpha, _)| alpha).sum();
     let rows = paid.map(|(title, alpha, word)| Line {
@@ -253,7 +253,7 @@ fn payments(seen: &Snapshot) -> Vec<Line> {
     [heading("PAID TO                      ALPHA")].into_iter().chain(rows).collect()
 }
 
-fn events(seen: &Snapshot) -> Vec<Line> {
+fn events(seen: &Overview) -> Vec<Line> {
     let row = |mark: &Mark| Line {
         command: mark.command.clone(),
         ..plain(cell(&grouped(mark.block)) + &mark.text)
@@ -261,7 +261,7 @@ fn events(seen: &Snapshot) -> Vec<Line> {
     [heading("BLOCK       EVENT")].into_iter().chain(seen.marks.iter().rev().map(row)).collect()
 }
 
-fn governance(seen: &Snapshot) -> Vec<Line> {
+fn governance(seen: &Overview) -> Vec<Line> {
     let Network { holders_govern, safe_mode_until, proposals, .. } = &seen.network;
     let row = |command: &str, text: String| Line { command: Some(command.to_owned()), ..plain(text) };
     let mut lines = vec![

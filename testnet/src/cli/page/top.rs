@@ -9,7 +9,7 @@ use super::{
     commands,
     frame::{HELP, View},
     read::{Live, MAX_BLOCKS},
-    tabs::{Snapshot, TABS},
+    tabs::{Overview, TABS},
 };
 use crate::cli::{
     networks::find,
@@ -44,9 +44,9 @@ pub(in crate::cli) struct Top {
     netuid: Option<u16>,
 }
 
-enum Message {
+enum Update {
     Key(Key),
-    Polled(Box<Snapshot>),
+    Polled(Box<Overview>),
     /// A command, and what it printed.
     Printed(String, String),
     End,
@@ -54,7 +54,7 @@ enum Message {
 
 /// What a key asks for, besides changing the view.
 #[derive(Debug, PartialEq, Eq)]
-enum Effect {
+enum KeyAction {
     Run(String),
     Show(u16),
     Quit,
@@ -82,13 +82,13 @@ impl Top {
 }
 
 /// Adds what is new, and forgets what is old or was reverted.
-fn poll(live: &Live, seen: &mut Snapshot) -> Result<(), ApiError> {
+fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
     let before = std::mem::replace(&mut seen.network, live.network());
     let Some(subnet) = seen.subnet().or(seen.network.subnets.first()).cloned() else { return Ok(()) };
     let (netuid, height) = (subnet.netuid, seen.network.height);
     let is_far = height.abs_diff(before.height) > MAX_BLOCKS;
     if is_far || netuid != seen.netuid || before.branch != seen.network.branch {
-        *seen = Snapshot { netuid, network: seen.network.clone(), ..Snapshot::default() };
+        *seen = Overview { netuid, network: seen.network.clone(), ..Overview::default() };
     }
     if is_far && before.height > 0 {
         // Reading would slow the warp that is running.
@@ -117,11 +117,11 @@ fn append<T>(list: &mut Vec<T>, new: Vec<T>, kept: usize) {
     list.drain(..list.len().saturating_sub(kept));
 }
 
-fn keep_polling(live: &Live, mut seen: Snapshot, chosen: &Receiver<u16>, messages: &SyncSender<Message>) {
-    while messages.send(Message::Polled(Box::new(seen.clone()))).is_ok() {
+fn keep_polling(live: &Live, mut seen: Overview, chosen: &Receiver<u16>, messages: &SyncSender<Update>) {
+    while messages.send(Update::Polled(Box::new(seen.clone()))).is_ok() {
         match chosen.recv_timeout(POLL_INTERVAL) {
             Ok(netuid) => {
-                seen = Snapshot { netuid: chosen.try_iter().last().unwrap_or(netuid), ..Snapshot::default() }
+                seen = Overview { netuid: chosen.try_iter().last().unwrap_or(netuid), ..Overview::default() }
             }
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return,
@@ -137,11 +137,11 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     let mut terminal = HideCursor::from(io::stdout().into_raw_mode()?.into_alternate_screen()?);
     let (keys, signals, polls) = (sender.clone(), sender.clone(), sender.clone());
     thread::spawn(move || {
-        let pressed = io::stdin().keys().map_while(Result::ok).map(Message::Key);
-        pressed.chain([Message::End]).all(|message| keys.send(message).is_ok())
+        let pressed = io::stdin().keys().map_while(Result::ok).map(Update::Key);
+        pressed.chain([Update::End]).all(|message| keys.send(message).is_ok())
     });
     thread::spawn(move || {
-        block_on(async { Ok(Signals::listen()?.next().await) }).map(|_| signals.send(Message::End))
+        block_on(async { Ok(Signals::listen()?.next().await) }).map(|_| signals.send(Update::End))
     });
     let (polled, seen) = (Arc::clone(live), view.seen.clone());
     thread::spawn(move || keep_polling(&polled, seen, &chosen, &polls));
@@ -149,17 +149,17 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     let mut running = Vec::new();
     for message in messages {
         match message {
-            Message::End => break,
-            Message::Polled(seen) => view.update(*seen),
-            Message::Printed(command, text) => {
+            Update::End => break,
+            Update::Polled(seen) => view.update(*seen),
+            Update::Printed(command, text) => {
                 running.retain(|other| *other != command);
                 view.show_result(&command, &text);
             }
-            Message::Key(key) => match press(&mut view, key) {
-                Some(Effect::Quit) => break,
-                Some(Effect::Show(netuid)) => drop(choose.send(netuid)),
+            Update::Key(key) => match press(&mut view, key) {
+                Some(KeyAction::Quit) => break,
+                Some(KeyAction::Show(netuid)) => drop(choose.send(netuid)),
                 // A key that is held down starts its command once.
-                Some(Effect::Run(command)) if !running.contains(&command) => {
+                Some(KeyAction::Run(command)) if !running.contains(&command) => {
                     if !commands::only_reads(&command) {
                         view.follow();
                     }
@@ -169,7 +169,7 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
                     thread::spawn(move || {
                         let text = commands::run(&live, &command)
                             .map_or_else(|error| error.sentence, |done| done.text);
-                        sender.send(Message::Printed(command, text))
+                        sender.send(Update::Printed(command, text))
                     });
                 }
                 _ => {}
@@ -183,7 +183,7 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     Ok(())
 }
 
-fn press(view: &mut View, key: Key) -> Option<Effect> {
+fn press(view: &mut View, key: Key) -> Option<KeyAction> {
     if let Some((step, answer)) = view.step.as_mut().filter(|_| key != Key::Ctrl('c')) {
         match (key, *step) {
             (Key::Char('\n') | Key::Right, step) => view.tell(step + 1),
@@ -195,9 +195,9 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
         return None;
     }
     match (key, &mut view.prompt) {
-        (Key::Ctrl('c'), _) => return Some(Effect::Quit),
+        (Key::Ctrl('c'), _) => return Some(KeyAction::Quit),
         (Key::Char('\n'), Some(_)) => {
-            return view.prompt.take().map(|line| Effect::Run(line.trim().to_owned()));
+            return view.prompt.take().map(|line| KeyAction::Run(line.trim().to_owned()));
         }
         (Key::Char(letter), Some(line)) => line.push(letter),
         (Key::Backspace, Some(line)) => drop(line.pop()),
@@ -209,7 +209,7 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
         (Key::Left, _) => view.scroll(-1, 0),
         (Key::Right, _) => view.scroll(1, 0),
         _ if view.pager.take().is_some() => {}
-        (Key::Char('q'), _) => return Some(Effect::Quit),
+        (Key::Char('q'), _) => return Some(KeyAction::Quit),
         (Key::Char('?'), _) => view.pager = Some((HELP.to_owned(), (0, 0))),
         (Key::Char('i'), _) => view.tell(0),
         (Key::Char(','), _) => view.move_epoch(-1),
@@ -223,12 +223,12 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
             let subnets = &view.seen.network.subnets;
             let shown = subnets.iter().position(|subnet| subnet.netuid == view.seen.netuid)?;
             let step = if letter == ']' { 1 } else { subnets.len() - 1 };
-            return Some(Effect::Show(subnets[(shown + step) % subnets.len()].netuid));
+            return Some(KeyAction::Show(subnets[(shown + step) % subnets.len()].netuid));
         }
         (Key::Char(letter), _) => {
             let command = if letter == '\n' { view.chosen_command()? } else { command(&view.seen, letter)? };
             if " nech".contains(letter) || commands::only_reads(&command) {
-                return Some(Effect::Run(command));
+                return Some(KeyAction::Run(command));
             }
             view.prompt = Some(command);
         }
@@ -237,8 +237,8 @@ fn press(view: &mut View, key: Key) -> Option<Effect> {
     None
 }
 
-fn command(seen: &Snapshot, key: char) -> Option<String> {
-    let Snapshot { network, netuid, .. } = seen;
+fn command(seen: &Overview, key: char) -> Option<String> {
+    let Overview { network, netuid, .. } = seen;
     Some(match key {
         'x' => seen.explain_command("epoch")?,
         'g' => "guard show ".to_owned(),
@@ -278,9 +278,9 @@ mod tests {
         super::{frame::tests::view, read::Proposal},
         *,
     };
-    use taonet_simulator::scenario::{self, backend, bundled};
+    use taonet_simulator::scenario::{self, bundled, start};
 
-    fn keys(view: &mut View, text: &str) -> Vec<Effect> {
+    fn keys(view: &mut View, text: &str) -> Vec<KeyAction> {
         let key = |letter| match letter {
             '↓' => Key::Down,
             '→' => Key::Right,
@@ -308,15 +308,15 @@ mod tests {
             ("↓↓\n\n", "net kill n0"),
             ("bq1\n", "dev revert q1"),
         ] {
-            assert_eq!(keys(&mut view, pressed), [Effect::Run(command.to_owned())]);
+            assert_eq!(keys(&mut view, pressed), [KeyAction::Run(command.to_owned())]);
         }
-        assert_eq!(keys(&mut view, "?qq"), [Effect::Quit]);
+        assert_eq!(keys(&mut view, "?qq"), [KeyAction::Quit]);
     }
 
     #[test]
     fn a_past_epoch_and_its_story_stay_while_new_epochs_come() {
         let checked = scenario::read(bundled("clipping").expect("bundled")).expect("it is valid");
-        let mut backend = backend::start(&checked).expect("it starts");
+        let mut backend = start(&checked).expect("it starts");
         let recording = scenario::run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording;
         let mut view = view();
         let newer = view.seen.clone();

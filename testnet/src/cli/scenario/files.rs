@@ -3,17 +3,22 @@
 use super::{Finished, Job, Run};
 use crate::{
     cli::ui::{CliError, EXIT_USAGE, Output},
+    network::{Options, hosts},
     screen::program,
 };
 use std::{
-    fs, io,
+    env, fs, io,
     path::{Path, PathBuf},
+    sync::Once,
 };
-use taonet_simulator::harness::Setup;
-use taonet_simulator::scenario::{
-    Checked, LIBRARY, Report, ScenarioError, bundled,
-    read::{named_setup, nearest, network_tables, read_setup, with_network},
-    report::{Page, csv, html, index},
+use taonet_simulator::{
+    harness::Setup,
+    scenario::{
+        Checked, LIBRARY, Report, ScenarioError, bundled,
+        read::{named_setup, network_tables, read_setup, with_network},
+        report::{Page, csv, html, index},
+        requests::nearest,
+    },
 };
 
 /// The text of a scenario or a network file, and the name of its file or bundled scenario.
@@ -167,6 +172,27 @@ fn write(folder: &Path, name: &str, text: &str) -> Result<(), String> {
     let file = folder.join(name);
     let written = fs::create_dir_all(folder).and_then(|()| fs::write(&file, text));
     written.map_err(|error| cannot_write(&file, &error))
+}
+
+/// The options and the text of a network file.
+pub(in crate::cli) fn network(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
+    let source = Source::read(file)?;
+    let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
+    let wrong = |what| {
+        CliError::new(format!("{}: {what}", file.display()), "Correct the file and run it again.")
+            .exit_code(EXIT_USAGE)
+    };
+    Ok((options.map_err(wrong)?, source.text))
+}
+
+/// The network of the file that the environment names. A command can work without it, so an error is only a warning.
+pub(in crate::cli) fn described(output: Output) -> Option<Options> {
+    static WARNED: Once = Once::new();
+    let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
+    let warn = |error: CliError| {
+        WARNED.call_once(|| output.warn(format!("warning: no names from {}: {}", hosts::SETUP, error.error)));
+    };
+    network(file.as_ref(), None).map(|(options, _)| options).map_err(warn).ok()
 }
 
 #[cfg(test)]

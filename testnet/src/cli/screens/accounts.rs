@@ -1,6 +1,6 @@
 //! Accounts: balances and stakes, the settings of coldkeys and hotkeys, locks, claims and commits.
 
-use super::Facts;
+use super::Fields;
 use crate::cli::{
     names,
     ui::{Table, amount, exact, grouped, ratio, share},
@@ -10,7 +10,7 @@ use taonet_chain::ledger::stakes::DEFAULT_TAKE;
 use taonet_node::proto;
 
 pub(in crate::cli) fn account(account: &proto::Account) -> String {
-    let mut facts = Facts::default()
+    let mut facts = Fields::default()
         .add("account", &account.account)
         .add("balance", format_args!("{} τ", exact(account.balance)))
         .add("nonce", account.nonce);
@@ -34,7 +34,7 @@ pub(in crate::cli) fn stakes(stakes: &[proto::Stake]) -> String {
 }
 
 pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
-    let mut facts = Facts::default()
+    let mut facts = Fields::default()
         .add("coldkey", &coldkey.coldkey)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
     for stake in &coldkey.auto_stakes {
@@ -82,7 +82,7 @@ pub(in crate::cli) fn hotkey(hotkey: &proto::Hotkey) -> String {
     } else {
         "it lends nothing to their owners"
     };
-    let mut facts = Facts::default()
+    let mut facts = Fields::default()
         .add("hotkey", &hotkey.hotkey)
         .add("owned by", owner)
         .add("take", take)
@@ -99,7 +99,7 @@ pub(in crate::cli) fn hotkey(hotkey: &proto::Hotkey) -> String {
 fn on_subnet(subnet: &proto::HotkeyOnSubnet) -> String {
     let uid = subnet.uid.map_or_else(|| "no UID".into(), |uid| format!("UID {uid}"));
     let part = |link: &proto::Link| ratio(link.proportion, u64::MAX);
-    let mut facts = Facts::default()
+    let mut facts = Fields::default()
         .add("subnet", format_args!("{}, {uid}, {} α staked", subnet.netuid, amount(subnet.stake)))
         .add("childkey take", share(subnet.childkey_take));
     for child in &subnet.children {
@@ -166,7 +166,7 @@ pub(in crate::cli) fn claimable(account: &proto::Account) -> impl Iterator<Item 
 }
 
 pub(in crate::cli) fn claims((account, coldkey): &(proto::Account, proto::Coldkey)) -> String {
-    let facts = Facts::default()
+    let facts = Fields::default()
         .add("account", &account.account)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
     let claims: Vec<&proto::Stake> = claimable(account).collect();
@@ -182,7 +182,7 @@ pub(in crate::cli) fn claims((account, coldkey): &(proto::Account, proto::Coldke
 
 pub(in crate::cli) fn commits(commits: &proto::Commits) -> String {
     let plural = if commits.reveal_period == 1 { "" } else { "s" };
-    let facts = Facts::default()
+    let facts = Fields::default()
         .add("subnet", format_args!("{}, mechanism {}", commits.netuid, commits.mechanism))
         .add("epoch", grouped(commits.epoch))
         .add("hidden for", format_args!("{} epoch{plural}", commits.reveal_period));

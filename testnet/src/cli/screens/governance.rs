@@ -1,6 +1,6 @@
 //! Governance, proposals, safe mode and guards.
 
-use super::{Facts, event, events};
+use super::{Fields, event, events};
 use crate::cli::{
     names,
     ui::{Table, amount, exact, grouped, wrap},
@@ -14,7 +14,7 @@ fn later(block: u64, height: u64) -> String {
 }
 
 pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
-    let mut facts = with_governance(Facts::default(), answer);
+    let mut facts = with_governance(Fields::default(), answer);
     if let Some(block) = answer.next_count {
         facts = facts
             .add("offered to", format!("the holders; voice is counted in {}", later(block, answer.height)));
@@ -40,7 +40,7 @@ pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
     format!("{}\n{table}", facts.0)
 }
 
-fn with_governance(facts: Facts, answer: &proto::Governance) -> Facts {
+fn with_governance(facts: Fields, answer: &proto::Governance) -> Fields {
     let guardian = answer.guardian.as_ref().zip(answer.guardian_until);
     let guardian =
         guardian.map(|(guardian, until)| format!("{} until block {}", names::of(guardian), grouped(until)));
@@ -59,7 +59,7 @@ pub(in crate::cli) fn safe_mode_notice(until: u64) -> String {
 }
 
 pub(in crate::cli) fn safe_mode(answer: &proto::Governance) -> String {
-    let facts = Facts::default().add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
+    let facts = Fields::default().add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
     let facts = with_governance(facts, answer);
     match answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
         true => {
@@ -78,7 +78,7 @@ pub(in crate::cli) fn proposal(answer: &proto::Proposal) -> String {
         ended => format!("{ended} in block {}", grouped(one.ends_at)),
     };
     let veto = if one.vetoed { ", raised by a veto" } else { "" };
-    let mut text = Facts::default()
+    let mut text = Fields::default()
         .add("proposal", format!("{}, opened in block {}", one.number, grouped(one.opened_at)))
         .add("proposer", &one.proposer)
         .add("status", status)
@@ -137,7 +137,7 @@ pub(super) fn preview(preview: &proto::Preview) -> String {
 }
 
 pub(in crate::cli) fn guard(coldkey: &proto::Coldkey) -> String {
-    let facts = with_guard(Facts::default().add("coldkey", &coldkey.coldkey), coldkey);
+    let facts = with_guard(Fields::default().add("coldkey", &coldkey.coldkey), coldkey);
     let facts = if coldkey.guard.is_none() { facts.add("guard", "none") } else { facts };
     match &coldkey.swap {
         Some(swap) if swap.disputed => facts.add("frozen", "until governance resets or swaps it").0,
@@ -149,7 +149,7 @@ pub(in crate::cli) fn guard(coldkey: &proto::Coldkey) -> String {
 }
 
 /// Adds the guard of a coldkey, if it has one.
-pub(super) fn with_guard(facts: Facts, coldkey: &proto::Coldkey) -> Facts {
+pub(super) fn with_guard(facts: Fields, coldkey: &proto::Coldkey) -> Fields {
     let Some(guard) = &coldkey.guard else { return facts };
     let limit =
         |terms: &proto::GuardTerms| terms.daily.map_or("none".into(), |tao| format!("{} τ", exact(tao)));

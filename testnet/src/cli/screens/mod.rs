@@ -26,23 +26,23 @@ use taonet_node::proto;
 
 /// Lines of names and values.
 #[derive(Default)]
-struct Facts(String);
+struct Fields(String);
 
-impl Facts {
+impl Fields {
     /// Adds a line. A value that is an address gets its name.
-    fn add(mut self, name: &str, value: impl Display) -> Facts {
+    fn add(mut self, name: &str, value: impl Display) -> Fields {
         // Writing to a string cannot fail.
         let _ = writeln!(self.0, "{name:<14}{}", names::with_address(&value.to_string()));
         self
     }
 
     /// Adds a text that may need several lines.
-    fn add_wrapped(self, name: &str, text: &str) -> Facts {
-        Facts(self.0 + &wrap(&format!("{name:<14}"), 14, text))
+    fn add_wrapped(self, name: &str, text: &str) -> Fields {
+        Fields(self.0 + &wrap(&format!("{name:<14}"), 14, text))
     }
 
     /// Adds the fields of a JSON object that are not empty.
-    fn add_texts(self, json: &str) -> Facts {
+    fn add_texts(self, json: &str) -> Fields {
         let fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
         let texts = fields.iter().filter_map(|(name, text)| Some((name, text.as_str()?)));
         texts.filter(|(_, text)| !text.is_empty()).fold(self, |facts, (name, text)| {
@@ -66,7 +66,7 @@ pub(super) fn status(status: &proto::Status) -> String {
     let authorities: Vec<String> =
         status.authorities.iter().map(|authority| shorten(names::of(&authority.account), 13, true)).collect();
     let last_block = grouped(status.era_last_block);
-    Facts::default()
+    Fields::default()
         .add("node", format_args!("{} (taonet {})", status.name, status.version))
         .add("network", format_args!("{network} ({kind}, genesis {})", shorten(&status.genesis, 16, true)))
         .add("height", grouped(status.height))
@@ -90,7 +90,7 @@ fn date(timestamp_ms: u64) -> String {
 }
 
 pub(super) fn block(block: &proto::Block) -> String {
-    let mut text = Facts::default()
+    let mut text = Fields::default()
         .add("block", grouped(block.height))
         .add("hash", &block.hash)
         .add("parent", &block.parent)
@@ -117,7 +117,7 @@ pub(super) fn block(block: &proto::Block) -> String {
 }
 
 pub(super) fn executed(executed: &proto::ExecutedTransaction) -> String {
-    let facts = Facts::default()
+    let facts = Fields::default()
         .add("call", format_args!("{} by {}", executed.call, names::of(&executed.signer)))
         .add("transaction", &executed.id)
         .add("block", format_args!("{} (position {})", grouped(executed.height), executed.position))
@@ -153,7 +153,7 @@ pub(super) fn price_paid(events: &[proto::Event]) -> Option<u64> {
 }
 
 pub(super) fn economy(economy: &proto::Economy) -> String {
-    Facts::default()
+    Fields::default()
         .add("issuance", format_args!("{} τ", amount(economy.issuance)))
         .add("staked", format_args!("{} τ", amount(economy.staked)))
         .add("block reward", format_args!("{} τ", amount(economy.block_emission)))
@@ -179,7 +179,7 @@ pub(super) fn authorities(answer: &proto::Authorities) -> String {
         false => format!("{}; {} from the next era on", answer.mode, answer.next_mode),
     };
     let (last, left) = (grouped(answer.last_block), answer.last_block.saturating_sub(answer.height));
-    let facts = Facts::default()
+    let facts = Fields::default()
         .add("mode", mode)
         .add("era", format_args!("{}, from block {}", answer.era, grouped(answer.first_block)))
         .add("next era", format_args!("chosen in block {last} (in {left})"));

@@ -1,6 +1,6 @@
 //! Subnets: their pools, neurons, weights and parameters.
 
-use super::{Facts, printable};
+use super::{Fields, printable};
 use crate::cli::{
     names,
     ui::{Table, amount, compact, exact, grouped, ratio, share, wrap},
@@ -55,7 +55,7 @@ pub(in crate::cli) fn subnet(metagraph: &proto::Metagraph) -> String {
     let (price, moving_price) = (amount(pool.price), amount(pool.moving_price));
     let (tao_in, alpha_in) = (amount(last.tao_in), amount(last.alpha_in));
     let (bought, alpha_out) = (amount(last.bought), amount(last.alpha_out));
-    let facts = Facts::default()
+    let facts = Fields::default()
         .add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)))
         .add("owner", owner)
         .add("price", format_args!("{price} τ   (moving {moving_price} τ)"))
@@ -220,7 +220,7 @@ pub(in crate::cli) fn parameters(answer: &proto::Parameters) -> String {
         }
         _ => one.who.clone(),
     };
-    Facts::default()
+    Fields::default()
         .add("parameter", format_args!("{} (number {}, {})", one.name, one.number, one.r#type))
         .add("value", &one.value)
         .add("unit", &one.unit)
@@ -248,7 +248,7 @@ pub(in crate::cli) fn mechanisms(subnet: &proto::Subnet) -> String {
 }
 
 pub(in crate::cli) fn subnet_identity(subnet: &proto::Subnet) -> String {
-    let facts = Facts::default().add("subnet", subnet.netuid);
+    let facts = Fields::default().add("subnet", subnet.netuid);
     match &subnet.identity_json {
         Some(json) => facts.add_texts(json).0,
         None => facts.add("identity", "not set").0,

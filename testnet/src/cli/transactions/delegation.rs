@@ -1,10 +1,10 @@
 //! Delegation: takes, child hotkeys, automatic stake and root dividends (staking.md, emission.md section 9).
 
-use super::{Hotkey, HotkeyOnSubnet, Part, Subnet, Switch};
+use super::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch};
 use crate::cli::{
     commands::{ChainCommand, plan_tx, tx},
     keys::account,
-    session::{Plan, Session},
+    session::{PlannedCall, Session},
 };
 use clap::{Args, ValueEnum};
 use taonet_chain::{AccountId, Call, RootClaimType};
@@ -67,10 +67,10 @@ struct Take {
     hotkey: Hotkey,
     /// The new take, such as 0.18 or 18%
     #[arg(long, value_name = "PART")]
-    take: Part,
+    take: Fraction,
 }
 
-async fn set_take(session: &Session, to: Take, signer: AccountId) -> Result<Plan, ApiError> {
+async fn set_take(session: &Session, to: Take, signer: AccountId) -> Result<PlannedCall, ApiError> {
     let hotkey = to.hotkey.or(signer)?;
     let present = session.client.hotkey(&hotkey, None).await?.take;
     Ok(change_take(hotkey, present, to.take.of_u16()).into())
@@ -93,7 +93,7 @@ struct Children {
     children: Vec<String>,
     /// The part for each child, such as 0.25 or 25%
     #[arg(long, visible_alias = "prop", value_delimiter = ',', required = true, value_name = "PART")]
-    proportions: Vec<Part>,
+    proportions: Vec<Fraction>,
 }
 
 fn set_children(to: Children, signer: AccountId) -> Result<Call, ApiError> {

@@ -1,15 +1,17 @@
-//! Parameters, authorities, and the calls that only development networks accept.
+//! Parameters, authorities, handovers, proposals, safe mode, guards, and the calls of development networks.
 
 use super::Hotkey;
 use crate::cli::{
+    chain_commands,
     commands::{self, ChainCommand, plan_tx, tx, typed},
     keys::account,
     names,
-    session::{Plan, Session},
+    session::{PlannedCall, Session},
 };
-use clap::{Args, parser::ValueSource};
+use clap::{Args, ValueEnum, parser::ValueSource};
 use taonet_chain::{
     AccountId, Authority, Call, ConsensusMode, Inner,
+    ledger::governance::HOLDERS,
     params::{Param, Scope},
 };
 use taonet_node::ApiError;
@@ -181,14 +183,14 @@ pub(super) struct Impersonate {
     words: Vec<String>,
 }
 
-async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Result<Plan, ApiError> {
+async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Result<PlannedCall, ApiError> {
     let account = account(&other.account)?;
     let plan = inner_plan(session, &other.words, account).await?;
     let call = Inner::new(plan.call).ok_or_else(|| {
         let sentence = "a development call or a proposal cannot be made as another account";
         ApiError::invalid(sentence, "Make it directly, and sign it with --key.")
     })?;
-    Ok(Plan { call: Call::DevImpersonate { account, call }, ..plan })
+    Ok(PlannedCall { call: Call::DevImpersonate { account, call }, ..plan })
 }
 
 /// The call that the words of a transaction mean for another account.
@@ -196,8 +198,8 @@ pub(super) async fn inner_plan(
     session: &Session,
     words: &[String],
     account: AccountId,
-) -> Result<Plan, ApiError> {
-    let commands = commands::all();
+) -> Result<PlannedCall, ApiError> {
+    let commands = chain_commands();
     let line = inner_line(&commands, words)?;
     let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
     session.plan(command, matches, account).await
@@ -223,4 +225,164 @@ pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<
         }
         None => Ok(line),
     }
+}
+
+/// The word between the transactions of a proposal.
+const AND: &str = "and";
+
+/// Who governs, and proposals.
+pub(super) fn proposal_commands() -> Vec<ChainCommand> {
+    vec![
+        plan_tx("propose", propose)
+            .about("Open a vote of holders about transactions; --dry-run shows what they would change")
+            .also("governance propose"),
+        tx("vote|vote-as-hotkey", |Vote { proposal, side, hotkey }, _| {
+            let aye = side == Choice::Aye;
+            Ok(match hotkey {
+                Some(hotkey) => Call::VoteAsHotkey { proposal, hotkey: account(&hotkey)?, aye },
+                None => Call::Vote { proposal, aye },
+            })
+        })
+        .about("Vote on a proposal, or change a vote")
+        .also("governance vote"),
+        tx("withdraw-proposal", |Number { proposal }, _| Ok(Call::WithdrawProposal { proposal }))
+            .about("End a proposal; its proposer signs")
+            .also("governance withdraw"),
+        tx("veto-proposal", |Number { proposal }, _| Ok(Call::VetoProposal { proposal }))
+            .about("End a proposal; the guardian signs")
+            .also("governance veto"),
+        tx("hand-over", |HandOver { to }, _| {
+            Ok(Call::HandOver { to: if to == "holders" { HOLDERS } else { account(&to)? } })
+        })
+        .about("Offer governance to another key or to the holders; governance signs")
+        .also("governance hand-over"),
+        tx("accept-governance", |(), _| Ok(Call::AcceptGovernance))
+            .about("Take governance that was offered to the signer")
+            .also("governance accept"),
+        tx("set-guardian", |Guardian { guardian, .. }, _| {
+            Ok(Call::SetGuardian { guardian: guardian.as_deref().map(account).transpose()? })
+        })
+        .about("Name the key that can veto proposals and enter safe mode; governance signs")
+        .also("governance set-guardian"),
+    ]
+}
+
+/// Safe mode and guards.
+pub(super) fn protection() -> Vec<ChainCommand> {
+    vec![
+        tx("enter-safe-mode", |(), _| Ok(Call::EnterSafeMode))
+            .about("Stop all calls that move value, for a limited time; governance or the guardian signs")
+            .also("safe-mode enter"),
+        tx("leave-safe-mode", |(), _| Ok(Call::LeaveSafeMode))
+            .about("End safe mode early; governance signs")
+            .also("safe-mode leave"),
+        plan_tx("set-guard", set_guard)
+            .about(
+                "Limit what leaves the signer in a day, or name a rescuer; looser terms hold after a delay",
+            )
+            .also("guard set"),
+        tx("remove-guard", |(), _| Ok(Call::SetGuard { daily: None, rescuer: None }))
+            .about("Remove the signer's limit and rescuer, after a delay")
+            .also("guard remove"),
+        tx("freeze-coldkey", |Freeze { coldkey }, _| Ok(Call::FreezeColdkey { coldkey: account(&coldkey)? }))
+            .about("Freeze a stolen coldkey until governance resets or swaps it; it or its rescuer signs")
+            .also("guard freeze"),
+    ]
+}
+
+#[derive(Args)]
+struct Propose {
+    /// Words for the voters, added as a remark; only the transactions have an effect
+    #[arg(long, value_name = "TEXT")]
+    note: Option<String>,
+    /// The transactions, as after `taonet tx`, with `and` between them
+    #[arg(last = true, required = true, value_name = "TRANSACTION")]
+    words: Vec<String>,
+}
+
+async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Result<PlannedCall, ApiError> {
+    let mut calls = Vec::new();
+    for words in proposal.words.split(|word| word == AND) {
+        calls.push(inner_plan(session, words, HOLDERS).await?.call);
+    }
+    calls.extend(proposal.note.map(|note| Call::Remark { bytes: note.into() }));
+    let calls = calls.into_iter().map(Inner::new).collect::<Option<_>>().ok_or_else(|| {
+        let sentence = "a proposal cannot contain a development call or another proposal";
+        ApiError::invalid(sentence, "Propose a call of governance, such as `set-param`.")
+    })?;
+    Ok(Call::Propose { calls }.into())
+}
+
+#[derive(Args)]
+struct Vote {
+    /// The number of the proposal
+    proposal: u32,
+    /// For it or against it
+    #[arg(value_name = "VOTE")]
+    side: Choice,
+    /// Vote for the lockers of this hotkey, instead of with the signer's own lock
+    #[arg(long, short = 'H', value_name = "ACCOUNT")]
+    hotkey: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Choice {
+    #[value(alias = "yes")]
+    Aye,
+    #[value(alias = "no")]
+    Nay,
+}
+
+#[derive(Args)]
+struct Number {
+    /// The number of the proposal
+    proposal: u32,
+}
+
+#[derive(Args)]
+struct HandOver {
+    /// An account, or `holders`; the signer's own account withdraws an offer
+    to: String,
+}
+
+#[derive(Args)]
+#[group(required = true, multiple = false)]
+struct Guardian {
+    /// The new guardian
+    #[arg(value_name = "ACCOUNT")]
+    guardian: Option<String>,
+    /// Remove the guardian
+    #[arg(long)]
+    none: bool,
+}
+
+#[derive(Args)]
+#[group(required = true)]
+struct SetGuard {
+    /// The most that can leave in a day, trades, fees and tips included [default: as it is]
+    #[arg(long, value_name = "TAO")]
+    daily: Option<Tao>,
+    /// A second key that can only freeze the signer [default: as it is]
+    #[arg(long, value_name = "ACCOUNT")]
+    rescuer: Option<String>,
+    /// Remove the limit
+    #[arg(long, conflicts_with = "daily")]
+    no_limit: bool,
+    /// Remove the rescuer
+    #[arg(long, conflicts_with = "rescuer")]
+    no_rescuer: bool,
+}
+
+async fn set_guard(session: &Session, new: SetGuard, signer: AccountId) -> Result<PlannedCall, ApiError> {
+    let old = session.client.coldkey(&signer).await?.guard.and_then(|guard| guard.terms).unwrap_or_default();
+    let daily = new.daily.or(old.daily.map(Tao::new)).filter(|_| !new.no_limit);
+    let rescuer = new.rescuer.or(old.rescuer).filter(|_| !new.no_rescuer);
+    Ok(Call::SetGuard { daily, rescuer: rescuer.as_deref().map(account).transpose()? }.into())
+}
+
+#[derive(Args)]
+struct Freeze {
+    /// The coldkey
+    #[arg(value_name = "ACCOUNT")]
+    coldkey: String,
 }

@@ -6,7 +6,6 @@
 mod accounts;
 mod delegation;
 mod governance;
-mod proposals;
 mod stake;
 mod subnets;
 mod weights;
@@ -39,8 +38,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         subnets::administration(),
         weights::commands(),
         governance::commands(),
-        proposals::commands(),
-        proposals::protection(),
+        governance::proposal_commands(),
+        governance::protection(),
     ];
     topics.into_iter().flatten().collect()
 }
@@ -139,9 +138,9 @@ enum Switch {
 
 /// A part of a whole in billionths: `0.18` or `18%`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Part(u64);
+struct Fraction(u64);
 
-impl Part {
+impl Fraction {
     /// The part of `whole`, rounded down.
     fn of(self, whole: u64) -> u64 {
         // A part is at most one, so the result is at most `whole`.
@@ -154,23 +153,24 @@ impl Part {
     }
 }
 
-impl FromStr for Part {
+impl FromStr for Fraction {
     type Err = &'static str;
 
-    fn from_str(text: &str) -> Result<Part, &'static str> {
+    fn from_str(text: &str) -> Result<Fraction, &'static str> {
         let (number, scale) = text.strip_suffix('%').map_or((text, 1), |percent| (percent, 100));
         let part = number.parse::<Tao>().ok().map(|number| number.units() / scale);
-        let part = part.filter(|part| *part <= RAO_PER_TAO).map(Part);
+        let part = part.filter(|part| *part <= RAO_PER_TAO).map(Fraction);
         part.ok_or("expected a number from 0 to 1, such as 0.18, or from 0% to 100%")
     }
 }
 
 /// Whole numbers in the proportions of `parts` that sum to exactly `whole`: the remainder of the rounding goes to the
 /// first parts above 0. `None` if all parts are 0.
-fn divide(parts: &[Part], whole: u16) -> Option<Vec<u16>> {
+fn divide(parts: &[Fraction], whole: u16) -> Option<Vec<u16>> {
     let sum = parts.iter().fold(0u64, |sum, part| sum.saturating_add(part.0));
     // Each is at most `whole`, as no part is more than the sum.
-    let share = |part: &Part| Some((u128::from(whole) * u128::from(part.0)).checked_div(sum.into())? as u16);
+    let share =
+        |part: &Fraction| Some((u128::from(whole) * u128::from(part.0)).checked_div(sum.into())? as u16);
     let mut shares: Vec<u16> = parts.iter().map(share).collect::<Option<_>>()?;
     let mut left = whole.saturating_sub(shares.iter().fold(0, |sum, share| sum.saturating_add(*share)));
     for (share, _) in shares.iter_mut().zip(parts).filter(|(_, part)| part.0 > 0) {

@@ -1,10 +1,10 @@
 //! Subnets and registrations (registration.md).
 
-use super::{Hotkey, HotkeyOnSubnet, Part, Subnet, account_or, divide};
+use super::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide};
 use crate::cli::{
     commands::{ChainCommand, plan_tx, tx},
     pow,
-    session::{Plan, Session},
+    session::{PlannedCall, Session},
 };
 use clap::Args;
 use std::num::NonZeroUsize;
@@ -195,7 +195,7 @@ struct MechanismSplit {
     /// A part for each mechanism, separated by commas; only their proportions count
     #[arg(long, visible_alias = "split", value_name = "PART")]
     #[arg(value_delimiter = ',', required_unless_present = "even")]
-    parts: Vec<Part>,
+    parts: Vec<Fraction>,
     /// Equal parts for all mechanisms
     #[arg(long, conflicts_with = "parts")]
     even: bool,
@@ -223,13 +223,13 @@ impl Register {
     }
 }
 
-async fn register(session: &Session, on: Register, signer: AccountId) -> Result<Plan, ApiError> {
+async fn register(session: &Session, on: Register, signer: AccountId) -> Result<PlannedCall, ApiError> {
     let netuid = on.on.subnet.netuid();
     let mut price = Tao::ZERO;
     if on.limit.is_none() && netuid != ROOT {
         price = Tao::new(session.client.subnet(netuid).await?.burn);
     }
-    on.at(signer, price).map(Plan::from)
+    on.at(signer, price).map(PlannedCall::from)
 }
 
 #[derive(Args)]
@@ -253,7 +253,11 @@ impl RegisterPow {
     }
 }
 
-async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> Result<Plan, ApiError> {
+async fn register_pow(
+    session: &Session,
+    on: RegisterPow,
+    signer: AccountId,
+) -> Result<PlannedCall, ApiError> {
     let netuid = on.subnet.netuid();
     let disabled = |sentence: &str, command: &str| {
         let hint = format!(

@@ -8,6 +8,7 @@ use super::{
     *,
 };
 use crate::cli::{
+    chain_commands,
     commands::{self, Action, read, typed},
     pow::Solution,
 };
@@ -31,14 +32,14 @@ fn signer() -> AccountId {
 }
 
 fn matches(words: &str) -> clap::ArgMatches {
-    let line = commands::add_to(clap::Command::new("taonet"), &commands::all());
+    let line = commands::add_to(clap::Command::new("taonet"), &chain_commands());
     let words = ["taonet", "tx"].into_iter().chain(words.split_whitespace());
     line.try_get_matches_from(words).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// The arguments of a transaction.
 fn arguments<T: Args>(words: &str) -> T {
-    let (commands, matches) = (commands::all(), matches(words));
+    let (commands, matches) = (chain_commands(), matches(words));
     read(typed(&commands, &matches).expect("a transaction").1).expect(words)
 }
 
@@ -47,7 +48,7 @@ fn call(words: &str) -> Result<Call, ApiError> {
     if words.starts_with("set-weights") {
         return arguments::<Weights>(words).into_call();
     }
-    let (commands, matches) = (commands::all(), matches(words));
+    let (commands, matches) = (chain_commands(), matches(words));
     let (command, matches) = typed(&commands, &matches).expect("a transaction");
     let Action::Call(call) = &command.action else { panic!("{words} needs a node") };
     call(matches, signer())
@@ -329,7 +330,7 @@ fn development_calls() {
 
 #[test]
 fn the_transaction_of_another_account_is_read_like_any_other() {
-    let commands = commands::all();
+    let commands = chain_commands();
     let inner = |text: &str| {
         let words: Vec<String> = text.split_whitespace().map(str::to_owned).collect();
         inner_line(&commands, &words)
@@ -385,12 +386,12 @@ fn scores_are_scaled_to_the_best_one() {
 
 #[test]
 fn a_part_is_a_decimal_or_a_percentage_and_rounded_down() {
-    let part = |text: &str| text.parse::<Part>();
-    assert_eq!(part("0.18").map(Part::of_u16), Ok(11_796));
-    assert_eq!(part("18%").map(Part::of_u16), Ok(11_796));
+    let part = |text: &str| text.parse::<Fraction>();
+    assert_eq!(part("0.18").map(Fraction::of_u16), Ok(11_796));
+    assert_eq!(part("18%").map(Fraction::of_u16), Ok(11_796));
     assert_eq!(part("1").map(|part| part.of(u64::MAX)), Ok(u64::MAX));
     assert_eq!(part("0.5").map(|part| part.of(u64::MAX)), Ok(u64::MAX / 2));
-    assert_eq!(part("0").map(Part::of_u16), Ok(0));
+    assert_eq!(part("0").map(Fraction::of_u16), Ok(0));
     for text in ["1.01", "101%", "-0.1", "half", "%", ""] {
         assert!(part(text).is_err(), "{text}");
     }
@@ -399,7 +400,7 @@ fn a_part_is_a_decimal_or_a_percentage_and_rounded_down() {
 #[test]
 fn divided_parts_sum_to_the_whole() {
     let divided = |text: &str| {
-        let parts: Vec<Part> = text.split(',').map(|part| part.parse().expect("a part")).collect();
+        let parts: Vec<Fraction> = text.split(',').map(|part| part.parse().expect("a part")).collect();
         divide(&parts, 65_535)
     };
     assert_eq!(divided(".5,.5"), Some(vec![32_768, 32_767]));

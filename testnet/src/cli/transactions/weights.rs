@@ -15,7 +15,7 @@ use crate::{
     cli::{
         commands::{ChainCommand, plan_tx},
         keys, names,
-        session::{Plan, Session},
+        session::{PlannedCall, Session},
         ui::system,
     },
     network::record::Home,
@@ -93,7 +93,7 @@ async fn find_uids(session: &Session, netuid: u16, neurons: &mut [String]) -> Re
     Ok(())
 }
 
-async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Result<Plan, ApiError> {
+async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Result<PlannedCall, ApiError> {
     let netuid = weights.subnet.netuid();
     if netuid != ROOT && is_hidden(session, netuid).await? {
         return commit_timelocked(session, Timelocked { weights, round: None }, signer).await;
@@ -285,13 +285,13 @@ async fn check_enabled(session: &Session, netuid: u16) -> Result<(), ApiError> {
     Err(ApiError { remedy, ..CallError::CommitRevealDisabled.into() })
 }
 
-async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Result<Plan, ApiError> {
+async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Result<PlannedCall, ApiError> {
     commit.weights.prepare_commit(session, signer).await?;
     let secret = commit.secret(signer, &keys::entropy()?)?;
     let salt: Vec<String> = secret.salt.iter().map(u16::to_string).collect();
     session.output.note(format!("salt {}", salt.join(",")));
     let call = Call::CommitWeights { netuid: secret.netuid, mechanism: secret.mechanism, hash: secret.hash };
-    Ok(Plan { call, secret: Some(secret), revealed: Vec::new() })
+    Ok(PlannedCall { call, secret: Some(secret), revealed: Vec::new() })
 }
 
 #[derive(Args)]
@@ -325,7 +325,7 @@ impl RevealArgs {
     }
 }
 
-async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> Result<Plan, ApiError> {
+async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> Result<PlannedCall, ApiError> {
     let (netuid, mechanism) = (args.subnet.netuid(), args.mechanism);
     find_uids(session, netuid, &mut args.uids).await?;
     if let Some(secret) = args.secret(signer) {
@@ -342,15 +342,15 @@ async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> R
             .note(format!("revealing the newest valid commit, which replaces {} older", revealed.len()));
     }
     revealed.push(file);
-    Ok(Plan { revealed, ..secret.into_call().into() })
+    Ok(PlannedCall { revealed, ..secret.into_call().into() })
 }
 
-async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Result<Plan, ApiError> {
+async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Result<PlannedCall, ApiError> {
     let netuid = subnet.netuid();
     let all = stored(&session.client.commits(netuid, 0, Some(&signer)).await?)?;
     let (secrets, revealed): (Vec<Secret>, _) = valid(session, &all, signer).await?.into_iter().unzip();
     let reveals = secrets.into_iter().map(Secret::into_reveal).collect();
-    Ok(Plan { revealed, ..Call::BatchRevealWeights { netuid, reveals }.into() })
+    Ok(PlannedCall { revealed, ..Call::BatchRevealWeights { netuid, reveals }.into() })
 }
 
 /// The secrets whose weights the chain accepts. If there is none, the error of the newest one.
@@ -457,7 +457,7 @@ async fn commit_timelocked(
     session: &Session,
     mut args: Timelocked,
     signer: AccountId,
-) -> Result<Plan, ApiError> {
+) -> Result<PlannedCall, ApiError> {
     let (client, netuid) = (&session.client, args.weights.subnet.netuid());
     args.weights.prepare_commit(session, signer).await?;
     let genesis = Hash::from_hex(&client.status().await?.genesis).unwrap_or_default();

@@ -1,10 +1,7 @@
 //! The text about an epoch in eight steps from stake to payment, and the text about one of its neurons.
 
 use super::{MAX_ENTRIES, Page, exact, grouped, percent, share};
-use crate::explain::{
-    epoch::{Epoch, Neuron, Shared, Weight},
-    reasons::no_vote,
-};
+use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Weight, reasons::no_vote};
 use std::cmp::Reverse;
 
 /// Smaller weights are left out.
@@ -172,7 +169,7 @@ pub(super) fn not_counted<'e>(
 }
 
 /// Where the dividends of a child key went.
-fn shared(shared: &Shared) -> String {
+fn shared(shared: &ChildDividends) -> String {
     let parents: Vec<String> =
         shared.parents.iter().map(|(name, part)| format!("{} α to {name}", exact(*part))).collect();
     let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", exact(shared.recycled)));
@@ -350,8 +347,9 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
         step!(page, "", "incentive and take are added to the stake of its coldkey {}", neuron.owner);
     }
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
-    let takes_part =
-        |one: &&Shared| one.uid == Some(uid) || one.parents.iter().any(|(name, _)| *name == neuron.name);
+    let takes_part = |one: &&ChildDividends| {
+        one.uid == Some(uid) || one.parents.iter().any(|(name, _)| *name == neuron.name)
+    };
     epoch.shared.iter().filter(takes_part).for_each(|one| step!(page, "", "← {}", shared(one)));
     foot(&mut page, epoch);
     Some(page.finish())

@@ -8,9 +8,8 @@ use super::{
     exact, percent, share,
 };
 use crate::explain::{
-    epoch::{Epoch, Neuron, Paid, Sums, Weight},
+    epoch::{Epoch, Neuron, Paid, Sums, Weight, reasons::no_vote},
     ratio,
-    reasons::no_vote,
 };
 use std::cmp::Reverse;
 
@@ -233,7 +232,7 @@ pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::{backend, bundled, read, run};
+    use crate::scenario::{bundled, read, run, start};
 
     #[test]
     fn the_steps_lead_to_the_bonds_and_payments_of_the_chain_under_every_formula() {
@@ -243,7 +242,7 @@ mod tests {
                 .expect("bundled")
                 .replace("tempo = 20", &format!("tempo = 20\nparams.{param}"));
             let checked = read(&text).expect("it is valid");
-            let mut backend = backend::start(&checked).expect("it starts");
+            let mut backend = start(&checked).expect("it starts");
             let recording = run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording;
             for epoch in recording.subnets.values().flat_map(|subnet| &subnet.explanations) {
                 formulas.insert((epoch.rules.bond_formula, epoch.rules.liquid));

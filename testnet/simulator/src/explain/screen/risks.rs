@@ -3,8 +3,8 @@
 use super::{MAX_ENTRIES, Page, amount, exact, grouped};
 use crate::explain::{
     emission::{Emission, Halving, SubnetEmission},
-    removal::{Candidate, Order, Removal, Removed},
-    stake::{Kind, Position, Stake, Trade},
+    removal::{Candidate, Ranking, Removal, Removed},
+    stake::{Kind, Position, Stake, StakeChange},
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
@@ -41,7 +41,7 @@ fn signed(units: i64) -> String {
     format!("{}{number}", if units < 0 && number != amount(0) { '-' } else { '+' })
 }
 
-fn trade(trade: &Trade) -> String {
+fn trade(trade: &StakeChange) -> String {
     let (alpha, tao) = (amount(trade.alpha), amount(trade.tao));
     let price = trade.tao as f64 / trade.alpha.max(1) as f64;
     let what = match trade.kind {
@@ -210,7 +210,7 @@ fn removed(one: &Removed, netuid: u16) -> String {
     }
 }
 
-fn order(page: &mut Page, order: &Order, [number, score]: [&str; 2], rule: &str) {
+fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &str) {
     let (taken, slots) = (order.candidates.len(), order.slots);
     let next = match order.candidates.first().filter(|first| first.protected_by.is_none()) {
         _ if taken < slots => {

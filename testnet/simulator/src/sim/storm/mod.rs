@@ -13,7 +13,6 @@
 //!    a storm may begin with a new authority that starts late, while others fail.
 
 mod faults;
-mod recovery;
 
 use super::{Options, Random, START_MS, Violation, World, byzantine, load::Load, trace};
 use faults::Faults;
@@ -121,13 +120,13 @@ impl Run {
     }
 
     fn run(&mut self) -> Result<(), Violation> {
-        recovery::with_late_authority(self)?;
+        faults::with_late_authority(self)?;
         while self.world.now() < self.end {
             self.cause_faults(true)?;
-            recovery::of_everyone(self)?;
+            faults::of_everyone(self)?;
         }
         self.cause_faults(false)?;
-        recovery::of_quorum(self)?;
+        faults::of_quorum(self)?;
         self.finish_report();
         Ok(())
     }

@@ -5,10 +5,9 @@
 //! 2. Weights that the epoch never saw, because they are hidden or were not revealed, are reported in notes on their
 //!    validator.
 
-use super::{
-    BlockTrace,
-    epoch::{Epoch, Neuron},
-    ratio,
+use super::{Epoch, Neuron};
+use crate::explain::{
+    BlockTrace, ratio,
     screen::{amount, percent},
     trace::EpochRun,
 };
@@ -63,7 +62,7 @@ pub(super) fn add(epoch: &mut Epoch, ran: &EpochRun, trace: &BlockTrace, before:
 }
 
 /// Why a neuron does not vote; `None` if it does.
-pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
+pub(in crate::explain) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
     let (last, cutoff) = (neuron.last_update, epoch.rules.activity_cutoff);
     match (neuron.permit, neuron.active) {
         _ if neuron.vote > 0.0 => None,
