@@ -135,7 +135,7 @@ impl<'c, C: Chain> Customer<'c, C> {
             .first()
             .and_then(|best| Some(format!("{}: {}", super::name(&best.hotkey), best.error.as_ref()?)));
         let reason = reason.unwrap_or_else(|| "none serves yet".to_owned());
-        let sentence = format!("no miner of `{}` sold an answer ({paid} TAO paid); {reason}", quoted(&name));
+        let sentence = format!("no miner of `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
         let remedy = format!("Check the payer's balance, --max-price, and `taonet subnets show {netuid}`.");
         Err(ApiError::new(Code::NotFound, "NoAnswer", sentence, &remedy))
     }
@@ -162,7 +162,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         let blank = json!(Question { challenge: Value::Null, ..question.clone() }).to_string();
         let offer = Offer::read(&post(miner, Vec::new(), &blank, question.timeout()).await?)?;
         if offer.price > limit {
-            return Err(format!("its price of {} TAO is above the limit of {limit} TAO", offer.price));
+            return Err(format!("its price of {} τ is above the limit of {limit} τ", offer.price));
         }
         let channel = Channel { payer: self.key.account(), payee: miner.hotkey, netuid: question.netuid };
         let view = self.chain.channel(channel).await.map_err(|error| error.to_string())?;

@@ -402,7 +402,8 @@ fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
     }
     // An injection alone keeps the price.
     if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
-        problems.push(format!("the price has not moved: {} rao per alpha", subnet.pool_after.price));
+        problems
+            .push(format!("the price has not moved: {:.9} τ per α", subnet.pool_after.price as f64 / 1e9));
     }
     problems.iter().map(|problem| format!("subnet {}: {problem}", subnet.netuid)).collect()
 }

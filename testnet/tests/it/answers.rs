@@ -191,7 +191,7 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
     net.refuses("dev set-param max_allowed_uids 8 -u 1", &["at least min_allowed_uids (64)"]);
     net.set("max_allowed_uids 128; mechanism_count 2");
     net.run("dev set-param pending_childkey_cooldown 0");
-    net.run("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions .5");
+    net.says("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions .5", &["[0.5000, m1]"]);
     net.run("subnets register -u 1 -k //Alice -H //own; dev warp --epochs 3");
     net.all_vote("--uids m2,own --weights 1,1");
     net.all_vote("--mechanism 1 --uids m3 --weights 1");

@@ -3,7 +3,7 @@
 use super::printable;
 use crate::cli::{
     names,
-    ui::{Output, exact, wrap},
+    ui::{Output, exact, ratio, wrap},
 };
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, btree_map::Entry};
@@ -109,8 +109,9 @@ fn earnings(fields: &Map<String, Value>) -> Option<String> {
     let paid = fields.get("amounts")?.as_array()?.iter().enumerate().filter(|(_, amount)| **amount != 0);
     let paid = paid.map(|(uid, amount)| {
         let hotkey = fields.get("hotkeys").and_then(|all| all.get(uid.to_string()));
-        let name = hotkey.map_or_else(|| format!("UID{JOINER}{uid}"), |hotkey| text(hotkey, None));
-        format!("{name}{JOINER}got{JOINER}{}", text(amount, Some('α')))
+        let name =
+            hotkey.map_or_else(|| format!("UID{JOINER}{uid}"), |hotkey| text(MINERS_PAID, "hotkeys", hotkey));
+        format!("{name}{JOINER}got{JOINER}{}", text(MINERS_PAID, "amounts", amount))
     });
     Some(paid.reduce(|all, next| all + ", " + &next).unwrap_or_else(|| "no miner earned anything".into()))
 }
@@ -148,12 +149,18 @@ fn unit(event: &str, field: &str) -> Option<char> {
 /// Keeps a number and its unit on one line. No printable text has it.
 const JOINER: &str = "\0";
 
-fn text(value: &Value, unit: Option<char>) -> String {
-    match (value, value.as_u64().zip(unit)) {
-        (_, Some((units, unit))) => format!("{}{JOINER}{unit}", exact(units)),
+/// The value of a field. Shares are shown as parts of 1.
+fn text(event: &str, field: &str, value: &Value) -> String {
+    match (value, value.as_u64()) {
+        (_, Some(number)) => match (field, unit(event, field)) {
+            (_, Some(unit)) => format!("{}{JOINER}{unit}", exact(number)),
+            ("take" | "split", _) => ratio(number, u16::MAX.into()),
+            ("children", _) => ratio(number, u64::MAX),
+            _ => number.to_string(),
+        },
         (Value::String(text), _) => printable(names::of(text)),
         (Value::Array(items), _) => {
-            format!("[{}]", items.iter().map(|item| text(item, unit)).collect::<Vec<_>>().join(", "))
+            format!("[{}]", items.iter().map(|item| text(event, field, item)).collect::<Vec<_>>().join(", "))
         }
         (Value::Null, _) => "none".into(),
         _ => printable(&value.to_string().split('"').map(names::of).collect::<Vec<_>>().join("\"")),
@@ -167,21 +174,14 @@ pub(in crate::cli) fn event(label: &str, event: &proto::Event) -> String {
         ("log", _) => token_transfer(&fields),
         ("earnings", _) => earnings(&fields),
         ("price", Some((tao, alpha))) => Some(format!("{:.4}{JOINER}τ", tao as f64 / alpha.max(1) as f64)),
-        _ => fields
-            .get(name)
-            .filter(|value| !value.is_null())
-            .map(|value| text(value, unit(&event.name, name))),
+        _ => fields.get(name).filter(|value| !value.is_null()).map(|value| text(&event.name, name, value)),
     };
     let sentence = SENTENCES.iter().find(|(name, _)| *name == event.name).and_then(|(_, sentence)| {
         let parts = sentence.split(['{', '}']).enumerate();
         parts.map(|(index, part)| if index % 2 == 0 { Some(part.to_owned()) } else { field(part) }).collect()
     });
-    let listed = || {
-        fields
-            .iter()
-            .map(|(name, value)| format!("{name}={} ", text(value, unit(&event.name, name))))
-            .collect()
-    };
+    let listed =
+        || fields.iter().map(|(name, value)| format!("{name}={} ", text(&event.name, name, value))).collect();
     let text: String = sentence.unwrap_or_else(listed);
     wrap(&format!("{label}  {} ", event.name), label.len() + 6, &text).replace(JOINER, " ")
 }
