@@ -5,7 +5,7 @@
 //!    before or after the next step.
 //! 2. Deliver every [`Outgoing::WakeAt`] as [`Incoming::Wake`] at its time or soon after. A timer that fires early is
 //!    requested again. Timers of past heights may be delivered or dropped.
-//! 3. Each [`Incoming::Received`] results in exactly one [`Outgoing::Verdict`], which tells gossip whether to forward
+//! 3. Each [`Incoming::Received`] yields exactly one [`Outgoing::Acceptance`], which tells gossip whether to forward
 //!    the message. A rejection counts against the peer, as does an [`Outgoing::Penalty`].
 //! 4. Messages may be lost, repeated and reordered. The replica repairs this itself.
 
@@ -95,14 +95,14 @@ pub enum Outgoing {
     /// node must be stopped.
     Halted { height: u64, reason: BlockError },
     /// The verdict about the message that was just received.
-    Verdict { from: NodeId, verdict: Verdict },
+    Acceptance { from: NodeId, verdict: Acceptance },
     /// A peer misbehaved some time ago.
     Penalty { peer: NodeId, misbehavior: Misbehavior },
 }
 
-/// The verdict about a received message.
+/// Whether a received message is accepted, ignored or rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum Acceptance {
     /// Valid: forward it.
     Accept,
     /// Useless here, but the sender is not at fault: do not forward it.

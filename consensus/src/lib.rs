@@ -56,7 +56,7 @@ pub mod tendermint;
 pub mod timing;
 
 pub use double_sign_guard::DoubleSignGuard;
-pub use interface::{Committed, Config, Incoming, Misbehavior, OpenError, Outgoing, Timer, Verdict};
+pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, OpenError, Outgoing, Timer};
 pub use mempool::{Mempool, MempoolError};
 pub use message::{DecodeError, Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
 pub use replica::{

@@ -139,7 +139,7 @@ impl<S: Store> Replica<S> {
             Incoming::Wake(timer) => self.wake(timer),
             Incoming::Received { from, message } => {
                 let verdict = self.receive(from, message);
-                self.outgoing.push(Outgoing::Verdict { from, verdict });
+                self.outgoing.push(Outgoing::Acceptance { from, verdict });
             }
             Incoming::Submitted(transaction) => self.submit(transaction),
             Incoming::Connected(peer) => self.add_peer(peer),

@@ -38,8 +38,8 @@ use taonet_chain::{
     violations,
 };
 use taonet_consensus::{
-    Committed, Config, Incoming, Lane, MempoolError, Message, MiningError, NodeId, Outgoing, Production,
-    Replica, Verdict,
+    Acceptance, Committed, Config, Incoming, Lane, MempoolError, Message, MiningError, NodeId, Outgoing,
+    Production, Replica,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -196,7 +196,7 @@ struct Driver {
     mining: Option<Mining>,
     /// The contents of the next [`Command::Batch`].
     transactions: Vec<Transaction>,
-    verdicts: Vec<(NodeId, Option<GossipId>, Verdict)>,
+    verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)>,
 }
 
 impl Driver {
@@ -342,13 +342,13 @@ impl Driver {
                     tracing::warn!("voted against the block that {proposer} proposed: {reason}");
                 }
                 Outgoing::Halted { height, reason } => halted = Some(Error::Halted { height, reason }),
-                Outgoing::Verdict { from, verdict } => {
+                Outgoing::Acceptance { from, verdict } => {
                     let id = if let Origin::Network(_, id) = &mut origin { id.take() } else { None };
-                    if let Verdict::Reject(misbehavior) = verdict {
+                    if let Acceptance::Reject(misbehavior) = verdict {
                         tracing::warn!("peer {from}: {misbehavior}");
                     }
                     self.verdicts.push((from, id, verdict));
-                    is_urgent |= matches!(verdict, Verdict::Reject(_));
+                    is_urgent |= matches!(verdict, Acceptance::Reject(_));
                 }
                 Outgoing::Penalty { peer, misbehavior } => {
                     tracing::warn!("peer {peer}: {misbehavior}");

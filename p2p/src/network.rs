@@ -18,7 +18,7 @@ use libp2p::{Swarm, gossipsub::MessageId, swarm};
 use prometheus_client::registry::Registry;
 use std::{collections::HashMap, sync::Arc};
 use taonet_chain::Transaction;
-use taonet_consensus::{Lane, Message, Misbehavior, NodeId, Verdict};
+use taonet_consensus::{Acceptance, Lane, Message, Misbehavior, NodeId};
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,
@@ -59,7 +59,7 @@ pub enum Command {
     /// Send new transactions to all nodes in as few messages as possible, and give verdicts on received
     /// messages. Every message that was received with an `id` needs one within five seconds; gossip forwards nothing
     /// before it. A rejection counts as a violation of the peer.
-    Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Verdict)> },
+    Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)> },
     /// Send a message to one connected node.
     Send { to: NodeId, message: Message },
     /// A peer misbehaved some time ago.

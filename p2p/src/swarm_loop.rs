@@ -34,7 +34,7 @@ use libp2p::{
     swarm::{ConnectionError, DialError, SwarmEvent},
 };
 use std::{collections::HashMap, io, net::TcpListener, sync::Arc};
-use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, Verdict};
+use taonet_consensus::{Acceptance, Lane, MAX_MESSAGE_BYTES, Message, NodeId};
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep_until},
@@ -122,7 +122,7 @@ impl SwarmLoop {
             }
             Command::Send { to, message } => self.send(&to, &message),
             Command::Penalty { peer, misbehavior } => {
-                self.on_verdicts(&[(peer, None, Verdict::Reject(misbehavior))]);
+                self.on_verdicts(&[(peer, None, Acceptance::Reject(misbehavior))]);
             }
             Command::Authorities(nodes) => {
                 let peers = nodes.iter().filter_map(peer_id).collect();
@@ -204,7 +204,7 @@ impl SwarmLoop {
         self.pending.insert(request, pending);
     }
 
-    fn on_verdicts(&mut self, verdicts: &[(NodeId, Option<GossipId>, Verdict)]) {
+    fn on_verdicts(&mut self, verdicts: &[(NodeId, Option<GossipId>, Acceptance)]) {
         // A peer id takes a tenth of a signature check to compute.
         for of_node in verdicts.chunk_by(|a, b| a.0 == b.0) {
             let Some(peer) = peer_id(&of_node[0].0) else { continue };
@@ -212,24 +212,24 @@ impl SwarmLoop {
         }
     }
 
-    fn on_verdict(&mut self, peer: PeerId, id: Option<&GossipId>, verdict: Verdict) {
+    fn on_verdict(&mut self, peer: PeerId, id: Option<&GossipId>, verdict: Acceptance) {
         let (acceptance, violation) = match verdict {
-            Verdict::Accept => (MessageAcceptance::Accept, None),
-            Verdict::Ignore => {
+            Acceptance::Accept => (MessageAcceptance::Accept, None),
+            Acceptance::Ignore => {
                 let is_counted = id.is_none_or(|GossipId(_, lane)| self.counts_as_useless(&peer, *lane));
                 let is_flood = self.peers.add_useless(&peer, is_counted.into(), Instant::now());
                 (MessageAcceptance::Ignore, is_flood.then_some(Violation::Useless))
             }
-            Verdict::Reject(misbehavior) => {
+            Acceptance::Reject(misbehavior) => {
                 tracing::debug!(%peer, %misbehavior, "message rejected");
                 (MessageAcceptance::Reject, Some(Violation::Rejected))
             }
         };
         if let Some(GossipId(id, _)) = id
-            && !self.judge_batch(&peer, id, verdict == Verdict::Accept)
+            && !self.judge_batch(&peer, id, verdict == Acceptance::Accept)
         {
             // The body must be available before gossip forwards its announcement.
-            self.bodies.judge(id, verdict == Verdict::Accept);
+            self.bodies.judge(id, verdict == Acceptance::Accept);
             self.report(id, &peer, acceptance);
         }
         if let Some(violation) = violation {

@@ -17,7 +17,7 @@ use taonet_chain::{
     AccountId, Block, Body, Call, Certificate, CommittedBlock, Hash, Header, Keypair, Proposal, Transaction,
     Vote, VoteKind,
 };
-use taonet_consensus::{MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId, ProposedBlock, Verdict};
+use taonet_consensus::{Acceptance, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId, ProposedBlock};
 use taonet_subnets::amount::Tao;
 
 /// The network the nodes of a test belong to.
@@ -169,12 +169,12 @@ impl Node {
         }
     }
 
-    pub(crate) async fn give_verdict(&self, from: NodeId, id: Option<crate::GossipId>, verdict: Verdict) {
+    pub(crate) async fn give_verdict(&self, from: NodeId, id: Option<crate::GossipId>, verdict: Acceptance) {
         self.tell(Command::Batch { transactions: Vec::new(), verdicts: vec![(from, id, verdict)] }).await;
     }
 
     /// The next message must be this one; gives the verdict about it.
-    pub(crate) async fn expect(&mut self, expected: &Message, verdict: Verdict) -> NodeId {
+    pub(crate) async fn expect(&mut self, expected: &Message, verdict: Acceptance) -> NodeId {
         let (from, message, id) = self.message().await;
         assert_eq!(message.encode(), expected.encode());
         self.give_verdict(from, id, verdict).await;
@@ -263,11 +263,11 @@ async fn only_the_accepted_transactions_of_a_batch_are_forwarded() {
         let transactions = numbers.clone().map(transfer).collect();
         nodes[0].tell(Command::Batch { transactions, verdicts: Vec::new() }).await;
         for n in numbers.clone() {
-            let verdict = if ignored.contains(&n) { Verdict::Ignore } else { Verdict::Accept };
+            let verdict = if ignored.contains(&n) { Acceptance::Ignore } else { Acceptance::Accept };
             nodes[1].expect(&transaction(n), verdict).await;
         }
         for n in numbers.filter(|n| !ignored.contains(n)) {
-            nodes[2].expect(&transaction(n), Verdict::Accept).await;
+            nodes[2].expect(&transaction(n), Acceptance::Accept).await;
         }
     }
 }
@@ -367,7 +367,7 @@ async fn everybody_hears_everybody(mut nodes: Vec<Node>) {
         let mut heard = Vec::new();
         for _ in 0..3 {
             let (from, message, id) = node.message().await;
-            node.give_verdict(from, id, Verdict::Accept).await;
+            node.give_verdict(from, id, Acceptance::Accept).await;
             heard.push(message.encode());
         }
         heard.sort();
@@ -388,7 +388,7 @@ async fn many_nodes_can_share_one_address() {
     let mut nodes = full_mesh(16).await;
     nodes[0].broadcast(&vote(1)).await;
     for node in &mut nodes[1..] {
-        node.expect(&vote(1), Verdict::Accept).await;
+        node.expect(&vote(1), Acceptance::Accept).await;
     }
 }
 
@@ -398,16 +398,20 @@ async fn nothing_is_forwarded_before_it_is_accepted() {
     for n in 1..=4 {
         nodes[0].broadcast(&vote(n)).await;
     }
-    for (n, verdict) in
-        [Verdict::Ignore, Verdict::Reject(Misbehavior::Signature), Verdict::Accept, Verdict::Accept]
-            .into_iter()
-            .enumerate()
+    for (n, verdict) in [
+        Acceptance::Ignore,
+        Acceptance::Reject(Misbehavior::Signature),
+        Acceptance::Accept,
+        Acceptance::Accept,
+    ]
+    .into_iter()
+    .enumerate()
     {
         nodes[1].expect(&vote(n as u64 + 1), verdict).await;
     }
     let relay = nodes[1].id;
-    assert_eq!(nodes[2].expect(&vote(3), Verdict::Accept).await, relay);
-    assert_eq!(nodes[2].expect(&vote(4), Verdict::Accept).await, relay);
+    assert_eq!(nodes[2].expect(&vote(3), Acceptance::Accept).await, relay);
+    assert_eq!(nodes[2].expect(&vote(4), Acceptance::Accept).await, relay);
 }
 
 #[tokio::test]
@@ -416,10 +420,10 @@ async fn a_direct_message_reaches_its_recipient_only() {
     let (sender, other) = (nodes[1].id, nodes[2].id);
     nodes[1].tell(Command::Send { to: nodes[0].id, message: vote(1) }).await;
     nodes[1].tell(Command::Send { to: other, message: vote(2) }).await;
-    assert_eq!(nodes[0].expect(&vote(1), Verdict::Accept).await, sender);
-    assert_eq!(nodes[2].expect(&vote(2), Verdict::Accept).await, sender);
+    assert_eq!(nodes[0].expect(&vote(1), Acceptance::Accept).await, sender);
+    assert_eq!(nodes[2].expect(&vote(2), Acceptance::Accept).await, sender);
     nodes[1].broadcast(&vote(3)).await;
-    nodes[0].expect(&vote(3), Verdict::Accept).await;
+    nodes[0].expect(&vote(3), Acceptance::Accept).await;
 }
 
 #[tokio::test]
@@ -428,7 +432,7 @@ async fn a_direct_message_to_nobody_is_counted() {
     let stranger = config(9).key.account();
     nodes[0].tell(Command::Send { to: stranger, message: vote(1) }).await;
     nodes[0].broadcast(&vote(2)).await;
-    nodes[1].expect(&vote(2), Verdict::Accept).await;
+    nodes[1].expect(&vote(2), Acceptance::Accept).await;
     assert_eq!(nodes[0].count("taonet_p2p_dropped_total{reason=\"NotConnected\"}"), 1);
 }
 
@@ -438,8 +442,8 @@ async fn long_messages_are_announced_and_fetched_along_a_line() {
     for bytes in [GOSSIP_BYTES / 2, GOSSIP_BYTES + 1, MAX_MESSAGE_BYTES * 3 / 4] {
         let message = proposal(bytes);
         nodes[0].broadcast(&message).await;
-        nodes[1].expect(&message, Verdict::Accept).await;
-        nodes[2].expect(&message, Verdict::Accept).await;
+        nodes[1].expect(&message, Acceptance::Accept).await;
+        nodes[2].expect(&message, Acceptance::Accept).await;
     }
 }
 
@@ -448,7 +452,7 @@ async fn long_messages_can_be_sent_directly() {
     let mut nodes = line(2).await;
     let message = blocks(MAX_MESSAGE_BYTES * 3 / 4);
     nodes[0].tell(Command::Send { to: nodes[1].id, message: message.clone() }).await;
-    nodes[1].expect(&message, Verdict::Accept).await;
+    nodes[1].expect(&message, Acceptance::Accept).await;
 }
 
 #[tokio::test]
@@ -457,7 +461,7 @@ async fn an_own_message_that_is_too_long_is_not_sent() {
     nodes[0].broadcast(&proposal(MAX_MESSAGE_BYTES + 1)).await;
     nodes[0].tell(Command::Send { to: nodes[1].id, message: blocks(MAX_MESSAGE_BYTES + 1) }).await;
     nodes[0].broadcast(&vote(1)).await;
-    nodes[1].expect(&vote(1), Verdict::Accept).await;
+    nodes[1].expect(&vote(1), Acceptance::Accept).await;
     assert_eq!(nodes[0].count("taonet_p2p_dropped_total{reason=\"TooLong\"}"), 2);
 }
 
@@ -468,12 +472,12 @@ async fn the_same_broadcast_twice_arrives_once() {
         nodes[0].broadcast(&vote(1)).await;
     }
     // A node does not send a message back to its sender.
-    nodes[1].expect(&vote(1), Verdict::Accept).await;
+    nodes[1].expect(&vote(1), Acceptance::Accept).await;
     nodes[1].broadcast(&vote(1)).await;
     nodes[0].broadcast(&vote(2)).await;
     nodes[1].broadcast(&vote(3)).await;
-    nodes[1].expect(&vote(2), Verdict::Accept).await;
-    nodes[0].expect(&vote(3), Verdict::Accept).await;
+    nodes[1].expect(&vote(2), Acceptance::Accept).await;
+    nodes[0].expect(&vote(3), Acceptance::Accept).await;
 }
 
 #[tokio::test]

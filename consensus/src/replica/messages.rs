@@ -10,7 +10,7 @@
 
 use super::Replica;
 use crate::{
-    interface::{Misbehavior, Outgoing, Verdict},
+    interface::{Acceptance, Misbehavior, Outgoing},
     mempool::MempoolError,
     message::{Message, NodeId, ProposedBlock},
     store::{LogEntry, Store},
@@ -31,7 +31,7 @@ pub(super) struct NextHeight {
 }
 
 impl<S: Store> Replica<S> {
-    pub(super) fn receive(&mut self, from: NodeId, message: Message) -> Verdict {
+    pub(super) fn receive(&mut self, from: NodeId, message: Message) -> Acceptance {
         match message {
             Message::Transaction(transaction) => self.on_transaction(transaction),
             Message::Proposal(proposed) => self.on_proposal(*proposed),
@@ -66,58 +66,58 @@ impl<S: Store> Replica<S> {
         self.mempool.insert(&self.chain.store, height, transaction).map(drop)
     }
 
-    fn on_transaction(&mut self, transaction: Transaction) -> Verdict {
+    fn on_transaction(&mut self, transaction: Transaction) -> Acceptance {
         match self.add_to_mempool(transaction) {
-            Ok(()) => Verdict::Accept,
+            Ok(()) => Acceptance::Accept,
             Err(MempoolError::Invalid(
                 InvalidTransaction::BadSignature
                 | InvalidTransaction::WrongNetwork
                 | InvalidTransaction::TooLarge,
-            )) => Verdict::Reject(Misbehavior::Transaction),
+            )) => Acceptance::Reject(Misbehavior::Transaction),
             // It may be valid at another height.
-            Err(_) => Verdict::Ignore,
+            Err(_) => Acceptance::Ignore,
         }
     }
 
-    fn on_vote(&mut self, vote: Vote) -> Verdict {
+    fn on_vote(&mut self, vote: Vote) -> Acceptance {
         match vote.height.checked_sub(self.height()) {
             Some(0) => self.on_current_vote(vote),
             Some(1) => self.on_early_vote(vote),
-            _ => Verdict::Ignore,
+            _ => Acceptance::Ignore,
         }
     }
 
-    fn on_current_vote(&mut self, vote: Vote) -> Verdict {
+    fn on_current_vote(&mut self, vote: Vote) -> Acceptance {
         let agreement = &self.current.agreement;
         if agreement.authorities().power(&vote.voter) == 0 {
-            Verdict::Reject(Misbehavior::Unauthorized)
+            Acceptance::Reject(Misbehavior::Unauthorized)
         } else if agreement.has_vote(&vote) {
-            Verdict::Accept
+            Acceptance::Accept
         } else if !agreement.wants_vote(&vote) {
-            Verdict::Ignore
+            Acceptance::Ignore
         } else if !agreement.is_near(vote.round) {
             self.on_future_vote(vote)
         } else if !vote.verify(&self.config.network) {
-            Verdict::Reject(Misbehavior::Signature)
+            Acceptance::Reject(Misbehavior::Signature)
         } else {
             self.log(LogEntry::Vote(vote));
-            Verdict::Accept
+            Acceptance::Accept
         }
     }
 
     /// Keeps a vote for a round far ahead. Once a blocking minority is in the same round, at least one honest authority
     /// is there, and the agreement gets their votes (L55).
-    fn on_future_vote(&mut self, vote: Vote) -> Verdict {
+    fn on_future_vote(&mut self, vote: Vote) -> Acceptance {
         let round = vote.round;
         // An authority could sign votes for any number of rounds, so one is verified per heartbeat.
         let heartbeat = timing::heartbeat(&self.config.timing);
         let is_enough =
             |(known, at): &(Vote, Time)| known.round >= round || self.now < at.saturating_add(heartbeat);
         if self.current.future_votes.get(&vote.voter).is_some_and(is_enough) {
-            return Verdict::Ignore;
+            return Acceptance::Ignore;
         }
         if !vote.verify(&self.config.network) {
-            return Verdict::Reject(Misbehavior::Signature);
+            return Acceptance::Reject(Misbehavior::Signature);
         }
         self.current.future_votes.insert(vote.voter, (vote, self.now));
         let future = self.current.future_votes.values().map(|(vote, _)| vote);
@@ -127,77 +127,77 @@ impl<S: Store> Replica<S> {
         if self.current.agreement.authorities().is_blocking(power) {
             votes.into_iter().for_each(|vote| self.log(LogEntry::Vote(vote)));
         }
-        Verdict::Ignore
+        Acceptance::Ignore
     }
 
-    fn on_early_vote(&mut self, vote: Vote) -> Verdict {
+    fn on_early_vote(&mut self, vote: Vote) -> Acceptance {
         let key = (vote.round, vote.kind, vote.voter);
         let is_authority = self.current.agreement.authorities().power(&vote.voter) > 0;
         if !is_authority || vote.round > MAX_EARLY_ROUND || self.next.votes.contains_key(&key) {
-            Verdict::Ignore
+            Acceptance::Ignore
         } else if !vote.verify(&self.config.network) {
-            Verdict::Reject(Misbehavior::Signature)
+            Acceptance::Reject(Misbehavior::Signature)
         } else {
             self.next.votes.insert(key, vote);
-            Verdict::Ignore
+            Acceptance::Ignore
         }
     }
 
     /// The response to our status: votes of our round, and of the sender's round if that is later.
-    fn on_votes(&mut self, votes: Vec<Vote>) -> Verdict {
+    fn on_votes(&mut self, votes: Vec<Vote>) -> Acceptance {
         let rounds: BTreeSet<u32> = votes.iter().map(|vote| vote.round).collect();
         if rounds.len() > 2 {
             // One authority can sign votes for any number of rounds, and each signature would have to be verified.
-            return Verdict::Reject(Misbehavior::Votes);
+            return Acceptance::Reject(Misbehavior::Votes);
         }
-        let mut result = Verdict::Ignore;
+        let mut result = Acceptance::Ignore;
         for vote in votes {
             if self.current.decision.is_some() {
-                return Verdict::Ignore;
+                return Acceptance::Ignore;
             }
             match self.on_vote(vote) {
-                Verdict::Ignore => {}
-                Verdict::Accept => result = Verdict::Accept,
+                Acceptance::Ignore => {}
+                Acceptance::Accept => result = Acceptance::Accept,
                 rejection => return rejection,
             }
         }
         result
     }
 
-    fn on_proposal(&mut self, proposed: ProposedBlock) -> Verdict {
+    fn on_proposal(&mut self, proposed: ProposedBlock) -> Acceptance {
         match proposed.proposal.height.checked_sub(self.height()) {
             Some(0) => self.on_current_proposal(proposed),
             Some(1) => self.on_early_proposal(proposed),
-            _ => Verdict::Ignore,
+            _ => Acceptance::Ignore,
         }
     }
 
-    fn on_current_proposal(&mut self, proposed: ProposedBlock) -> Verdict {
+    fn on_current_proposal(&mut self, proposed: ProposedBlock) -> Acceptance {
         let (agreement, proposal) = (&self.current.agreement, &proposed.proposal);
         if agreement.proposer(proposal.round) != Some(proposal.proposer) {
-            Verdict::Reject(Misbehavior::Unauthorized)
+            Acceptance::Reject(Misbehavior::Unauthorized)
         } else if !agreement.wants_proposal(proposal) {
-            Verdict::Ignore
+            Acceptance::Ignore
         } else if let Err(misbehavior) = self.check_proposal(&proposed) {
-            Verdict::Reject(misbehavior)
+            Acceptance::Reject(misbehavior)
         } else {
             self.on_verified_proposal(proposed)
         }
     }
 
-    fn on_early_proposal(&mut self, proposed: ProposedBlock) -> Verdict {
+    fn on_early_proposal(&mut self, proposed: ProposedBlock) -> Acceptance {
         let key = (proposed.proposal.round, proposed.proposal.proposer);
         let is_authority = self.current.agreement.authorities().power(&key.1) > 0;
         if !is_authority || key.0 > MAX_EARLY_ROUND || self.next.proposals.contains_key(&key) {
-            return Verdict::Ignore;
+            return Acceptance::Ignore;
         }
         match self.check_proposal(&proposed) {
             // Its polka may be valid for the authorities of the next height.
             Err(Misbehavior::Proposal) if is_consistent(&proposed) => {}
-            Err(misbehavior) => return Verdict::Reject(misbehavior),
+            Err(misbehavior) => return Acceptance::Reject(misbehavior),
             Ok(()) => drop(self.next.proposals.insert(key, proposed)),
         }
-        Verdict::Ignore
+        Acceptance::Ignore
     }
 
     /// Hands the messages that arrived early to the height that has just begun.
@@ -211,14 +211,14 @@ impl<S: Store> Replica<S> {
     }
 
     /// Executes the block of a proposal whose signatures were verified, and logs the proposal.
-    pub(super) fn on_verified_proposal(&mut self, proposed: ProposedBlock) -> Verdict {
+    pub(super) fn on_verified_proposal(&mut self, proposed: ProposedBlock) -> Acceptance {
         let ProposedBlock { proposal, block } = proposed;
         if !self.current.agreement.wants_proposal(&proposal) {
-            return Verdict::Ignore;
+            return Acceptance::Ignore;
         }
         let validity = self.check_block(&proposal, block.clone());
         self.log(LogEntry::Proposal { proposal, block, validity });
-        Verdict::Accept
+        Acceptance::Accept
     }
 
     /// Checks everything about a proposal except the execution of its block.

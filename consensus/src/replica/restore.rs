@@ -11,7 +11,7 @@
 
 use super::{Replica, chain::Chain, messages::NextHeight};
 use crate::{
-    interface::{Config, Misbehavior, Outgoing, Verdict},
+    interface::{Acceptance, Config, Misbehavior, Outgoing},
     message::{MAX_RESPONSE_BYTES, Message, NodeId},
     snapshot::{Chunk, Pieces, SnapshotManifest},
     store::{Store, changes_authorities},
@@ -167,14 +167,14 @@ impl<S: Store> Replica<S> {
         from: NodeId,
         height: u64,
         manifest: Box<SnapshotManifest>,
-    ) -> Verdict {
+    ) -> Acceptance {
         if !manifest.has_valid_hashes() {
             return self.reject_snapshot(&from);
         }
         self.peers.lacks(&from, height);
         if self.peers.has_better(&from, height, &self.chain.head.authorities) {
             self.request_blocks();
-            return Verdict::Accept;
+            return Acceptance::Accept;
         }
         let (chain, since) = (&self.chain, self.now);
         let is_trusted = self.config.trust.is_some_and(|(height, _)| height > chain.head.height);
@@ -197,8 +197,8 @@ impl<S: Store> Replica<S> {
     }
 
     /// The response of the server with changes of authorities or chunks.
-    pub(super) fn on_restore_response(&mut self, from: NodeId, response: Message) -> Verdict {
-        let Some(restore) = &mut self.restore else { return Verdict::Ignore };
+    pub(super) fn on_restore_response(&mut self, from: NodeId, response: Message) -> Acceptance {
+        let Some(restore) = &mut self.restore else { return Acceptance::Ignore };
         let bytes = borsh::object_length(&response).unwrap_or_default();
         restore.bytes = restore.bytes.saturating_add(bytes as u64);
         let is_correct = match response {
@@ -225,8 +225,8 @@ impl<S: Store> Replica<S> {
         if is_correct { self.continue_restore(from) } else { self.reject_snapshot(&from) }
     }
 
-    fn continue_restore(&mut self, from: NodeId) -> Verdict {
-        let Some(restore) = &mut self.restore else { return Verdict::Ignore };
+    fn continue_restore(&mut self, from: NodeId) -> Acceptance {
+        let Some(restore) = &mut self.restore else { return Acceptance::Ignore };
         let chain = &mut self.chain;
         let keeps_blocks = self.peers.prefers_authority(&from, chain.next_height(), &chain.head.authorities)
             || !chain.store.accepts_snapshot();
@@ -248,14 +248,14 @@ impl<S: Store> Replica<S> {
             }
             Next::Reject => return self.reject_snapshot(&from),
         }
-        Verdict::Accept
+        Acceptance::Accept
     }
 
-    fn reject_snapshot(&mut self, from: &NodeId) -> Verdict {
+    fn reject_snapshot(&mut self, from: &NodeId) -> Acceptance {
         self.restore = None;
         self.peers.distrust(from);
         self.request_blocks();
-        Verdict::Reject(Misbehavior::Snapshot)
+        Acceptance::Reject(Misbehavior::Snapshot)
     }
 
     /// The snapshot is complete: the chain continues from its header.

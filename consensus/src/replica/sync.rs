@@ -2,7 +2,7 @@
 
 use super::Replica;
 use crate::{
-    interface::{Misbehavior, Outgoing, Timer, Verdict},
+    interface::{Acceptance, Misbehavior, Outgoing, Timer},
     message::{Message, NodeId, ProposedBlock, Status},
     store::Store,
     tendermint::{Agreement, Input},
@@ -46,9 +46,9 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    pub(super) fn on_status(&mut self, from: NodeId, status: Status) -> Verdict {
+    pub(super) fn on_status(&mut self, from: NodeId, status: Status) -> Acceptance {
         if status.network != self.config.network {
-            return Verdict::Reject(Misbehavior::OtherNetwork);
+            return Acceptance::Reject(Misbehavior::OtherNetwork);
         }
         self.peers.set_status(&from, status);
         self.update_guard();
@@ -59,7 +59,7 @@ impl<S: Store> Replica<S> {
             Ordering::Less => self.send_status(from),
             Ordering::Equal => self.repair(from, &status),
         }
-        Verdict::Accept
+        Acceptance::Accept
     }
 
     fn send_status(&mut self, to: NodeId) {
@@ -100,7 +100,7 @@ impl<S: Store> Replica<S> {
 
     /// Answers a request now, or as soon as the rate limit permits it. Requests for data that this node does not have
     /// are ignored, and the peer then asks another node.
-    pub(super) fn on_request(&mut self, from: NodeId, request: Message) -> Verdict {
+    pub(super) fn on_request(&mut self, from: NodeId, request: Message) -> Acceptance {
         if !self.peers.allows(&from, self.now) {
             if let Some(at) = self.peers.postpone(&from, request) {
                 self.wake_at(at, Timer::Response { peer: from });
@@ -115,7 +115,7 @@ impl<S: Store> Replica<S> {
                 self.peers.count_response(&from, BLOCK_READ_BYTES);
             }
         }
-        Verdict::Accept
+        Acceptance::Accept
     }
 
     pub(super) fn answer_postponed(&mut self, peer: NodeId) {
@@ -124,14 +124,14 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    pub(super) fn on_response(&mut self, from: NodeId, response: Message) -> Verdict {
+    pub(super) fn on_response(&mut self, from: NodeId, response: Message) -> Acceptance {
         match (self.peers.take_request(&from, &response), response) {
             (Some(Message::Fetch(first)), Message::Blocks(blocks)) => self.on_blocks(from, first, blocks),
             (Some(Message::Fetch(first)), Message::Snapshot(manifest)) => {
                 self.on_snapshot(from, first, manifest)
             }
             (Some(_), response) => self.on_restore_response(from, response),
-            (None, _) => Verdict::Ignore, // it came too late, or was not requested
+            (None, _) => Acceptance::Ignore, // it came too late, or was not requested
         }
     }
 
@@ -151,18 +151,18 @@ impl<S: Store> Replica<S> {
 
     /// Consecutive blocks from the requested one on. A peer without them does not respond, so an empty response is
     /// misbehavior.
-    fn on_blocks(&mut self, from: NodeId, first: u64, blocks: Vec<CommittedBlock>) -> Verdict {
+    fn on_blocks(&mut self, from: NodeId, first: u64, blocks: Vec<CommittedBlock>) -> Acceptance {
         let heights = blocks.iter().map(|next| next.block.header.height);
         if blocks.is_empty() || !heights.eq((first..).take(blocks.len())) {
             self.peers.distrust(&from);
             self.request_blocks();
-            return Verdict::Reject(Misbehavior::Block);
+            return Acceptance::Reject(Misbehavior::Block);
         }
         // The other certificates would be stored unchecked, so this is only for mining on development networks.
         let are_mined = self.is_held() && self.chain.head.authorities.power(&from) > 0;
         let is_proven = are_mined && self.last_proves_all(&blocks);
         self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven });
-        Verdict::Accept
+        Acceptance::Accept
     }
 
     /// Whether the blocks are a chain under the current authorities, and these have decided the last one.

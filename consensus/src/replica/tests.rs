@@ -7,7 +7,7 @@ mod sync;
 
 use super::*;
 use crate::{
-    interface::{Misbehavior, Verdict},
+    interface::{Acceptance, Misbehavior},
     message::{MAX_BLOCKS_PER_RESPONSE, MAX_MESSAGE_BYTES, Message, ProposedBlock, Status},
     store::MemoryStore,
     tendermint::Validity,
@@ -83,13 +83,13 @@ impl TestReplica {
         &self.out
     }
 
-    fn receive(&mut self, from: usize, message: Message) -> Verdict {
+    fn receive(&mut self, from: usize, message: Message) -> Acceptance {
         let from = self.id(from);
         let verdicts: Vec<_> = self
             .step(Incoming::Received { from, message })
             .iter()
             .filter_map(|outgoing| match outgoing {
-                Outgoing::Verdict { from: about, verdict } if *about == from => Some(*verdict),
+                Outgoing::Acceptance { from: about, verdict } if *about == from => Some(*verdict),
                 _ => None,
             })
             .collect();
@@ -97,7 +97,7 @@ impl TestReplica {
         *verdict
     }
 
-    fn report(&mut self, from: usize, height: u64) -> Verdict {
+    fn report(&mut self, from: usize, height: u64) -> Acceptance {
         let status = Status {
             network: self.network,
             height,

@@ -51,7 +51,7 @@ async fn nothing_crosses_a_cut() {
     nodes[1].await_peers(1).await;
     for (from, to) in [(0, 1), (1, 0)] {
         say(&nodes[from], &nodes[to], &vote(3)).await;
-        nodes[to].expect(&vote(3), Verdict::Accept).await;
+        nodes[to].expect(&vote(3), Acceptance::Accept).await;
     }
 }
 
@@ -100,7 +100,7 @@ async fn a_cut_does_not_affect_other_links() {
     link(&nodes[0], &nodes[1], CUT);
     nodes[1].await_peers(0).await;
     say(&third, &nodes[0], &vote(1)).await;
-    nodes[0].expect(&vote(1), Verdict::Accept).await;
+    nodes[0].expect(&vote(1), Acceptance::Accept).await;
 }
 
 #[tokio::test]
@@ -109,14 +109,14 @@ async fn a_mute_node_receives_and_its_messages_arrive_later() {
     link(&mute, &other, LinkFaults { status: LinkStatus::Mute, ..LinkFaults::default() });
     mute.broadcast(&vote(1)).await;
     other.broadcast(&vote(2)).await;
-    mute.expect(&vote(2), Verdict::Accept).await;
+    mute.expect(&vote(2), Acceptance::Accept).await;
     other.broadcast(&vote(3)).await;
-    mute.expect(&vote(3), Verdict::Accept).await;
+    mute.expect(&vote(3), Acceptance::Accept).await;
     while let Some(event) = other.network.events.try_recv() {
         assert!(matches!(event, Event::Connected(_)), "{event:?}");
     }
     heal(&mute);
-    other.expect(&vote(1), Verdict::Accept).await;
+    other.expect(&vote(1), Acceptance::Accept).await;
 }
 
 #[tokio::test]
@@ -126,14 +126,14 @@ async fn latency_applies_only_in_the_given_direction() {
     link(&slow, &other, LinkFaults { latency, ..LinkFaults::default() });
     let started = Instant::now();
     slow.broadcast(&vote(1)).await;
-    other.expect(&vote(1), Verdict::Accept).await;
+    other.expect(&vote(1), Acceptance::Accept).await;
     assert!(started.elapsed() >= latency, "{:?}", started.elapsed());
     other.broadcast(&vote(2)).await;
-    slow.expect(&vote(2), Verdict::Accept).await;
+    slow.expect(&vote(2), Acceptance::Accept).await;
     // A body that is much larger than the stream's buffer arrives complete.
     let long = proposal(1_000_000);
     say(&slow, &other, &long).await;
-    other.expect(&long, Verdict::Accept).await;
+    other.expect(&long, Acceptance::Accept).await;
 }
 
 #[tokio::test]
@@ -145,6 +145,6 @@ async fn a_lossy_link_delays_messages_but_loses_none() {
         lossy.broadcast(&vote(n)).await;
     }
     for n in 0..20 {
-        other.expect(&vote(n), Verdict::Accept).await;
+        other.expect(&vote(n), Acceptance::Accept).await;
     }
 }

@@ -125,7 +125,7 @@ async fn scene_with(limits: Limits) -> (Node, Node, Hostile) {
 /// The victim still hears the honest peer, and nothing else.
 async fn still_hears(victim: &mut Node, honest: &Node) {
     honest.broadcast(&vote(42)).await;
-    assert_eq!(victim.expect(&vote(42), Verdict::Accept).await, honest.id);
+    assert_eq!(victim.expect(&vote(42), Acceptance::Accept).await, honest.id);
 }
 
 async fn banned_for(misbehavior: &str, attack: impl Fn(&mut Hostile, &NodeId, u32)) {
@@ -213,7 +213,7 @@ async fn the_longest_gossip_messages_can_follow_each_other() {
         nodes[0].broadcast(message).await;
     }
     for message in &messages {
-        nodes[1].expect(message, Verdict::Accept).await;
+        nodes[1].expect(message, Acceptance::Accept).await;
     }
 }
 
@@ -237,7 +237,7 @@ async fn silent_strangers_do_not_keep_an_authoritys_proposal_away() {
     }
     let long = proposal(2 * GOSSIP_BYTES);
     honest.broadcast(&long).await;
-    assert_eq!(victim.expect(&long, Verdict::Accept).await, honest.id);
+    assert_eq!(victim.expect(&long, Acceptance::Accept).await, honest.id);
 }
 
 #[tokio::test]
@@ -297,7 +297,7 @@ async fn an_authority_is_not_charged_for_transactions_that_it_forwards() {
     victim.tell(Command::Authorities(vec![honest.id])).await;
     for n in 0..4 * u64::from(VIOLATIONS) {
         honest.broadcast(&transaction(n)).await;
-        victim.expect(&transaction(n), Verdict::Ignore).await;
+        victim.expect(&transaction(n), Acceptance::Ignore).await;
     }
     still_hears(&mut victim, &honest).await;
     assert_eq!(victim.count("taonet_p2p_offences_total{reason=\"Useless\"}"), 0);
@@ -335,7 +335,7 @@ async fn bodies_of_a_stranger_displace_no_proposal() {
         let junk = proposal(MAX_MESSAGE_BYTES - (10 + n) * 1_000);
         hostile.publish(Announcement::of(&junk.encode()).payload());
         within(hostile.respond(Response::Body(junk.encode()))).await;
-        let judged = victim.expect(&junk, Verdict::Reject(Misbehavior::Unauthorized));
+        let judged = victim.expect(&junk, Acceptance::Reject(Misbehavior::Unauthorized));
         tokio::select! {
             from = judged => assert_eq!(peer_id(&from), Some(*hostile.swarm.local_peer_id())),
             () = async { while hostile.swarm.next().await.is_some() {} } => {}
@@ -383,7 +383,7 @@ async fn messages_the_replica_rejects_get_their_sender_banned() {
     }
     let banned = tokio::spawn(hostile.until_banned());
     for n in 0..VIOLATIONS {
-        victim.expect(&vote(n.into()), Verdict::Reject(Misbehavior::Signature)).await;
+        victim.expect(&vote(n.into()), Acceptance::Reject(Misbehavior::Signature)).await;
     }
     within(banned).await.unwrap();
     victim.await_peers(1).await;
@@ -402,7 +402,7 @@ async fn a_flood_of_useless_messages_gets_its_sender_banned() {
     loop {
         match victim.event().await {
             NodeEvent::Received { from, id, .. } => {
-                victim.give_verdict(from, id, Verdict::Ignore).await;
+                victim.give_verdict(from, id, Acceptance::Ignore).await;
             }
             NodeEvent::Disconnected(_) => break,
             _ => {}

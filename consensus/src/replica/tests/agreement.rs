@@ -46,11 +46,11 @@ fn a_block_passes_from_proposal_to_commit() {
     let block = node.block(1, NOW);
     let value = Some(block.id());
     let proposed = node.proposed(1, 0, block);
-    assert_eq!(node.receive(1, proposed), Verdict::Accept);
+    assert_eq!(node.receive(1, proposed), Acceptance::Accept);
     assert_eq!(node.own_votes(), [(VoteKind::Prevote, value)]);
     for voter in [1, 2] {
         let vote = node.vote(voter, VoteKind::Prevote, 0, value);
-        assert_eq!(node.receive(voter, Message::Vote(vote)), Verdict::Accept);
+        assert_eq!(node.receive(voter, Message::Vote(vote)), Acceptance::Accept);
     }
     assert_eq!(node.own_votes(), [(VoteKind::Precommit, value)]);
     for voter in [1, 2] {
@@ -67,7 +67,7 @@ fn a_double_vote_is_in_our_next_block() {
     let mut node = TestReplica::started(4, 0);
     for value in [None, Some(Hash([1; 32]))] {
         let vote = node.vote(3, VoteKind::Prevote, 0, value);
-        assert_eq!(node.receive(3, Message::Vote(vote)), Verdict::Accept);
+        assert_eq!(node.receive(3, Message::Vote(vote)), Acceptance::Accept);
     }
     assert_eq!(node.replica.evidence.len(), 1);
     // Blocks 1 to 3 belong to others, who have not seen it; block 4 is ours.
@@ -145,13 +145,13 @@ fn submitted_transactions_are_sent_on_or_refused() {
     assert!(matches!(out, [Outgoing::Broadcast(Message::Transaction(sent))] if *sent == good), "{out:?}");
     let out = node.step(Incoming::Submitted(good.clone()));
     assert!(matches!(out, [Outgoing::Refused { transaction, .. }] if *transaction == good.id()), "{out:?}");
-    assert_eq!(node.receive(1, Message::Transaction(good)), Verdict::Ignore);
+    assert_eq!(node.receive(1, Message::Transaction(good)), Acceptance::Ignore);
     body.nonce = 1;
     let mut forged = Transaction::sign(&alice, body.clone());
     forged.proof = Proof::Signature(Signature([1; 64]));
-    assert_eq!(node.receive(1, Message::Transaction(forged)), Verdict::Reject(Misbehavior::Transaction));
+    assert_eq!(node.receive(1, Message::Transaction(forged)), Acceptance::Reject(Misbehavior::Transaction));
     body.nonce = 1_000;
-    assert_eq!(node.receive(1, Message::Transaction(Transaction::sign(&alice, body))), Verdict::Ignore);
+    assert_eq!(node.receive(1, Message::Transaction(Transaction::sign(&alice, body))), Acceptance::Ignore);
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn a_block_from_the_future_is_prevoted_nil() {
         let block = node.block(1, NOW + late);
         let expected = accepted.then_some(block.id());
         let proposed = node.proposed(1, 0, block);
-        assert_eq!(node.receive(1, proposed), Verdict::Accept);
+        assert_eq!(node.receive(1, proposed), Acceptance::Accept);
         assert_eq!(node.own_votes(), [(VoteKind::Prevote, expected)], "{late} ms ahead");
     }
 }
@@ -185,7 +185,7 @@ fn an_invalid_block_is_prevoted_nil_and_reported() {
         let mut block = node.block(1, NOW);
         spoil(&mut block);
         let proposed = node.proposed(1, 0, block);
-        assert_eq!(node.receive(1, proposed), Verdict::Accept, "{name}: its proposer did sign it");
+        assert_eq!(node.receive(1, proposed), Acceptance::Accept, "{name}: its proposer did sign it");
         assert_eq!(node.own_votes(), [(VoteKind::Prevote, None)], "{name}");
         let opposed = |outgoing: &Outgoing| match outgoing {
             Outgoing::InvalidProposal { reason, .. } => *reason == expected,
@@ -199,40 +199,44 @@ fn an_invalid_block_is_prevoted_nil_and_reported() {
 fn the_verdict_on_every_kind_of_vote() {
     let elsewhere = Network { genesis: Hash([7; 32]), branch: 0 };
     type Make = fn(&TestReplica, &Network) -> Vote;
-    let cases: [(&str, Make, Verdict); 10] = [
-        ("a good one", |s, _| s.vote(1, VoteKind::Prevote, 0, None), Verdict::Accept),
-        ("a good one again", |s, _| s.vote(1, VoteKind::Prevote, 0, None), Verdict::Accept),
-        ("far ahead", |s, _| s.vote(1, VoteKind::Prevote, u32::MAX, None), Verdict::Ignore),
-        ("further back than that", |s, _| s.vote(1, VoteKind::Prevote, u32::MAX - 1, None), Verdict::Ignore),
+    let cases: [(&str, Make, Acceptance); 10] = [
+        ("a good one", |s, _| s.vote(1, VoteKind::Prevote, 0, None), Acceptance::Accept),
+        ("a good one again", |s, _| s.vote(1, VoteKind::Prevote, 0, None), Acceptance::Accept),
+        ("far ahead", |s, _| s.vote(1, VoteKind::Prevote, u32::MAX, None), Acceptance::Ignore),
+        (
+            "further back than that",
+            |s, _| s.vote(1, VoteKind::Prevote, u32::MAX - 1, None),
+            Acceptance::Ignore,
+        ),
         (
             "a stranger's",
             |s, _| s.vote(4, VoteKind::Prevote, 0, None),
-            Verdict::Reject(Misbehavior::Unauthorized),
+            Acceptance::Reject(Misbehavior::Unauthorized),
         ),
         (
             "forged",
             |s, _| Vote { value: Some(Hash::ZERO), ..s.vote(2, VoteKind::Prevote, 0, None) },
-            Verdict::Reject(Misbehavior::Signature),
+            Acceptance::Reject(Misbehavior::Signature),
         ),
         (
             "of another network",
             |s, other| Vote::sign(&s.keys[2], other, (1, 0, VoteKind::Prevote), None),
-            Verdict::Reject(Misbehavior::Signature),
+            Acceptance::Reject(Misbehavior::Signature),
         ),
         (
             "for the next height",
             |s, _| Vote::sign(&s.keys[2], &s.network, (2, 0, VoteKind::Prevote), None),
-            Verdict::Ignore,
+            Acceptance::Ignore,
         ),
         (
             "for a height gone by",
             |s, _| Vote::sign(&s.keys[2], &s.network, (0, 0, VoteKind::Prevote), None),
-            Verdict::Ignore,
+            Acceptance::Ignore,
         ),
         (
             "for a later height",
             |s, _| Vote::sign(&s.keys[2], &s.network, (3, 0, VoteKind::Prevote), None),
-            Verdict::Ignore,
+            Acceptance::Ignore,
         ),
     ];
     let mut node = TestReplica::started(4, 0);
@@ -249,8 +253,8 @@ fn an_answer_with_votes_of_many_rounds_is_refused_before_a_signature_is_checked(
         rounds.map(|round| node.vote(1, VoteKind::Prevote, round, None)).collect()
     };
     let (honest, flood) = (votes(0..2), votes(1_000..1_500));
-    assert_eq!(node.receive(1, Message::Votes(honest)), Verdict::Accept);
-    assert_eq!(node.receive(1, Message::Votes(flood)), Verdict::Reject(Misbehavior::Votes));
+    assert_eq!(node.receive(1, Message::Votes(honest)), Acceptance::Accept);
+    assert_eq!(node.receive(1, Message::Votes(flood)), Acceptance::Reject(Misbehavior::Votes));
     assert_eq!(node.replica.current.future_votes.len(), 0);
 }
 
@@ -263,7 +267,7 @@ fn votes_far_ahead_are_logged_only_when_an_honest_authority_must_be_there() {
         node.now += 1_000;
         for round in [round, round + 5_000] {
             let vote = node.vote(1, VoteKind::Prevote, round, None);
-            assert_eq!(node.receive(1, Message::Vote(vote)), Verdict::Ignore);
+            assert_eq!(node.receive(1, Message::Vote(vote)), Acceptance::Ignore);
         }
     }
     assert_eq!(node.replica.chain.store.log().len(), logged, "one authority alone leaves no trace");
@@ -299,32 +303,32 @@ fn the_verdict_on_every_kind_of_proposal() {
         polka
     };
     let cases = [
-        ("not its turn", node.proposed(2, 0, block.clone()), Verdict::Reject(Misbehavior::Unauthorized)),
+        ("not its turn", node.proposed(2, 0, block.clone()), Acceptance::Reject(Misbehavior::Unauthorized)),
         (
             "another block",
             with(&|p| p.block.header.timestamp_ms += 1),
-            Verdict::Reject(Misbehavior::Proposal),
+            Acceptance::Reject(Misbehavior::Proposal),
         ),
         (
             "other lists under its header",
             with(&|p| p.block.evidence.push(Evidence::Votes(prevotes(1).remove(0), prevotes(1).remove(0)))),
-            Verdict::Reject(Misbehavior::Proposal),
+            Acceptance::Reject(Misbehavior::Proposal),
         ),
-        ("forged", with(&|p| p.proposal.signature.0[0] ^= 1), Verdict::Reject(Misbehavior::Signature)),
+        ("forged", with(&|p| p.proposal.signature.0[0] ^= 1), Acceptance::Reject(Misbehavior::Signature)),
         (
             "a polka for nothing",
             with(&|p| p.proposal.polka = prevotes(3)),
-            Verdict::Reject(Misbehavior::Proposal),
+            Acceptance::Reject(Misbehavior::Proposal),
         ),
-        ("no polka", justified(prevotes(0), 1), Verdict::Reject(Misbehavior::Proposal)),
-        ("half a polka", justified(prevotes(2), 1), Verdict::Reject(Misbehavior::Proposal)),
-        ("a forged polka", justified(forged(prevotes(3)), 1), Verdict::Reject(Misbehavior::Signature)),
-        ("a later height", with(&|p| p.proposal.height = 9), Verdict::Ignore),
-        ("a height gone by", with(&|p| p.proposal.height = 0), Verdict::Ignore),
-        ("far ahead", justified(prevotes(3), 2), Verdict::Ignore),
-        ("a proven one of the next round", justified(prevotes(3), 1), Verdict::Accept),
-        ("a good one", good.clone(), Verdict::Accept),
-        ("the same again", good, Verdict::Ignore),
+        ("no polka", justified(prevotes(0), 1), Acceptance::Reject(Misbehavior::Proposal)),
+        ("half a polka", justified(prevotes(2), 1), Acceptance::Reject(Misbehavior::Proposal)),
+        ("a forged polka", justified(forged(prevotes(3)), 1), Acceptance::Reject(Misbehavior::Signature)),
+        ("a later height", with(&|p| p.proposal.height = 9), Acceptance::Ignore),
+        ("a height gone by", with(&|p| p.proposal.height = 0), Acceptance::Ignore),
+        ("far ahead", justified(prevotes(3), 2), Acceptance::Ignore),
+        ("a proven one of the next round", justified(prevotes(3), 1), Acceptance::Accept),
+        ("a good one", good.clone(), Acceptance::Accept),
+        ("the same again", good, Acceptance::Ignore),
     ];
     for (name, message, expected) in cases {
         assert_eq!(node.receive(1, message), expected, "{name}");

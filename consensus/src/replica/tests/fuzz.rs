@@ -130,19 +130,19 @@ impl Attack {
         let received = matches!(incoming, Incoming::Received { .. });
         let shown = incoming.clone();
         let out = self.node.step(incoming).to_vec();
-        let verdicts: Vec<Verdict> = out
+        let verdicts: Vec<Acceptance> = out
             .iter()
             .filter_map(|outgoing| match outgoing {
-                Outgoing::Verdict { verdict, .. } => Some(*verdict),
+                Outgoing::Acceptance { verdict, .. } => Some(*verdict),
                 _ => None,
             })
             .collect();
         assert_eq!(verdicts.len(), usize::from(received), "one verdict per message: {shown:?}");
         for verdict in verdicts {
-            let rejected = matches!(verdict, Verdict::Reject(_));
+            let rejected = matches!(verdict, Acceptance::Reject(_));
             assert!(due != Due::NoReject || !rejected, "{verdict:?}, but it is good: {shown:?}");
             assert!(
-                due != Due::NoAccept || verdict != Verdict::Accept,
+                due != Due::NoAccept || verdict != Acceptance::Accept,
                 "accepted, but it is forged: {shown:?}"
             );
         }
@@ -564,7 +564,7 @@ fn votes_for_rounds_that_never_come_take_no_room() {
     for round in (0..200).chain(u32::MAX - 200..=u32::MAX) {
         for kind in [VoteKind::Prevote, VoteKind::Precommit] {
             let vote = node.vote(1, kind, round, None);
-            assert!(!matches!(node.receive(1, Message::Vote(vote)), Verdict::Reject(_)), "round {round}");
+            assert!(!matches!(node.receive(1, Message::Vote(vote)), Acceptance::Reject(_)), "round {round}");
         }
     }
     let log = node.replica.chain.store.log();

@@ -121,13 +121,13 @@ fn joining(trust: Option<(u64, Hash)>) -> Joining {
 impl Joining {
     fn offered(&mut self, from: usize) {
         let manifest = Box::new(self.manifest.clone());
-        assert_eq!(self.node.receive(from, Message::Snapshot(manifest)), Verdict::Accept);
+        assert_eq!(self.node.receive(from, Message::Snapshot(manifest)), Acceptance::Accept);
     }
 
     fn turned(&mut self, from: usize) {
         assert_eq!(
             self.node.receive(from, Message::AuthoritySetChanges(self.set_changes.clone())),
-            Verdict::Accept
+            Acceptance::Accept
         );
     }
 
@@ -138,8 +138,8 @@ impl Joining {
     }
 
     /// A rejection, and the same request to the other peer.
-    fn refused(&mut self, name: &str, verdict: Verdict) {
-        assert_eq!(verdict, Verdict::Reject(Misbehavior::Snapshot), "{name}");
+    fn refused(&mut self, name: &str, verdict: Acceptance) {
+        assert_eq!(verdict, Acceptance::Reject(Misbehavior::Snapshot), "{name}");
         assert_eq!(self.node.replica.head().height, 0, "{name}");
         self.node.report(2, 131);
         assert_eq!(self.node.sent(), [(self.node.id(2), Message::Fetch(1))], "{name}");
@@ -151,7 +151,7 @@ impl Joining {
         self.turned(2);
         let [(_, Message::FetchChunks { first, .. })] = self.node.sent()[..] else { panic!("{name}") };
         let rest = self.chunks(|chunks| chunks.retain(|chunk| chunk.index >= first));
-        assert_eq!(self.node.receive(2, rest), Verdict::Accept, "{name}");
+        assert_eq!(self.node.receive(2, rest), Acceptance::Accept, "{name}");
         assert_eq!(restored(&self.node.out), Some(self.manifest.head()), "{name}");
         assert_eq!(self.node.replica.head(), &self.manifest.head(), "{name}");
     }
@@ -193,7 +193,7 @@ fn a_wrong_header_is_rejected_before_anything_is_stored() {
         spoil(&joining.chain, &mut manifest);
         let mut verdict = joining.node.receive(1, Message::Snapshot(Box::new(manifest)));
         // The real changes of authorities do not lead to it, and asking for more does not help.
-        while verdict == Verdict::Accept {
+        while verdict == Acceptance::Accept {
             let [(_, Message::FetchAuthoritySetChanges(from))] = joining.node.sent()[..] else {
                 panic!("{name}")
             };
@@ -294,10 +294,10 @@ fn responses_that_were_not_requested_are_ignored() {
     for message in
         [Message::Snapshot(Box::new(manifest)), Message::AuthoritySetChanges(set_changes), chunks.clone()]
     {
-        assert_eq!(joining.node.receive(2, message), Verdict::Ignore);
+        assert_eq!(joining.node.receive(2, message), Acceptance::Ignore);
     }
     joining.offered(1);
-    assert_eq!(joining.node.receive(1, chunks), Verdict::Ignore, "not yet");
+    assert_eq!(joining.node.receive(1, chunks), Acceptance::Ignore, "not yet");
 }
 
 #[test]
@@ -307,12 +307,12 @@ fn late_responses_are_ignored() {
     joining.turned(1);
     let half = joining.chunks(|chunks| chunks.truncate(chunks.len() / 2));
     let (manifest, set_changes) = (joining.manifest.clone(), joining.set_changes.clone());
-    assert_eq!(joining.node.receive(1, half.clone()), Verdict::Accept);
+    assert_eq!(joining.node.receive(1, half.clone()), Acceptance::Accept);
     for late in [Message::Snapshot(Box::new(manifest)), Message::AuthoritySetChanges(set_changes), half] {
-        assert_eq!(joining.node.receive(1, late), Verdict::Ignore);
+        assert_eq!(joining.node.receive(1, late), Acceptance::Ignore);
     }
     let rest = joining.chunks(|chunks| drop(chunks.drain(..chunks.len() / 2)));
-    assert_eq!(joining.node.receive(1, rest), Verdict::Accept);
+    assert_eq!(joining.node.receive(1, rest), Acceptance::Accept);
     assert_eq!(restored(&joining.node.out), Some(joining.manifest.head()));
 }
 
@@ -356,7 +356,7 @@ fn a_slow_server_is_abandoned() {
         joining.node.now += MAX_RESPONSE_MS - 1;
         let chunks = vec![pieces.next().expect("there are chunks left")];
         let crumb = Message::Chunks { height: 100, from: Position::default(), chunks, unfinished: false };
-        assert_eq!(joining.node.receive(1, crumb), Verdict::Accept, "it is correct");
+        assert_eq!(joining.node.receive(1, crumb), Acceptance::Accept, "it is correct");
     }
     assert_eq!(joining.node.sent(), [(joining.node.id(2), Message::Fetch(1))]);
     joining.rescued("after crumbs");
@@ -374,7 +374,10 @@ fn the_chain_before_a_trusted_block_does_not_matter() {
     server.receive(1, Message::FetchAuthoritySetChanges(95));
     let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("changes") };
     assert_eq!(set_changes.iter().map(AuthoritySetChange::height).collect::<Vec<_>>(), [95]);
-    assert_eq!(joining.node.receive(1, Message::AuthoritySetChanges(set_changes.clone())), Verdict::Accept);
+    assert_eq!(
+        joining.node.receive(1, Message::AuthoritySetChanges(set_changes.clone())),
+        Acceptance::Accept
+    );
     let all = joining.chunks(|_| ());
     joining.node.receive(1, all);
     assert_eq!(joining.node.replica.head(), &joining.manifest.head());
@@ -470,7 +473,7 @@ fn a_chunk_longer_than_a_message_keeps_nobody_from_joining() {
 fn the_operator_chooses_the_longest_chunk() {
     let chain = heavy_chain();
     for (chunk_bytes, verdict) in
-        [(1 << 20, Verdict::Reject(Misbehavior::Snapshot)), (1 << 30, Verdict::Accept)]
+        [(1 << 20, Acceptance::Reject(Misbehavior::Snapshot)), (1 << 30, Acceptance::Accept)]
     {
         let mut download = Download::new(&chain);
         download.newcomer.replica.config.chunk_bytes = chunk_bytes;
@@ -518,9 +521,9 @@ impl Download {
     }
 
     /// Answers the newcomer's questions to `peer` until it has none, or rejects an answer.
-    fn serve(&mut self, peer: usize, change: impl Fn(&[Message], &mut Message)) -> Verdict {
-        let mut verdict = Verdict::Accept;
-        while let (Verdict::Accept, Some((to, question))) = (verdict, self.newcomer.sent().pop()) {
+    fn serve(&mut self, peer: usize, change: impl Fn(&[Message], &mut Message)) -> Acceptance {
+        let mut verdict = Acceptance::Accept;
+        while let (Acceptance::Accept, Some((to, question))) = (verdict, self.newcomer.sent().pop()) {
             assert_eq!(to, self.newcomer.id(peer));
             self.server.now += 1_000;
             self.server.receive(1, question);
@@ -572,10 +575,10 @@ fn wrong_pieces_are_rejected_and_the_next_server_helps() {
     let chain = heavy_chain();
     for (name, change) in wrong {
         let mut download = Download::new(&chain);
-        assert_eq!(download.serve(1, change), Verdict::Reject(Misbehavior::Snapshot), "{name}");
+        assert_eq!(download.serve(1, change), Acceptance::Reject(Misbehavior::Snapshot), "{name}");
         assert_eq!(download.newcomer.replica.head().height, 0, "{name}");
         download.newcomer.report(2, 11);
-        assert_eq!(download.serve(2, |_, _| ()), Verdict::Accept, "{name}");
+        assert_eq!(download.serve(2, |_, _| ()), Acceptance::Accept, "{name}");
         assert_eq!(download.newcomer.replica.head(), &chain.store.head(), "{name}");
     }
 }
@@ -589,10 +592,10 @@ fn a_repeated_piece_is_ignored() {
         download.server.now += 1_000;
         download.server.receive(1, question);
         let answer = download.server.sent().pop().expect("an answer").1;
-        assert_eq!(download.newcomer.receive(1, answer.clone()), Verdict::Accept);
+        assert_eq!(download.newcomer.receive(1, answer.clone()), Acceptance::Accept);
         let asked = download.newcomer.out.clone();
         if let Some(late) = late.replace(answer) {
-            assert_eq!(download.newcomer.receive(1, late), Verdict::Ignore);
+            assert_eq!(download.newcomer.receive(1, late), Acceptance::Ignore);
         }
         download.newcomer.out = asked;
     }

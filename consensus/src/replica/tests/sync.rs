@@ -12,7 +12,7 @@ use taonet_chain::{Signature, execute::BlockError};
 fn a_peer_of_another_network_is_rejected() {
     let mut node = TestReplica::started(4, 0);
     node.network.branch = 1;
-    assert_eq!(node.report(1, 1), Verdict::Reject(Misbehavior::OtherNetwork));
+    assert_eq!(node.report(1, 1), Acceptance::Reject(Misbehavior::OtherNetwork));
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn early_messages_are_used_when_their_height_comes() {
     assert_eq!(late.replica.chain.head.height, 2);
     late.receive(1, Message::Proposal(Box::new(ProposedBlock { proposal, block: blocks[3].block.clone() })));
     for vote in votes {
-        assert_eq!(late.receive(1, Message::Vote(vote)), Verdict::Ignore, "kept, but not passed on");
+        assert_eq!(late.receive(1, Message::Vote(vote)), Acceptance::Ignore, "kept, but not passed on");
     }
     late.now += 10_000;
     late.report(1, 5);
@@ -108,7 +108,7 @@ fn early_proposals_do_not_displace_each_other() {
         let block = blocks[3].block.clone();
         let proposal = Proposal::sign(&node.keys[proposer], &node.network, (4, 0), block.id(), None);
         let message = Message::Proposal(Box::new(ProposedBlock { proposal, block }));
-        assert_eq!(late.receive(1, message), Verdict::Ignore);
+        assert_eq!(late.receive(1, message), Acceptance::Ignore);
     }
     late.now += 10_000;
     late.report(1, 4);
@@ -138,13 +138,13 @@ fn an_early_proposal_of_another_authority_set_is_ignored() {
         Message::Proposal(Box::new(ProposedBlock { proposal, block: block.clone() }))
     };
     let cases = [
-        ("three of seven", propose(polka(&[1, 2, 3], block.id())), Verdict::Ignore),
+        ("three of seven", propose(polka(&[1, 2, 3], block.id())), Acceptance::Ignore),
         (
             "about another block",
             propose(polka(&[1, 2, 3], Hash::ZERO)),
-            Verdict::Reject(Misbehavior::Proposal),
+            Acceptance::Reject(Misbehavior::Proposal),
         ),
-        ("five of seven", propose(polka(&[1, 2, 3, 4, 5], block.id())), Verdict::Ignore),
+        ("five of seven", propose(polka(&[1, 2, 3, 4, 5], block.id())), Acceptance::Ignore),
     ];
     for (name, message, expected) in cases {
         assert_eq!(node.receive(1, message), expected, "{name}");
@@ -157,7 +157,7 @@ fn a_node_that_is_behind_asks_and_catches_up_one_block_a_step() {
     source.receive(3, Message::Fetch(1));
     assert_eq!(source.sent(), [(source.id(3), Message::Blocks(blocks.clone()))]);
     let mut node = behind(7);
-    assert_eq!(node.receive(1, Message::Blocks(blocks)), Verdict::Accept);
+    assert_eq!(node.receive(1, Message::Blocks(blocks)), Acceptance::Accept);
     for height in 1..=6 {
         node.step(Incoming::Wake(Timer::Work));
         assert_eq!(node.committed(), Some(height));
@@ -170,9 +170,9 @@ fn a_node_that_is_behind_asks_and_catches_up_one_block_a_step() {
 fn blocks_that_were_not_asked_for_are_ignored() {
     let (_, blocks) = decided_chain(2);
     let mut node = behind(3);
-    assert_eq!(node.receive(2, Message::Blocks(blocks.clone())), Verdict::Ignore, "asked somebody else");
-    assert_eq!(node.receive(1, Message::Blocks(blocks.clone())), Verdict::Accept);
-    assert_eq!(node.receive(1, Message::Blocks(blocks)), Verdict::Ignore, "answered already");
+    assert_eq!(node.receive(2, Message::Blocks(blocks.clone())), Acceptance::Ignore, "asked somebody else");
+    assert_eq!(node.receive(1, Message::Blocks(blocks.clone())), Acceptance::Accept);
+    assert_eq!(node.receive(1, Message::Blocks(blocks)), Acceptance::Ignore, "answered already");
 }
 
 /// Changes an honest answer.
@@ -237,7 +237,7 @@ fn every_wrong_response_is_penalized_and_another_peer_is_asked() {
         let byzantine = node.id(1);
         let penalized =
             |outgoing: &Outgoing| matches!(outgoing, Outgoing::Penalty { peer, .. } if *peer == byzantine);
-        let rejected = verdict == Verdict::Reject(Misbehavior::Block);
+        let rejected = verdict == Acceptance::Reject(Misbehavior::Block);
         assert!(rejected != out.iter().any(penalized), "{name}: once, {verdict:?}");
         // The node keeps the valid blocks before the error, and gets the rest from the other peer.
         let height = node.replica.chain.head.height;
@@ -263,7 +263,7 @@ fn a_decided_block_that_cannot_be_executed_here_halts_the_node_and_nobody_is_bla
         let mut disputed = blocks.clone();
         spoil(&chain, &mut disputed);
         recertify(&chain, &mut disputed[1], &[0, 1, 2]);
-        assert_eq!(node.receive(1, Message::Blocks(disputed)), Verdict::Accept, "{name}");
+        assert_eq!(node.receive(1, Message::Blocks(disputed)), Acceptance::Accept, "{name}");
         let out = work(&mut node);
         let halted = out.iter().find_map(|outgoing| match outgoing {
             Outgoing::Halted { height, reason } => Some((*height, *reason)),
@@ -297,7 +297,7 @@ fn a_response_with_other_heights_is_misbehavior() {
         let mut node = behind(6);
         assert_eq!(
             node.receive(1, Message::Blocks(blocks[wrong.clone()].to_vec())),
-            Verdict::Reject(Misbehavior::Block),
+            Acceptance::Reject(Misbehavior::Block),
             "{wrong:?}"
         );
     }
@@ -312,11 +312,11 @@ fn a_late_response_is_ignored_and_replaces_no_other() {
     for late in [0..2, 0..5, 2..6] {
         assert_eq!(
             node.receive(1, Message::Blocks(blocks[late.clone()].to_vec())),
-            Verdict::Ignore,
+            Acceptance::Ignore,
             "{late:?}"
         );
     }
-    assert_eq!(node.receive(1, Message::Blocks(blocks[3..].to_vec())), Verdict::Accept);
+    assert_eq!(node.receive(1, Message::Blocks(blocks[3..].to_vec())), Acceptance::Accept);
     work(&mut node);
     assert_eq!(node.replica.chain.head.height, 6);
 }
@@ -334,7 +334,7 @@ fn blocks_that_were_decided_in_the_meantime_are_skipped() {
         node.receive(2, Message::Vote(vote));
     }
     assert_eq!(node.replica.chain.head.height, 1);
-    assert_eq!(node.receive(1, Message::Blocks(blocks)), Verdict::Accept);
+    assert_eq!(node.receive(1, Message::Blocks(blocks)), Acceptance::Accept);
     let out = work(&mut node);
     assert!(!out.iter().any(|outgoing| matches!(outgoing, Outgoing::Penalty { .. })), "{out:?}");
     assert_eq!(node.replica.chain.head, source.replica.chain.head);

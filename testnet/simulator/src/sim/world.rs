@@ -23,8 +23,8 @@ use taonet_chain::{
     AccountId, Head, Header, Keypair, Network, Transaction, genesis::Genesis, state::StateRead,
 };
 use taonet_consensus::{
-    Committed, Config, Incoming, MemoryStore, MempoolError, Message, Misbehavior, Outgoing, Replica, Store,
-    Time, Timer, Verdict,
+    Acceptance, Committed, Config, Incoming, MemoryStore, MempoolError, Message, Misbehavior, Outgoing,
+    Replica, Store, Time, Timer,
 };
 
 /// Something that happens to a node.
@@ -193,7 +193,7 @@ impl World {
             self.crash(node);
             return Ok(false);
         }
-        let is_accept = |o: &Outgoing| matches!(o, Outgoing::Verdict { verdict: Verdict::Accept, .. });
+        let is_accept = |o: &Outgoing| matches!(o, Outgoing::Acceptance { verdict: Acceptance::Accept, .. });
         let accepted = out.iter().any(is_accept);
         self.apply(node, height, out).map(|()| accepted)
     }
@@ -413,12 +413,12 @@ impl World {
                     self.digest_event(node, height);
                 }
                 Outgoing::Refused { reason, .. } => self.nodes[node].refused.push(reason),
-                Outgoing::Verdict { from, verdict: Verdict::Reject(misbehavior) }
+                Outgoing::Acceptance { from, verdict: Acceptance::Reject(misbehavior) }
                 | Outgoing::Penalty { peer: from, misbehavior } => self.accused(node, from, misbehavior)?,
                 Outgoing::Halted { height, reason } => {
                     return Err(Violation::Halted { node, height, reason });
                 }
-                Outgoing::Verdict { .. } | Outgoing::InvalidProposal { .. } => {}
+                Outgoing::Acceptance { .. } | Outgoing::InvalidProposal { .. } => {}
             }
         }
         let Some(replica) = self.nodes[node].replica() else { return Ok(()) };
