@@ -6,7 +6,7 @@
 //! 3. Alpha outside a pool covers the staked, pending and unclaimed alpha, and the protocol's own; except for what
 //!    `ck_burn` counted as recycled although it was paid.
 //! 4. The stakers of a hotkey own together what the hotkey has, up to rounding. It can be a few units more if nearly
-//!    all have left a large pool (see the share pools).
+//!    all have left a large pool, and less by the shares that former stakers gave up (see the share pools).
 //! 5. UIDs are dense, and their index by hotkey agrees. Every vector of an epoch has an entry for each slot.
 //! 6. An account holds at least the existential deposit.
 //! 7. The hotkeys of a coldkey are those that it owns. A link between hotkeys is the same at both ends. The index of

@@ -241,7 +241,11 @@ async fn a_dry_run_says_what_would_happen_and_changes_nothing() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_contract_has_a_dry_run_and_its_long_logs_end_a_page_of_events() {
     let fixture = Fixture::new("contracts");
-    let (genesis, node) = (fixture.config().genesis, fixture.start().await);
+    let mut genesis = fixture.config().genesis;
+    // In a shorter slot, contracts have too little execution gas for such a log.
+    genesis.timing.slot_ms = 1_000;
+    std::fs::write(fixture.folder.path().join("genesis.toml"), genesis.to_toml()).expect("a genesis file");
+    let node = fixture.start().await;
     let client = node.client().expect("a client");
     let creation = |code: &str| {
         let (input, max_fee) = (hex::decode(code).expect("hex digits"), 10_000_000_000);

@@ -162,18 +162,17 @@ fn shares_come_by_hotkey_then_coldkey_then_subnet() {
 
 #[test]
 fn a_pool_that_differs_from_its_stakers_by_more_than_rounding_is_a_violation() {
-    let (base, staked) = (dev_state(), Alpha::new(1_000_000));
+    let base = dev_state();
     let mut state = Overlay::new(&base);
-    increase(&mut state, 1, &HOT, &A, staked);
-    let share = share(&state, 1, &HOT, &A);
-    increase(&mut state, 1, &HOT, &B, staked);
+    for staker in [A, B] {
+        increase(&mut state, 1, &HOT, &staker, Alpha::new(1_000_000));
+    }
+    let pool = share_pool(&state, 1, &HOT);
     // A unit for each staker, and a unit more than the floor of what a share is worth.
-    let denominators = [(2_000_002, true), (2_000_004, false), (1_999_996, true), (1_999_994, false)];
-    for (denominator, holds) in denominators {
-        let pool = pool_of(staked.saturating_add(staked), SafeFloat::from_u64(denominator));
-        put(&mut state, (1, HOT, A), &pool, share);
+    for (shares, holds) in [(1_000_004, true), (1_000_005, false), (999_996, true), (999_995, false)] {
+        put(&mut state, (1, HOT, A), &pool, SafeFloat::from_u64(shares));
         let is_of_shares =
             |found: &Violation| matches!(found, Violation::Shares { .. } | Violation::Short { .. });
-        assert_eq!(!violations(&state).iter().any(is_of_shares), holds, "{denominator}");
+        assert_eq!(!violations(&state).iter().any(is_of_shares), holds, "{shares}");
     }
 }
