@@ -23,7 +23,7 @@ The directory holds node.toml. Every field has a default:
   name = \"node\"
   genesis = \"genesis.toml\"       # paths are relative to the directory
   key = \"key\"                    # 64 hex digits, mode 0600
-  log = \"info,libp2p_gossipsub=error\"   # TAONET_LOG overrides it
+  log = \"info,libp2p=error\"   # TAONET_LOG overrides it
   trust_empty = false            # vote with an empty database: only if all nodes have lost their data
   trust = \"7200:9f2c...\"         # height and hash of a decided block, to join from a snapshot
   check_invariants = false       # check the whole state after every block; stop if it is inconsistent

@@ -4,7 +4,7 @@
 //! name = "n0"
 //! genesis = "genesis.toml"       # paths are relative to the directory of this file
 //! key = "key"                    # 64 hex digits, readable by its owner only (mode 0600)
-//! log = "info,libp2p_gossipsub=error"   # a level for all targets, and for single ones
+//! log = "info,libp2p=error"   # a level for all targets, and for single ones
 //! trust_empty = false            # vote without a write-ahead log: only when all nodes have lost their data
 //! trust = "7200:9f2c..."         # trusted block (HEIGHT:HASH) for snapshot sync; none by default
 //! held = false                   # development networks: start no height before a developer's command

@@ -37,8 +37,8 @@ pub const LOG_VARIABLE: &str = "TAONET_LOG";
 /// The variable with the path of the file to which a process writes its log.
 pub const LOG_FILE_VARIABLE: &str = "TAONET_LOG_FILE";
 
-/// The default log filter. Gossipsub warns of each message that a slow peer misses, although the peer recovers.
-pub(crate) const DEFAULT_LOG: &str = "info,libp2p_gossipsub=error";
+/// The default log filter. It keeps only the errors of libp2p, because any peer can cause its other lines.
+pub(crate) const DEFAULT_LOG: &str = "info,libp2p=error";
 
 /// A longer log is moved away. This is enough for days of ordinary logs, and small compared to a disk.
 const MAX_LOG_BYTES: u64 = 32 << 20;

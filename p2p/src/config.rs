@@ -87,12 +87,15 @@ pub(crate) const BATCH_BYTES: usize = 16 * 1024;
 /// can also hold 8 KiB of the next frame.
 pub(crate) const GOSSIP_FRAME_BYTES: usize = GOSSIP_BYTES + 16 * 1024;
 
-/// The ids that gossip offers to a peer, or requests from it, in one heartbeat. With the default of the library the
-/// list can be longer than peers accept, and they then stop reading.
-pub(crate) const GOSSIP_IDS: usize = 100;
+/// The longest gossip frame without a message: the subscriptions to both topics.
+pub(crate) const GOSSIP_CONTROL_BYTES: usize = 256;
 
-/// The longest control message of gossip: that many ids of 34 bytes, and a topic.
-pub(crate) const GOSSIP_CONTROL_BYTES: usize = GOSSIP_IDS * 34 + 512;
+/// Gossip frames without a message, and messages of identify, on one connection in a [`CONTROL_PERIOD`]. An honest peer
+/// sends about ten when it connects, and then a few in a minute.
+pub(crate) const CONTROL_FRAMES: u32 = 24;
+
+/// The time after which these frames are counted from zero again.
+pub(crate) const CONTROL_PERIOD: Duration = Duration::from_secs(10);
 
 /// The longest frame of a direct request or response: the longest message and its tag.
 pub(crate) const DIRECT_FRAME_BYTES: usize = MAX_MESSAGE_BYTES + 64;
@@ -194,7 +197,7 @@ pub(crate) const FIRST_HEARTBEAT: Duration = Duration::from_millis(100);
 /// Heartbeats for which gossip keeps a message. A later verdict forwards nothing.
 pub(crate) const HISTORY: usize = 10;
 
-/// How long gossip recognizes a duplicate. This is longer than a message can travel: it is offered for [`HISTORY`]
+/// How long gossip recognizes a duplicate. This is longer than a message can travel: it is kept for [`HISTORY`]
 /// heartbeats and waits [`GOSSIP_WAIT`] in a queue, ten seconds together; a direct fetch takes [`DIRECT_TIMEOUT`].
 /// Under load each additional second keeps thousands of ids; the default of the library is a minute.
 pub(crate) const DUPLICATES: Duration = Duration::from_secs(15);

@@ -36,6 +36,7 @@ mod codec;
 mod config;
 mod dialer;
 mod faults;
+mod gossip;
 mod messages;
 mod metrics;
 mod network;

@@ -174,7 +174,7 @@ impl SwarmLoop {
     /// Tells gossip whether to forward a message.
     pub(crate) fn report(&mut self, id: &MessageId, peer: &PeerId, acceptance: MessageAcceptance) {
         // It makes no difference whether gossip still has the message.
-        self.swarm.behaviour_mut().gossip.report_message_validation_result(id, peer, acceptance);
+        self.swarm.behaviour_mut().gossip.inner.report_message_validation_result(id, peer, acceptance);
     }
 
     pub(crate) fn reject(&mut self, peer: PeerId, id: &MessageId, violation: Violation) {

@@ -125,7 +125,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
     let links = FaultControl::new(config.link_faults)?;
     let behaviour = Behaviour::new(&key, &names, &config.limits)?;
     let swarm_config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIME);
-    let throttle = Throttle::new(config.limits.bytes_per_second);
+    let throttle = Throttle::new(&config.limits);
     let transport = transport::build(&key, &links, Arc::clone(&throttle), config.limits.unread_time)?;
     let (commands, receiver) = mpsc::channel(COMMAND_QUEUE);
     let (sender, events) = event_queue();

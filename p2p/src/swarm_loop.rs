@@ -17,6 +17,7 @@ use crate::{
     codec::{self, Announcement, Request},
     config::{FIRST_RETRY, GOSSIP_BYTES, REFUSED_RETRY},
     dialer::Dialer,
+    gossip::GossipEvent,
     messages::{BodyCache, Fetch},
     metrics::{DropReason, Metrics, RefusalReason, Violation},
     peers::Peers,
@@ -170,7 +171,7 @@ impl SwarmLoop {
     }
 
     pub(crate) fn publish(&mut self, topic: TopicHash, payload: Vec<u8>) {
-        match self.swarm.behaviour_mut().gossip.publish(topic, payload) {
+        match self.swarm.behaviour_mut().gossip.inner.publish(topic, payload) {
             // A duplicate was sent or received before, so all nodes get it anyway.
             Ok(_) | Err(PublishError::Duplicate) => {}
             Err(PublishError::NoPeersSubscribedToTopic) => self.metrics.dropped(DropReason::Alone),
@@ -284,15 +285,13 @@ impl SwarmLoop {
 
     fn on_behaviour_event(&mut self, event: BehaviourEvent) {
         match event {
-            BehaviourEvent::Gossip(event) => {
+            BehaviourEvent::Gossip(GossipEvent::Violation(peer, kind)) => self.add_violation(peer, kind),
+            BehaviourEvent::Gossip(GossipEvent::Library(event)) => {
                 self.metrics.libp2p.record(&event);
                 self.on_gossip_event(event);
             }
             BehaviourEvent::Direct(event) => self.on_direct_event(event),
-            BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
-                self.on_identified(peer_id, &info.protocol_version);
-            }
-            BehaviourEvent::Identify(_) => {}
+            BehaviourEvent::Identify(event) => self.on_identify_event(&event),
             BehaviourEvent::Ping(event) => {
                 self.metrics.libp2p.record(&event);
                 if let Err(ping::Failure::Timeout) = event.result {
@@ -328,6 +327,22 @@ impl SwarmLoop {
             tracing::info!(%node, "connected");
             self.dialer.set_pause(peer, FIRST_RETRY);
             self.publish_peers(Event::Connected(node));
+        }
+    }
+
+    /// A peer can ask for our identity, or push its own, as often as it likes. So these count as control frames.
+    fn on_identify_event(&mut self, event: &identify::Event) {
+        use identify::Event::{Error, Pushed, Received, Sent};
+        let (Received { peer_id, .. }
+        | Sent { peer_id, .. }
+        | Pushed { peer_id, .. }
+        | Error { peer_id, .. }) = *event;
+        let counted =
+            self.swarm.behaviour_mut().gossip.count_control_frame(event.connection_id(), Instant::now());
+        match (counted, event) {
+            (Err(violation), _) => self.add_violation(peer_id, violation),
+            (Ok(()), Received { info, .. }) => self.on_identified(peer_id, &info.protocol_version),
+            (Ok(()), _) => {}
         }
     }
 

@@ -293,7 +293,7 @@ async fn a_peer_of_another_network_is_refused_on_both_sides() {
         let peers = vec![ours.network.listening[0].clone()];
         let mut theirs = start(Config { network: other, peers, ..config(2) }).await;
         let named =
-            |network: taonet_chain::Network| format!("/taonet/2/{}/{}", network.genesis, network.branch);
+            |network: taonet_chain::Network| format!("/taonet/3/{}/{}", network.genesis, network.branch);
         assert_eq!(refusal(&mut ours).await, named(other));
         assert_eq!(refusal(&mut theirs).await, named(NETWORK));
         for node in [&ours, &theirs] {

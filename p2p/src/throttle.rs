@@ -1,13 +1,15 @@
 //! Limits how fast a node reads from strangers: peers that connected to it and are not authorities.
 //!
 //! Rules:
-//! 1. All strangers share [`Limits::bytes_per_second`](crate::Limits). An unfinished frame is dropped after
+//! 1. All strangers share [`Limits::bytes_per_second`]. An unfinished frame is dropped after
 //!    [`DIRECT_TIMEOUT`](crate::config::DIRECT_TIMEOUT), so the rate also limits the memory of all such frames.
 //! 2. A connection reads [`TURN_BYTES`], and then waits behind the others that have read as much. So all get an equal
-//!    share, and a silent one takes nothing from the others.
+//!    share, and a silent one takes nothing from the others. No pause is longer than a turn of all connections, even
+//!    if new ones keep taking their first turn.
 //! 3. The limit applies below yamux, which would otherwise buffer what its streams do not read.
 
 use crate::{
+    Limits,
     config::{BURST_TIME, TURN_BYTES},
     shaped_stream::lock,
 };
@@ -30,15 +32,18 @@ use tokio::time::{Instant, Sleep, sleep};
 /// The rate that strangers share.
 pub(crate) struct Throttle {
     turn_time: Duration,
+    longest_pause: Duration,
     /// When the rate has covered all turns so far.
     busy_until: Mutex<Instant>,
     authorities: Mutex<HashSet<PeerId>>,
 }
 
 impl Throttle {
-    pub(crate) fn new(bytes_per_second: u32) -> Arc<Throttle> {
+    pub(crate) fn new(limits: &Limits) -> Arc<Throttle> {
+        let turn_time = Duration::from_secs(TURN_BYTES as u64) / limits.bytes_per_second.max(1);
         Arc::new(Throttle {
-            turn_time: Duration::from_secs(TURN_BYTES as u64) / bytes_per_second.max(1),
+            turn_time,
+            longest_pause: turn_time * limits.connections,
             busy_until: Mutex::new(Instant::now()),
             authorities: Mutex::default(),
         })
@@ -54,7 +59,7 @@ impl Throttle {
             return None;
         }
         let mut busy_until = lock(&self.busy_until);
-        *busy_until = now.max(*busy_until) + self.turn_time;
+        *busy_until = (now.max(*busy_until) + self.turn_time).min(now + BURST_TIME + self.longest_pause);
         busy_until.checked_duration_since(now + BURST_TIME)
     }
 }
@@ -146,12 +151,12 @@ impl<C: AsyncWrite + Unpin> AsyncWrite for Throttled<C> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Limits, config::DIRECT_TIMEOUT};
+    use crate::config::DIRECT_TIMEOUT;
 
     #[test]
     fn strangers_share_the_rate_equally_and_cannot_save_it_up() {
         let limits = Limits::default();
-        let throttle = Throttle::new(limits.bytes_per_second);
+        let throttle = Throttle::new(&limits);
         let start = Instant::now() + Duration::from_secs(3_600);
         // The time of each connection's next turn, and the bytes that it has sent.
         let (mut all, peer) = (vec![(start, 0); limits.connections as usize], PeerId::random());
@@ -162,5 +167,13 @@ mod tests {
         }
         assert!(all.iter().all(|(_, sent)| *sent > 1 << 20));
         assert!(all.iter().map(|(_, sent)| sent).sum::<usize>() < 180 << 20);
+    }
+
+    #[test]
+    fn connections_that_leave_after_one_turn_do_not_lengthen_the_pause_of_others() {
+        let (limits, now, peer) = (Limits::default(), Instant::now(), PeerId::random());
+        let throttle = Throttle::new(&limits);
+        let longest = (0..100_000).filter_map(|_| throttle.end_turn(&peer, now)).max();
+        assert_eq!(longest, Some(throttle.turn_time * limits.connections));
     }
 }

@@ -4,9 +4,10 @@ use super::*;
 use crate::{
     Event as NodeEvent, FaultControl,
     address::{keypair, peer_id},
-    behaviour::{Behaviour, BehaviourEvent, Names, direct, gossip},
+    behaviour::{Behaviour, BehaviourEvent, Names, direct},
     codec::{Announcement, Frames, Request, Response, inline},
-    config::{FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, HANDSHAKES, TURN_BYTES, VIOLATIONS},
+    config::{CONTROL_FRAMES, FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, HANDSHAKES, TURN_BYTES, VIOLATIONS},
+    gossip::{self, Gossip, GossipEvent},
     throttle::Throttle,
     transport,
 };
@@ -14,6 +15,7 @@ use futures::StreamExt;
 use libp2p::{
     Swarm,
     gossipsub::Event::Subscribed,
+    identify,
     request_response::{self, Event, ResponseChannel},
     swarm::{self, SwarmEvent},
 };
@@ -40,10 +42,12 @@ impl Hostile {
         let key = keypair(&Keypair::from_seed([n; 32])).unwrap();
         let names = Names::of(&NETWORK).unwrap();
         let mut behaviour = Behaviour::new(&key, &names, &Limits::default()).unwrap();
-        behaviour.gossip = gossip(&names, HOSTILE_FRAME).unwrap();
+        behaviour.gossip =
+            Gossip::new(&names, gossip::config(&names).max_transmit_size(HOSTILE_FRAME)).unwrap();
         behaviour.direct = direct(&names, Frames::unlimited());
         let links = FaultControl::new(NodeFaults::default()).unwrap();
-        let transport = transport::build(&key, &links, Throttle::new(u32::MAX), Duration::MAX).unwrap();
+        let transport =
+            transport::build(&key, &links, Throttle::new(&Limits::default()), Duration::MAX).unwrap();
         let settings = swarm::Config::with_tokio_executor();
         let mut swarm = Swarm::new(transport, behaviour, key.public().to_peer_id(), settings);
         swarm.dial(victim.network.listening[0].multiaddr()).unwrap();
@@ -51,7 +55,12 @@ impl Hostile {
         for _ in 0..2 {
             hostile
                 .until(|event| {
-                    matches!(event, SwarmEvent::Behaviour(BehaviourEvent::Gossip(Subscribed { .. })))
+                    matches!(
+                        event,
+                        SwarmEvent::Behaviour(BehaviourEvent::Gossip(GossipEvent::Library(
+                            Subscribed { .. }
+                        )))
+                    )
                 })
                 .await;
         }
@@ -99,7 +108,7 @@ impl Hostile {
 
     fn publish(&mut self, payload: Vec<u8>) {
         let topic = self.names.agreement.hash();
-        self.swarm.behaviour_mut().gossip.publish(topic, payload).unwrap();
+        self.swarm.behaviour_mut().gossip.inner.publish(topic, payload).unwrap();
     }
 
     fn request(&mut self, victim: &NodeId, request: Request) {
@@ -415,6 +424,40 @@ async fn a_flood_of_useless_messages_gets_its_sender_banned() {
     // What had come before the ban may still wait in the lanes.
     honest.broadcast(&vote(42)).await;
     while victim.message().await.0 != honest.id {}
+}
+
+#[tokio::test]
+async fn a_flood_of_control_frames_gets_its_sender_banned() {
+    let (mut victim, honest, mut hostile) = three_nodes().await;
+    let (gossip, topic) = (&mut hostile.swarm.behaviour_mut().gossip.inner, &hostile.names.agreement);
+    for _ in 0..CONTROL_FRAMES + VIOLATIONS {
+        assert!(gossip.unsubscribe(topic) && gossip.subscribe(topic).unwrap());
+    }
+    hostile.until_banned().await;
+    victim.await_peers(1).await;
+    still_hears(&mut victim, &honest).await;
+    assert_eq!(victim.count("taonet_p2p_offences_total{reason=\"Useless\"}"), u64::from(VIOLATIONS));
+}
+
+#[tokio::test]
+async fn a_flood_of_identify_pushes_gets_its_sender_banned() {
+    let (victim, _honest, mut hostile) = three_nodes().await;
+    let is_done = |event: &SwarmEvent<BehaviourEvent>| {
+        matches!(
+            event,
+            SwarmEvent::Behaviour(BehaviourEvent::Identify(identify::Event::Pushed { .. }))
+                | SwarmEvent::ConnectionClosed { .. }
+        )
+    };
+    let peer = peer_id(&victim.id).unwrap();
+    within(async {
+        while hostile.swarm.is_connected(&peer) {
+            hostile.swarm.behaviour_mut().identify.push([peer]);
+            hostile.until(is_done).await;
+        }
+    })
+    .await;
+    assert_eq!(victim.count("taonet_p2p_refused_total{reason=\"Banned\"}"), 1);
 }
 
 #[tokio::test]
