@@ -22,7 +22,7 @@
 //! 10. A tip costs nothing if no block takes its transaction. So an account ranks below all tips if one of its
 //!     transactions needs more than a third of a block or of its execution gas, or expires soon after it arrives. One
 //!     that expires so soon replaces no other.
-//! 11. A call that can have many entries is dropped if a block has room for it and refuses it. Otherwise an earlier
+//! 11. A call that can have entries is dropped if a block has room for it and refuses it. Otherwise an earlier
 //!     transaction could make it invalid in every block, and it would keep its place without paying.
 
 mod queue;
@@ -35,7 +35,7 @@ use std::{
 };
 use taonet_chain::{
     AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, admit_verified,
-    calls::can_have_many_entries,
+    calls::can_have_entries,
     check_body, check_execution,
     execute::Waiting,
     fees,
@@ -453,7 +453,7 @@ impl Selection<'_> {
 impl Waiting for Selection<'_> {
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
         if let Some(Next { account, nonce, position, .. }) = self.last.take() {
-            let has_entries = |entry: &Entry| can_have_many_entries(&entry.transaction.body.call);
+            let has_entries = |entry: &Entry| can_have_entries(&entry.transaction.body.call);
             if was_taken {
                 let following = |next| self.pool.next(&account, next, position.0 + 1, self.height);
                 self.next.extend(nonce.checked_add(1).and_then(following));

@@ -37,9 +37,6 @@ use taonet_subnets::{
     registration::{SubnetSlot, divide_pot, subnet_to_prune},
 };
 
-/// The maximum cost of a dissolution at once: two fifths of a block.
-const MOST_AT_ONCE: u64 = 100_000;
-
 /// The pools that a block sums, or the holders and other entries that it removes. Nobody pays for this work.
 const PER_BLOCK: usize = 1_000;
 
@@ -81,14 +78,19 @@ pub fn subnet_slots(state: &dyn StateRead) -> Vec<SubnetSlot> {
 
 /// Adds the work of dissolving a subnet in this block to `meter`.
 pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
-    let mut at_once = CostMeter::new(meter.most.min(MOST_AT_ONCE));
+    let mut at_once = CostMeter::new(meter.most.min(most_at_once(state)));
     count_entries(state, netuid, &mut at_once);
     meter.include(&at_once);
 }
 
+/// The maximum cost of a dissolution at once: two fifths of a block.
+fn most_at_once(state: &dyn StateRead) -> u64 {
+    params::settings(state).limits.block_cost / 5 * 2
+}
+
 /// Whether a dissolution takes several blocks.
 fn is_too_large(state: &dyn StateRead, netuid: u16) -> bool {
-    let mut meter = CostMeter::new(MOST_AT_ONCE);
+    let mut meter = CostMeter::new(most_at_once(state));
     count_entries(state, netuid, &mut meter);
     meter.total().is_none()
 }

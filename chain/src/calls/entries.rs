@@ -18,11 +18,19 @@ use super::{
     swap_coldkey,
     swap_hotkey::{self, Swap},
 };
-use crate::{ledger::governance::HOLDERS, params::ParamId};
+use crate::{
+    fees,
+    ledger::{governance::HOLDERS, params::Settings},
+    params::ParamId,
+    transaction::Body,
+};
 use std::collections::BTreeSet;
 
 /// The cost of reading the stakes of a signer with another hotkey.
 const PER_HOTKEY: u64 = 4;
+
+/// The cost of checking whether a stake can pay a fee, without the lists that this reads.
+const FEE_CHECK: u64 = 100;
 
 /// The number of dividends, of all hotkeys of a signer together, that the constant costs cover.
 const FEW_DIVIDENDS: usize = 256;
@@ -53,7 +61,7 @@ pub fn can_have_many_entries(call: &Call) -> bool {
 }
 
 /// Whether a call can have any entries that cost extra.
-pub(crate) fn can_have_entries(call: &Call) -> bool {
+pub fn can_have_entries(call: &Call) -> bool {
     let has_few = matches!(
         call,
         Call::TryAssociateHotkey { .. }
@@ -140,6 +148,28 @@ fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: 
         false => 0,
     };
     meter.add(PER_HOTKEY.saturating_mul(locked as u64 + 1), many);
+}
+
+/// Whether no stake has to pay the fee of a transaction, whatever its entries cost. This reads only a few of them.
+pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, body: &Body) -> bool {
+    if body.call.stake_taken().is_none() {
+        return true;
+    }
+    let highest =
+        settings.limits.fee_per_cost.saturating_mul(settings.limits.block_cost).saturating_add(body.tip);
+    let balance = accounts::balance(state, &body.signer);
+    balance >= highest
+        || balance >= fees::fee(settings, body) && !stakes::has_more_hotkeys(state, &body.signer, FEW_HOTKEYS)
+}
+
+/// The work of checking whether a stake can pay the fee of a transaction. That reads the hotkeys of the signer, its
+/// stakes with one of them and, if it has many hotkeys, its locks on all subnets.
+pub(crate) fn cost_of_fee_check(state: &dyn StateRead, body: &Body) -> u64 {
+    let Some((hotkey, _)) = body.call.stake_taken() else { return 0 };
+    let hotkeys = stakes::staking_hotkeys(state, &body.signer).len();
+    let stakes = stakes::netuids_of_stake(state, hotkey, &body.signer).count();
+    let locks = if hotkeys > FEW_HOTKEYS { subnets::netuids(state).len() } else { 0 };
+    FEE_CHECK.saturating_add(PER_HOTKEY.saturating_mul((hotkeys + stakes + locks) as u64))
 }
 
 /// Counts the dividends of hotkeys that a call only reads.

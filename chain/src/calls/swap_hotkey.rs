@@ -34,8 +34,11 @@ const PER_ROOT_LOCK: u64 = 50;
 /// The cost of finding the hotkey with which a miner stakes.
 const PER_NEURON: u64 = 3;
 
-/// The cost of changing a request for a child.
-const PER_REQUEST: u64 = 5;
+/// The cost of reading a request for children. A swap reads all requests of a subnet.
+const PER_REQUEST: u64 = 2;
+
+/// The additional cost of changing one.
+const PER_CHANGED_REQUEST: u64 = 3;
 
 /// The cost of changing the children of a parent.
 const PER_PARENT: u64 = 10;
@@ -111,7 +114,9 @@ fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostM
             PER_PARENT,
             [swap.old, swap.new].iter().flat_map(|key| children::parents(state, netuid, key)),
         );
-        links.add(PER_REQUEST, children::requests_for(state, netuid, swap.old));
+        for (_, request) in children::requests(state, netuid) {
+            links.add(PER_REQUEST + if request.names(swap.old) { PER_CHANGED_REQUEST } else { 0 }, [()]);
+        }
         if swap.keep_stake && meter.sum.saturating_add(links.sum) > room {
             return Staying { locks, links: Some(netuid) };
         }

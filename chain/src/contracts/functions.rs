@@ -26,12 +26,9 @@ const QUOTE_GAS: u64 = 2_000;
 /// The gas of checking a signature.
 const VERIFY_GAS: u64 = 5_000;
 
-/// The gas of listing the stakers of a hotkey. A database also passes the removed ones, and a swap removes thousands.
-/// Their number differs between nodes, so gas cannot count them.
-const STAKERS_GAS: u64 = 1_000_000;
-
-/// The same for the hotkeys of a coldkey, of which a swap removes hundreds.
-const HOTKEYS_GAS: u64 = 50_000;
+/// The gas of listing the stakers of a hotkey, or the stakes of a coldkey. A database also passes removed entries, and
+/// their number differs between nodes, so gas cannot count them. This pays for as many as a node keeps.
+const LIST_GAS: u64 = 1_000_000;
 
 /// What a function does with its arguments.
 #[derive(Clone, Copy)]
@@ -187,7 +184,7 @@ functions! { state, value;
         read "getTotalColdkeyStakeOnSubnet(bytes32,uint256)" (coldkey, netuid)
             => stake_of_coldkey(state, &coldkey, Some(netuid))?;
         read "getAlphaStakedValidators(bytes32,uint256)" (hotkey, netuid)
-            => state.pay(STAKERS_GAS).map(|()| Vec::from_iter(stakes::holders(state, netuid, &hotkey)))?;
+            => state.pay(LIST_GAS).map(|()| Vec::from_iter(stakes::holders(state, netuid, &hotkey)))?;
         read "getNominatorMinRequiredStake()" () => params::network(state).min_nomination();
     }
     // Pools. A price is in wei for a whole alpha.
@@ -292,7 +289,7 @@ fn stake_of_hotkey(state: &Metered<'_>, hotkey: &AccountId) -> Tao {
 
 /// What the stakes of a coldkey would be sold for, each alone and before fees.
 fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Result<Tao, CallError> {
-    state.pay(HOTKEYS_GAS)?;
+    state.pay(LIST_GAS)?;
     let mut sum = Tao::ZERO;
     for hotkey in stakes::staking_hotkeys(state, coldkey) {
         let netuids = stakes::netuids_of_stake(state, &hotkey, coldkey);

@@ -6,8 +6,9 @@
 //! 2. Free calls get half of a block, so that transactions with a fee always have the other half.
 //! 3. A transaction fits if it does so without its entries. So a proposer never counts entries for which nobody pays.
 //!    The entries of the last transaction can exceed the limit, by less than one block.
-//! 4. One trade can leave thousands of stakes too small for the fees that they should pay. So a proposer checks only as
-//!    many of these transactions as fit into a block.
+//! 4. One trade can leave thousands of stakes too small for the fees that they should pay, and nobody pays for finding
+//!    that out. So a proposer spends at most the cost of one block on such checks ([`calls::cost_of_fee_check`]). After
+//!    that it reads only a few entries for each waiting transaction.
 //! 5. An Ethereum transaction fits only if the block has all the execution gas left that it could use.
 
 use super::{BlockError, MAX_EVIDENCE, Outcome, Replay, Waiting};
@@ -46,8 +47,8 @@ pub(super) struct Run<'a> {
     events: Vec<Event>,
     receipts: Vec<Receipt>,
     room: BlockSpace,
-    /// The cost of the checked transactions whose fee a stake must pay.
-    paid_by_stake: Cell<u64>,
+    /// The cost of the checks of limit 4 so far.
+    fee_checks: Cell<u64>,
 }
 
 impl<'a> Run<'a> {
@@ -77,7 +78,7 @@ impl<'a> Run<'a> {
             events: missed.into_iter().collect(),
             receipts: Vec::new(),
             room,
-            paid_by_stake: Cell::new(0),
+            fee_checks: Cell::new(0),
         }
     }
 
@@ -153,12 +154,14 @@ impl<'a> Run<'a> {
 
     /// Applies limit 4 to a waiting transaction.
     fn may_check_fee(&self, body: &Body) -> bool {
-        let has_tao = || accounts::balance(&self.state, &body.signer) >= fees::fee(&self.settings, body);
-        if body.call.stake_taken().is_none() || has_tao() {
+        if calls::surely_pays_in_tao(&self.state, &self.settings, body) {
             return true;
         }
-        self.paid_by_stake.set(self.paid_by_stake.get().saturating_add(body.cost()));
-        self.paid_by_stake.get() <= self.settings.limits.block_cost
+        let has_time = || self.fee_checks.get() <= self.settings.limits.block_cost;
+        if has_time() {
+            self.fee_checks.update(|sum| sum.saturating_add(calls::cost_of_fee_check(&self.state, body)));
+        }
+        has_time()
     }
 
     /// Executes a transaction if it is valid and fits; returns whether it did.

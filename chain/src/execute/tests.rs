@@ -1,18 +1,18 @@
 //! Blocks end to end: invalid blocks and transactions, payments, and equal results of building and executing.
 
 use crate::{
-    AxonInfo, Block, BlockError, Body, Call, CallError, Certificate, DevOptions, Event, Evidence, Genesis,
-    Hash, InvalidTransaction, Proof, Transaction, Vote, VoteKind,
+    AccountId, AxonInfo, Block, BlockError, Body, Call, CallError, Certificate, DevOptions, Event, Evidence,
+    Genesis, Hash, InvalidTransaction, Proof, Transaction, Vote, VoteKind,
     admit::{self, MAX_NONCE_AHEAD},
     authority::Authority,
     beacon::round_secret,
     execute::MAX_EVIDENCE,
     fees,
-    ledger::{accounts, authorities, issuance, params::settings},
+    ledger::{accounts, authorities, issuance, params::settings, stakes},
     memory::MemoryChain,
-    testing::{account, body, chain, key, signed},
+    testing::{account, body, chain, change, key, signed},
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::amount::{Alpha, Tao};
 
 fn pay(to: &str, amount: Tao) -> Call {
     Call::Transfer { to: account(to), amount }
@@ -327,21 +327,35 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
 
 #[test]
 fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
-    /// Counts how often a proposer would check each of these transactions, and offers none.
-    struct Checks([(Transaction, usize); 2]);
+    /// Counts how often a proposer would check a transaction, and offers none.
+    struct Checks(Transaction, usize);
     impl super::Waiting for Checks {
         fn next(&mut self, _: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
-            for (transaction, count) in &mut self.0 {
-                *count = (0..2_000).filter(|_| may_fit(transaction)).count();
-            }
+            self.1 = (0..3_000).filter(|_| may_fit(&self.0)).count();
             None
         }
     }
-    let chain = chain();
-    let unstake = Call::RemoveStakeFullLimit { hotkey: account("//val-a"), netuid: 1, limit: None };
-    let mut checks = Checks(["//no-tao", "//Alice"].map(|who| (signed(&chain, who, unstake.clone()), 0)));
-    super::Run::start(&chain.network, &chain.state, crate::testing::block(1), 0)
-        .keep_transactions(Vec::new(), &mut checks);
-    let one_block = settings(&chain.state).limits.block_cost / unstake.cost();
-    assert_eq!(checks.0.map(|(_, count)| count as u64), [one_block, 2_000]);
+    let (mut chain, hotkey) = (chain(), account("//val-a"));
+    // Both get the base fee of `burn_alpha`. That does not cover the entries of a coldkey with many hotkeys.
+    for who in ["//few", "//many"] {
+        chain.produce(vec![signed(&chain, "//Alice", pay(who, Tao::new(200_000)))]);
+    }
+    change(&mut chain, |state| {
+        (1..=223).for_each(|byte| stakes::own(state, &AccountId([byte; 32]), &account("//many")));
+    });
+    let burn = Call::BurnAlpha { hotkey, netuid: 1, amount: Alpha::whole(1) };
+    let costly = Call::UnstakeAll { hotkey, min_received: Tao::ZERO };
+    // A check costs 100 units, and 4 for each of the 223 hotkeys and 2 subnets. The call itself never runs.
+    for (signer, call, expected) in [
+        ("//no-tao", &burn, 2_500),
+        ("//no-tao", &costly, 2_500),
+        ("//many", &burn, 250),
+        ("//few", &burn, 3_000),
+        ("//Alice", &costly, 3_000),
+    ] {
+        let mut checks = Checks(signed(&chain, signer, call.clone()), 0);
+        super::Run::start(&chain.network, &chain.state, crate::testing::block(3), 0)
+            .keep_transactions(Vec::new(), &mut checks);
+        assert_eq!(checks.1, expected, "{signer}: {call:?}");
+    }
 }

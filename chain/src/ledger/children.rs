@@ -58,6 +58,13 @@ pub struct Pending {
     pub cool_down: u64,
 }
 
+impl Pending {
+    /// Whether `hotkey` is one of the requested children.
+    pub(crate) fn names(&self, hotkey: &AccountId) -> bool {
+        contains(&self.children, hotkey)
+    }
+}
+
 /// The children of a hotkey on a subnet.
 pub fn children(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<Link> {
     CHILDREN.read(state, &(netuid, *hotkey))
@@ -73,14 +80,9 @@ pub fn pending(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option
     PENDING_CHILDREN.get(state, &(netuid, *hotkey))
 }
 
-/// The waiting requests that name `child` on a subnet, with the hotkeys that made them.
-pub(crate) fn requests_for(
-    state: &dyn StateRead,
-    netuid: u16,
-    child: &AccountId,
-) -> impl Iterator<Item = (AccountId, Pending)> {
-    let waiting = PENDING_CHILDREN.iter_from(state, &netuid).map(|((_, hotkey), pending)| (hotkey, pending));
-    waiting.filter(move |(_, pending)| contains(&pending.children, child))
+/// The waiting requests on a subnet, with the hotkeys that made them.
+pub(crate) fn requests(state: &dyn StateRead, netuid: u16) -> impl Iterator<Item = (AccountId, Pending)> {
+    PENDING_CHILDREN.iter_from(state, &netuid).map(|((_, hotkey), pending)| (hotkey, pending))
 }
 
 /// The minimum take that counts on a subnet, in 65,535ths.
@@ -276,8 +278,8 @@ pub(crate) fn rename(
     relink(state, netuid, new, sorted(&children), sorted(&parents));
     let (from, to) = ((netuid, *old), (netuid, *new));
     PENDING_CHILDREN.rename(state, &from, &to);
-    let requests: Vec<(AccountId, Pending)> = requests_for(state, netuid, old).collect();
-    for (hotkey, mut pending) in requests {
+    let for_old = Vec::from_iter(requests(state, netuid).filter(|(_, request)| request.names(old)));
+    for (hotkey, mut pending) in for_old {
         pending.children.iter_mut().filter(|(_, child)| child == old).for_each(|(_, child)| *child = *new);
         PENDING_CHILDREN.put(state, &(netuid, hotkey), &pending);
     }

@@ -204,6 +204,11 @@ pub(crate) fn has_room(state: &dyn StateRead, coldkey: &AccountId, hotkey: &Acco
         || STAKING.iter_from(state, coldkey).take(most).count() < most
 }
 
+/// Whether a coldkey owns or has staked to more than `count` hotkeys.
+pub(crate) fn has_more_hotkeys(state: &dyn StateRead, coldkey: &AccountId, count: usize) -> bool {
+    STAKING.iter_from(state, coldkey).nth(count).is_some()
+}
+
 /// Whether a hotkey can be taken from its owner without a loss: the owner has no stake with it, and it has no role
 /// except a slot on root, where anybody could have registered it. The voice of locks on root is a role.
 pub(crate) fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {

@@ -735,8 +735,9 @@ fn a_call_with_entries_that_a_block_refuses_is_dropped() {
     let (genesis, _) = ledger();
     let (mut chain, mut pool) = (MemoryChain::new(&genesis).expect("a preset"), Mempool::default());
     let claim = signed(&genesis, "//Eve", 0, Call::ClaimRoot { subnets: [1].into() });
+    let burn = Call::BurnAlpha { hotkey: AccountId([1; 32]), netuid: 1, amount: Alpha::whole(1) };
     let pause = tipped(&genesis, "//Alice", Call::EnterSafeMode, 900, 50);
-    for transaction in [pause.clone(), claim] {
+    for transaction in [pause.clone(), claim, signed(&genesis, "//Dave", 0, burn)] {
         pool.insert(&chain.state, 1, transaction).expect("it is good");
     }
     assert_eq!((next_block(&mut chain, &mut pool), pool.len()), (vec![pause], 0));

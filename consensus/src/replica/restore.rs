@@ -6,8 +6,8 @@
 //!    offer the same snapshot.
 //! 2. Nothing of a snapshot is stored before its header is verified, and no chunk before its hash is.
 //! 3. Earlier votes of this node do not matter at the new height, because it has never been there.
-//! 4. A snapshot deletes all blocks. So an archive takes none, and a stranger's is abandoned as soon as an authority
-//!    may have the blocks.
+//! 4. A snapshot deletes all blocks. So an archive with blocks takes none, and a stranger's is abandoned as soon as an
+//!    authority may have the blocks.
 
 use super::{Replica, chain::Chain, messages::NextHeight};
 use crate::{

@@ -33,7 +33,7 @@ use std::{
 use taonet_chain::{CommittedBlock, Event, Receipt};
 
 /// The version of the layout above. It is raised when an existing database cannot be read any more.
-pub(super) const FORMAT: u32 = 3;
+pub(super) const FORMAT: u32 = 4;
 
 /// A column family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

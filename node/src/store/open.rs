@@ -32,7 +32,8 @@ use taonet_chain::{Genesis, Hash, Head, state::Changes};
 const CACHE_BYTES: usize = 12 << 20;
 /// The write buffers of all columns together, in bytes.
 const BUFFERS_BYTES: usize = 8 << 20;
-/// One write buffer, in bytes.
+/// One write buffer, in bytes. Scans pass removed entries until the two buffers and four files of this size are
+/// compacted; the gas of a contract's lists of stakes pays for that many.
 const BUFFER_BYTES: usize = 1 << 20;
 /// RocksDB's own log, in bytes: it limits what a restart must read.
 const WAL_BYTES: u64 = 16 << 20;

@@ -275,7 +275,7 @@ fn dividends_that_moved_without_their_stake_do_not_fill_the_list_either() {
 }
 
 #[test]
-fn a_swap_pays_for_the_parents_of_its_hotkey() {
+fn a_swap_pays_for_the_parents_of_its_hotkey_and_for_all_requests() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let swap = hotkey("//val-b", "//new", None);
@@ -283,6 +283,10 @@ fn a_swap_pays_for_the_parents_of_its_hotkey() {
     let before = cost(&state).expect("it fits");
     (0..100).for_each(|number| children::link(&mut state, 1, &stranger(number), (1, account("//val-b"))));
     assert_eq!(cost(&state), Ok(before + 100 * 10));
+    for (number, child) in [(200, "//val-b"), (201, "//val-c"), (202, "//val-c")] {
+        children::request(&mut state, 1, &stranger(number), vec![(1, account(child))], 50).expect("it waits");
+    }
+    assert_eq!(cost(&state), Ok(before + 100 * 10 + 3 * 2 + 3), "three are read, and one is changed");
 }
 
 #[test]
@@ -364,6 +368,18 @@ fn a_dissolution_sums_many_pools_in_steps_and_swaps_do_not_change_the_sum() {
         (0..5_000).all(|number| u128::from(accounts::balance(&state, &stranger(number)).units()) == part)
     );
     assert_eq!(violations(&state), []);
+}
+
+#[test]
+fn a_large_subnet_is_dissolved_with_small_blocks_too() {
+    let mut genesis = Genesis::dev(DevOptions::default());
+    genesis.limits.block_cost = 60_000;
+    let mut chain = MemoryChain::new(&genesis).expect("it builds");
+    change(&mut chain, |state| {
+        (0..5_000).map(stranger).for_each(|key| stakes::increase(state, 1, &key, &key, Alpha::new(1)));
+    });
+    let dissolve = signed(&chain, "//Alice", Call::DissolveNetwork { netuid: 1 });
+    assert_eq!(chain.produce(vec![dissolve]).1.receipts[0].result, Ok(()));
 }
 
 #[test]

@@ -90,6 +90,20 @@ fn in_safe_mode_weights_go_on_and_an_account_tips_one_tao_in_total() {
 }
 
 #[test]
+fn in_safe_mode_neurons_serve_and_commit() {
+    let mut chain = chain();
+    change(&mut chain, |state| with_params(state, |params| params.commit_reveal_enabled = true));
+    assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
+    for (signer, call) in [
+        ("//m1", super::serve::axon(4, 1, 80)),
+        ("//m1", Call::SetCommitment { netuid: 1, fields: Vec::new() }),
+        ("//val-a", Call::CommitWeights { netuid: 1, mechanism: 0, hash: crate::Hash::ZERO }),
+    ] {
+        assert_eq!(send(&mut chain, signer, call.clone(), Tao::ZERO), Ok(()), "{call:?}");
+    }
+}
+
+#[test]
 fn a_thief_cannot_use_up_the_tip_of_a_freeze_or_a_swap() {
     let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(TipTooHigh)));
     let swap = super::swap::swap_to("//fresh");
