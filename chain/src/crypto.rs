@@ -129,6 +129,13 @@ impl<'de> Deserialize<'de> for Hash {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Signature(pub [u8; 64]);
 
+impl Signature {
+    /// Whether its last bit is set. That marks sr25519, and no valid ed25519 signature has it.
+    pub(crate) const fn is_sr25519(&self) -> bool {
+        self.0[63] >= 0x80
+    }
+}
+
 impl fmt::Debug for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}..", hex::encode(&self.0[..4]))
@@ -178,7 +185,7 @@ impl AccountId {
         let key = schnorrkel::PublicKey::from_bytes(&self.0);
         let signature = schnorrkel::Signature::from_bytes(&signature.0);
         let holds = |(key, signature): (schnorrkel::PublicKey, _)| {
-            key.verify_simple(b"substrate", bytes, &signature).is_ok()
+            key.verify_simple(SR25519_CONTEXT, bytes, &signature).is_ok()
         };
         key.ok().zip(signature.ok()).is_some_and(holds)
     }
@@ -230,7 +237,7 @@ impl fmt::Debug for Keypair {
     }
 }
 
-/// An sr25519 key with its account, as the wallets of the public network have it. Those sign with it, not this program.
+/// An sr25519 key that can derive others, for the wallets that this program writes.
 #[derive(Clone)]
 pub struct Sr25519Keypair(schnorrkel::MiniSecretKey);
 
@@ -267,6 +274,55 @@ impl Sr25519Keypair {
         AccountId(self.expand().to_public().to_bytes())
     }
 }
+
+/// The secret sr25519 key of a wallet of the public network.
+#[derive(Clone)]
+pub struct WalletKey(Box<schnorrkel::Keypair>);
+
+impl WalletKey {
+    /// The key of the 64 bytes that a wallet file calls `privateKey`; `None` if they are not a key.
+    pub fn from_secret(secret: &[u8]) -> Option<WalletKey> {
+        Some(WalletKey(Box::new(schnorrkel::SecretKey::from_bytes(secret).ok()?.to_keypair())))
+    }
+
+    /// The account this key signs for.
+    pub fn account(&self) -> AccountId {
+        AccountId(self.0.public.to_bytes())
+    }
+
+    /// Signs `bytes` in `domain`. As with ed25519, the nonce is a hash of the secret and the message.
+    pub fn sign(&self, domain: Domain, bytes: &[u8]) -> Signature {
+        let message = schnorrkel::signing_context(SR25519_CONTEXT).bytes(&Hash::of(domain, bytes).0);
+        Signature(self.0.sign(schnorrkel::context::attach_rng(message, NoEntropy)).to_bytes())
+    }
+}
+
+/// Adds nothing to the hash from which schnorrkel takes a nonce. That is safe for a single signer.
+struct NoEntropy;
+
+impl rand_core::RngCore for NoEntropy {
+    fn next_u32(&mut self) -> u32 {
+        0
+    }
+
+    fn next_u64(&mut self) -> u64 {
+        0
+    }
+
+    fn fill_bytes(&mut self, bytes: &mut [u8]) {
+        bytes.fill(0);
+    }
+
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), rand_core::Error> {
+        bytes.fill(0);
+        Ok(())
+    }
+}
+
+impl rand_core::CryptoRng for NoEntropy {}
+
+/// The context in which the wallets of the public network sign.
+const SR25519_CONTEXT: &[u8] = b"substrate";
 
 /// The SS58 prefix of an address.
 const PREFIX: u8 = 42;

@@ -54,7 +54,7 @@ pub use authority::{Authority, AuthorityId, AuthoritySet, ConsensusMode};
 pub use block::{Block, BlockContext, CommittedBlock, Head, Header, Receipt};
 pub use call::{AxonInfo, BatchMode, Call, Inner, PrometheusInfo, Reveal, RootClaimType};
 pub use calls::dispatch;
-pub use crypto::{AccountId, Domain, Hash, Keypair, Signature, Sr25519Keypair};
+pub use crypto::{AccountId, Domain, Hash, Keypair, Signature, Sr25519Keypair, WalletKey};
 pub use error::{CallError, Code};
 pub use event::Event;
 pub use execute::{BlockError, Draft, Outcome, Replay, build, execute, execute_with, next_head, replay};
@@ -62,7 +62,7 @@ pub use extrinsic::{Extrinsic, ExtrinsicError};
 pub use genesis::{DevOptions, Genesis, GenesisError, MainnetOptions, Timing};
 pub use ledger::invariants::{Violation, violations};
 pub use light::{AuthoritySetChange, CertifiedHeader, LightChain, LightError};
-pub use transaction::{Body, MAX_TRANSACTION_BYTES, Proof, Transaction};
+pub use transaction::{Body, MAX_TRANSACTION_BYTES, Proof, SigningKey, Transaction};
 pub use vote::{BlockId, Certificate, Evidence, Network, Proposal, Vote, VoteKind};
 
 /// The chapters of the book whose examples are doc tests of this crate.

@@ -7,13 +7,14 @@
 //! 4. The tools of the public network sign an [`Extrinsic`] instead. Its bytes are kept, and its body follows from
 //!    them. Nobody can sign for the account of 32 zero bytes, so this signer marks an extrinsic.
 //! 5. If the call is an Ethereum transaction, the signature is Ethereum's, and the body follows from its message.
+//! 6. Otherwise the signature is ed25519 or, from a wallet of the public network, sr25519.
 
 use crate::{
     call::Call,
-    crypto::{AccountId, Domain, Hash, Keypair, Signature},
+    crypto::{AccountId, Domain, Hash, Keypair, Signature, WalletKey},
     ethereum::{Message, envelope},
     extrinsic::{Extrinsic, ExtrinsicError},
-    ledger::accounts::BURN_ACCOUNT,
+    ledger::accounts::{BURN_ACCOUNT, is_keyless},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
@@ -78,6 +79,41 @@ pub enum Proof {
     Extrinsic(Box<Extrinsic>),
 }
 
+/// A key that can sign transactions.
+#[derive(Clone)]
+#[allow(missing_docs)]
+pub enum SigningKey {
+    Ed25519(Box<Keypair>),
+    Sr25519(WalletKey),
+}
+
+impl SigningKey {
+    /// The account this key signs for.
+    pub fn account(&self) -> AccountId {
+        match self {
+            SigningKey::Ed25519(key) => key.account(),
+            SigningKey::Sr25519(key) => key.account(),
+        }
+    }
+
+    /// Signs `body`, whose signer should be this key's account.
+    pub fn sign(&self, body: Body) -> Transaction {
+        match self {
+            SigningKey::Ed25519(key) => Transaction::sign(key, body),
+            SigningKey::Sr25519(key) => Transaction {
+                proof: Proof::Signature(key.sign(Domain::TRANSACTION_BODY, &encode(&body))),
+                body,
+            },
+        }
+    }
+}
+
+impl From<Keypair> for SigningKey {
+    fn from(key: Keypair) -> SigningKey {
+        SigningKey::Ed25519(Box::new(key))
+    }
+}
+
 impl Transaction {
     /// Signs `body`; `key` should be the signer's.
     pub fn sign(key: &Keypair, body: Body) -> Transaction {
@@ -122,6 +158,11 @@ impl Transaction {
                 && envelope::verify(nonce, message, signature);
         }
         match &self.proof {
+            Proof::Signature(signature) if signature.is_sr25519() => {
+                let (signer, hash) =
+                    (self.body.signer, Hash::of(Domain::TRANSACTION_BODY, &encode(&self.body)));
+                !is_keyless(&signer) && signer.verify_sr25519(&hash.0, signature)
+            }
             Proof::Signature(signature) => {
                 self.body.signer.verify(Domain::TRANSACTION_BODY, &encode(&self.body), signature)
             }
@@ -166,14 +207,47 @@ fn encode(body: &Body) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Call, MAX_TRANSACTION_BYTES, Transaction};
-    use crate::testing::{account, chain, key, signed};
-    use taonet_subnets::amount::{Alpha, Tao};
+    use super::*;
+    use crate::{
+        Sr25519Keypair,
+        testing::{account, body, chain, key},
+    };
+    use taonet_subnets::amount::Alpha;
+
+    fn wallet(secret: &[u8]) -> SigningKey {
+        SigningKey::Sr25519(WalletKey::from_secret(secret).expect("a key"))
+    }
+
+    fn transfer(key: &SigningKey) -> Transaction {
+        let call = Call::Transfer { to: account("//Bob"), amount: Tao::new(5) };
+        key.sign(Body { signer: key.account(), ..body(&chain(), "//Alice", call) })
+    }
 
     #[test]
     fn the_signature_covers_every_field() {
-        let chain = chain();
-        let good = signed(&chain, "//Alice", Call::Transfer { to: account("//Bob"), amount: Tao::new(5) });
+        let of_sdk = Sr25519Keypair::from_uri("//Alice").expect("a URI");
+        assert_eq!(wallet(&of_sdk.secret()).account(), of_sdk.account());
+        [key("//Alice").into(), wallet(&of_sdk.secret())].iter().for_each(covers_every_field);
+    }
+
+    #[test]
+    fn the_secret_of_zeros_cannot_sign_for_the_account_of_zeros() {
+        let key = wallet(&[0; 64]);
+        assert!(key.account() == BURN_ACCOUNT && !transfer(&key).verify());
+    }
+
+    /// Two signatures with the same nonce would reveal the key.
+    #[test]
+    fn sr25519_nonces_depend_on_the_message_and_on_the_secret() {
+        let nonce = |seed, message: &[u8]| {
+            let key = WalletKey::from_secret(&Sr25519Keypair::from_seed([seed; 32]).secret()).expect("a key");
+            key.sign(Domain::TRANSACTION_BODY, message).0[..32].to_vec()
+        };
+        assert!(nonce(1, b"a") != nonce(1, b"b") && nonce(1, b"a") != nonce(2, b"a"));
+    }
+
+    fn covers_every_field(key: &SigningKey) {
+        let good = transfer(key);
         assert!(good.verify());
         let changes: [fn(&mut Transaction); 7] = [
             |transaction| transaction.body.signer = account("//Eve"),
@@ -191,7 +265,7 @@ mod tests {
             change(&mut forged);
             assert!(!forged.verify() && forged.id() != good.id(), "{forged:?}");
         }
-        let again = Transaction::sign(&key("//Alice"), good.body.clone());
+        let again = key.sign(good.body.clone());
         assert_eq!(
             (again.id(), again.size()),
             (good.id(), borsh::to_vec(&good).expect("memory does not fail").len())

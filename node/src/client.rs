@@ -28,7 +28,7 @@ use crate::{
 use access::Connection;
 use std::fmt;
 use taonet_chain::{
-    AccountId, Code, CommittedBlock, Event, Hash, Keypair, Receipt, Transaction, ledger::channels::Channel,
+    AccountId, Code, CommittedBlock, Event, Hash, Receipt, SigningKey, Transaction, ledger::channels::Channel,
 };
 use taonet_p2p::NodeFaults;
 use tonic::Streaming;
@@ -272,8 +272,8 @@ impl Client {
     }
 
     /// A signer of transactions for this node.
-    pub fn signer(&self, key: Keypair) -> Signer {
-        Signer::new(self.clone(), key)
+    pub fn signer(&self, key: impl Into<SigningKey>) -> Signer {
+        Signer::new(self.clone(), key.into())
     }
 }
 

@@ -38,7 +38,7 @@ mod credentials;
 
 pub use crate::error::ConfigError;
 pub(crate) use credentials::{ApiCredentials, take_never_signed};
-pub use credentials::{NEVER_SIGNED, create_never_signed, load_key, save_key};
+pub use credentials::{NEVER_SIGNED, create_never_signed, load_key, load_signing_key, save_key};
 
 use crate::{
     store::{DEFAULT_FREE_MIB, DEFAULT_HISTORY, History},

@@ -224,6 +224,12 @@ def test_a_subnet_of_unchanged_programs_earns(start):
     assert (good.incentive, lazy.incentive, judge.dividends) == (1, 0, 1)
 
 
+def test_taonet_signs_with_the_file_of_a_wallet(here, localnet):
+    receiver = localnet.taonet("wallet balance //receiver")["account"]
+    localnet.taonet(f"wallet transfer -k {here.charlie.coldkey_file.path} --to {receiver} --amount 1")
+    assert here.subtensor.get_balance(receiver).rao == 10**9
+
+
 def test_a_scenario_runs_them_and_signs_for_their_owners(localnet, tmp_path):
     scenario = ["scenario", "run", "neurons/answers-pay.toml"]
     localnet.run("env", "PYTHONPATH=offline", f"TAONET_HOME={tmp_path}", "taonet", *scenario)

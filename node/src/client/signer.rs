@@ -8,7 +8,7 @@
 
 use super::{Client, other_version};
 use crate::{api_error::ApiError, proto};
-use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction};
+use taonet_chain::{AccountId, Body, Call, Hash, SigningKey, Transaction};
 use taonet_subnets::amount::Tao;
 use tokio::sync::Mutex;
 
@@ -18,7 +18,7 @@ pub const VALIDITY_BLOCKS: u64 = 512;
 /// A key that signs transactions, one after the other.
 pub struct Signer {
     client: Client,
-    key: Keypair,
+    key: SigningKey,
     tip: Tao,
     /// Locked from the request for a nonce until the node has the transaction.
     submitting: Mutex<()>,
@@ -34,7 +34,7 @@ pub struct Submitted {
 }
 
 impl Signer {
-    pub(super) fn new(client: Client, key: Keypair) -> Signer {
+    pub(super) fn new(client: Client, key: SigningKey) -> Signer {
         Signer { client, key, tip: Tao::ZERO, submitting: Mutex::default() }
     }
 
@@ -66,7 +66,7 @@ impl Signer {
             _ => at.height.saturating_add(VALIDITY_BLOCKS),
         };
         let body = Body { signer, nonce, genesis, valid_from: at.height, valid_until, tip: self.tip, call };
-        Ok(Transaction::sign(&self.key, body))
+        Ok(self.key.sign(body))
     }
 
     /// Signs `call` and submits it.

@@ -17,7 +17,7 @@ use std::{
     path::Path,
     sync::Arc,
 };
-use taonet_chain::Keypair;
+use taonet_chain::{Keypair, SigningKey, WalletKey};
 use tokio_rustls::{
     TlsAcceptor,
     rustls::{
@@ -35,18 +35,40 @@ pub const NEVER_SIGNED: &str = "never-signed";
 
 /// Reads a secret seed of 64 hex digits from a file that only its owner can read.
 pub fn load_key(file: &Path) -> Result<Keypair, ConfigError> {
+    match load_signing_key(file)? {
+        SigningKey::Ed25519(key) => Ok(*key),
+        SigningKey::Sr25519(_) => {
+            let sentence =
+                "this is an sr25519 key of the official SDK, with which taonet signs only transactions";
+            Err(ConfigError::new(file, sentence, "name another key; `taonet wallet create` makes one"))
+        }
+    }
+}
+
+/// [`load_key`], which also reads the key files of the official SDK's wallets, unless they are encrypted.
+pub fn load_signing_key(file: &Path) -> Result<SigningKey, ConfigError> {
     let text = read_secret(file, "write 64 hex digits of a secret seed there, mode 0600")?;
     if text.starts_with('{') {
-        let sentence =
-            "this is the key of a wallet of the official SDK (sr25519), with which only the SDK signs";
-        return Err(ConfigError::new(file, sentence, "sign with the SDK or btcli, or name another key"));
+        return key_of_wallet(&text).ok_or_else(|| {
+            let remedy = "name the file `coldkey` of a wallet, or one in its folder `hotkeys`";
+            ConfigError::new(file, "this file has no `privateKey` that fits its `publicKey`", remedy)
+        });
     }
     let mut seed = [0; 32];
     hex::decode_to_slice(text.trim(), &mut seed).map_err(|_| ConfigError {
         line: Some(1),
         ..ConfigError::new(file, "not a secret seed", "write exactly 64 hex digits into it")
     })?;
-    Ok(Keypair::from_seed(seed))
+    Ok(Keypair::from_seed(seed).into())
+}
+
+fn key_of_wallet(text: &str) -> Option<SigningKey> {
+    let wallet: serde_json::Value = serde_json::from_str(text).ok()?;
+    let bytes = |field: &str| hex::decode(wallet[field].as_str()?.trim_start_matches("0x")).ok();
+    let (secret, public) = (bytes("privateKey")?, bytes("publicKey")?);
+    let ed25519 = secret.first_chunk().map(|seed| Keypair::from_seed(*seed).into());
+    let sr25519 = WalletKey::from_secret(&secret).map(SigningKey::Sr25519);
+    ed25519.into_iter().chain(sr25519).find(|key| key.account().0[..] == public)
 }
 
 /// Writes the seed of `key` into a new file that only its owner can read. It never replaces a file.

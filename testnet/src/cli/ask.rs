@@ -73,7 +73,7 @@ impl Buyer {
     async fn connect(&self, global: &Global) -> Result<(Client, Market, AccountId), ApiError> {
         let client = global.access.connect(&networks::address(global)?).await?;
         let (status, output) = (client.status().await?, Output::from(global));
-        let key = session::signing_key(self.key.clone(), &status, output)?;
+        let key = super::keys::key(&session::key_name(self.key.clone(), &status, output)?)?;
         let payer = key.account();
         names::require_trusted(&status)?;
         session::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;

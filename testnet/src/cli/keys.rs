@@ -2,7 +2,8 @@
 //!
 //! A key is one of: a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file that holds one, the name
 //! of a key made with `taonet wallet create`, a name that screens show (`m5`), or that of a development account
-//! (`alice`). An account is any of these, or an SS58 address.
+//! (`alice`). The key file of an SDK wallet can sign transactions too. An account is any of these, or an SS58
+//! address.
 
 use super::{names, ui::system};
 use crate::network::record::Home;
@@ -12,12 +13,15 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_chain::{
-    AccountId, Code, Keypair,
+    AccountId, Code, Keypair, SigningKey,
     ethereum::Address,
     keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
 };
-use taonet_node::{ApiError, config};
+use taonet_node::{
+    ApiError,
+    config::{self, ConfigError},
+};
 
 /// The variable with the path of a neuron's key file, for the neuron's program.
 const NEURON_KEY: &str = "TAONET_KEY_FILE";
@@ -51,6 +55,14 @@ pub(super) fn key(text: &str) -> Result<Keypair, ApiError> {
     }
     let place = locate(text)?;
     if place.starts_with("//") { key(&place) } else { read(Path::new(&place)) }
+}
+
+/// [`key`] for a transaction, which the key file of an SDK wallet can sign too.
+pub(super) fn signing_key(text: &str) -> Result<SigningKey, ApiError> {
+    key(text).map(SigningKey::from).or_else(|error| match Path::new(text).is_file() {
+        true => config::load_signing_key(Path::new(text)).map_err(bad_file),
+        false => Err(error),
+    })
 }
 
 /// The file or the URI of the key with a name.
@@ -89,7 +101,7 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
             "Copy the address again.",
         )),
         // The key of a neuron that uses the official SDK is not available, but its account is.
-        Err(_) => key(text).map(|key| key.account()).or_else(|error| {
+        Err(_) => signing_key(text).map(|key| key.account()).or_else(|error| {
             let named = names::find(text).ok_or(error)?;
             if ![HOLDERS, DEPOSITS].contains(&named.account) {
                 names::distrust(&format!("`{text}` is a name from a network's file"), "Use the address.");
@@ -155,8 +167,11 @@ pub(super) fn list() -> Result<Vec<NamedKey>, ApiError> {
 }
 
 fn read(file: &Path) -> Result<Keypair, ApiError> {
-    config::load_key(file)
-        .map_err(|error| ApiError::new(Code::InvalidArgument, "BadKeyFile", &error, &error.remedy))
+    config::load_key(file).map_err(bad_file)
+}
+
+fn bad_file(error: ConfigError) -> ApiError {
+    ApiError::new(Code::InvalidArgument, "BadKeyFile", &error, &error.remedy)
 }
 
 fn is_seed(text: &str) -> bool {

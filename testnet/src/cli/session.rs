@@ -14,9 +14,7 @@ use super::{
 };
 use clap::{ArgMatches, Args};
 use std::{cell::OnceCell, fs, path::PathBuf, process::ExitCode, rc::Rc};
-use taonet_chain::{
-    AccountId, Call, CallError, Code, Hash, Keypair, ledger::subnets::ROOT, state::StateRead,
-};
+use taonet_chain::{AccountId, Call, CallError, Code, Hash, ledger::subnets::ROOT, state::StateRead};
 use taonet_node::{
     ApiError, Client, Signer,
     cli::Global,
@@ -156,17 +154,13 @@ pub(super) fn run(
     })
 }
 
-/// The key that the user named, or else the default one.
-pub(super) fn signing_key(
-    named: Option<String>,
-    status: &Status,
-    output: Output,
-) -> Result<Keypair, ApiError> {
+/// The key that the user named, or else the name of the default one.
+pub(super) fn key_name(named: Option<String>, status: &Status, output: Output) -> Result<String, ApiError> {
     match named.or_else(keys::of_neuron) {
-        Some(text) => keys::key(&text),
+        Some(text) => Ok(text),
         None if status.dev => {
             output.note(format!("signing with the development key {DEFAULT_KEY} (change it with --key)"));
-            keys::key(DEFAULT_KEY)
+            Ok(DEFAULT_KEY.to_owned())
         }
         None => Err(ApiError::invalid("no key to sign with", "Pass one with --key or in TAONET_KEY.")),
     }
@@ -215,7 +209,7 @@ impl Session {
     async fn sign(&self, command: &ChainCommand, matches: &ArgMatches) -> Result<(), ApiError> {
         let signing: Signing = super::commands::read(matches)?;
         let status = self.client.status().await?;
-        let key = signing_key(signing.key.clone(), &status, self.output)?;
+        let key = keys::signing_key(&key_name(signing.key.clone(), &status, self.output)?)?;
         if status.dev && !signing.dry_run {
             names::remember();
         }

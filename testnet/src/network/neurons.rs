@@ -205,7 +205,6 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
     };
     let scores =
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
-    // `taonet` cannot sign with the key of a wallet, and says so. Without a key it would sign as somebody else.
     let key = if neuron.sdk == Some(true) { sdk::HOTKEY_FILE } else { "key" };
     let settings: [(&str, Option<OsString>); 11] = [
         ("TAONET_RPC", Some(rpc.join(",").into())),

@@ -180,6 +180,27 @@ fn a_program_that_exits_fails_the_network_with_its_exit_code_and_log() {
 }
 
 #[test]
+fn a_run_fails_if_a_custom_miner_earns_nothing() {
+    let run = format!("m1={SERVES}; exec tail -f /dev/null");
+    let failed = Home::new().taonet(&["up", "--nodes", "1", "--until-epoch", "2", "--run", &run]);
+    let printed =
+        [failed.stdout, failed.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
+    assert!(failed.status.code() == Some(1) && printed.contains("m1 earned nothing"), "{printed}");
+}
+
+#[test]
+fn the_command_line_signs_for_a_program_with_the_keys_of_the_sdk() {
+    let home = Home::new();
+    let file = home.0.path().join("sdk.toml");
+    let miner = format!("{{ name = \"own\", sdk = true, command = \"{SERVES}; exec tail -f /dev/null\" }}");
+    let subnet = "[[subnet]]\nname = \"tour\"\nvalidators = [{ name = \"judge\", stake = 1000 }]";
+    fs::write(&file, format!("network.authorities = 2\n{subnet}\nminers = [{miner}]")).expect("written");
+    home.up(&["--setup", &file.display().to_string()]);
+    let neurons = &home.json(&["query", "metagraph", "1", "--json"])["neurons"];
+    assert!(neurons[1]["axon"].to_string().contains("127.0.0.1"), "{neurons}");
+}
+
+#[test]
 fn the_miner_in_python_earns() {
     if !has_python() {
         return eprintln!("not run: this computer has no python3 of version 3.9 or later");
