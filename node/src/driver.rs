@@ -207,10 +207,11 @@ impl Driver {
     ) -> Result<(), Error> {
         loop {
             let timer = self.timers.due(self.clock.now());
-            let mut is_busy = timer.is_some() || self.mining.is_some();
+            let mut is_busy = timer.is_some() || self.may_mine();
             match timer {
                 Some(timer) => self.step(Incoming::Wake(timer), Origin::Driver).await?,
-                None => self.mine().await?,
+                None if is_busy => self.mine().await?,
+                None => {}
             }
             if let Some(event) = self.network.events.try_recv() {
                 is_busy = true;

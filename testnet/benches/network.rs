@@ -179,6 +179,10 @@ fn a_day(network: &Network) {
         costs.push(checks / rate);
         memory.push(network.memory());
     }
+    for node in network.up["network"]["nodes"].as_array().expect("nodes") {
+        let log = fs::read_to_string(node["log"].as_str().expect("a path")).expect("a log");
+        assert!(!log.contains("from a snapshot"), "{} did not execute every block", node["name"]);
+    }
     let (rate, cost) = (Spread::of(rates).median, Spread::of(costs).median);
     println!("| a mined block on four nodes | {cost:.1} signature checks | {rate:.0} a second |");
     let (noon, night) = (memory[memory.len() / 2 - 1], memory[memory.len() - 1]);

@@ -20,6 +20,7 @@
 use super::Replica;
 use crate::{
     interface::Outgoing,
+    message::NodeId,
     store::Store,
     tendermint::{Input, Step},
     timing::{self, Control, Production, Time},
@@ -54,6 +55,11 @@ impl<S: Store> Replica<S> {
     /// The developer's settings.
     pub fn control(&self) -> Control {
         self.control
+    }
+
+    /// The heights at which the peers last said they were.
+    pub fn peer_heights(&self) -> impl Iterator<Item = (NodeId, u64)> {
+        self.peers.heights()
     }
 
     pub(super) fn advance_clock(&mut self, wall: Time) {

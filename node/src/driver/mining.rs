@@ -2,13 +2,18 @@
 //!
 //! No validator can follow that pace, and its weights would stop counting after the activity cutoff. So the node
 //! repeats the weights of the validators that the client names, in transactions that impersonate them.
+//!
+//! The node waits for authorities that fall behind, unless they have stopped. Otherwise it would delete blocks that
+//! they still need, and they would skip these with a snapshot.
 
 use super::{Driver, Origin};
 use crate::{
     error::Error,
     proto::{self, mine_request::Until},
+    store::{BLOCKS_PER_UNDO, DEFAULT_HISTORY},
 };
 use std::{
+    collections::BTreeMap,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -20,7 +25,7 @@ use taonet_chain::{
     roles::repeated_weights,
     state::StateRead,
 };
-use taonet_consensus::{Committed, Control, Incoming, Message, MiningError, Outgoing, Step, Time};
+use taonet_consensus::{Committed, Control, Incoming, Message, MiningError, NodeId, Outgoing, Step, Time};
 use taonet_subnets::amount::Tao;
 use tokio::sync::mpsc;
 
@@ -29,6 +34,12 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Mined blocks between two checks whether weights must be repeated. Shorter runs repeat none.
 const REPEAT_INTERVAL: u64 = 25;
+
+/// How far mining can be ahead of another authority: half of the blocks that a node keeps by default.
+const LEAD_BLOCKS: u64 = DEFAULT_HISTORY * BLOCKS_PER_UNDO / 2;
+
+/// After this time without progress an authority counts as stopped: over two heartbeats of any preset.
+const STALL_TIME: Duration = Duration::from_secs(5);
 
 /// This many authorities of a development network have keys derived from their number.
 const NUMBERED_AUTHORITIES: u16 = 128;
@@ -77,6 +88,14 @@ impl Driver {
             self.mining = Some(mining);
         }
         allowed
+    }
+
+    /// Whether [`Driver::mine`] should be called now. If the client has left, that call ends mining.
+    pub(super) fn may_mine(&mut self) -> bool {
+        let Some(mining) = &mut self.mining else { return false };
+        let head = self.replica.head();
+        let authorities = self.replica.peer_heights().filter(|(peer, _)| head.authorities.power(peer) > 0);
+        mining.client.is_closed() || !mining.followers.are_behind(authorities, head.height, Instant::now())
     }
 
     /// Mines the next block, and stops mining when the goal is reached.
@@ -141,6 +160,22 @@ impl Driver {
     }
 }
 
+/// The height of each peer, and since when it is there.
+#[derive(Default)]
+struct Followers(BTreeMap<NodeId, (u64, Instant)>);
+
+impl Followers {
+    /// Takes the current heights of the peers. Returns whether one of them is far below `height`, but makes progress.
+    fn are_behind(&mut self, peers: impl Iterator<Item = (NodeId, u64)>, height: u64, now: Instant) -> bool {
+        let since =
+            |peer, at| self.0.get(&peer).filter(|(before, _)| *before == at).map_or(now, |(_, since)| *since);
+        self.0 = peers.map(|(peer, at)| (peer, (at, since(peer, at)))).collect();
+        self.0
+            .values()
+            .any(|&(at, since)| height.saturating_sub(at) > LEAD_BLOCKS && now < since + STALL_TIME)
+    }
+}
+
 /// Mining in progress.
 pub(super) struct Mining {
     keys: Vec<DevKey>,
@@ -152,6 +187,7 @@ pub(super) struct Mining {
     epochs: u64,
     client: mpsc::Sender<proto::Mined>,
     reported: Instant,
+    followers: Followers,
 }
 
 impl Mining {
@@ -162,8 +198,8 @@ impl Mining {
         state: &dyn StateRead,
     ) -> Mining {
         let emission = issuance(state).block_emission;
-        let keys = development_keys();
-        Mining { keys, until, validators, emission, blocks: 0, epochs: 0, client, reported: Instant::now() }
+        let (keys, reported, followers) = (development_keys(), Instant::now(), Followers::default());
+        Mining { keys, until, validators, emission, blocks: 0, epochs: 0, client, reported, followers }
     }
 
     /// Counts a mined block, and sometimes reports to the client; a slow client misses some reports.
@@ -212,6 +248,22 @@ impl Mining {
             state_root: header.state_root.to_string(),
             timestamp_ms: header.timestamp_ms,
             done,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mining_waits_for_a_peer_that_is_far_behind_while_it_makes_progress() {
+        let (mut followers, start, head) = (Followers::default(), Instant::now(), LEAD_BLOCKS + 10);
+        for (stalls, slowest, waits) in
+            [(0, 1, true), (1, 2, true), (2, 2, false), (3, 9, true), (3, 10, false)]
+        {
+            let peers = [(AccountId([1; 32]), head), (AccountId([2; 32]), slowest)];
+            assert_eq!(followers.are_behind(peers.into_iter(), head, start + STALL_TIME * stalls), waits);
         }
     }
 }
