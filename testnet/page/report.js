@@ -46,7 +46,8 @@ function factPanels() {
     if (fact in PANEL_OF_FACT) return PANEL_OF_FACT[fact];
     const series = facts.filter(line => line.fact === fact);
     series.forEach(line => line.colour = colourOfName(line.name));
-    const title = fact[0].toUpperCase() + fact.slice(1).replaceAll('_', ' ');
+    const note = fact === 'wealth' ? ' on paper; a sale brings less' : '';
+    const title = fact[0].toUpperCase() + fact.slice(1).replaceAll('_', ' ') + note;
     PANELS[`fact-${fact}`] = overBlocks(title, series.map(line => line.call).join(', '), () => series);
     return `fact-${fact}`;
   });

@@ -13,7 +13,7 @@ function question(epoch, best) {
       const isRight = reply.startsWith('✔');
       verdict.className = isRight ? 'held' : 'failed';
       verdict.replaceChildren(`${reply} `, isRight ? numbers : '');
-      verdict.scrollIntoView({ block: 'nearest' });
+      $('#story-text').scrollTop = $('#story-text').scrollHeight;
     },
   }, text);
   return [element('div', { className: 'answers' }, ...epoch.story.answers.map(answer)), verdict];

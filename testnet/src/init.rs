@@ -191,13 +191,14 @@ pub fn python_skeleton(name: &Name) -> Vec<File> {
         .into()
 }
 
-/// Lets Cargo adapt the lock files to the crates, so that `--locked` works. If Cargo is missing or would have to
-/// download something, the first build does this.
-pub fn prune_locks(folder: &Path) {
-    for folder in [folder, &folder.join("neuron")] {
-        let _ =
+/// Lets Cargo adapt the lock files to the crates, so that `--locked` works. Returns `false` if Cargo is missing or
+/// would have to download something.
+pub fn prune_locks(folder: &Path) -> bool {
+    [folder, &folder.join("neuron")].into_iter().all(|folder| {
+        let done =
             Command::new("cargo").args(["update", "--workspace", "--offline"]).current_dir(folder).output();
-    }
+        done.is_ok_and(|done| done.status.success())
+    })
 }
 
 /// Writes files into a new or empty folder.

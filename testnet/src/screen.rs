@@ -28,7 +28,7 @@ pub fn program() -> String {
 
 /// A table for stdout in which the states of processes have colors.
 pub fn with_colored_states(table: &str) -> String {
-    let colors = [("running", 32), ("paused", 33), ("silent", 33), ("stopped", 31)];
+    let colors = [("running", 32), ("paused", 33), ("silent", 33), ("stopped", 31), ("killed", 31)];
     let colors = colors.into_iter().filter(|_| stdout().is_terminal() && wants_color());
     colors.fold(table.to_owned(), |table, (state, code)| {
         table.replace(&format!(" {state} "), &format!(" \x1b[{code}m{state}\x1b[0m "))

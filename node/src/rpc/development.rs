@@ -177,7 +177,7 @@ impl DevelopmentService {
 }
 
 const USE_DEVELOPMENT: &str = "Start a development network with `taonet up`. For the public network's limits with \
-    control of time, write `preset = \"mainnet\"` in a file for `taonet up --setup`.";
+    control of time, write `network.preset = \"mainnet\"` in a file for `taonet up --setup`.";
 
 fn cannot_mine(reason: MiningError) -> ApiError {
     let remedy = match reason {

@@ -359,21 +359,34 @@ impl Node<'_> {
             let text = screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default();
             let heading =
                 format!("What the validators see now (all miners: taonet explain scores -u {netuid})");
-            if scores.is_empty() { text } else { format!("{text}\n{heading}\n{}", screens::scores(&scores)) }
+            if !scores.is_empty() {
+                format!("{text}\n{heading}\n{}", screens::scores(&scores))
+            } else if self.is_past && neuron.weights.is_empty() && !self.validators(netuid).is_empty() {
+                format!(
+                    "{text}\nWhat the validators see of each miner now: taonet explain scores -u {netuid}"
+                )
+            } else {
+                text
+            }
         });
         Ok(())
+    }
+
+    /// The built-in validators of a subnet on this computer, each with the URL of its scores.
+    fn validators(&self, netuid: u16) -> Vec<(String, String)> {
+        let neurons = names::record(self.global).into_iter().flat_map(|record| record.neurons);
+        neurons.filter(|one| one.netuid == netuid).filter_map(|one| Some((one.name, one.scores?))).collect()
     }
 
     /// The scores of one miner or of all, each with the name of its validator.
     fn ask_validators(&self, netuid: u16, only: Option<AccountId>) -> Vec<(String, MinerScore)> {
         let mut all = Vec::new();
-        for validator in names::record(self.global).into_iter().flat_map(|record| record.neurons) {
-            let Some(url) = validator.scores.filter(|_| validator.netuid == netuid) else { continue };
+        for (name, url) in self.validators(netuid) {
             match self.client.ask(|_| read_scores(&url)) {
-                Ok(scores) => all.extend(scores.into_iter().map(|score| (validator.name.clone(), score))),
-                Err(error) => {
-                    self.output.note(format!("{} does not show its scores: {error}", validator.name));
-                }
+                Ok(scores) => all.extend(scores.into_iter().map(|score| (name.clone(), score))),
+                Err(error) => self
+                    .output
+                    .note(format!("{name} does not show its scores; see `taonet status` ({error})")),
             }
         }
         all.retain(|(_, score)| only.is_none() || score.hotkey == only);

@@ -93,6 +93,12 @@ impl Load {
         let engine = Engine::prepare(target, &payers, self.accounts.into(), &self.mix, checks).await?;
         let accounts = engine.accounts();
         screen.done("accounts", format!("{accounts} with a balance, on {nodes} nodes; {}", self.mix));
+        if let count @ 1.. = engine.neurons() {
+            screen.done(
+                "neurons",
+                format!("{count} of them stay on subnet 1, and raise its price of registration"),
+            );
+        }
         let mut watch = |arrival: &Arrival, pending| screen.status(&status(arrival, pending));
         let round = engine.run(self.plan(&engine), &mut watch).await?;
         screen.done("sent", format!("{} in {} blocks", round.transactions, round.blocks));

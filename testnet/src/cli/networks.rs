@@ -204,7 +204,7 @@ impl Down {
                 CliError::new(message, "Remove it yourself.")
             })?;
         }
-        let (id, kept) = (&record.id, if self.keep { ", folder kept" } else { "" });
+        let (id, kept) = (&record.id, if self.keep { "; `taonet restart all` continues it" } else { "" });
         Output::from(global).result(&json!({ "id": id, "stopped": stopped, "kept": self.keep }), || {
             format!("{id}: {stopped} {} stopped{kept}", if stopped == 1 { "process" } else { "processes" })
         });

@@ -47,7 +47,7 @@ impl Init {
         if self.python {
             return self.python(output);
         }
-        let (name, origin, files) = self.write()?;
+        let (name, origin, files) = self.write(output)?;
         let (from, value) = match &origin {
             Dependency::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
             Dependency::Git { url, rev } => {
@@ -94,7 +94,7 @@ impl Init {
         Name::new(&folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy())
     }
 
-    fn write(&self) -> Result<(Name, Dependency, Vec<String>), ApiError> {
+    fn write(&self, output: Output) -> Result<(Name, Dependency, Vec<String>), ApiError> {
         let name = self.name()?;
         let origin = match (&self.path, &self.git) {
             (Some(folder), _) => Dependency::checkout(folder)?,
@@ -107,7 +107,11 @@ impl Init {
         };
         let files = init::skeleton(&name, &origin);
         init::write(&self.folder, &files)?;
-        init::prune_locks(&self.folder);
+        if !init::prune_locks(&self.folder) {
+            output.note(
+                "the first `cargo test` downloads packages and updates Cargo.lock; --locked works after it",
+            );
+        }
         Ok((name, origin, files.into_iter().map(|file| file.path).collect()))
     }
 }

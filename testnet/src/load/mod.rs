@@ -180,6 +180,11 @@ impl Load {
         Ok(senders)
     }
 
+    /// The number of accounts that are registered, so that they can set weights.
+    pub fn neurons(&self) -> usize {
+        self.senders.iter().filter(|sender| matches!(sender.call, Call::SetWeights { .. })).count()
+    }
+
     /// A hotkey of the first subnet that may be staked to.
     async fn a_validator(&self) -> Outcome<AccountId> {
         let metagraph = self.clients[0].metagraph(mix::NETUID).await?;

@@ -256,7 +256,7 @@ pub async fn until_one_ends(record: &Record) -> NetworkError {
 
 /// An error of a neuron, with a remedy for the author of its program.
 pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> NetworkError {
-    let restart = format!("while the network runs, `taonet restart {}` starts it again", neuron.name);
+    let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
     let remedy = Some(match &neuron.program {
         Some(program) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
         _ => restart,

@@ -110,6 +110,8 @@ fn silent_stake_is_blamed_only_while_it_counts() {
     let later = net
         .says("explain epoch", &["does not count", "val-b left out: it is inactive", "incentive m1 0.5000"]);
     assert!(!later.contains("no miner can earn"), "{later}");
+    let silent = net.says("explain neuron val-a", &["val-a earned no dividends: it is inactive"]);
+    assert!(!silent.contains("mined nothing"), "{silent}");
     net.says(
         "explain epoch --uid val-b",
         &["val-b earned no dividends: it is inactive", "3 as voter", "4 paid"],
@@ -202,7 +204,10 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
     net.says("explain neuron m1", &[child, "α to val-b"]);
     net.says("explain neuron val-b", &[child]);
     net.says("explain neuron own", &["the subnet's owner cannot mine"]);
-    net.says("explain neuron m3", &["m3 mined 4.1000 α", "mechanism 0 nothing mined"]);
+    net.says(
+        "explain neuron m3",
+        &["m3 mined 4.1000 α", "mechanism 0 nothing mined", "in mechanism 0 (others"],
+    );
     net.says("subnets show", &["0.5000 0.0000 2.05", "EMISSION is less than what was paid"]);
     let epoch = net.json("explain epoch");
     let shared = &epoch["shared"][0];
@@ -223,6 +228,7 @@ fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
     net.says("wallet balance pat", &["IF SOLD NOW", "1 val-a", " 499.5"]);
     let moves = "stake move -u 1 -k pat --origin-hotkey val-a --dest-hotkey val-b --amount 10";
     net.refuses(&format!("{moves} --limit-price 1.01"), &["SlippageTooHigh", "lower --limit-price"]);
+    net.refuses("stake add -u 1 -k pat -H val-a --amount 10 --limit-price 1", &["The price is 1.5"]);
     net.run(moves);
     net.says("stake remove -u 1 -k //Alice -H val-a --amount 5000", &["warning: this trade"]);
     net.epoch();
@@ -298,10 +304,12 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
     for command in ["subnets list", "subnets show -u young", "explain emission"] {
         net.says(command, &["starts at 0", "subnet_moving_alpha"]);
     }
+    net.run("stake add -u young -k //Dave -H val-a --amount 1");
     net.run("dev set-param subnet_limit 2; dev set-param network_immunity_period 0");
     net.says("explain removal", &["next young, with the next registration"]);
     net.run("subnets create -k //Bob -H //b --name tour");
     net.says("explain removal -u 2", &["subnet 2 (young) was removed when //Bob created a subnet"]);
+    net.says("explain stake //Dave", &["dissolved subnet 2 in block", "where it had paid 1.0000 τ"]);
     net.refuses("subnets show -u tour", &["several subnets have this name"]);
 }
 

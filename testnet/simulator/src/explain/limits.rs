@@ -4,7 +4,7 @@
 //! 1. The time to wait is found by trying the call in later blocks, so no rate limit is computed a second time.
 //! 2. Every parameter that the advice names is followed by its current value.
 
-use super::screen::grouped;
+use super::screen::{amount, grouped};
 use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Code, Hash,
     calls::MAX_UIDS,
@@ -36,7 +36,17 @@ pub fn advice(
             "Sell alpha that is worth min_stake, or the whole stake with --all.".into()
         }
         (CallError::SlippageTooHigh, Call::MoveStake { .. } | Call::TransferStake { .. }) => {
-            "Use a smaller amount, or a lower --limit-price or --min-received.".into()
+            "Use a lower --limit-price or --min-received. --dry-run without them shows what arrives now."
+                .into()
+        }
+        (
+            CallError::PriceLimitExceeded | CallError::SlippageTooHigh,
+            Call::AddStakeLimit { netuid, .. }
+            | Call::RemoveStakeLimit { netuid, .. }
+            | Call::RemoveStakeFullLimit { netuid, .. },
+        ) => {
+            let price = query::subnet(state, *netuid).map_or(0, |subnet| subnet.pool.price.rao);
+            format!("The price is {} τ now. {}", amount(price), error.remedy())
         }
         (CallError::IncorrectWeightVersionKey, _) => {
             "Use a --version-key of at least weights_version_key.".into()

@@ -45,8 +45,8 @@ pub struct Stake {
     pub complete: bool,
     /// The subnets on which it has or had stake.
     pub subnets: Vec<Position>,
-    /// The subnets in which it traded and that were dissolved: netuid and block.
-    pub dissolved: Vec<(u16, u64)>,
+    /// The subnets in which it traded and that were dissolved: netuid, block, and the TAO that it had paid there.
+    pub dissolved: Vec<(u16, u64, u64)>,
 }
 
 /// The stake of a coldkey on one subnet.
@@ -144,10 +144,10 @@ pub fn stake(
             // A customer paid for the purchase that follows, so its alpha is a reward.
             events.next();
         }
-        if let Event::NetworkRemoved { netuid } = event
-            && trades.iter().any(|trade| (trade.netuid, &trade.coldkey) == (*netuid, coldkey))
-        {
-            dissolved.push((*netuid, *block));
+        if let Event::NetworkRemoved { netuid } = event {
+            let own = || trades.iter().filter(|trade| (trade.netuid, &trade.coldkey) == (*netuid, coldkey));
+            let paid = sum(own(), &[Kind::Bought, Kind::Received]).1;
+            dissolved.extend(own().next().map(|_| (*netuid, *block, paid)));
         }
         record(&mut trades, *block, event);
     }

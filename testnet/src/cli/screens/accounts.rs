@@ -99,8 +99,9 @@ pub(in crate::cli) fn hotkey(hotkey: &proto::Hotkey) -> String {
 fn on_subnet(subnet: &proto::HotkeyOnSubnet) -> String {
     let uid = subnet.uid.map_or_else(|| "no UID".into(), |uid| format!("UID {uid}"));
     let part = |link: &proto::Link| ratio(link.proportion, u64::MAX);
+    let unit = if subnet.netuid == 0 { "τ" } else { "α" };
     let mut facts = Fields::default()
-        .add("subnet", format_args!("{}, {uid}, {} α staked", subnet.netuid, amount(subnet.stake)))
+        .add("subnet", format_args!("{}, {uid}, {} {unit} staked", subnet.netuid, amount(subnet.stake)))
         .add("childkey take", share(subnet.childkey_take));
     for child in &subnet.children {
         facts = facts.add("child", format_args!("{} to {}", part(child), names::of(&child.hotkey)));

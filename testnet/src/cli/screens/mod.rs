@@ -98,7 +98,7 @@ pub(super) fn block(block: &proto::Block) -> String {
         .add("proposer", &block.proposer)
         .add("round", block.round)
         .add("state root", &block.state_root)
-        .add("signed by", format_args!("{} authorities", block.signers.len()))
+        .add("signed by", format_args!("{} of the authorities", block.signers.len()))
         .0;
     if !block.transactions.is_empty() {
         let table = Table::new(&block.transactions)

@@ -20,6 +20,9 @@ use taonet_chain::{
 };
 use taonet_subnets::yuma::Ballot;
 
+/// With this share of the stake, a permit and no axon, a neuron without weights is explained as a validator.
+const VALIDATOR_STAKE: f64 = 0.1;
+
 /// A stored weight that did not count.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Ignored {
@@ -135,6 +138,8 @@ fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
         return format!("{name} earned nothing: the subnet had no emission.");
     }
     let own = || epoch.payments.iter().filter(|paid| paid.uid == Some(neuron.uid) && paid.amount > 0);
+    let has_weights = !neuron.weights.is_empty() || !neuron.ignored.is_empty();
+    let is_validator = has_weights || neuron.permit && !serves && neuron.stake_share >= VALIDATOR_STAKE;
     let mut sentences = Vec::new();
     if let Some(paid) = own().find(|paid| paid.reason.starts_with("withheld")) {
         sentences.push(format!(
@@ -145,17 +150,18 @@ fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
         let better = epoch.neurons.iter().filter(|other| other.mined > neuron.mined).count();
         let part = percent(ratio(neuron.mined, epoch.neurons.iter().map(|other| other.mined).sum()));
         sentences.push(format!("{name} mined {mined} α: {part} of the miners' pay, place {}.", better + 1));
-    } else if serves || neuron.support > 0.0 || neuron.weights.is_empty() && neuron.ignored.is_empty() {
+    } else if serves || neuron.support > 0.0 || !is_validator {
         sentences.push(format!("{name} mined nothing: {}.", why_no_incentive(epoch, neuron, serves)));
     }
     if neuron.validated > 0 {
         let is_child = epoch.shared.iter().any(|shared| shared.uid == Some(neuron.uid));
         let shared = if is_child { ", and shares them with the hotkeys that lend it stake" } else { "" };
         sentences.push(format!("{name} earned dividends of {validated} α{shared}."));
-    } else if !neuron.weights.is_empty() || !neuron.ignored.is_empty() {
+    } else if is_validator {
         let because = no_vote(epoch, neuron).unwrap_or_else(|| match neuron.rates_anybody() {
             true => "it has no bonds to a miner that earned".into(),
-            false => "none of its weights counted".into(),
+            false if has_weights => "none of its weights counted".into(),
+            false => "it has no weights".into(),
         });
         sentences.push(format!("{name} earned no dividends: {because}."));
     }

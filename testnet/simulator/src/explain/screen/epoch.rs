@@ -360,8 +360,10 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let (stake, part) = (exact(neuron.stake), percent(neuron.stake_share));
     step!(page, " 1 stake", "{alpha} α here and {tao} τ on root weigh {stake} α: {part} of all");
     page.formula(&format!("{:.4} × τ on root is added to the α", epoch.rules.tao_weight));
-    let votes = no_vote(epoch, neuron)
-        .unwrap_or_else(|| format!("it has {} of the voting stake", percent(neuron.vote)));
+    let votes = match no_vote(epoch, neuron) {
+        Some(because) => format!("as a validator it does not vote: {because}"),
+        None => format!("it has {} of the voting stake", percent(neuron.vote)),
+    };
     let next = match (neuron.permit, neuron.new_permit) {
         (true, false) => "; it loses its permit now",
         (false, true) => "; it gets a permit from now on",
@@ -377,7 +379,11 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
         voters.map(|voter| (voter, voter.weight_for(neuron.uid))).collect();
     voters.sort_by(|(_, a), (_, b)| b.weight.total_cmp(&a.weight));
     if voters.iter().all(|(_, weight)| weight.weight == 0.0) {
-        page.step(label, "it has no weight that counts, so its incentive is 0");
+        let place = match epoch.mechanisms.len() {
+            0 | 1 => String::new(),
+            _ => format!("in mechanism {} (others: --mechanism N) ", epoch.mechanism),
+        };
+        step!(page, label, "{place}it has no weight that counts, so its incentive is 0");
         return;
     }
     page.step(label, "the weights that it received, the highest first:");

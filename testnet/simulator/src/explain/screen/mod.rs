@@ -140,7 +140,8 @@ pub fn amount(units: u64) -> String {
 
 /// Why a young subnet gets little TAO, and what to do about it.
 pub const SLOW_MOVING_PRICE: &str = "TAO is shared by the moving price, which starts at 0 and follows the price over \
-    weeks. To speed that up: taonet dev set-param subnet_moving_alpha 0.1";
+    weeks. To speed that up: taonet dev set-param subnet_moving_alpha 0.1; taonet dev set-param ema_price_halving 10 \
+    -u SUBNET";
 
 /// A share between 0 and 1: `0.5000`.
 fn share(value: f64) -> String {

@@ -25,12 +25,18 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
         page.line("");
         position(&mut page, one, (!stake.complete).then_some(blocks.0));
     }
-    for (netuid, block) in &stake.dissolved {
-        let block = grouped(*block);
+    for (netuid, block, paid) in &stake.dissolved {
         step!(
             page,
             " dissolved",
-            "subnet {netuid} in block {block}: those who held alpha got their part of its pool"
+            "subnet {netuid} in block {}, where it had paid {} τ",
+            grouped(*block),
+            amount(*paid)
+        );
+        step!(
+            page,
+            "",
+            "its part of the pool went to its balance: taonet wallet balance {name} --block {block}"
         );
     }
     page.finish()
@@ -99,9 +105,13 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     }
     if !one.trades.is_empty() {
         let (bought, sold) = (amount(one.others_bought), amount(one.others_sold));
-        page.step(" price", "purchases raise it, also one's own and the chain's; sales lower it");
+        page.step(" price", "purchases raise it, also one's own; sales lower it");
         step!(page, "", "since the first trade, others bought for {bought} τ and sold for {sold} τ");
         one.largest.iter().for_each(|one| page.step("", &trade(one)));
+        page.step(
+            "",
+            "the chain trades too: it buys with new TAO, and sells root dividends (taonet explain emission)",
+        );
     }
     if !one.hotkeys.is_empty() {
         let last = amount(one.sale_as_last);
@@ -134,8 +144,8 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
         page.line(&format!("Neurons of subnet {netuid} after block {}", grouped(blocks.1)));
         let rule = format!(
             "in a full subnet, a newcomer replaces the neuron with the lowest emission in the last epoch, or the \
-             oldest of equal ones. Immune neurons are skipped. But while at most {} neurons are not immune \
-             (min_non_immune_uids), an immune one is replaced instead.",
+             oldest of equal ones. Immune neurons are skipped. But if all except {} or fewer neurons of the full \
+             subnet are immune (min_non_immune_uids), an immune one is replaced.",
             removal.min_non_immune
         );
         match netuid {
@@ -230,7 +240,11 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
             one.number.to_string(),
             exact(one.score),
             format!("block {}", grouped(one.registered_at)),
-            format!("{} blocks", grouped(one.immunity_left)),
+            if one.immunity_left > 0 {
+                format!("{} blocks", grouped(one.immunity_left))
+            } else {
+                "–".into()
+            },
             one.protected_by.unwrap_or_default().to_owned(),
         ]
     };
