@@ -55,6 +55,17 @@ async function goToCell(panel, row, column) {
   for (const key of keys) await page.keyboard.press(key);
 }
 
+/** Waits until the plot of a panel has a pixel in one of the page's colours, or until it has none. */
+const paints = (panel, name, expected = true) => page.waitForFunction(([panel, name, expected]) => {
+  const canvas = document.querySelector(`#panel-${panel} canvas`);
+  const copy = new OffscreenCanvas(canvas.width + 1, canvas.height).getContext('2d');
+  copy.drawImage(canvas, 1, 0);
+  copy.fillStyle = getComputedStyle(canvas).getPropertyValue(`--${name}`);
+  copy.fillRect(0, 0, 1, 1);
+  const pixels = new Uint32Array(copy.getImageData(0, 0, canvas.width + 1, canvas.height).data.buffer);
+  return pixels.includes(pixels[0], 1) === expected;
+}, [panel, name, expected]);
+
 /** The bonds of the validators of subnet 1 by miner, from the storage `SubtensorModule.Bonds`. */
 async function storedBonds(validators) {
   const node = new ethers.WebSocketProvider(network.nodes[0].substrate, 1, { staticNetwork: true });
@@ -119,6 +130,8 @@ describe('the page', () => {
     const { subnet, neurons } = json('query metagraph 1');
     await shows('#moment', `paid in block ${subnet.last_epoch_block}`);
     await shows('#height', new RegExp(`^${subnet.height}$`));
+    await shows('#next-epoch', `in ${subnet.last_epoch_block + 20 - subnet.height} blocks`);
+    await shows(`#blocks button.epoch[title^="Block ${subnet.last_epoch_block},"]`);
     await shows('#price', (subnet.pool.price / 1e9).toFixed(4));
     for (const [index, { emission }] of neurons.slice(3).entries()) {
       await shows(`#panel-miners button:nth-child(${index + 1})`, `m${index + 1}${(emission / 1e9).toFixed(4)}`);
@@ -144,6 +157,11 @@ describe('the page', () => {
       const tao = block => json(`query metagraph ${netuid} --block ${block}`).subnet.pool.tao / 1e9;
       await shows(`#panel-subnets .rows > :nth-child(${netuid}) .value`, (tao(height) - tao(height - 1)).toFixed(4));
     }
+  });
+
+  it('shows the clipped part of a weight', async () => {
+    await paints('weights', 'bad');
+    await paints('bonds', 'bad', false);
   });
 
   it('explains a neuron, a payment, a weight and a bond as the command does, also by keyboard', async () => {
@@ -227,8 +245,11 @@ describe('the page', () => {
     await shows('#mine code', 'taonet dev mine 1');
     await press('Mine a block');
     assert.equal(json('query status').height, height + 1);
+    await paints('alpha_price', 'good', false);
     await press('Buy');
+    await paints('alpha_price', 'good');
     await press('Sell');
+    await paints('alpha_price', 'bad');
     await page.fill('#value', '40000');
     await press('Set');
     await shows('#parameter-doc', 'now 40000');
@@ -298,8 +319,11 @@ describe('the page', () => {
     await shows('#problem', '1 of 2 authorities reachable');
     await shows('#result', 'no quorum');
     await press('Heal links');
+    const fill = node => node.evaluate(group => getComputedStyle(group.firstChild).fill);
+    const running = await fill(button('n1: running'));
     await button('n1: running').click();
     await shows('#result', /net kill n1.*no quorum/s);
+    assert.notEqual(await fill(button('n1: stopped')), running);
     await button('n1: stopped').click();
     await shows('#nodes .open');
   });

@@ -1,10 +1,16 @@
 //! The server of the live page, and `taonet top`, from outside. `tests/browser.js` tests the page itself.
 
-use crate::home::{Home, number, text};
+use crate::home::{Home, TAONET, number, text};
+use rustix::{
+    fs::{Mode, OFlags},
+    pty::{OpenptFlags, openpt, ptsname, unlockpt},
+};
 use serde_json::Value;
 use std::{
-    io::{Read, Write},
+    fs::File,
+    io::{BufReader, Read, Write},
     net::TcpStream,
+    process::Command,
 };
 
 struct Server {
@@ -104,4 +110,47 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     let folder = home.0.path().canonicalize().expect("it exists");
     home.json(&["down", "--keep", "--json"]);
     assert_eq!(taonet_testnet::network::process::Writers::below(&folder).others(), []);
+}
+
+#[test]
+fn the_page_of_a_public_network_only_reads() {
+    let home = Home::new();
+    home.up(&["--preset", "mainnet", "--nodes", "1"]);
+    let server = Server::of(&home);
+    assert_eq!(server.json("GET /api/network", "")["dev"], false);
+    for command in ["net kill n0", "dev mine 1"] {
+        assert_eq!(server.send("POST /api/command", &server.headers(), command).0, 403, "{command}");
+    }
+    assert_eq!(server.json("POST /api/command", "safe-mode show")["ok"], true);
+}
+
+#[test]
+fn top_takes_keys_from_a_terminal_and_restores_it() {
+    let home = Home::new();
+    home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
+    let keyboard =
+        openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).expect("a terminal");
+    unlockpt(&keyboard).expect("unlocked");
+    let name = ptsname(&keyboard, Vec::new()).expect("its name");
+    let terminal = || {
+        let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
+        rustix::fs::open(&name, flags, Mode::empty()).expect("it opens")
+    };
+    let mut command = Command::new(TAONET);
+    command.arg("top").env("TAONET_HOME", home.0.path()).stdin(terminal()).stdout(terminal());
+    let mut top = command.spawn().expect("it starts");
+    let mut keyboard = File::from(keyboard);
+    let mut press_and_see = |key: &str, expected: &str| {
+        keyboard.write_all(key.as_bytes()).expect("typed");
+        let mut screen = BufReader::new(&keyboard).bytes().map(|byte| byte.expect("top runs"));
+        let mut seen = Vec::new();
+        while !seen.ends_with(expected.as_bytes()) {
+            seen.push(screen.next().expect("more output"));
+        }
+    };
+    press_and_see("", "Neurons");
+    press_and_see("n", "dev mine 1");
+    home.json(&["query", "block", "1", "--wait", "--json"]);
+    press_and_see("\x03", &termion::screen::ToMainScreen.to_string());
+    assert!(top.wait().expect("it ends").success());
 }
