@@ -42,6 +42,8 @@ page=$(awk '/^```/ { fences++; next } fences == 1' "$repository/docs/book/many-m
     sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')
 eval "$page"
 
+# A node that starts late observes some blocks before it votes. Until then the others cannot do without n3.
+taonet wait epoch
 say "killing n3"
 kill -KILL "$(cat 10.0.0.4.pid)"
 taonet wait epoch

@@ -44,6 +44,8 @@ podman network create "$name" >/dev/null
 cat PersistentVolumeClaim.* | podman play kube - >/dev/null
 for file in Deployment.*; do play "${file#*.}"; done
 ask n0 wait weights judge
+# A node that starts late observes some blocks before it votes. Until then the others cannot do without n0.
+for node in n1 n2 n3; do ask $node wait epoch; done
 
 say "killing the pod of n0"
 pod=$(podman pod ps -q --filter "name=$name-n0")
