@@ -47,6 +47,18 @@ pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {
     if body.call.stake_taken().is_some() { body.tip } else { fee(settings, body) }
 }
 
+/// Whether no stake has to pay the fee, whatever the entries of the call cost. This reads only a few of them.
+pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, body: &Body) -> bool {
+    if body.call.stake_taken().is_none() {
+        return true;
+    }
+    let Limits { block_cost, fee_per_cost, .. } = settings.limits;
+    let balance = accounts::balance(state, &body.signer);
+    balance >= fee_per_cost.saturating_mul(block_cost).saturating_add(body.tip)
+        || balance >= fee(settings, body)
+            && !stakes::has_more_hotkeys(state, &body.signer, calls::FEW_HOTKEYS)
+}
+
 /// The additional cost of the entries that a call moves or reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryCost {

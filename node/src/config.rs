@@ -310,6 +310,9 @@ fn read(file: &Path, if_missing: &str) -> Result<String, ConfigError> {
 fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> ConfigError {
     match error.kind() {
         io::ErrorKind::NotFound => ConfigError::new(file, "there is no such file", if_missing),
+        io::ErrorKind::InvalidData => {
+            ConfigError::new(file, error, "name a plain text file that is not encrypted")
+        }
         _ => ConfigError::new(file, error, "make it readable for this user"),
     }
 }

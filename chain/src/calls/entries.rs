@@ -18,12 +18,7 @@ use super::{
     swap_coldkey,
     swap_hotkey::{self, Swap},
 };
-use crate::{
-    fees,
-    ledger::{governance::HOLDERS, params::Settings},
-    params::ParamId,
-    transaction::Body,
-};
+use crate::{ledger::governance::HOLDERS, params::ParamId, transaction::Body};
 use std::collections::BTreeSet;
 
 /// The cost of reading the stakes of a signer with another hotkey.
@@ -148,18 +143,6 @@ fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: 
         false => 0,
     };
     meter.add(PER_HOTKEY.saturating_mul(locked as u64 + 1), many);
-}
-
-/// Whether no stake has to pay the fee of a transaction, whatever its entries cost. This reads only a few of them.
-pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, body: &Body) -> bool {
-    if body.call.stake_taken().is_none() {
-        return true;
-    }
-    let highest =
-        settings.limits.fee_per_cost.saturating_mul(settings.limits.block_cost).saturating_add(body.tip);
-    let balance = accounts::balance(state, &body.signer);
-    balance >= highest
-        || balance >= fees::fee(settings, body) && !stakes::has_more_hotkeys(state, &body.signer, FEW_HOTKEYS)
 }
 
 /// The work of checking whether a stake can pay the fee of a transaction. That reads the hotkeys of the signer, its

@@ -30,8 +30,8 @@ pub use dispatch::dispatch;
 pub(crate) use dispatch::{check_development, try_call};
 pub(crate) use dissolve::continue_dissolution;
 pub use dissolve::subnet_slots;
+pub(crate) use entries::cost_of_fee_check;
 pub use entries::{can_have_entries, can_have_many_entries, count_entries};
-pub(crate) use entries::{cost_of_fee_check, surely_pays_in_tao};
 pub use governance::MAX_UIDS;
 pub(crate) use proposals::{enact, end_phases};
 pub(crate) use protection::check_restrictions;
@@ -96,7 +96,7 @@ fn ensure_sudo(state: &dyn StateRead, origin: &AccountId) -> Result<(), CallErro
 }
 
 /// The number of a signer's hotkeys that the constant costs cover.
-const FEW_HOTKEYS: usize = 16;
+pub(crate) const FEW_HOTKEYS: usize = 16;
 
 /// A sum of costs up to a bound.
 struct CostMeter {

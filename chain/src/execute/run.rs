@@ -154,7 +154,7 @@ impl<'a> Run<'a> {
 
     /// Applies limit 4 to a waiting transaction.
     fn may_check_fee(&self, body: &Body) -> bool {
-        if calls::surely_pays_in_tao(&self.state, &self.settings, body) {
+        if fees::surely_pays_in_tao(&self.state, &self.settings, body) {
             return true;
         }
         let has_time = || self.fee_checks.get() <= self.settings.limits.block_cost;

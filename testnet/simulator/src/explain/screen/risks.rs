@@ -36,7 +36,7 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
         step!(
             page,
             "",
-            "its part of the pool went to its balance: taonet wallet balance {name} --block {block}"
+            "holders got their part of its pool in TAO: taonet wallet balance {name} --block {block}"
         );
     }
     page.finish()
