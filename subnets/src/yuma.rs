@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! stake, activity, permits ──► active stake S                          stake.rs        E1 to E4
-//! weight rows ── masks, normalize ──► W                                consensus.rs    E5
+//! weight rows ── masks, normalize ──► W                                masks.rs        E5
 //! S, W, kappa ──► consensus C (stake-weighted median per miner)        consensus.rs    E6
 //! W clipped at C ──► W̄ ──► rank = incentive I, validator trust         consensus.rs    E7, E8
 //! W, W̄, old bonds, S ──► new bonds B ──► dividends D                   bonds.rs        E9, section 7
@@ -18,14 +18,15 @@
 //! Around the epoch: [`stake`] computes the voting power of a neuron, [`schedule`] decides when an epoch runs,
 //! [`mechanisms`] runs several in one subnet, and [`submission`] prepares weights for storage.
 //!
-//! The code differs from the definition only in speed: one sparse matrix becomes W, V and B in turn, medians come from
-//! histograms, and divisions by a common divisor become multiplications. The tests compare it with the definition, the
-//! `oracle` module.
+//! The code differs from the definition only in speed: one sparse matrix becomes W, V and B in turn, a large subnet is
+//! computed in ranges of columns, medians come from histograms, and divisions by a common divisor become
+//! multiplications. The tests compare it with the definition, the `oracle` module.
 
 mod bonds;
 pub mod consensus;
 mod interface;
 pub mod liquid;
+mod masks;
 pub mod matrix;
 pub mod mechanisms;
 #[cfg(any(test, feature = "oracle"))]
@@ -41,9 +42,13 @@ pub use matrix::Rows;
 pub use stake::activity_cutoff;
 
 use crate::fixed::I32F32;
-use bonds::{BondRule, OldBonds};
-use matrix::{normalize, pay, plus, product, proportion_from_u16, proportion_to_u16, sum};
+use bonds::Bonds;
+use masks::Validators;
+use matrix::{normalize, pay, proportion_from_u16, proportion_to_u16, sum};
 use stake::Voters;
+
+/// The weights that are computed together. Their matrix takes 640 KiB.
+const WEIGHTS_PER_PART: usize = 1 << 16;
 
 /// Runs one epoch of one mechanism in `block`, distributing `emission` RAO.
 ///
@@ -65,7 +70,7 @@ use stake::Voters;
 /// assert_eq!(output.validator_emission, [500_000, 0, 0]);
 /// ```
 pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> Output {
-    epoch_traced(subnet, ballots, block, emission, &mut ())
+    epoch_in_parts(subnet, ballots, block, emission, WEIGHTS_PER_PART, &mut ())
 }
 
 /// [`epoch`], which also passes every intermediate result to `trace`.
@@ -74,25 +79,63 @@ pub fn epoch_traced(
     ballots: &[Ballot],
     block: u64,
     emission: u64,
-    trace: &mut impl Trace,
+    trace: &mut dyn Trace,
 ) -> Output {
-    let n = subnet.neurons.len();
-    let missing = Ballot::default();
-    let ballots: Vec<&Ballot> = (0..n).map(|uid| ballots.get(uid).unwrap_or(&missing)).collect();
-    let voters = Voters::new(subnet, &ballots, block, trace);
+    epoch_in_parts(subnet, ballots, block, emission, usize::MAX, trace)
+}
 
-    let mut weights = consensus::in_force(subnet, &ballots, &voters.permit, trace);
+fn epoch_in_parts(
+    subnet: &Subnet,
+    ballots: &[Ballot],
+    block: u64,
+    emission: u64,
+    weights_per_part: usize,
+    trace: &mut dyn Trace,
+) -> Output {
+    let missing = Ballot::default();
+    let ballots: Vec<_> = (0..subnet.neurons.len()).map(|uid| ballots.get(uid).unwrap_or(&missing)).collect();
+    let voters = Voters::new(subnet, &ballots, block, trace);
+    let validators = Validators::new(subnet, &ballots, &voters, block, trace);
+    let parts = validators.parts(weights_per_part);
+
     let kappa = proportion_from_u16(subnet.params.kappa);
-    let consensus = consensus::consensus(&weights, &voters.active_stake, n, kappa);
+    let (mut consensus, mut incentive, mut weights) = (Vec::new(), Vec::new(), Rows::default());
+    let mut trust = vec![I32F32::ZERO; validators.active_stake.len()];
+    for part in &parts {
+        weights = part.weights();
+        let medians = consensus::consensus(&weights, &validators.active_stake, part.columns.len(), kappa);
+        weights.add_row_sums(&mut trust, &medians, I32F32::min);
+        incentive.extend(consensus::ranks(&weights, &medians, &validators.active_stake));
+        consensus.extend(medians);
+    }
+    let validator_trust = validators.by_uid(trust);
+    trace.rows(Step::WeightsNorm, &weights);
     trace.scalar(Step::Kappa, kappa);
     trace.vector(Step::Consensus, &consensus);
+    if trace.is_enabled() {
+        let mut clipped = weights.clone();
+        consensus::penalize(&mut clipped, &consensus, I32F32::ONE);
+        trace.rows(Step::WeightsClipped, &clipped);
+    }
+    trace.vector(Step::ValidatorTrust, &validator_trust);
+    trace.vector(Step::RanksRaw, &incentive);
+    normalize(&mut incentive);
+    trace.vector(Step::Incentive, &incentive);
 
-    let (validator_trust, incentive) =
-        apply_consensus(subnet, &mut weights, &consensus, &voters.active_stake, trace);
-
-    let old = OldBonds::new(subnet, &ballots, block);
-    let rule = BondRule { subnet, voters: &voters, consensus: &consensus, incentive: &incentive };
-    let (bonds, dividends) = rule.apply(weights, &old, trace);
+    let penalty = proportion_from_u16(subnet.params.bonds_penalty);
+    trace.scalar(Step::BondsPenalty, penalty);
+    let mut bonds = Bonds::new(&subnet.params, &validators, &consensus, &incentive);
+    let mut whole = (parts.len() == 1).then_some(weights);
+    for part in parts {
+        let mut weights = whole.take().unwrap_or_else(|| part.weights());
+        consensus::penalize(&mut weights, &consensus[part.columns.clone()], penalty);
+        trace.rows(Step::WeightsForBonds, &weights);
+        bonds.add(weights, part, trace);
+    }
+    let (bonds, dividends) = bonds.finish(trace);
+    let (mut bonds, dividends) = (validators.by_uid(bonds), validators.by_uid(dividends));
+    // Only validators with a new permit keep their bonds.
+    bonds.iter_mut().zip(&voters.new_permit).filter(|(_, permit)| !**permit).for_each(|(row, _)| row.clear());
     trace.vector(Step::Dividends, &dividends);
 
     let shares = shares(&incentive, &dividends, &voters, trace);
@@ -114,50 +157,6 @@ pub fn epoch_traced(
     }
 }
 
-/// Returns the validator trust, which is the sum of each row of clipped weights (E7), and I: for each neuron, the
-/// clipped weights times the stake behind them, as a share of the sum (E8).
-///
-/// Turns W into V, the weights that make bonds (E9). Without a penalty these are the weights themselves, with the full
-/// one the clipped weights.
-fn apply_consensus(
-    subnet: &Subnet,
-    weights: &mut Rows,
-    consensus: &[I32F32],
-    active_stake: &[I32F32],
-    trace: &mut impl Trace,
-) -> (Vec<I32F32>, Vec<I32F32>) {
-    if trace.is_enabled() {
-        let mut clipped = weights.clone();
-        clipped.0.iter_mut().for_each(|row| consensus::clip(row, consensus, |_, _| ()));
-        trace.rows(Step::WeightsClipped, &clipped);
-    }
-    let penalty = proportion_from_u16(subnet.params.bonds_penalty);
-    let (mut trust, mut ranks) = (Vec::new(), vec![I32F32::ZERO; consensus.len()]);
-    for (row, &stake) in weights.0.iter_mut().zip(active_stake) {
-        let mut supported = I32F32::ZERO;
-        let mut count = |j: usize, clipped| {
-            supported = plus(supported, clipped);
-            ranks[j] = plus(ranks[j], product(stake, clipped));
-        };
-        if penalty == I32F32::ONE {
-            consensus::clip(row, consensus, count);
-        } else {
-            row.pairs().for_each(|(j, weight)| count(j, weight.min(consensus[j])));
-            if penalty != I32F32::ZERO {
-                consensus::interpolate(row, consensus, penalty);
-            }
-        }
-        trust.push(supported);
-    }
-    trace.vector(Step::ValidatorTrust, &trust);
-    trace.vector(Step::RanksRaw, &ranks);
-    normalize(&mut ranks);
-    trace.vector(Step::Incentive, &ranks);
-    trace.scalar(Step::BondsPenalty, penalty);
-    trace.rows(Step::WeightsForBonds, weights);
-    (trust, ranks)
-}
-
 /// Each neuron's share of the emission as a miner, as a validator, and in total (section 8).
 ///
 /// These are incentive and dividends over their common sum. If that is 0, there are no usable weights, and the emission
@@ -166,7 +165,7 @@ fn shares(
     incentive: &[I32F32],
     dividends: &[I32F32],
     voters: &Voters,
-    trace: &mut impl Trace,
+    trace: &mut dyn Trace,
 ) -> [Vec<I32F32>; 3] {
     let mut combined: Vec<I32F32> = incentive.iter().zip(dividends).map(|(i, &d)| i.add(d)).collect();
     let total = sum(&combined);

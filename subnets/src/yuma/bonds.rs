@@ -3,214 +3,174 @@
 //! A validator's bond to a miner is a moving average of its weight for the miner. A validator that recognizes a good
 //! miner early therefore earns more than one that copies the weight later.
 
-use std::borrow::Cow;
+use std::ops::Range;
 
-use super::consensus::Registrations;
-use super::liquid::{LiquidAlpha, LiquidAverage};
-use super::matrix::{Divisor, SparseRow, normalize, plus, product, proportion_from_u16, proportion_to_u16};
-use super::stake::Voters;
-use super::{Ballot, Row, Rows, Step, Subnet, Trace};
+use super::liquid::LiquidAlpha;
+use super::masks::{MaskedRow, Part, Validators};
+use super::matrix::{Divisor, SparseRow, normalize, plus, product, proportion_from_u16, raw, zip};
+use super::{Params, Row, Rows, Step, Trace};
 use crate::fixed::{I32F32, I64F64};
 
-/// The rows to store, and D, each validator's share of the dividends.
-type Bonds = (Vec<Row>, Vec<I32F32>);
-
-/// The input of both formulas, except for weights and old bonds.
-pub(super) struct BondRule<'a> {
-    pub(super) subnet: &'a Subnet,
-    pub(super) voters: &'a Voters,
+/// Computes the new bonds and their values, one part after the other.
+pub(super) struct Bonds<'a> {
+    params: &'a Params,
+    validators: &'a Validators<'a>,
     /// C
-    pub(super) consensus: &'a [I32F32],
+    consensus: &'a [I32F32],
     /// I
-    pub(super) incentive: &'a [I32F32],
+    incentive: &'a [I32F32],
+    /// The rate of the moving average: 1 minus the part that is kept (7.1).
+    rate: I32F32,
+    /// The sigmoid, if each bond has its own rate.
+    liquid: Option<LiquidAlpha>,
+    /// By validator: the bonds to store. A tiny one is an explicit 0.
+    stored: Vec<Row>,
+    /// By validator: its shares of the columns times their incentives.
+    values: Vec<I32F32>,
 }
 
-impl BondRule<'_> {
-    /// Applies the subnet's formula to the weights V and the `old` bonds. The new bonds overwrite V.
-    pub(super) fn apply(&self, weights: Rows, old: &OldBonds<'_>, trace: &mut impl Trace) -> Bonds {
-        // 1 minus the part that is kept, in millionths (7.1).
-        let keep = I64F64::from_ratio(self.subnet.params.bonds_moving_average, 1_000_000);
-        let rate = I32F32::ONE.sub(keep.convert());
-        trace.scalar(Step::BondsAlpha, rate);
-        if self.subnet.params.yuma3 {
-            self.absolute(weights, old, rate, trace)
+impl<'a> Bonds<'a> {
+    pub(super) fn new(
+        params: &'a Params,
+        validators: &'a Validators<'a>,
+        consensus: &'a [I32F32],
+        incentive: &'a [I32F32],
+    ) -> Self {
+        let rate = I32F32::ONE.sub(I64F64::from_ratio(params.bonds_moving_average, 1_000_000).convert());
+        let is_liquid = params.liquid_alpha && consensus.iter().any(|&weight| weight != I32F32::ZERO);
+        let liquid = is_liquid.then(|| LiquidAlpha::new(params));
+        let stored = validators.weight_counts().map(Row::with_capacity).collect();
+        let values = vec![I32F32::ZERO; validators.active_stake.len()];
+        Self { params, validators, consensus, incentive, rate, liquid, stored, values }
+    }
+
+    /// Applies the subnet's formula to a part, given its weights V.
+    pub(super) fn add(&mut self, weights: Rows, part: Part<'_>, trace: &mut dyn Trace) {
+        trace.scalar(Step::BondsAlpha, self.rate);
+        let (old, range) = (part.bonds(), part.columns);
+        if self.params.yuma3 {
+            self.absolute(weights, &old, range, trace);
         } else {
-            self.relative(weights, old, rate, trace)
+            self.relative(weights, &old, range, trace);
         }
+    }
+
+    /// The rows to store, and D, each validator's share of the dividends.
+    pub(super) fn finish(self, trace: &mut dyn Trace) -> (Vec<Row>, Vec<I32F32>) {
+        let mut dividends = self.values;
+        if self.params.yuma3 {
+            trace.vector(Step::BondsTimesIncentive, &dividends);
+            zip(&mut dividends, &self.validators.active_stake, |value, &stake| *value = value.mul(stake));
+        }
+        normalize(&mut dividends);
+        (self.stored, dividends)
     }
 
     /// The first formula (7.2): per miner, bonds are shares among validators, weighted by stake. The largest one is
     /// stored as 1.
-    fn relative(&self, mut bonds: Rows, old: &OldBonds<'_>, rate: I32F32, trace: &mut impl Trace) -> Bonds {
-        // With slices of the same length, the loops check each index only once.
-        let n = bonds.len();
-        let old_sums = &Divisor::all(old.column_sums())[..n];
-        let previous = move |j: usize, bond: u16| old_sums[j].share(I32F32::from_bits(bond.into()));
-
-        let mut sums = vec![I32F32::ZERO; n];
-        for (row, &stake) in bonds.0.iter_mut().zip(&self.voters.active_stake) {
-            row.update(|j, weight| {
-                let delta = product(weight, stake);
-                sums[j] = plus(sums[j], delta);
-                delta
-            });
-        }
-        let sums = &Divisor::all(sums)[..n];
+    fn relative(
+        &mut self,
+        mut bonds: Rows,
+        old: &[MaskedRow<'_>],
+        range: Range<usize>,
+        trace: &mut dyn Trace,
+    ) {
+        let columns = range.len();
         if trace.is_enabled() {
-            trace.rows(Step::BondsPrevRaw, &old.matrix(|_, bond| I32F32::from_int(bond)));
-            trace.rows(Step::BondsPrev, &old.matrix(previous));
-            trace.rows(Step::BondsDelta, &bonds);
-            trace.rows(Step::BondsDeltaNorm, &bonds.map(|j, delta| sums[j].share(delta)));
+            trace.rows(Step::BondsPrevRaw, &matrix(old, I32F32::from_int));
+            let mut previous = matrix(old, raw);
+            previous.normalize_columns(columns);
+            trace.rows(Step::BondsPrev, &previous);
         }
+        for (row, &stake) in bonds.0.iter_mut().zip(&self.validators.active_stake) {
+            row.map(move |weight| product(weight, stake));
+        }
+        trace.rows(Step::BondsDelta, &bonds);
+        bonds.normalize_columns(columns);
+        trace.rows(Step::BondsDeltaNorm, &bonds);
 
-        let columns = &mut vec![Column::default(); n][..];
-        for (row, held) in bonds.0.iter_mut().zip(&old.0) {
-            average((row, |j, delta| sums[j].share(delta)), (held, previous), rate, |j, bond| {
-                columns[j].include(bond);
-            });
-        }
-        let sums = &Divisor::all(columns.iter().map(|column| column.sum))[..n];
-        // Division keeps the order, so the largest share is the share of the largest bond.
-        let maxima = &Divisor::all(columns.iter().zip(sums).map(|(column, sum)| sum.divide(column.max)))[..n];
-        let (rows, mut dividends) =
-            self.store_and_value(bonds, sums, |j, _, share| maxima[j].share(share), trace);
-        normalize(&mut dividends);
-        (rows, dividends)
+        let old_sums = column_sums(old, columns);
+        average(&mut bonds, old, self.rate, |row, stored| {
+            row.look_up(stored, raw);
+            row.divide(&old_sums);
+        });
+        self.value(&mut bonds, &range, trace);
+        let maxima = bonds.fold_columns(columns, I32F32::max);
+        bonds.0.iter_mut().for_each(|row| row.divide(&maxima));
+        self.store(&bonds, &range);
     }
 
     /// The second formula (7.3): bonds follow the weights, and only the dividends depend on the stake.
-    fn absolute(&self, mut bonds: Rows, old: &OldBonds<'_>, rate: I32F32, trace: &mut impl Trace) -> Bonds {
-        let params = &self.subnet.params;
-        let previous = |_, bond| proportion_from_u16(bond);
+    fn absolute(
+        &mut self,
+        mut bonds: Rows,
+        old: &[MaskedRow<'_>],
+        range: Range<usize>,
+        trace: &mut dyn Trace,
+    ) {
         if trace.is_enabled() {
-            trace.rows(Step::BondsPrev, &old.matrix(previous));
+            trace.rows(Step::BondsPrev, &matrix(old, proportion_from_u16));
         }
-
-        let is_liquid = params.liquid_alpha && self.consensus.iter().any(|&weight| weight != I32F32::ZERO);
-        let mut liquid = is_liquid.then(|| LiquidAverage::new(LiquidAlpha::new(params), self.consensus));
-        let (mut sums, mut rates) = (vec![I32F32::ZERO; bonds.len()], Rows::default());
-        for (row, held) in bonds.0.iter_mut().zip(&old.0) {
-            let mut count = |j: usize, bond| sums[j] = sums[j].add(bond);
-            if let Some(liquid) = &mut liquid {
-                let uids = trace.is_enabled().then(|| row.uids.clone());
-                let values = liquid.average(row, held);
-                rates.0.extend(uids.map(|uids| SparseRow { uids, values }));
-                row.pairs().for_each(|(j, bond)| count(j, bond));
-            } else {
-                average((row, |_, weight| weight), (held, previous), rate, count);
-            }
-        }
-        if is_liquid {
+        if let Some(liquid) = &self.liquid {
+            let rates = liquid.average(&mut bonds, old, &self.consensus[range.clone()], trace.is_enabled());
             trace.rows(Step::Alphas, &rates);
+        } else {
+            average(&mut bonds, old, self.rate, |row, stored| row.look_up(stored, proportion_from_u16));
         }
         trace.rows(Step::BondsEma, &bonds);
-
-        let (rows, mut dividends) =
-            self.store_and_value(bonds, &Divisor::all(sums), |_, bond, _| bond, trace);
-        trace.vector(Step::BondsTimesIncentive, &dividends);
-        for (dividend, &stake) in dividends.iter_mut().zip(&self.voters.active_stake) {
-            *dividend = dividend.mul(stake);
-        }
-        normalize(&mut dividends);
-        (rows, dividends)
+        self.store(&bonds, &range);
+        self.value(&mut bonds, &range, trace);
     }
 
-    /// Returns the rows to store, and the value of each row: its shares of the columns times their incentives.
-    ///
-    /// `stored` gets a column, a bond and its share, and returns the proportion to store; a tiny one becomes 0. Only
-    /// validators with a new permit keep their rows.
-    fn store_and_value(
-        &self,
-        bonds: Rows,
-        sums: &[Divisor],
-        stored: impl Fn(usize, I32F32, I32F32) -> I32F32,
-        trace: &mut impl Trace,
-    ) -> Bonds {
-        if trace.is_enabled() {
-            trace.rows(Step::BondsEmaNorm, &bonds.map(|j, bond| sums[j].divide(bond)));
-        }
-        let incentive = &self.incentive[..sums.len()];
-        let (mut rows, mut values) = (Vec::new(), Vec::new());
-        for (row, &permit) in bonds.0.into_iter().zip(&self.voters.new_permit) {
-            let (mut entries, mut value) = (vec![(0, 0); row.uids.len()], I32F32::ZERO);
-            for (entry, (j, bond)) in entries.iter_mut().zip(row.pairs()) {
-                let share = sums[j].divide(bond);
-                value = plus(value, product(share, incentive[j]));
-                *entry = (j as u16, proportion_to_u16(stored(j, bond, share)));
-            }
-            rows.push(if permit { entries } else { Row::new() });
-            values.push(value);
-        }
-        (rows, values)
+    /// Turns bonds into shares of their columns, and adds their values.
+    fn value(&mut self, bonds: &mut Rows, range: &Range<usize>, trace: &mut dyn Trace) {
+        bonds.normalize_columns(range.len());
+        trace.rows(Step::BondsEmaNorm, bonds);
+        bonds.add_row_sums(&mut self.values, &self.incentive[range.clone()], product);
+    }
+
+    fn store(&mut self, bonds: &Rows, range: &Range<usize>) {
+        bonds.0.iter().zip(&mut self.stored).for_each(|(row, stored)| row.store(range.start as u16, stored));
     }
 }
 
-/// The sum and the largest of the bonds to one miner.
-#[derive(Clone, Default)]
-struct Column {
-    sum: I32F32,
-    max: I32F32,
-}
-
-impl Column {
-    #[inline]
-    fn include(&mut self, bond: I32F32) {
-        (self.sum, self.max) = (self.sum.add(bond), self.max.max(bond));
-    }
-}
-
-/// The stored bonds, except those to neurons that registered since the last epoch (7.1). The rows of all UIDs count,
-/// also of those without a permit.
-pub(super) struct OldBonds<'a>(Vec<Cow<'a, [(u16, u16)]>>);
-
-impl<'a> OldBonds<'a> {
-    pub(super) fn new(subnet: &Subnet, ballots: &'a [&'a Ballot], block: u64) -> Self {
-        let since = match subnet.last_step_block {
-            0 => block.saturating_sub(u64::from(subnet.params.tempo)),
-            last => last.saturating_add(1),
-        };
-        let registrations = Registrations::new(subnet);
-        Self(ballots.iter().map(|ballot| registrations.before(since, &ballot.bonds, None)).collect())
-    }
-
-    /// The raw sum of each column.
-    fn column_sums(&self) -> Vec<I32F32> {
-        let mut sums = vec![I32F32::ZERO; self.0.len()];
-        self.0.iter().flat_map(|row| row.iter()).for_each(|&(uid, bond)| {
-            let sum = &mut sums[usize::from(uid)];
-            *sum = plus(*sum, I32F32::from_bits(bond.into()));
-        });
-        sums
-    }
-
-    /// The whole matrix, for a trace.
-    fn matrix(&self, scale: impl Fn(usize, u16) -> I32F32) -> Rows {
-        Rows(self.0.iter().map(|row| SparseRow::new(row, &scale)).collect())
-    }
-}
-
-/// Turns `new` into `rate * new + (1 - rate) * old`, in ascending order and without zeros. Each row comes with a
-/// function that turns its entries into proportions. `count` gets each result.
+/// Turns `new` into `rate * new + (1 - rate) * old`, in ascending order and without zeros. `load` overwrites the values
+/// of a row with the proportions of its old bonds.
 fn average(
-    (new, scale_new): (&mut SparseRow, impl Fn(usize, I32F32) -> I32F32),
-    (old, scale_old): (&[(u16, u16)], impl Fn(usize, u16) -> I32F32),
+    new: &mut Rows,
+    old: &[MaskedRow<'_>],
     rate: I32F32,
-    mut count: impl FnMut(usize, I32F32),
+    load: impl Fn(&mut SparseRow, &[(u16, u16)]),
 ) {
-    let keep = I32F32::ONE.sub(rate);
-    if rate >= I32F32::ZERO && new.has_uids_of(old) {
-        // The usual case: weights for the same neurons as in the last epoch.
-        for (new, &(uid, old)) in new.values.iter_mut().zip(old) {
-            let j = usize::from(uid);
-            *new = plus(product(rate, scale_new(j, *new)), product(keep, scale_old(j, old)));
-            count(j, *new);
+    let (keep, mut values) = (I32F32::ONE.sub(rate), Vec::new());
+    for (row, stored) in new.0.iter_mut().zip(old) {
+        row.include(stored);
+        values.clone_from(&row.values);
+        load(row, stored);
+        if rate >= I32F32::ZERO {
+            zip(&mut row.values, &values, move |old, &new| {
+                *old = plus(product(rate, new), product(keep, *old))
+            });
+        } else {
+            zip(&mut row.values, &values, move |old, &new| *old = rate.mul(new).add(keep.mul(*old)));
         }
-        new.sort();
-        new.drop_zeros();
-    } else {
-        new.update(|j, value| rate.mul(scale_new(j, value)));
-        new.add(&mut SparseRow::new(old, |j, value| keep.mul(scale_old(j, value))));
-        new.drop_zeros();
-        new.pairs().for_each(|(j, bond)| count(j, bond));
+        row.retain(|bond| bond > I32F32::ZERO);
     }
+}
+
+/// The raw sum of each column.
+fn column_sums(old: &[MaskedRow<'_>], columns: usize) -> Vec<Divisor> {
+    let mut sums = vec![I32F32::ZERO; columns];
+    for row in old {
+        for &(uid, bond) in row.iter() {
+            let sum = &mut sums[usize::from(uid)];
+            *sum = plus(*sum, raw(bond));
+        }
+    }
+    sums.into_iter().map(Divisor::new).collect()
+}
+
+/// The old bonds as a matrix, for a trace.
+fn matrix(old: &[MaskedRow<'_>], scale: fn(u16) -> I32F32) -> Rows {
+    Rows(old.iter().map(|row| SparseRow::new(row, scale)).collect())
 }

@@ -1,208 +1,187 @@
-//! Which weights count, and the consensus on them (yuma.md section 6, steps E5 to E7 and E9).
+//! The consensus on weights, and what follows from it (yuma.md section 6, steps E6 to E9).
 
-use std::borrow::Cow;
-
-use super::matrix::{Divisor, SparseRow, normalize, plus, sum};
-use super::{Ballot, Rows, Step, Subnet, Trace};
+use super::Rows;
+use super::matrix::{SparseRow, normalize, plus, product, sum};
 use crate::fixed::I32F32;
 
-/// When the neurons registered. An older weight or bond was meant for an earlier holder of the UID.
-pub(super) struct Registrations {
-    by_uid: Vec<u64>,
-    latest: u64,
-}
-
-impl Registrations {
-    pub(super) fn new(subnet: &Subnet) -> Self {
-        let by_uid: Vec<u64> = subnet.neurons.iter().map(|neuron| neuron.registered_at).collect();
-        Self { latest: by_uid.iter().copied().max().unwrap_or(0), by_uid }
-    }
-
-    /// The entries for neurons that registered before `block`, except for one UID. Most rows lose no entry, and are
-    /// not copied.
-    pub(super) fn before<'a>(
-        &self,
-        block: u64,
-        row: &'a [(u16, u16)],
-        except: Option<u16>,
-    ) -> Cow<'a, [(u16, u16)]> {
-        let end = u16::try_from(self.by_uid.len()).unwrap_or(u16::MAX);
-        // Without a lookup or an early exit, the loop checks several entries at a time.
-        let is_other = |uid| (uid < end) & (uid != except.unwrap_or(end));
-        if self.latest < block && row.iter().fold(true, |all, &(uid, _)| all & is_other(uid)) {
-            return row.into();
-        }
-        let is_older = |uid| self.by_uid.get(usize::from(uid)).is_some_and(|&since| since < block);
-        let mut kept = row.to_vec();
-        kept.retain(|&(uid, _)| is_older(uid) && Some(uid) != except);
-        kept.into()
+/// Turns W into V, the weights that make bonds (E9). Without a penalty these are the weights themselves, with the full
+/// one the clipped weights.
+pub(super) fn penalize(weights: &mut Rows, consensus: &[I32F32], penalty: I32F32) {
+    match penalty {
+        I32F32::ZERO => {}
+        I32F32::ONE => weights.0.iter_mut().for_each(|row| clip(row, consensus)),
+        _ => weights.0.iter_mut().for_each(|row| interpolate(row, consensus, penalty)),
     }
 }
 
-/// W: the rows of validators with a permit, masked and normalized (E5). Dropped are weights for oneself except the
-/// owner's, and weights that are not newer than the registration of their target. Explicit zeros are kept.
-pub(super) fn in_force(
-    subnet: &Subnet,
-    ballots: &[&Ballot],
-    permit: &[bool],
-    trace: &mut impl Trace,
-) -> Rows {
-    let registrations = Registrations::new(subnet);
-    let (mut weights, mut unscaled) = (Rows(Vec::with_capacity(ballots.len())), Rows::default());
-    for (i, ballot) in ballots.iter().enumerate() {
-        let itself = u16::try_from(i).ok().filter(|_| !subnet.is_owner(i));
-        let row =
-            registrations.before(ballot.last_update, if permit[i] { &ballot.weights } else { &[] }, itself);
-        unscaled
-            .0
-            .extend(trace.is_enabled().then(|| SparseRow::new(&row, |_, weight| I32F32::from_int(weight))));
-        // E5.4: a hidden weight may have been decided before the current holder of the target's UID registered.
-        let row = match ballot.oldest_commit.filter(|_| subnet.params.commit_reveal) {
-            Some(commit) => registrations.before(commit.saturating_add(1), &row, None),
-            None => row,
-        };
-        let raw = |weight: u16| I32F32::from_bits(weight.into());
-        let total = Divisor::new(row.iter().map(|&(_, weight)| raw(weight)).fold(I32F32::ZERO, plus));
-        weights.0.push(SparseRow::new(&row, |_, weight| total.share(raw(weight))));
-    }
-    trace.rows(Step::WeightsMasked, &unscaled);
-    trace.rows(Step::WeightsNorm, &weights);
-    weights
-}
-
-/// Reduces every weight of a row to at most the consensus, which turns W into W̄ (E7), and passes it to `count`. An
-/// entry above a consensus of 0 is dropped; other zeros are kept.
-#[inline]
-pub(super) fn clip(row: &mut SparseRow, consensus: &[I32F32], mut count: impl FnMut(usize, I32F32)) {
-    let mut drops = false;
-    row.update(|j, weight| {
-        if consensus[j] == I32F32::ZERO {
-            drops = true;
-            return weight;
-        }
-        let clipped = weight.min(consensus[j]);
-        count(j, clipped);
-        clipped
+/// Reduces every weight of a row to at most the consensus, which turns W into W̄ (E7). An entry above a consensus of 0
+/// is dropped; other zeros are kept.
+fn clip(row: &mut SparseRow, consensus: &[I32F32]) {
+    const DROPPED: I32F32 = I32F32::MIN;
+    row.update(consensus, |weight, &consensus| {
+        if consensus == I32F32::ZERO && weight > consensus { DROPPED } else { weight.min(consensus) }
     });
-    if drops {
-        row.retain(|j, weight| weight <= consensus[j]);
-    }
+    row.retain(|weight| weight != DROPPED);
 }
 
 /// Turns a row of W into one of V for a penalty strictly between 0 and 1: `w + penalty * (clipped - w)`, in ascending
 /// order and without zeros (E9). The product is not positive, and it is floored.
-pub(super) fn interpolate(row: &mut SparseRow, consensus: &[I32F32], penalty: I32F32) {
-    row.update(|j, weight| weight.add(penalty.mul(weight.min(consensus[j]).sub(weight))));
-    row.drop_zeros();
-    row.sort();
+fn interpolate(row: &mut SparseRow, consensus: &[I32F32], penalty: I32F32) {
+    row.update(consensus, move |weight, &consensus| {
+        weight.add(penalty.mul(weight.min(consensus).sub(weight)))
+    });
+    row.include(&[]);
+    row.retain(|weight| weight > I32F32::ZERO);
 }
 
-/// The bins of a column's histogram.
-const BINS: usize = 32;
+/// R: for each neuron, the clipped weights times the stake behind them (E8).
+pub(super) fn ranks(weights: &Rows, consensus: &[I32F32], stakes: &[I32F32]) -> Vec<I32F32> {
+    let mut columns: Vec<_> = consensus.iter().map(|&consensus| (consensus, I32F32::ZERO)).collect();
+    for (row, &stake) in weights.0.iter().zip(stakes) {
+        row.add_to(&mut columns, move |column, weight| {
+            let (consensus, rank) = *column;
+            *column = (consensus, plus(rank, product(stake, weight.min(consensus))));
+        });
+    }
+    columns.into_iter().map(|(_, rank)| rank).collect()
+}
 
 /// C: the median of each of the `columns` columns of `weights` (E6), weighted by the `active_stake` of the rows. A
 /// missing entry is a score of 0. `kappa` is the share of stake that must support a weight.
 ///
 /// Among the scores sorted ascending, the median is the smallest one whose cumulative stake (all stake on scores up to
-/// it) is **strictly greater** than `minority = total - kappa`. If there is none, it is the largest score; without
-/// stake, 0.
+/// it) is **strictly greater** than `total - kappa`. If there is none, it is the largest score; without stake, 0.
 ///
-/// A histogram of the stake shows which bin contains the median, and only the scores in that bin are sorted. The sums
-/// are exact, so that the result equals the definition bit for bit.
+/// The code finds the same score from above: the largest one that has `kappa` of stake on it or on larger scores. A
+/// histogram of the stake shows which bin contains it, and only the scores in that bin are sorted.
 pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa: I32F32) -> Vec<I32F32> {
     let voters: Vec<usize> = (0..active_stake.len()).filter(|&i| active_stake[i] > I32F32::ZERO).collect();
     let mut stakes: Vec<I32F32> = voters.iter().map(|&i| active_stake[i]).collect();
     normalize(&mut stakes);
-    let total = sum(&stakes);
-    let minority = total.sub(kappa);
-    let rows = voters.iter().zip(stakes).filter_map(|(&i, stake)| Some((weights.0.get(i)?, stake)));
+    // The low bits of a stake count its voters. So a voter whose stake was rounded to 0 still counts where kappa is 0,
+    // and one voter is needed, or above the total, and all are needed.
+    let counted = |stake: I32F32, voters: usize| ((stake.to_bits() as u64) << COUNT_BITS) + voters as u64;
+    let total = counted(sum(&stakes), voters.len());
+    let needed = counted(kappa.clamp(I32F32::ZERO, I32F32::from_int(2)), 0).min(total).max(1);
+    let rows =
+        voters.iter().zip(stakes).filter_map(|(&i, stake)| Some((weights.0.get(i)?, counted(stake, 1))));
     let rows: Vec<_> = rows.collect();
 
-    let ranges = &mut vec![Range::EMPTY; columns][..];
-    for_each_vote(&rows, |j, score, _| ranges[j].include(score));
-    ranges.iter_mut().for_each(Range::divide_into_bins);
-    let histograms = &mut vec![[I32F32::ZERO; BINS]; columns][..];
-    for_each_vote(&rows, |j, score, stake| {
-        let bin = &mut histograms[j][ranges[j].bin(score)];
-        *bin = plus(*bin, stake);
-    });
-
-    let (mut medians, mut passed) = (vec![I32F32::ZERO; columns], vec![I32F32::ZERO; columns]);
-    for (j, (range, histogram)) in ranges.iter_mut().zip(histograms).enumerate() {
-        passed[j] = total.sub(histogram.iter().copied().fold(I32F32::ZERO, plus));
-        if range.votes == voters.len() || passed[j] <= minority {
-            medians[j] = I32F32::from_bits(range.max as i64);
-            let bin = first_above(minority, &mut passed[j], histogram.iter().copied());
-            range.median_bin = bin.filter(|_| range.min < range.max).unwrap_or(BINS) as u32;
-        }
+    let mut ranges = vec![Range::EMPTY; columns];
+    rows.iter().for_each(|(row, _)| row.add_to(&mut ranges, Range::include));
+    let mut histograms: Vec<_> = ranges.into_iter().map(Histogram::new).collect();
+    for &(row, stake) in &rows {
+        row.add_to(&mut histograms, move |histogram, score| histogram.add(score, stake));
     }
-
-    let mut candidates = vec![Vec::new(); columns];
-    for_each_vote(&rows, |j, score, stake| {
-        if ranges[j].bin(score) == ranges[j].median_bin as usize {
-            candidates[j].push((score, stake));
-        }
-    });
-    for (j, votes) in candidates.iter_mut().enumerate() {
-        votes.sort_unstable_by_key(|&(score, _)| score);
-        if let Some(k) = first_above(minority, &mut passed[j], votes.iter().map(|&(_, stake)| stake)) {
-            medians[j] = I32F32::from_bits(votes[k].0 as i64);
-        }
+    let mut votes = Vec::with_capacity(4 * columns);
+    let mut bins: Vec<_> =
+        histograms.iter().map(|histogram| histogram.median_bin(needed, &mut votes)).collect();
+    for &(row, stake) in &rows {
+        let votes = &mut votes[..];
+        row.add_to(&mut bins, move |bin, score| bin.add((score, stake), votes));
     }
-    medians
+    bins.into_iter().map(|bin| bin.median(&mut votes)).collect()
 }
 
-/// Calls `visit` with the column, the raw score and the stake of every positive weight.
-#[inline]
-fn for_each_vote(rows: &[(&SparseRow, I32F32)], mut visit: impl FnMut(usize, u64, I32F32)) {
-    for &(row, stake) in rows {
-        for (j, score) in row.pairs() {
-            if score > I32F32::ZERO {
-                visit(j, score.to_bits() as u64, stake);
-            }
-        }
-    }
-}
-
-/// The position of the first stake with which `passed` would exceed `minority`. Adds those before it to `passed`.
-fn first_above(minority: I32F32, passed: &mut I32F32, stakes: impl Iterator<Item = I32F32>) -> Option<usize> {
-    for (k, stake) in stakes.enumerate() {
-        if passed.add(stake) > minority {
-            return Some(k);
-        }
-        *passed = passed.add(stake);
-    }
-    None
-}
-
-/// The range of the positive raw scores in a column.
+/// The smallest and the largest positive score of a column, raw.
 #[derive(Clone, Copy)]
 struct Range {
-    min: u64,
-    max: u64,
-    votes: usize,
-    /// A bin is `2^shift` wide.
-    shift: u32,
-    /// [`BINS`] if the median is known without sorting.
-    median_bin: u32,
+    min: i64,
+    max: i64,
 }
 
 impl Range {
-    const EMPTY: Self = Self { min: u64::MAX, max: 0, votes: 0, shift: 0, median_bin: BINS as u32 };
+    const EMPTY: Self = Self { min: i64::MAX, max: 0 };
 
     #[inline]
-    fn include(&mut self, score: u64) {
-        (self.min, self.max) = (self.min.min(score), self.max.max(score));
-        self.votes = self.votes.wrapping_add(1);
+    fn include(&mut self, score: I32F32) {
+        let score = score.to_bits();
+        *self =
+            Self { min: self.min.min(if score > 0 { score } else { i64::MAX }), max: self.max.max(score) };
+    }
+}
+
+/// The low bits of a stake, which count its voters.
+const COUNT_BITS: u32 = 24;
+
+/// A score with the stake behind it.
+type Vote = (I32F32, u64);
+
+const BINS: usize = 32;
+
+/// The stake on the positive scores of a column, in bins of equal width.
+struct Histogram {
+    range: Range,
+    /// A bin is `2^shift` wide.
+    shift: u32,
+    stakes: [u64; BINS],
+}
+
+impl Histogram {
+    fn new(range: Range) -> Self {
+        let width = (range.max - range.min).max(0) / BINS as i64;
+        Self { range, shift: i64::BITS - width.leading_zeros(), stakes: [0; BINS] }
     }
 
-    fn divide_into_bins(&mut self) {
-        self.shift = u64::BITS - (self.max.saturating_sub(self.min) / BINS as u64).leading_zeros();
-    }
-
-    /// The bin of a score in the range. Nothing wraps; these forms avoid the checks.
     #[inline]
-    fn bin(&self, score: u64) -> usize {
-        score.wrapping_sub(self.min).wrapping_shr(self.shift) as usize % BINS
+    fn add(&mut self, score: I32F32, stake: u64) {
+        // A score of 0 is below the range, and wraps to a number beyond all bins.
+        let bin = (score.to_bits().max(0).wrapping_sub(self.range.min) as u64).wrapping_shr(self.shift);
+        if let Some(sum) = usize::try_from(bin).ok().and_then(|bin| self.stakes.get_mut(bin)) {
+            *sum = sum.wrapping_add(stake);
+        }
     }
+
+    /// The bin in which the stake, summed from above, reaches `needed`. Appends places for its votes to `votes`.
+    fn median_bin(&self, mut needed: u64, votes: &mut Vec<Vote>) -> MedianBin {
+        let (Range { min, max }, first) = (self.range, votes.len());
+        let (low, width) = match reach(&mut needed, self.stakes.iter().copied().enumerate().rev()) {
+            None => (0, 0),
+            Some(_) if min == max => (max, 0),
+            Some(bin) => {
+                votes.resize(first + (self.stakes[bin] % (1 << COUNT_BITS)) as usize, Vote::default());
+                (min + ((bin as i64) << self.shift), 1 << self.shift)
+            }
+        };
+        MedianBin { low, width, needed, places: first..first }
+    }
+}
+
+/// The bin of a histogram that contains the median. If its width is 0, `low` is the median.
+struct MedianBin {
+    low: i64,
+    width: u64,
+    /// The stake that the median needs from this bin.
+    needed: u64,
+    /// Where its votes are in the list that all columns share.
+    places: std::ops::Range<usize>,
+}
+
+impl MedianBin {
+    #[inline]
+    fn add(&mut self, vote: Vote, votes: &mut [Vote]) {
+        if (vote.0.to_bits().wrapping_sub(self.low) as u64) < self.width
+            && let Some(place) = votes.get_mut(self.places.end)
+        {
+            *place = vote;
+            self.places.end += 1;
+        }
+    }
+
+    fn median(mut self, votes: &mut [Vote]) -> I32F32 {
+        let votes = &mut votes[self.places];
+        votes.sort_unstable_by_key(|&(score, _)| score);
+        reach(&mut self.needed, votes.iter().copied().rev()).unwrap_or(I32F32::from_bits(self.low))
+    }
+}
+
+/// The item whose stake completes `needed`. Subtracts the stakes of the items before it from `needed`.
+fn reach<T>(needed: &mut u64, items: impl Iterator<Item = (T, u64)>) -> Option<T> {
+    for (item, stake) in items {
+        if stake >= *needed {
+            return Some(item);
+        }
+        *needed -= stake;
+    }
+    None
 }

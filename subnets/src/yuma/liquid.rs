@@ -3,16 +3,17 @@
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. It is high if the weight of a validator is far above the
 //! consensus while its bond grows, or far below its bond while the bond falls.
 
-use super::Params;
-use super::matrix::{SparseRow, plus, product, proportion_from_u16};
+use std::hint::select_unpredictable;
+
+use multiversion::multiversion;
+
+use super::masks::MaskedRow;
+use super::matrix::{fold, is_ascending, plus, product, proportion_from_u16, zip, zip3};
+use super::{Params, Rows};
 use crate::fixed::I32F32;
 
 /// The middle of the sigmoid.
 const HALF: I32F32 = I32F32::from_bits(1 << 31);
-/// The number of exponentials that are computed together.
-const LANES: usize = 4;
-/// From an exponent of 7 on, the series has all its terms.
-const MAGNITUDES: usize = 8;
 
 /// The sigmoid of a subnet.
 #[derive(Clone, Debug)]
@@ -22,121 +23,111 @@ pub struct LiquidAlpha {
     range: I32F32,
     /// The negative steepness: the factor of the distance in the exponential.
     slope: I32F32,
+    /// The rate at the distance 0, which is very common.
+    at_zero: I32F32,
 }
 
 impl LiquidAlpha {
     /// The sigmoid for the parameters `alpha_low`, `alpha_high` and `alpha_sigmoid_steepness`.
     pub fn new(params: &Params) -> Self {
         let low = proportion_from_u16(params.alpha_low);
-        Self {
+        let sigmoid = Self {
             low,
             range: proportion_from_u16(params.alpha_high).sub(low).max(I32F32::ZERO),
             slope: I32F32::from_int(params.alpha_sigmoid_steepness).saturating_div(I32F32::from_int(-100)),
-        }
+            at_zero: low,
+        };
+        Self { at_zero: sigmoid.rate(I32F32::ZERO), ..sigmoid }
     }
 
     /// The distance, in 0 ..= 1: that of the weight from the consensus if the bond grows (`weight >= bond`), else that
     /// of the bond from the weight.
     #[inline]
     pub fn distance(consensus: I32F32, weight: I32F32, bond: I32F32) -> I32F32 {
-        let distance = if weight >= bond { weight.sub(consensus) } else { bond.sub(weight) };
-        distance.clamp(I32F32::ZERO, I32F32::ONE)
+        let (above, below) = if weight >= bond { (weight, consensus) } else { (bond, weight) };
+        above.sub(below).max(I32F32::ZERO).min(I32F32::ONE)
     }
 
-    /// The rate at a `distance`.
+    /// The rate at a `distance`: `low + range / (1 + exp(slope * (distance - 1/2)))`.
     pub fn rate(&self, distance: I32F32) -> I32F32 {
-        self.rate_from(exp(self.exponent(distance)))
+        self.rate_from(exp(self.slope.mul(distance.sub(HALF))))
     }
 
-    fn exponent(&self, distance: I32F32) -> I32F32 {
-        self.slope.mul(distance.sub(HALF))
-    }
-
-    /// The rate, from `exp(exponent(distance))`.
+    /// The rate, from the exponential.
     fn rate_from(&self, exponential: I32F32) -> I32F32 {
         // exp is positive, so this is `ONE.saturating_div(ONE.add(exponential))`.
         let sigmoid = I32F32::from_bits(reciprocal(plus(I32F32::ONE, exponential).to_bits() as u64) as i64);
         plus(self.low, product(sigmoid, self.range))
     }
-}
 
-/// The moving average of bonds with a rate for each entry.
-pub(super) struct LiquidAverage<'a> {
-    sigmoid: LiquidAlpha,
-    /// The rate at the distance 0, which is very common.
-    at_zero: I32F32,
-    consensus: &'a [I32F32],
-    /// By UID: the old bond in the current row, and what it counts as for the rate.
-    held: Vec<(I32F32, I32F32)>,
-    /// Positions in the current row with their exponents, by the integer part of the exponent's magnitude.
-    exponents: [Vec<(usize, I32F32)>; MAGNITUDES],
-}
-
-impl<'a> LiquidAverage<'a> {
-    pub(super) fn new(sigmoid: LiquidAlpha, consensus: &'a [I32F32]) -> Self {
-        let (at_zero, held) = (sigmoid.rate(I32F32::ZERO), vec![Default::default(); consensus.len()]);
-        Self { sigmoid, at_zero, consensus, held, exponents: Default::default() }
+    /// Replaces every distance by its [`LiquidAlpha::rate`].
+    fn replace_by_rates(&self, distances: &mut [I32F32]) {
+        for distances in distances.chunks_mut(BATCH) {
+            let (mut exponents, mut positions, mut count) = ([I32F32::ZERO; BATCH], [0; BATCH], 0);
+            for (position, distance) in distances.iter_mut().enumerate() {
+                exponents[count % BATCH] =
+                    self.slope.mul(I32F32::from_bits(distance.to_bits().wrapping_sub(1 << 31)));
+                positions[count % BATCH] = position as u8;
+                count = count.wrapping_add(usize::from(*distance != I32F32::ZERO));
+                *distance = self.at_zero;
+            }
+            let sums = series(&exponents[..count]);
+            for ((&x, &sum), &position) in exponents[..count].iter().zip(&sums.0).zip(&positions) {
+                distances[usize::from(position)] = self.rate_from(exp_from(x, sum));
+            }
+        }
     }
 
-    /// Turns a row of V into one of E: each weight averaged with its old bond at its own rate, at most 1. Zeros and
-    /// bonds without a weight are dropped. Returns the rates.
-    pub(super) fn average(&mut self, weights: &mut SparseRow, stored: &[(u16, u16)]) -> Vec<I32F32> {
-        let distance =
-            |((j, weight), bond): ((usize, _), _)| LiquidAlpha::distance(self.consensus[j], weight, bond);
-        let mut bonds = SparseRow::new(stored, |_, bond| proportion_from_u16(bond));
-        let mut rates: Vec<I32F32>;
-        if weights.uids == bonds.uids && weights.is_ascending() {
-            // The usual case: weights for the same neurons as in the last epoch.
-            rates = weights.pairs().zip(bonds.values.iter().copied()).map(distance).collect();
-        } else {
-            let held = &mut self.held[..];
-            for ((j, seen), &bond) in ascending(bonds.pairs()).zip(&bonds.values) {
-                held[j] = (bond, seen);
+    /// Turns V into E: each weight averaged with its `old` bond at its own rate, at most 1. Zeros and bonds without a
+    /// weight are dropped. Returns the rates if `is_traced`.
+    pub(super) fn average(
+        &self,
+        bonds: &mut Rows,
+        old: &[MaskedRow<'_>],
+        consensus: &[I32F32],
+        is_traced: bool,
+    ) -> Rows {
+        let mut traced = if is_traced { bonds.clone() } else { Rows::default() };
+        let (mut weights, mut supported, mut rates) = (Vec::new(), Vec::new(), Vec::new());
+        for (i, row) in bonds.0.iter_mut().enumerate() {
+            weights.clone_from(&row.values);
+            rates.clone_from(&row.values);
+            if !row.is_dense() {
+                rates.splice(.., ascending(row.entries()).map(|(_, weight)| weight));
             }
-            rates = ascending(weights.pairs()).map(|pair| distance((pair, held[pair.0].1))).collect();
-            bonds.values = weights.pairs().map(|(j, _)| held[j].0).collect();
-            bonds.uids.iter().for_each(|&uid| held[usize::from(uid)] = Default::default());
-        }
-        self.replace_by_rates(&mut rates);
-        for ((weight, &bond), &rate) in weights.values.iter_mut().zip(&bonds.values).zip(&rates) {
-            *weight = plus(product(I32F32::ONE.sub(rate), bond), product(rate, *weight)).min(I32F32::ONE);
-        }
-        weights.drop_zeros();
-        rates
-    }
-
-    /// Replaces every distance by its [`LiquidAlpha::rate`]. Exponents of similar magnitude are computed together,
-    /// because their series end at about the same term.
-    fn replace_by_rates(&mut self, distances: &mut [I32F32]) {
-        for (position, distance) in distances.iter_mut().enumerate() {
-            if *distance != I32F32::ZERO {
-                let exponent = self.sigmoid.exponent(*distance);
-                let magnitude = (exponent.to_bits().unsigned_abs() / ONE) as usize;
-                self.exponents[magnitude.min(MAGNITUDES - 1)].push((position, exponent));
+            row.update(consensus, |_, &consensus| consensus);
+            supported.clone_from(&row.values);
+            let unsorted =
+                (!is_ascending(&old[i])).then(|| Vec::from_iter(ascending(old[i].iter().copied())));
+            row.look_up(unsorted.as_deref().unwrap_or(&old[i]), proportion_from_u16);
+            zip3(&mut rates, &supported, &row.values, |weight, consensus, bond| {
+                Self::distance(consensus, weight, bond)
+            });
+            self.replace_by_rates(&mut rates);
+            if unsorted.is_some() {
+                row.look_up(&old[i], proportion_from_u16);
             }
-            *distance = self.at_zero;
-        }
-        for similar in &mut self.exponents {
-            let Some(&last) = similar.last() else { continue };
-            similar.resize(similar.len().next_multiple_of(LANES), last);
-            for group in similar.as_chunks::<LANES>().0 {
-                for (&(position, _), exponential) in group.iter().zip(exps(group.map(|(_, x)| x))) {
-                    distances[position] = self.sigmoid.rate_from(exponential);
-                }
+            zip3(&mut row.values, &weights, &rates, |bond, weight, rate| {
+                let keep = I32F32::from_bits((ONE as i64).wrapping_sub(rate.to_bits()));
+                plus(product(keep, bond), product(rate, weight)).min(I32F32::ONE)
+            });
+            row.retain(|bond| bond > I32F32::ZERO);
+            if let Some(row) = traced.0.get_mut(i) {
+                row.values.clone_from(&rates);
             }
-            similar.clear();
         }
+        traced
     }
 }
 
 /// For the rate, an entry counts as 0 if its UID is not greater than all earlier UIDs of its row. In sorted rows, every
 /// entry counts.
-fn ascending(pairs: impl Iterator<Item = (usize, I32F32)>) -> impl Iterator<Item = (usize, I32F32)> {
-    let mut next = 0;
-    pairs.map(move |(j, value)| {
-        let seen = if j >= next { value } else { I32F32::ZERO };
-        next = next.max(j + 1);
-        (j, seen)
+fn ascending<T: Default>(entries: impl Iterator<Item = (u16, T)>) -> impl Iterator<Item = (u16, T)> {
+    let mut greatest = None;
+    entries.map(move |(uid, value)| {
+        let seen = if Some(uid) > greatest { value } else { T::default() };
+        greatest = greatest.max(Some(uid));
+        (uid, seen)
     })
 }
 
@@ -147,7 +138,7 @@ const LIMIT: i64 = 20 << I32F32::FRACTION_BITS;
 /// `e` with 23 fraction bits: the result for exactly +1.
 const E: u64 = 22_802_600 << 9;
 /// The index of the last term.
-const LAST_TERM: usize = 31;
+const LAST_TERM: u64 = 31;
 
 /// `e^x`, for `x` clamped to -20 ..= 20: a fixed series of 30 terms, every step floored (yuma.md section 2.5).
 ///
@@ -158,43 +149,110 @@ const LAST_TERM: usize = 31;
 /// assert_eq!(exp(I32F32::from_int(5)).to_bits(), 637_429_664_624);
 /// ```
 pub fn exp(x: I32F32) -> I32F32 {
-    exps([x])[0]
+    exp_from(x, series(&[x]).0[0])
 }
 
-/// `e^x` of several numbers together. Each step depends on the previous one, so that the processor would be mostly idle
-/// with one number.
-fn exps<const LANES: usize>(x: [I32F32; LANES]) -> [I32F32; LANES] {
-    let x = x.map(|x| x.to_bits().clamp(-LIMIT, LIMIT));
-    let a = x.map(i64::unsigned_abs);
-    // Up to 18, no dividend of the series reaches 2^59.
-    let sums =
-        if a.iter().all(|&a| a <= 18 * ONE) { series(a, quotient) } else { series(a, |n, i| n / i as u64) };
-    std::array::from_fn(|lane| {
-        let sum = if x[lane] == ONE as i64 { E } else { sums[lane] };
-        I32F32::from_bits(std::hint::select_unpredictable(x[lane] < 0, reciprocal(sum), sum) as i64)
-    })
+/// `e^x`, from the [`series`] of its magnitude.
+#[inline]
+fn exp_from(x: I32F32, sum: u64) -> I32F32 {
+    let sum = if x == I32F32::ONE { E } else { sum };
+    I32F32::from_bits(select_unpredictable(x < I32F32::ZERO, reciprocal(sum), sum) as i64)
 }
 
-/// `1 + a + a^2 / 2! + ...` for `a <= 20`.
-fn series<const LANES: usize>(a: [u64; LANES], divide: impl Fn(u64, usize) -> u64) -> [u64; LANES] {
-    let mut terms = a;
-    let mut sums = a.map(|a| ONE + a);
-    // Terms are below 2^58 and `a` below 2^37. Shifted by 32 bits in total, their product is the upper 64 bits.
-    let factors = a.map(|a| u128::from(a << 27));
-    // Two terms at a time, with one check for the end.
-    for pair in 1..LAST_TERM / 2 + 1 {
-        for lane in 0..LANES {
-            let next = |term: u64, i| divide(((u128::from(term << 5) * factors[lane]) >> 64) as u64, i);
-            let even = next(terms[lane], 2 * pair);
-            terms[lane] = next(even, 2 * pair + 1);
-            sums[lane] = sums[lane].wrapping_add(even).wrapping_add(terms[lane]);
-        }
-        // All terms after a 0 are 0.
-        if terms.iter().fold(0, |any, term| any | term) == 0 {
+/// The most exponentials that are computed together.
+const BATCH: usize = 256;
+
+/// Aligned, so that no vector instruction reads two cache lines.
+#[derive(Clone)]
+#[repr(align(64))]
+struct Batch([u64; BATCH]);
+
+/// `1 + a + a^2 / 2! + ...` for the magnitude `a` of each of at most [`BATCH`] numbers, one term of all at a time.
+///
+/// A term is the previous one times `a`, floored, divided by its index. The largest `a` has the largest terms, so it
+/// shows which of three equal forms of this step has enough bits, and when all further terms are 0.
+fn series(numbers: &[I32F32]) -> Batch {
+    let (mut magnitudes, mut sums) = (Batch([0; BATCH]), Batch([0; BATCH]));
+    zip(&mut magnitudes.0, numbers, |a, x| *a = x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs());
+    let (mut terms, all) = (magnitudes.clone(), &magnitudes.0[..numbers.len().next_multiple_of(8)]);
+    zip(&mut sums.0, all, |sum, a| *sum = a.wrapping_add(ONE));
+    let largest = fold(all, all, 0, |largest, &a, _| a.max(largest));
+    let mut largest_term = largest;
+    for i in 2..=LAST_TERM {
+        let (dividend, divisor) = (times(largest_term, largest), SmallDivisor::new(i));
+        let (terms, sums) = (&mut terms.0, &mut sums.0);
+        largest_term = dividend / i;
+        if largest_term == 0 {
             break;
+        } else if dividend < 1 << 31 {
+            add_terms(terms, sums, all, move |term, a| divisor.of_31_bits(term.wrapping_mul(a) >> 32));
+        } else if dividend < 1 << 47 {
+            add_terms(terms, sums, all, move |term, a| divisor.of_47_bits(times_in_halves(term, a)));
+        } else {
+            add_terms(terms, sums, all, move |term, a| times(term, a) / i);
         }
     }
     sums
+}
+
+/// Replaces each term by the next one, which `step` computes from it and `a`, and adds that to its sum.
+#[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
+fn add_terms(terms: &mut [u64], sums: &mut [u64], all: &[u64], step: impl Fn(u64, u64) -> u64) {
+    for ((term, sum), &a) in terms.iter_mut().zip(sums).zip(all) {
+        *term = step(*term, a);
+        *sum = sum.wrapping_add(*term);
+    }
+}
+
+/// `term * a`, floored.
+#[inline]
+fn times(term: u64, a: u64) -> u64 {
+    ((u128::from(term) * u128::from(a)) >> 32) as u64
+}
+
+/// Equals [`times`] if `term` and the result are below 2^47. Vector instructions multiply only 64 bits.
+#[inline]
+fn times_in_halves(term: u64, a: u64) -> u64 {
+    term.wrapping_mul(low(a >> 16)).wrapping_add(term.wrapping_mul(a & 0xffff) >> 16) >> 16
+}
+
+/// The low 32 bits. Vector instructions multiply those faster.
+#[inline]
+fn low(x: u64) -> u64 {
+    u64::from(x as u32)
+}
+
+/// A divisor `i` from 2 to 31, prepared so that a division needs only multiplications of 32 bits.
+#[derive(Clone, Copy)]
+struct SmallDivisor {
+    /// `ceil(2^shift / i)`, where `2^(shift - 31)` is the smallest power of two that is at least `i`.
+    inverse: u32,
+    shift: u32,
+    /// `floor(2^26 / i)`
+    quotient: u32,
+    /// `quotient * i`
+    multiple: u32,
+}
+
+impl SmallDivisor {
+    fn new(i: u64) -> Self {
+        let (shift, quotient) = (32 + (i - 1).ilog2(), (1 << 26) / i as u32);
+        Self { inverse: (1u64 << shift).div_ceil(i) as u32, shift, quotient, multiple: quotient * i as u32 }
+    }
+
+    /// Equals `n / i` for `n < 2^31`: the error of the inverse adds less than `1 / i`.
+    #[inline]
+    fn of_31_bits(self, n: u64) -> u64 {
+        (low(n) * u64::from(self.inverse)).wrapping_shr(self.shift)
+    }
+
+    /// Equals `n / i` for `n < 2^47`: each 2^26 of `n` contains `i` at least `quotient` times, and the rest is small.
+    #[inline]
+    fn of_47_bits(self, n: u64) -> u64 {
+        let high = low(n >> 26);
+        let rest = n.wrapping_sub(high * u64::from(self.multiple));
+        (high * u64::from(self.quotient)).wrapping_add(self.of_31_bits(rest))
+    }
 }
 
 /// `1 / x`, truncated, for raw `x > 2`. Equals `ONE.saturating_div(x)`, without a 128-bit division.
@@ -203,20 +261,6 @@ fn series<const LANES: usize>(a: [u64; LANES], divide: impl Fn(u64, usize) -> u6
 #[inline]
 fn reciprocal(x: u64) -> u64 {
     u64::MAX / x + u64::from(x.is_power_of_two())
-}
-
-/// Equals `n / i` for `n < 2^59` and `2 <= i < 32`: the error of `ceil(2^64 / i)` adds less than `1 / 32`.
-#[inline]
-fn quotient(n: u64, i: usize) -> u64 {
-    static INVERSES: [u64; LAST_TERM + 1] = {
-        let (mut inverses, mut i) = ([0; LAST_TERM + 1], 2);
-        while i <= LAST_TERM {
-            inverses[i] = u64::MAX / i as u64 + 1;
-            i += 1;
-        }
-        inverses
-    };
-    ((u128::from(n) * u128::from(INVERSES[i])) >> 64) as u64
 }
 
 #[cfg(test)]
@@ -231,11 +275,11 @@ mod tests {
 
     proptest! {
         #[test]
-        fn rates_in_a_batch_equal_single_rates(raw in prop::collection::vec(0i64..=1 << 32, 0..40), steepness: i16) {
+        fn rates_in_a_batch_equal_single_rates(raw in prop::collection::vec(prop_oneof![Just(0), 0i64..=1 << 32], 0..600), steepness: i16) {
             let liquid = sigmoid(steepness);
             let mut values: Vec<I32F32> = raw.into_iter().map(I32F32::from_bits).collect();
             let expected: Vec<I32F32> = values.iter().map(|&distance| liquid.rate(distance)).collect();
-            LiquidAverage::new(liquid, &[]).replace_by_rates(&mut values);
+            liquid.replace_by_rates(&mut values);
             prop_assert_eq!(values, expected);
         }
     }
@@ -258,7 +302,7 @@ mod tests {
 
     #[test]
     fn only_ascending_entries_count() {
-        let pairs = [2, 0, 3, 3, 1, 5].map(|j| (j, I32F32::ONE));
+        let pairs = [2, 0, 3, 3, 1, 5].map(|uid| (uid, I32F32::ONE));
         let seen: Vec<bool> = ascending(pairs.into_iter()).map(|(_, seen)| seen == I32F32::ONE).collect();
         assert_eq!(seen, [true, false, true, false, false, true]);
     }
@@ -268,13 +312,17 @@ mod tests {
 
         #[test]
         fn equals_the_series_as_written(raw in -(21i64 << 32)..(21i64 << 32), shift in 0u32..40) {
-            let lanes = [raw, raw >> shift, -raw, raw ^ 1].map(I32F32::from_bits);
-            prop_assert_eq!(exps(lanes), lanes.map(literal));
+            let arguments = [raw, raw >> shift, -raw, raw ^ 1].map(I32F32::from_bits).repeat(11);
+            let values = Vec::from_iter(arguments.iter().zip(series(&arguments).0).map(|(&x, sum)| exp_from(x, sum)));
+            prop_assert_eq!(values, Vec::from_iter(arguments.into_iter().map(literal)));
         }
 
         #[test]
-        fn multiplication_replaces_division(n in 0u64..1 << 59, i in 2usize..32) {
-            prop_assert_eq!(quotient(n, i), n / i as u64);
+        fn multiplication_replaces_division(n in 0u64..1 << 47, below_the_limit in 1u64..100, i in 2u64..32) {
+            for n in [n, (1 << 47) - below_the_limit] {
+                prop_assert_eq!(SmallDivisor::new(i).of_47_bits(n), n / i);
+                prop_assert_eq!(SmallDivisor::new(i).of_31_bits(n % (1 << 31)), n % (1 << 31) / i);
+            }
         }
 
         #[test]

@@ -1,5 +1,11 @@
 //! Vectors and sparse matrices of fixed-point numbers (yuma.md section 2).
+//!
+//! Each step of an epoch combines the entries of a row with one value per column. [`zip`] and [`fold`] are the loops
+//! that do so. They use the widest vector instructions of the processor, and give the same integers on every one.
 
+use multiversion::multiversion;
+
+use super::Row;
 use crate::fixed::I32F32;
 
 /// The exact sum; saturates, which no valid input reaches.
@@ -14,16 +20,19 @@ pub fn sum(values: &[I32F32]) -> I32F32 {
 pub fn normalize(values: &mut [I32F32]) {
     let sum = sum(values);
     if sum != I32F32::ZERO {
-        let divisor = Divisor::new(sum);
-        values.iter_mut().for_each(|value| *value = divisor.divide(*value));
+        values.iter_mut().for_each(|value| *value = value.div(sum));
     }
 }
 
-/// `a * b` for proportions. Equals [`I32F32::mul`] if both are in `0 .. 65536`, without its check for overflow.
+/// `a * b` for proportions. Equals [`I32F32::mul`] if both are in `0 ..= 1`, but multiplies only 32 bits.
 #[inline]
 pub(super) fn product(a: I32F32, b: I32F32) -> I32F32 {
-    let scaled = |x: I32F32| u128::from((x.to_bits() as u64) << 16);
-    I32F32::from_bits(((scaled(a) * scaled(b)) >> 64) as i64)
+    let fraction = |x: I32F32| u64::from(x.to_bits() as u32);
+    if a.max(b) < I32F32::ONE {
+        I32F32::from_bits(((fraction(a) * fraction(b)) >> 32) as i64)
+    } else {
+        a.min(b)
+    }
 }
 
 /// `a + b` for proportions and their sums. Equals [`I32F32::add`], without its check for overflow.
@@ -35,7 +44,8 @@ pub(super) fn plus(a: I32F32, b: I32F32) -> I32F32 {
 /// A proportion as a stored u16: `x * 65535`, **truncated** and clamped. So 0.99999999977 becomes 65534.
 #[inline]
 pub fn proportion_to_u16(x: I32F32) -> u16 {
-    ((x.clamp(I32F32::ZERO, I32F32::ONE).to_bits() * i64::from(u16::MAX)) >> I32F32::FRACTION_BITS) as u16
+    let raw = x.to_bits().clamp(0, I32F32::ONE.to_bits());
+    (raw.wrapping_mul(u16::MAX.into()) >> I32F32::FRACTION_BITS) as u16
 }
 
 /// A stored u16 as a proportion: `k / 65535`, truncated.
@@ -53,104 +63,221 @@ pub(super) fn pay(share: I32F32, emission: u64) -> u64 {
     u64::try_from(product >> I32F32::FRACTION_BITS).unwrap_or(u64::MAX)
 }
 
+/// A stored u16 as a raw number, `k / 2^32`, for values that are normalized next.
+#[inline]
+pub(super) fn raw(k: u16) -> I32F32 {
+    I32F32::from_bits(k.into())
+}
+
+/// Calls `rule` with each target and the other element at its position.
+#[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
+pub(super) fn zip<A, B>(targets: &mut [A], others: &[B], mut rule: impl FnMut(&mut A, &B)) {
+    for (target, other) in targets.iter_mut().zip(others) {
+        rule(target, other);
+    }
+}
+
+/// Replaces each target by what `rule` returns for it and for the two other elements at its position.
+#[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
+pub(super) fn zip3<A: Copy, B: Copy, C: Copy>(
+    targets: &mut [A],
+    left: &[B],
+    right: &[C],
+    rule: impl Fn(A, B, C) -> A,
+) {
+    for ((target, &b), &c) in targets.iter_mut().zip(left).zip(right) {
+        *target = rule(*target, b, c);
+    }
+}
+
+/// Folds the pairs of elements at the same position.
+#[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
+pub(super) fn fold<A, B, T>(left: &[A], right: &[B], mut result: T, rule: impl Fn(T, &A, &B) -> T) -> T {
+    for (a, b) in left.iter().zip(right) {
+        result = rule(result, a, b);
+    }
+    result
+}
+
+/// Whether all items pass `test`. The loop has no early exit, so that it tests many at a time.
+pub(super) fn all<A>(items: &[A], test: impl Fn(&A) -> bool) -> bool {
+    items.is_empty() || fold(items, items, true, move |all, item, _| all & test(item))
+}
+
+/// Whether each UID is greater than the one before.
+pub(super) fn is_ascending<T>(entries: &[(u16, T)]) -> bool {
+    entries.len() < 2 || fold(entries, &entries[1..], true, |all, a, b| all & (a.0 < b.0))
+}
+
+/// The UID of a position in a row that has no entry. Its value is 0.
+const GAP: u16 = u16::MAX;
+
+/// A row is stored densely if this takes at most so many positions per entry.
+const MAX_POSITIONS_PER_ENTRY: usize = 3;
+
 /// A row of a sparse matrix: UIDs (columns) and their values. It keeps the order of its entries, and an entry with the
 /// value 0 until a rule drops it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+///
+/// Most rows are ascending and nearly full. Such a row is *dense*: it has a position for every UID from its first to
+/// its last, so that a loop reads the row and the columns side by side. Rules are applied to its gaps as well, and must
+/// map 0 to 0.
+#[derive(Clone, Debug, Default)]
 pub(super) struct SparseRow {
-    pub(super) uids: Vec<u16>,
+    uids: Vec<u16>,
     pub(super) values: Vec<I32F32>,
+    /// The first UID of a dense row.
+    start: Option<usize>,
 }
 
 impl SparseRow {
-    /// The entries of a stored row. `rule` gets the UID and the stored number, and returns the value.
-    #[inline]
-    pub(super) fn new(stored: &[(u16, u16)], rule: impl Fn(usize, u16) -> I32F32) -> Self {
-        Self {
-            uids: stored.iter().map(|&(uid, _)| uid).collect(),
-            values: stored.iter().map(|&(uid, value)| rule(usize::from(uid), value)).collect(),
-        }
-    }
-
-    /// Whether a stored row has the same UIDs in the same order.
-    pub(super) fn has_uids_of(&self, stored: &[(u16, u16)]) -> bool {
-        let differences = self.uids.iter().zip(stored).map(|(uid, entry)| uid ^ entry.0);
-        self.uids.len() == stored.len() && differences.fold(0, |any, bits| any | bits) == 0
-    }
-
-    /// The entries, with UIDs as indices.
-    #[inline]
-    pub(super) fn pairs(&self) -> impl Iterator<Item = (usize, I32F32)> + '_ {
-        self.uids.iter().zip(&self.values).map(|(&uid, &value)| (usize::from(uid), value))
-    }
-
-    /// Replaces every value by what `rule` returns for its UID and value.
-    #[inline]
-    pub(super) fn update(&mut self, mut rule: impl FnMut(usize, I32F32) -> I32F32) {
-        for (&uid, value) in self.uids.iter().zip(&mut self.values) {
-            *value = rule(usize::from(uid), *value);
-        }
-    }
-
-    /// Drops the entries that are not wanted. Most rows have none, so nothing is written before the first one.
-    #[inline]
-    pub(super) fn retain(&mut self, wanted: impl Fn(usize, I32F32) -> bool) {
-        let Some(mut kept) = self.pairs().position(|(j, value)| !wanted(j, value)) else { return };
-        for k in kept + 1..self.uids.len() {
-            (self.uids[kept], self.values[kept]) = (self.uids[k], self.values[k]);
-            kept += usize::from(wanted(usize::from(self.uids[k]), self.values[k]));
-        }
-        self.uids.truncate(kept);
-        self.values.truncate(kept);
-    }
-
-    pub(super) fn drop_zeros(&mut self) {
-        // `x | (x - 1)` is negative exactly if `x <= 0`. Without an early exit, the loop checks two values at a time.
-        let signs = self.values.iter().map(|value| value.to_bits() | value.to_bits().wrapping_sub(1));
-        if signs.fold(0, |any, sign| any | sign) < 0 {
-            self.retain(|_, value| value > I32F32::ZERO);
-        }
-    }
-
-    /// Whether each UID is greater than the one before. Without an early exit, the loop compares eight at a time.
-    pub(super) fn is_ascending(&self) -> bool {
-        let next = self.uids.get(1..).unwrap_or_default();
-        self.uids.iter().zip(next).fold(true, |all, (a, b)| all & (a < b))
-    }
-
-    pub(super) fn sort(&mut self) {
-        if !self.is_ascending() {
-            let mut pairs: Vec<_> = self.uids.iter().copied().zip(self.values.iter().copied()).collect();
-            pairs.sort_unstable();
-            (self.uids, self.values) = pairs.into_iter().unzip();
-        }
-    }
-
-    /// Adds `other` entry by entry. The result is in ascending order.
-    pub(super) fn add(&mut self, other: &mut SparseRow) {
-        self.sort();
-        other.sort();
-        let mut merged = Vec::with_capacity(self.uids.len() + other.uids.len());
-        let mut others = other.pairs().peekable();
-        for (j, value) in self.pairs() {
-            while let Some(earlier) = others.next_if(|&(k, _)| k < j) {
-                merged.push(earlier);
+    /// A row of these entries. `scale` converts their values.
+    pub(super) fn new<T: Copy>(entries: &[(u16, T)], scale: impl Fn(T) -> I32F32) -> Self {
+        let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Self::default() };
+        let width = usize::from(last.0.saturating_sub(first.0)) + 1;
+        let is_dense = width <= MAX_POSITIONS_PER_ENTRY * entries.len() && is_ascending(entries);
+        let length = if is_dense { width } else { entries.len() };
+        let (mut uids, mut values) = (vec![GAP; length], vec![I32F32::ZERO; length]);
+        if length == entries.len() {
+            zip(&mut uids, entries, |uid, entry| *uid = entry.0);
+            zip(&mut values, entries, move |value, entry| *value = scale(entry.1));
+        } else {
+            for &(uid, value) in entries {
+                let position = usize::from(uid - first.0);
+                (uids[position], values[position]) = (uid, scale(value));
             }
-            merged.push((j, others.next_if(|&(k, _)| k == j).map_or(value, |(_, other)| value.add(other))));
         }
-        merged.extend(others);
-        (self.uids, self.values) = merged.into_iter().map(|(j, value)| (j as u16, value)).unzip();
+        Self { uids, values, start: is_dense.then_some(first.0.into()) }
+    }
+
+    pub(super) fn is_dense(&self) -> bool {
+        self.start.is_some()
+    }
+
+    /// The UIDs with their values.
+    pub(super) fn entries(&self) -> impl Iterator<Item = (u16, I32F32)> + '_ {
+        self.uids.iter().copied().zip(self.values.iter().copied()).filter(|&(uid, _)| uid != GAP)
+    }
+
+    /// Appends the entries to `stored` as proportions. Column 0 has the UID `first`.
+    pub(super) fn store(&self, first: u16, stored: &mut Row) {
+        let before = stored.len();
+        stored.resize(before + self.uids.len(), (0, 0));
+        zip3(&mut stored[before..], &self.uids, &self.values, move |_, uid, value| {
+            (uid.saturating_add(first), proportion_to_u16(value))
+        });
+        if !all(&self.uids, |&uid| uid != GAP) {
+            stored.extract_if(before.., |entry| entry.0 == GAP).for_each(drop);
+        }
+    }
+
+    /// Replaces every value by what `rule` returns for it.
+    pub(super) fn map(&mut self, rule: impl Fn(I32F32) -> I32F32) {
+        zip(&mut self.values, &self.uids, move |value, _| *value = rule(*value));
+    }
+
+    /// Replaces every value by what `rule` returns for it and for the element of its column.
+    pub(super) fn update<T>(&mut self, columns: &[T], rule: impl Fn(I32F32, &T) -> I32F32) {
+        if let Some(start) = self.start {
+            return zip(&mut self.values, &columns[start..], move |value, column| {
+                *value = rule(*value, column)
+            });
+        }
+        for (value, &uid) in self.values.iter_mut().zip(&self.uids) {
+            *value = rule(*value, &columns[usize::from(uid)]);
+        }
+    }
+
+    /// Lets `rule` add every value to the element of its column.
+    pub(super) fn add_to<T>(&self, columns: &mut [T], mut rule: impl FnMut(&mut T, I32F32)) {
+        if let Some(start) = self.start {
+            return zip(&mut columns[start..], &self.values, move |column, &value| rule(column, value));
+        }
+        for (&value, &uid) in self.values.iter().zip(&self.uids) {
+            rule(&mut columns[usize::from(uid)], value);
+        }
+    }
+
+    /// The sum of what `rule` returns for every value and the element of its column.
+    fn sum(&self, columns: &[I32F32], rule: impl Fn(I32F32, I32F32) -> I32F32) -> I32F32 {
+        let add = move |sum, &value: &I32F32, &column: &I32F32| plus(sum, rule(value, column));
+        if let Some(start) = self.start {
+            return fold(&self.values, &columns[start..], I32F32::ZERO, add);
+        }
+        let entries = self.values.iter().zip(&self.uids);
+        entries.fold(I32F32::ZERO, |sum, (value, &uid)| add(sum, value, &columns[usize::from(uid)]))
+    }
+
+    /// Divides every value by the divisor of its column, which must not be smaller. No value may be negative.
+    pub(super) fn divide(&mut self, divisors: &[Divisor]) {
+        if all(&self.values, |&value| value <= I32F32::ONE) {
+            self.update(divisors, |value, divisor| divisor.share(value));
+        } else {
+            self.update(divisors, |value, divisor| value.div(divisor.plain));
+        }
+    }
+
+    /// Drops the entries whose value is not `wanted`, and clears the gaps.
+    pub(super) fn retain(&mut self, wanted: impl Fn(I32F32) -> bool) {
+        let is_kept = |all, &uid: &u16, &value: &I32F32| all & (uid != GAP) & wanted(value);
+        if fold(&self.uids, &self.values, true, is_kept) {
+            return;
+        }
+        if self.is_dense() {
+            let keep = move |uid: &mut u16, &value: &I32F32| *uid = if wanted(value) { *uid } else { GAP };
+            zip(&mut self.uids, &self.values, keep);
+            let clear =
+                |value: &mut I32F32, &uid: &u16| *value = if uid == GAP { I32F32::ZERO } else { *value };
+            zip(&mut self.values, &self.uids, clear);
+        } else {
+            (self.uids, self.values) = self.entries().filter(|&(_, value)| wanted(value)).unzip();
+        }
+    }
+
+    /// Sorts the entries, and adds a 0 for each UID of `stored` that has none. It may add further zeros.
+    pub(super) fn include(&mut self, stored: &[(u16, u16)]) {
+        if let Some(start) = self.start
+            && let (first, length) = (start as u16, self.uids.len() as u16)
+            && all(stored, move |entry| entry.0.wrapping_sub(first) < length)
+        {
+            self.uids.iter_mut().enumerate().for_each(|(k, uid)| *uid = first.wrapping_add(k as u16));
+        } else if !(self.has_uids_of(stored) && is_ascending(stored)) {
+            let mut entries = Vec::with_capacity(self.uids.len() + stored.len());
+            entries.extend(self.entries().chain(stored.iter().map(|&(uid, _)| (uid, I32F32::ZERO))));
+            entries.sort_by_key(|&(uid, _)| uid);
+            entries.dedup_by_key(|&mut (uid, _)| uid);
+            *self = Self::new(&entries, |value| value);
+        }
+    }
+
+    /// Replaces the values by those that `stored` has for the same UIDs, converted by `scale`; 0 where it has none.
+    pub(super) fn look_up(&mut self, stored: &[(u16, u16)], scale: impl Fn(u16) -> I32F32) {
+        if self.has_uids_of(stored) {
+            return zip(&mut self.values, stored, move |value, entry| *value = scale(entry.1));
+        }
+        let end = fold(&self.uids, &self.uids, 0, |end, uid, _| uid.wrapping_add(1).max(end));
+        let mut by_uid = vec![0; self.start.map_or(end.into(), |start| start + self.uids.len())];
+        for &(uid, value) in stored {
+            if let Some(slot) = by_uid.get_mut(usize::from(uid)) {
+                *slot = value;
+            }
+        }
+        self.update(&by_uid, move |_, &value| scale(value));
+    }
+
+    fn has_uids_of(&self, stored: &[(u16, u16)]) -> bool {
+        self.uids.len() == stored.len()
+            && fold(&self.uids, stored, true, |all, &uid, entry| all & (uid == entry.0))
     }
 }
 
 /// A sparse matrix with one row per UID (yuma.md section 2.6).
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct Rows(pub(super) Vec<SparseRow>);
 
 impl Rows {
     /// Appends a row of UIDs and their values.
     pub fn push(&mut self, entries: impl IntoIterator<Item = (u16, I32F32)>) {
-        let (uids, values) = entries.into_iter().unzip();
-        self.0.push(SparseRow { uids, values });
+        self.0.push(SparseRow::new(&Vec::from_iter(entries), |value| value));
     }
 
     /// The number of rows.
@@ -159,76 +286,71 @@ impl Rows {
         self.0.len()
     }
 
-    /// Row `i` as UIDs and their values; empty if there is no such row.
-    pub fn row(&self, i: usize) -> (&[u16], &[I32F32]) {
-        self.0.get(i).map_or((&[], &[]), |row| (&row.uids, &row.values))
-    }
-
-    /// The entries of row `i`, with UIDs as indices.
+    /// The entries of row `i`, with UIDs as indices; none if there is no such row.
     pub fn pairs(&self, i: usize) -> impl Iterator<Item = (usize, I32F32)> + '_ {
-        self.0.get(i).into_iter().flat_map(SparseRow::pairs)
+        self.0.get(i).into_iter().flat_map(SparseRow::entries).map(|(uid, value)| (uid.into(), value))
     }
 
-    /// A copy with other values. `rule` gets the column and the value.
-    pub(super) fn map(&self, rule: impl Fn(usize, I32F32) -> I32F32) -> Rows {
-        let mut rows = self.clone();
-        rows.0.iter_mut().for_each(|row| row.update(&rule));
-        rows
+    /// For each of the `columns` columns, `rule` of all its entries, such as their sum.
+    pub(super) fn fold_columns(
+        &self,
+        columns: usize,
+        rule: impl Fn(I32F32, I32F32) -> I32F32 + Copy,
+    ) -> Vec<Divisor> {
+        let mut results = vec![I32F32::ZERO; columns];
+        for row in &self.0 {
+            row.add_to(&mut results, move |result, value| *result = rule(*result, value));
+        }
+        results.into_iter().map(Divisor::new).collect()
+    }
+
+    /// Divides each entry by the sum of its column. No entry may be negative.
+    pub(super) fn normalize_columns(&mut self, columns: usize) {
+        let sums = self.fold_columns(columns, saturating_sum);
+        self.0.iter_mut().for_each(|row| row.divide(&sums));
+    }
+
+    /// Adds to the sum of each row what `rule` returns for its entries and the elements of their columns.
+    pub(super) fn add_row_sums(
+        &self,
+        sums: &mut [I32F32],
+        columns: &[I32F32],
+        rule: impl Fn(I32F32, I32F32) -> I32F32 + Copy,
+    ) {
+        sums.iter_mut().zip(&self.0).for_each(|(sum, row)| *sum = plus(*sum, row.sum(columns, rule)));
     }
 }
 
-/// A prepared divisor: each division costs two multiplications. The result equals that of [`I32F32::div`] for every
-/// input.
+/// [`I32F32::add`] without a branch.
+#[inline]
+fn saturating_sum(a: I32F32, b: I32F32) -> I32F32 {
+    I32F32::from_bits(a.to_bits().saturating_add(b.to_bits()))
+}
+
+/// A prepared divisor: each division costs two multiplications.
 ///
-/// For raw numbers the quotient is `floor(a * 2^32 / d)`. With `m = ceil(2^112 / d)`, the product `a * m / 2^80`
-/// exceeds the exact quotient by less than `a / 2^80`. For `a <= 2^32` and `d <= 2^48` that is less than `1 / d`, so
-/// both have the same integer part.
+/// For raw numbers the quotient is `floor(a * 2^32 / d)`. With `m = floor((2^64 - 1) / d)`, the product `a * m / 2^32`
+/// is below the exact quotient by at most `a / 2^32`, which is at most 1. The remainder shows whether 1 is missing.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Divisor {
+    /// `d`, or the smallest positive number instead of 0: all entries of such a column are 0.
     plain: I32F32,
-    /// Raw numerators below this take the fast path.
-    limit: u64,
     /// `m`
-    reciprocal: u128,
+    reciprocal: u64,
 }
 
 impl Divisor {
-    /// Prepares any divisor, including 0 and negative numbers.
-    #[inline]
-    pub(super) fn new(plain: I32F32) -> Self {
-        let raw = plain.to_bits() as u64;
-        if (1..=1 << 48).contains(&raw) {
-            Self { plain, limit: raw.min(1 << 32) + 1, reciprocal: ((1 << 112) - 1) / u128::from(raw) + 1 }
-        } else {
-            Self { plain, limit: 1, reciprocal: 0 }
-        }
+    pub(super) fn new(divisor: I32F32) -> Self {
+        let plain = divisor.max(I32F32::from_bits(1));
+        Self { plain, reciprocal: u64::MAX / plain.to_bits() as u64 }
     }
 
-    /// One divisor per column. In every matrix of an epoch, the entries of a column with the divisor 0 are 0, so that
-    /// safe division does not change them.
-    pub(super) fn all(divisors: impl IntoIterator<Item = I32F32>) -> Vec<Self> {
-        divisors.into_iter().map(Self::new).collect()
-    }
-
-    /// `numerator / divisor`, truncated; 0 when the divisor is 0 or the quotient does not fit.
-    #[inline]
-    pub(super) fn divide(&self, numerator: I32F32) -> I32F32 {
-        // A negative number exceeds every limit.
-        if numerator.to_bits() as u64 >= self.limit {
-            self.divide_slowly(numerator)
-        } else {
-            self.share(numerator)
-        }
-    }
-
-    /// [`Divisor::divide`] without its check: for raw `0 <= part <= min(divisor, 2^32)` and `divisor <= 2^48`.
+    /// Equals `part.div(divisor)` for `0 <= part <= min(divisor, 1)`.
     #[inline]
     pub(super) fn share(&self, part: I32F32) -> I32F32 {
-        I32F32::from_bits((u128::from(part.to_bits() as u64).wrapping_mul(self.reciprocal) >> 80) as i64)
-    }
-
-    #[cold]
-    fn divide_slowly(&self, numerator: I32F32) -> I32F32 {
-        numerator.div(self.plain)
+        let (part, divisor) = (part.to_bits() as u64, self.plain.to_bits() as u64);
+        let estimate = part.wrapping_mul(self.reciprocal) >> 32;
+        let remainder = (part << 32).wrapping_sub(estimate.wrapping_mul(divisor));
+        I32F32::from_bits(estimate.wrapping_add(u64::from(remainder >= divisor)) as i64)
     }
 }

@@ -8,7 +8,10 @@ use proptest::{
 };
 
 use super::*;
-use crate::yuma::{matrix::Divisor, stake::is_active};
+use crate::yuma::{
+    matrix::{Divisor, product},
+    stake::is_active,
+};
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
@@ -18,6 +21,23 @@ proptest! {
         let fast = epoch(&case.subnet, &case.ballots, case.block, case.emission);
         let naive = oracle::epoch(&case.subnet, &case.ballots, case.block, case.emission);
         prop_assert_eq!(fast, naive);
+    }
+
+    /// Long rows reach the loops of vector instructions, and sorted ones can be cut into parts.
+    #[test]
+    fn an_epoch_in_parts_equals_its_definition(mut case in legal_with(0..70), weights_per_part in 20usize..400) {
+        for ballot in &mut case.ballots {
+            ballot.weights.sort_unstable();
+            ballot.bonds.sort_unstable();
+        }
+        let fast = epoch_in_parts(&case.subnet, &case.ballots, case.block, case.emission, weights_per_part, &mut ());
+        prop_assert_eq!(fast, oracle::epoch(&case.subnet, &case.ballots, case.block, case.emission));
+    }
+
+    #[test]
+    fn unsorted_rows_are_not_cut_into_parts(case in legal()) {
+        let fast = epoch_in_parts(&case.subnet, &case.ballots, case.block, case.emission, 2, &mut ());
+        prop_assert_eq!(fast, oracle::epoch(&case.subnet, &case.ballots, case.block, case.emission));
     }
 
     #[test]
@@ -54,6 +74,11 @@ proptest! {
     }
 }
 
+/// Raw numbers from 0 to 1 of every magnitude.
+fn proportion() -> impl Strategy<Value = i64> {
+    prop_oneof![8 => (0i64..1 << 32, 0..32).prop_map(|(raw, shift)| raw >> shift), 1 => Just(1 << 32)]
+}
+
 /// Raw integers of every magnitude, and special ones.
 fn any_i64() -> impl Strategy<Value = i64> {
     prop_oneof![
@@ -66,8 +91,8 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
-    fn the_product_of_proportions_equals_mul(a in 0i64..1 << 48, b in 0i64..=1 << 32, shift in 0..48) {
-        let (a, b) = (I32F32::from_bits(a >> shift), I32F32::from_bits(b));
+    fn the_product_of_proportions_equals_mul(a in proportion(), b in proportion()) {
+        let (a, b) = (I32F32::from_bits(a), I32F32::from_bits(b));
         prop_assert_eq!(product(a, b), a.mul(b));
     }
 
@@ -90,13 +115,12 @@ proptest! {
     }
 
     #[test]
-    fn a_prepared_divisor_divides_like_div(divisor in any_i64(), numerator in any_i64()) {
-        let divisor = I32F32::from_bits(divisor);
-        let below = numerator.checked_rem(divisor.to_bits()).unwrap_or(numerator);
-        let prepared = Divisor::new(divisor);
-        for raw in [numerator, below, below.saturating_abs(), divisor.to_bits(), divisor.to_bits().saturating_sub(1)] {
-            let numerator = I32F32::from_bits(raw);
-            prop_assert_eq!(prepared.divide(numerator), numerator.div(divisor), "{} / {:?}", raw, divisor);
+    fn a_prepared_divisor_divides_like_div(divisor in any_i64(), part in proportion()) {
+        let divisor = I32F32::from_bits(divisor.saturating_abs());
+        let most = divisor.min(I32F32::ONE).to_bits();
+        for raw in [part.min(most), part % (most + 1), most, (most - 1).max(0)] {
+            let part = I32F32::from_bits(raw);
+            prop_assert_eq!(Divisor::new(divisor).share(part), part.div(divisor), "{} / {:?}", raw, divisor);
         }
     }
 }
@@ -166,6 +190,7 @@ fn neuron() -> impl Strategy<Value = Neuron> {
 fn row(n: usize) -> impl Strategy<Value = Row> {
     let uids: Vec<u16> = (0..n as u16 + 2).collect();
     let uids = prop_oneof![
+        Just(uids.clone()),
         subsequence(uids.clone(), 0..=uids.len()),
         subsequence(uids.clone(), 0..=uids.len()).prop_shuffle(),
     ];
@@ -188,7 +213,11 @@ fn ballot(n: usize) -> impl Strategy<Value = Ballot> {
 
 /// A subnet whose rows are well formed.
 fn legal() -> impl Strategy<Value = Case> {
-    (0usize..14).prop_flat_map(|n| {
+    legal_with(0..14)
+}
+
+fn legal_with(neurons: std::ops::Range<usize>) -> impl Strategy<Value = Case> {
+    neurons.prop_flat_map(|n| {
         let last_step = select(vec![0, 999_639, 999_640, 999_900]);
         let subnet = (any_params(), proptest::option::of(0..n as u16 + 1), last_step, vec(neuron(), n));
         let emission = prop_oneof![1 => Just(0), 4 => 0u64..1_000_000_000_000, 4 => any::<u64>()];

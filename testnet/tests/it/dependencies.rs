@@ -41,6 +41,7 @@ const USERS: [(&str, &[&str]); 11] = [
     ("libp2p", &["taonet-p2p"]),
     ("rocksdb", &["taonet-node"]),
     ("tonic", &["taonet-node"]),
+    ("multiversion", &["taonet-subnets"]),
     ("ndarray", &["taonet-subnets"]),
     ("ed25519-dalek", &["taonet-chain"]),
     ("evm", &["taonet-chain"]),
