@@ -1,8 +1,11 @@
-//! Measures the time per unit of cost for every call, in a worst-case state in memory.
+//! Measures the time per unit of cost for every call in a worst-case state in memory, and for the worst contracts.
+//! A unit of cost should take at most a microsecond.
 
 // The crate must not use a clock, but its benchmark needs one.
 #![allow(clippy::disallowed_types)]
 
+#[path = "../tests/fuzz/wallet.rs"]
+mod wallet;
 #[path = "../tests/costs/world.rs"]
 mod world;
 
@@ -10,13 +13,21 @@ use std::{
     hint::black_box,
     time::{Duration, Instant},
 };
-use taonet_chain::calls::count_entries;
+use taonet_chain::{
+    calls::count_entries, contracts::Message, ethereum::GAS_PER_COST, ledger::params::settings,
+    memory::MemoryChain,
+};
 use world::{NOW, block, crowded, execute, prepared, rows};
 
 /// For how long each call is repeated.
 const TIMEOUT: Duration = Duration::from_millis(100);
 
 fn main() {
+    measure_calls();
+    measure_contracts();
+}
+
+fn measure_calls() {
     let state = crowded();
     println!("{:>10} {:>8} {:>12}  call", "µs", "cost", "µs per unit");
     for row in rows() {
@@ -31,5 +42,23 @@ fn main() {
             count_entries(&before, &block(NOW), &row.signer, &row.call, 250_000).expect("a block has room");
         let cost = row.call.cost() + entries;
         println!("{micros:>10.1} {cost:>8} {:>12.2}  {}", micros / cost as f64, row.call.name());
+    }
+}
+
+/// Builds one block for each of the worst contracts, which gets all gas of the block.
+fn measure_contracts() {
+    let genesis = wallet::genesis();
+    let mut chain = MemoryChain::new(&genesis).expect("the preset builds");
+    let units = settings(&chain.state).execution_gas() / GAS_PER_COST;
+    for (name, code, input) in wallet::worst_contracts() {
+        let to = Some(wallet::deploy(&mut chain, &code));
+        let message =
+            Message { gas_limit: genesis.limits.block_gas(), value: 1, ..wallet::message(to, input) };
+        let draft = chain.draft(vec![wallet::signed(&chain, 0, message)]);
+        let start = Instant::now();
+        let (block, _) = chain.build(draft);
+        let micros = start.elapsed().as_micros() as f64;
+        assert_eq!(block.transactions.len(), 1);
+        println!("{:6.1} ms {:5.2} µs a unit  {name}", micros / 1e3, micros / units as f64);
     }
 }

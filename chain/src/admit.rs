@@ -9,10 +9,11 @@
 //! 4. A transaction that would not even fit into an empty block is rejected, because nobody would ever pay for it.
 
 use crate::{
-    block::BlockContext,
+    block::{BlockContext, Head},
     call::Call,
     calls, contracts,
     error::{CallError, Code, errors},
+    extrinsic::Extrinsic,
     fees::{alpha_due, cost_of_entries, fee, fee_in_tao, with_entries},
     ledger::{accounts, blocks, params, swaps},
     state::StateRead,
@@ -145,6 +146,14 @@ pub(crate) fn check_birth(
         Ok(())
     } else {
         Err(InvalidTransaction::UnknownBlock)
+    }
+}
+
+impl Extrinsic {
+    /// Whether the extrinsic is signed for a block after `head`, or for another block of that height. The state knows
+    /// only the hashes of earlier blocks, so a mempool needs this check too.
+    pub fn contradicts(&self, head: &Head) -> bool {
+        self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
     }
 }
 

@@ -337,6 +337,9 @@ calls! {
     154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, Development;
 }
 
+/// The maximum number of bytes of an encoded transaction. Twice the longest valid call: a weights row for 4,096 UIDs.
+pub const MAX_TRANSACTION_BYTES: usize = 32 * 1024;
+
 /// The cost of collecting a payment: a signature check and a trade.
 pub(crate) const COLLECT_COST: u64 = 500;
 

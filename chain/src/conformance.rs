@@ -56,13 +56,10 @@ pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings])
 pub fn write(state: &mut Overlay<'_>, write: Write) -> Result<(), String> {
     match write {
         Write::Fund { account, amount } => state.attempt(|state| {
-            let is_minted = issuance::mint(state, amount) == amount;
-            let is_deposited = is_minted && accounts::deposit(state, &account, amount).is_ok();
-            if is_deposited {
-                Ok(())
-            } else {
-                Err(format!("{amount} TAO is more than can be issued, or less than an account may hold"))
+            if issuance::mint(state, amount) == amount && accounts::deposit(state, &account, amount).is_ok() {
+                return Ok(());
             }
+            Err(format!("{amount} TAO is more than can be issued, or less than an account may hold"))
         }),
         Write::Param { netuid: None, param, value } => {
             let mut network = params::network(state);

@@ -14,24 +14,20 @@
 
 mod abi;
 mod backend;
-mod functions;
 mod machine;
 mod precompiles;
 #[cfg(test)]
 mod tests;
 
-pub use crate::ethereum::{
-    Address, Message, TransactionType,
-    envelope::{EthereumError, sign},
-};
+pub use crate::ethereum::{Address, Message, TransactionType, sign};
 pub use backend::{Rules, code};
 pub use machine::run_with_rules;
 
 use crate::{
-    Body, CallError, Event, Hash, InvalidTransaction, Proof, Transaction,
+    Body, CallError, DecodeError, Event, Hash, InvalidTransaction, Proof, Transaction,
     block::BlockContext,
     error::ensure,
-    ethereum::{GAS_PER_COST, WEI_PER_RAO, envelope, keccak},
+    ethereum::{self, GAS_PER_COST, WEI_PER_RAO, keccak},
     ledger::{
         accounts,
         contracts::chain_id,
@@ -102,8 +98,8 @@ impl Message {
 ///
 /// # Errors
 /// Why the bytes are not a transaction.
-pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, EthereumError> {
-    let (nonce, message, signature) = envelope::decode(bytes)?;
+pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, DecodeError> {
+    let (nonce, message, signature) = ethereum::decode(bytes)?;
     let body = Body::ethereum(genesis, nonce, message.tip(limits), message);
     Ok(Transaction { body, proof: Proof::Signature(signature) })
 }
@@ -111,7 +107,7 @@ pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transactio
 /// The hash by which wallets know a transaction; `None` if it is not one of Ethereum.
 pub fn hash(transaction: &Transaction) -> Option<Hash> {
     let (message, signature) = transaction.ethereum()?;
-    Some(keccak(&envelope::encode(transaction.body.nonce, message, Some(signature))))
+    Some(keccak(&ethereum::encode(transaction.body.nonce, message, Some(signature))))
 }
 
 /// An amount in wei.

@@ -36,6 +36,27 @@ macro_rules! errors {
 
 pub(crate) use errors;
 
+errors! {
+    /// Why an extrinsic, or the bytes that an Ethereum wallet sent, cannot be a transaction here.
+    DecodeError {
+        Format "the extrinsic is not signed, not of version 4, or cut off";
+        TooLong(max: usize) "an extrinsic has at most {max} bytes";
+        Padded "the call has bytes without an effect, such as repeated members of a set; leave them out";
+        Signer "nobody can sign for this account";
+        Era(max: u64) "the era of the extrinsic is longer than {max} blocks, or does not begin with the named block";
+        Call "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
+        Unavailable(call: &'static str) "{call} cannot be called on this network";
+        Nested "a call inside a batch is a batch itself, or for development";
+        UnequalLists "the lists of revealed weights have different lengths";
+        NotText "a text is not UTF-8";
+        Beacon "weights that are sealed to the public randomness beacon cannot be opened here; switch \
+            commit_reveal_weights_enabled off, or commit by hash";
+        EthereumType "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
+        Rlp "the transaction is not in canonical RLP, or names no chain id (EIP-155)";
+        EthereumSignature "the signature of the transaction is invalid";
+    }
+}
+
 macro_rules! codes {
     ($($name:ident = $text:literal),* $(,)?) => {
         /// The kind of an error, the same for calls, transactions and tools: eighteen words for programs to branch on.
@@ -510,11 +531,6 @@ impl CallError {
     pub fn from_number(number: u16) -> Option<CallError> {
         CallError::ALL.iter().copied().find(|error| error.number() == number)
     }
-
-    /// The error with a name.
-    pub fn from_name(name: &str) -> Option<CallError> {
-        CallError::ALL.iter().copied().find(|error| error.name() == name)
-    }
 }
 
 /// Returns `error` unless the condition holds.
@@ -549,6 +565,3 @@ impl serde::Serialize for CallError {
         serializer.serialize_str(self.name())
     }
 }
-
-#[cfg(test)]
-mod tests;

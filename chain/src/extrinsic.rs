@@ -19,17 +19,15 @@ pub mod calls;
 pub mod types;
 
 use crate::{
-    Head,
+    call::{Call, MAX_TRANSACTION_BYTES},
     crypto::{AccountId, Hash, Signature},
-    error::errors,
+    error::DecodeError,
     ledger::accounts,
-    transaction::{BYTES_PER_COST, Body, MAX_TRANSACTION_BYTES},
 };
 use blake2::{Blake2b, Digest, digest::consts::U32};
 use borsh::{BorshDeserialize, BorshSerialize};
 use calls::RuntimeCall;
 use parity_scale_codec::{Compact, Decode, DecodeLimit, Encode};
-use taonet_subnets::amount::Tao;
 use types::MultiSignature;
 
 /// The version of the calls that extrinsics can make, and of everything else in the metadata. Tools keep the metadata
@@ -53,24 +51,6 @@ const MAX_DEPTH: u32 = 4;
 
 /// Signed bytes longer than this are hashed.
 const MAX_SIGNED_BYTES: usize = 256;
-
-errors! {
-    /// Why an extrinsic cannot be a transaction here.
-    ExtrinsicError {
-        Format "the extrinsic is not signed, not of version 4, or cut off";
-        TooLong "an extrinsic has at most {MAX_TRANSACTION_BYTES} bytes";
-        Padded "the call has bytes without an effect, such as repeated members of a set; leave them out";
-        Signer "nobody can sign for this account";
-        Era "the era of the extrinsic is longer than {MAX_ERA} blocks, or does not begin with the named block";
-        Call "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
-        Unavailable(call: &'static str) "{call} cannot be called on this network";
-        Nested "a call inside a batch is a batch itself, or for development";
-        UnequalLists "the lists of revealed weights have different lengths";
-        NotText "a text is not UTF-8";
-        Beacon "weights that are sealed to the public randomness beacon cannot be opened here; switch \
-            commit_reveal_weights_enabled off, or commit by hash";
-    }
-}
 
 /// An extrinsic, and what its signature covers besides it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -98,19 +78,19 @@ pub struct Era {
 
 impl Era {
     /// The era in the first bytes of `input`; `None` for an extrinsic that never expires.
-    fn read(input: &mut &[u8]) -> Result<Option<Era>, ExtrinsicError> {
-        let first = u8::decode(input).map_err(|_| ExtrinsicError::Format)?;
+    fn read(input: &mut &[u8]) -> Result<Option<Era>, DecodeError> {
+        let first = u8::decode(input).map_err(|_| DecodeError::Format)?;
         if first == 0 {
             return Ok(None);
         }
-        let second = u8::decode(input).map_err(|_| ExtrinsicError::Format)?;
+        let second = u8::decode(input).map_err(|_| DecodeError::Format)?;
         let bits = u16::from_le_bytes([first, second]);
         // Above 4,096 blocks the phase is coarser, but such eras are refused.
         let (period, phase) = (2u64 << (bits & 15), u64::from(bits >> 4));
         if (4..=MAX_ERA).contains(&period) && phase < period {
             Ok(Some(Era { period, phase }))
         } else {
-            Err(ExtrinsicError::Era)
+            Err(DecodeError::Era(MAX_ERA))
         }
     }
 
@@ -122,33 +102,33 @@ impl Era {
 }
 
 /// The parts of an extrinsic.
-struct Parts<'a> {
-    signer: AccountId,
+pub(crate) struct Parts<'a> {
+    pub(crate) signer: AccountId,
     signature: MultiSignature,
-    era: Option<Era>,
-    nonce: u32,
-    tip: u64,
+    pub(crate) era: Option<Era>,
+    pub(crate) nonce: u32,
+    pub(crate) tip: u64,
     /// Era, nonce and tip as they are encoded.
     extensions: &'a [u8],
-    call: &'a [u8],
+    pub(crate) call: &'a [u8],
 }
 
 impl<'a> Parts<'a> {
-    fn read(bytes: &'a [u8]) -> Result<Parts<'a>, ExtrinsicError> {
+    pub(crate) fn read(bytes: &'a [u8]) -> Result<Parts<'a>, DecodeError> {
         if bytes.len() > MAX_TRANSACTION_BYTES {
-            return Err(ExtrinsicError::TooLong);
+            return Err(DecodeError::TooLong(MAX_TRANSACTION_BYTES));
         }
-        let format = |_| ExtrinsicError::Format;
+        let format = |_| DecodeError::Format;
         let input = &mut &*bytes;
         let Compact(length) = Compact::<u32>::decode(input).map_err(format)?;
         let version = <[u8; 2]>::decode(input).map_err(format)?;
         // The second byte is the form of the address: the account itself.
         if length as usize != input.len().saturating_add(2) || version != [SIGNED, 0] {
-            return Err(ExtrinsicError::Format);
+            return Err(DecodeError::Format);
         }
         let (signer, signature) = Decode::decode(input).map_err(format)?;
         if accounts::is_keyless(&signer) {
-            return Err(ExtrinsicError::Signer);
+            return Err(DecodeError::Signer);
         }
         let rest = *input;
         let era = Era::read(input)?;
@@ -156,42 +136,32 @@ impl<'a> Parts<'a> {
         let (extensions, call) = rest.split_at(rest.len().saturating_sub(input.len()));
         Ok(Parts { signer, signature, era, nonce: nonce.0, tip: tip.0, extensions, call })
     }
+
+    pub(crate) fn decode_call(&self) -> Result<Call, DecodeError> {
+        RuntimeCall::decode_all_with_depth_limit(MAX_DEPTH, &mut &*self.call)
+            .map_err(|_| DecodeError::Call)?
+            .0
+    }
 }
 
 /// The era of an extrinsic; `None` if it never expires.
 ///
 /// # Errors
 /// Why the bytes are not an extrinsic.
-pub fn era(bytes: &[u8]) -> Result<Option<Era>, ExtrinsicError> {
+pub fn era(bytes: &[u8]) -> Result<Option<Era>, DecodeError> {
     Parts::read(bytes).map(|parts| parts.era)
 }
 
 impl Extrinsic {
-    /// What the extrinsic asks for, in the terms of this network.
-    ///
-    /// # Errors
-    /// The first part that is invalid.
-    pub fn decode(&self) -> Result<Body, ExtrinsicError> {
-        let parts = Parts::read(&self.bytes)?;
-        let valid_until = match parts.era {
+    /// The last height at which the extrinsic is valid. Fails if the block of birth is not the first block of `era`.
+    pub(crate) fn valid_until(&self, era: Option<Era>) -> Result<u64, DecodeError> {
+        match era {
             Some(Era { period, phase }) if self.birth % period == phase => {
-                self.birth.saturating_add(period - 1)
+                Ok(self.birth.saturating_add(period - 1))
             }
-            None if self.birth == 0 && self.birth_hash == self.genesis => u64::MAX,
-            _ => return Err(ExtrinsicError::Era),
-        };
-        let call = RuntimeCall::decode_all_with_depth_limit(MAX_DEPTH, &mut &*parts.call);
-        let body = Body {
-            signer: parts.signer,
-            nonce: parts.nonce.into(),
-            genesis: self.genesis,
-            valid_from: self.birth,
-            valid_until,
-            tip: Tao::new(parts.tip),
-            call: call.map_err(|_| ExtrinsicError::Call)?.0?,
-        };
-        let is_paid = parts.call.len() as u64 / BYTES_PER_COST <= body.cost();
-        if is_paid { Ok(body) } else { Err(ExtrinsicError::Padded) }
+            None if self.birth == 0 && self.birth_hash == self.genesis => Ok(u64::MAX),
+            _ => Err(DecodeError::Era(MAX_ERA)),
+        }
     }
 
     /// Whether the signature is the signer's.
@@ -206,12 +176,6 @@ impl Extrinsic {
             MultiSignature::Ed25519(bytes) => parts.signer.verify_raw(&signed, &Signature(bytes)),
             MultiSignature::Sr25519(bytes) => parts.signer.verify_sr25519(&signed, &Signature(bytes)),
         }
-    }
-
-    /// Whether the extrinsic is signed for a block after `head`, or for another block of that height. The state knows
-    /// only the hashes of earlier blocks, so a mempool needs this check too.
-    pub fn contradicts(&self, head: &Head) -> bool {
-        self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
     }
 
     /// The number of the pallet of the call.
@@ -239,7 +203,7 @@ pub fn blake2_256(bytes: &[u8]) -> Hash {
 #[cfg(test)]
 mod tests {
     use super::{
-        Era, Extrinsic, ExtrinsicError, SPEC_VERSION, TRANSACTION_VERSION, era,
+        DecodeError, Era, Extrinsic, MAX_ERA, MAX_TRANSACTION_BYTES, SPEC_VERSION, TRANSACTION_VERSION, era,
         types::{MultiAddress, MultiSignature},
     };
     use crate::{
@@ -371,7 +335,7 @@ mod tests {
         assert!(block.transactions.is_empty());
         chain.produce(Vec::new());
         assert_eq!(admit(&chain.state, 9, &moved), Err(InvalidTransaction::UnknownBlock));
-        assert_eq!(Extrinsic { birth: 8, ..signed }.decode(), Err(ExtrinsicError::Era));
+        assert_eq!(Extrinsic { birth: 8, ..signed }.decode(), Err(DecodeError::Era(MAX_ERA)));
     }
 
     #[test]
@@ -381,7 +345,7 @@ mod tests {
             let mut forged = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 0);
             // The account begins after the length (two bytes), the version and the form of the address.
             forged.bytes[4..36].copy_from_slice(&keyless.0);
-            assert_eq!(forged.decode(), Err(ExtrinsicError::Signer));
+            assert_eq!(forged.decode(), Err(DecodeError::Signer));
             assert!(!forged.verify());
             let bytes = borsh::to_vec(&(accounts::BURN_ACCOUNT, forged)).expect("memory does not fail");
             assert!(borsh::from_slice::<Transaction>(&bytes).is_err());
@@ -394,15 +358,15 @@ mod tests {
         let good = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 64);
         let of = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 64).decode().map(|body| body.call);
         let cut = Extrinsic { bytes: good.bytes[..80].to_vec(), ..good.clone() };
-        assert_eq!(cut.decode(), Err(ExtrinsicError::Format));
+        assert_eq!(cut.decode(), Err(DecodeError::Format));
         let long = Extrinsic { bytes: [&good.bytes[..], &[0]].concat(), ..good.clone() };
-        assert_eq!(long.decode(), Err(ExtrinsicError::Format));
-        assert_eq!(of(call([2, 0], Compact(1u64))), Err(ExtrinsicError::Unavailable("Timestamp.set")));
+        assert_eq!(long.decode(), Err(DecodeError::Format));
+        assert_eq!(of(call([2, 0], Compact(1u64))), Err(DecodeError::Unavailable("Timestamp.set")));
         let deep = (0..200).fold(transfer("//Bob", 1), |call, _| sudo(call));
-        assert_eq!(of(deep), Err(ExtrinsicError::Call));
-        assert_eq!(of(batch_all(&[batch_all(&[])])), Err(ExtrinsicError::Nested));
+        assert_eq!(of(deep), Err(DecodeError::Call));
+        assert_eq!(of(batch_all(&[batch_all(&[])])), Err(DecodeError::Nested));
         let timelocked_weights = call([7, 113], (1u16, vec![1u8], 1u64, 4u16));
-        assert_eq!(of(timelocked_weights), Err(ExtrinsicError::Beacon));
+        assert_eq!(of(timelocked_weights), Err(DecodeError::Beacon));
     }
 
     #[test]
@@ -432,10 +396,10 @@ mod tests {
         let cost = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 0).decode().map(|body| body.cost());
         let encrypted = |bytes| call([30, 1], vec![7u8; bytes]);
         assert!(cost(encrypted(30_000)).expect("a call") >= 7_500);
-        assert_eq!(cost(encrypted(40_000)), Err(ExtrinsicError::TooLong));
+        assert_eq!(cost(encrypted(40_000)), Err(DecodeError::TooLong(MAX_TRANSACTION_BYTES)));
         let keep_subnets = |times| call([7, 122], (2u8, vec![1u16; times]));
         assert!(cost(keep_subnets(2)).is_ok());
-        assert_eq!(cost(keep_subnets(15_000)), Err(ExtrinsicError::Padded));
+        assert_eq!(cost(keep_subnets(15_000)), Err(DecodeError::Padded));
     }
 
     /// The key and the value that the SDK's own tests write.
@@ -462,7 +426,7 @@ mod tests {
         let of = |period| era(&extrinsic(&chain, "//Alice", &transfer("//Bob", 1), 0, period).bytes);
         assert_eq!(of(0), Ok(None));
         assert_eq!(of(256), Ok(Some(Era { period: 256, phase: 0 })));
-        assert_eq!(of(512), Err(ExtrinsicError::Era));
+        assert_eq!(of(512), Err(DecodeError::Era(MAX_ERA)));
     }
 
     #[test]

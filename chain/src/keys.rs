@@ -11,6 +11,7 @@
 
 use crate::crypto::{AccountId, Domain, KeyError, Keypair, Signature, Sr25519Keypair};
 use blake2::{Blake2b, Digest, digest::consts::U32};
+use parity_scale_codec::Encode;
 
 /// The root seed of the well-known development phrase. It is public: never use it for anything of value.
 pub const DEV_SEED: [u8; 32] = [
@@ -112,22 +113,10 @@ fn junctions(path: &str) -> Result<Vec<&str>, KeyError> {
         .collect()
 }
 
-/// The SCALE form of a string: its compact length, then its bytes.
-fn scale_string(text: &str) -> Vec<u8> {
-    let length = text.len();
-    let mut out = match length {
-        0..64 => vec![(length as u8) << 2],
-        64..16_384 => (((length as u16) << 2) | 1).to_le_bytes().to_vec(),
-        _ => (((length as u32) << 2) | 2).to_le_bytes().to_vec(),
-    };
-    out.extend(text.as_bytes());
-    out
-}
-
 fn chain_code(junction: &str) -> [u8; 32] {
     let bytes = match junction.parse::<u64>() {
         Ok(number) => number.to_le_bytes().to_vec(),
-        Err(_) => scale_string(junction),
+        Err(_) => junction.encode(),
     };
     if bytes.len() > 32 {
         return Blake2b::<U32>::digest(&bytes).into();
@@ -139,7 +128,7 @@ fn chain_code(junction: &str) -> [u8; 32] {
 
 fn derive(seed: &[u8; 32], chain_code: &[u8; 32]) -> [u8; 32] {
     Blake2b::<U32>::new()
-        .chain_update(scale_string("Ed25519HDKD"))
+        .chain_update("Ed25519HDKD".encode())
         .chain_update(seed)
         .chain_update(chain_code)
         .finalize()

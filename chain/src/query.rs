@@ -7,18 +7,17 @@
 
 mod keys;
 mod network;
-mod preview;
 mod subnets;
 
-pub use crate::calls::least_stake;
+pub use crate::calls::{least_stake, lock_cost};
 pub use keys::{
     AccountInfo, ColdkeyInfo, HotkeyInfo, HotkeySubnetInfo, LockInfo, StakeInfo, account, coldkey, hotkey,
 };
 pub use network::{
-    AuthoritiesInfo, NetworkInfo, ParamInfo, StandingInfo, at_next_halving, authorities, lock_cost, network,
-    parameters,
+    AuthoritiesInfo, Change, NetworkInfo, ParamInfo, Preview, StandingInfo, at_next_halving, authorities,
+    network, parameters, preview,
 };
-pub use preview::{Change, Preview, preview};
+pub(crate) use subnets::at;
 pub use subnets::{
     CommitInfo, CommitsInfo, EmissionInfo, EpochInfo, LocksInfo, MAX_LISTED_LOCKS, NeuronInfo, PoolInfo,
     Price, SubnetInfo, TimelockedInfo, epoch_info, mechanism_weights, metagraph, open_commits, subnet,

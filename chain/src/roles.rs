@@ -86,14 +86,13 @@ impl Subnet {
         let fixed = subnets::subnet(state, netuid)?;
         let clock = query::epoch_info(state, netuid)?;
         let vectors = epochs::vectors(state, netuid);
-        let at = |uid: u16| usize::from(uid);
         let all = (0..).zip(neurons::neurons(state, netuid)).map(|(uid, neuron)| Neuron {
             uid,
             hotkey: neuron.hotkey,
-            permit: vectors.permits.get(at(uid)).copied().unwrap_or_default(),
+            permit: query::at(&vectors.permits, uid),
             registered_at: neuron.registered_at,
-            last_update: vectors.last_update.get(at(uid)).copied().unwrap_or_default(),
-            incentive: vectors.incentive.get(at(uid)).copied().unwrap_or_default(),
+            last_update: query::at(&vectors.last_update, uid),
+            incentive: query::at(&vectors.incentive, uid),
             axon: neurons::axon(state, netuid, &neuron.hotkey).and_then(|axon| address(&axon.info)),
         });
         Some(Subnet {
@@ -205,7 +204,7 @@ pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) 
     for (netuid, uid) in neurons::registrations(state, hotkey) {
         let cutoff = activity_cutoff(&epochs::yuma_params(state, netuid));
         for (mechanism, index) in (0..).zip(epochs::indices(state, netuid)) {
-            let last = epochs::last_update(state, index).get(usize::from(uid)).copied().unwrap_or_default();
+            let last = query::at(&epochs::last_update(state, index), uid);
             let is_due = (cutoff / 2..=cutoff).contains(&height.saturating_sub(last));
             let Some(subnet) = is_due.then(|| Subnet::read(state, height, netuid)).flatten() else {
                 continue;

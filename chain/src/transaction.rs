@@ -12,16 +12,16 @@
 use crate::{
     call::Call,
     crypto::{AccountId, Domain, Hash, Keypair, Signature, WalletKey},
-    ethereum::{Message, envelope},
-    extrinsic::{Extrinsic, ExtrinsicError},
+    error::DecodeError,
+    ethereum::{self, Message},
+    extrinsic::{Extrinsic, Parts},
     ledger::accounts::{BURN_ACCOUNT, is_keyless},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 use taonet_subnets::amount::Tao;
 
-/// The maximum number of bytes of an encoded transaction. Twice the longest valid call: a weights row for 4,096 UIDs.
-pub const MAX_TRANSACTION_BYTES: usize = 32 * 1024;
+pub use crate::call::MAX_TRANSACTION_BYTES;
 
 /// This many bytes cost as much as a microsecond of work, so that a block that is full by bytes costs as much as one
 /// that is full by work.
@@ -58,6 +58,27 @@ impl Body {
     pub fn cost(&self) -> u64 {
         let bytes = borsh::object_length(self).unwrap_or(usize::MAX) as u64;
         self.call.cost().max(bytes / BYTES_PER_COST)
+    }
+}
+
+impl Extrinsic {
+    /// The body of the transaction that the extrinsic stands for.
+    ///
+    /// # Errors
+    /// The first part of the extrinsic that is invalid.
+    pub fn decode(&self) -> Result<Body, DecodeError> {
+        let parts = Parts::read(&self.bytes)?;
+        let body = Body {
+            signer: parts.signer,
+            nonce: parts.nonce.into(),
+            genesis: self.genesis,
+            valid_from: self.birth,
+            valid_until: self.valid_until(parts.era)?,
+            tip: Tao::new(parts.tip),
+            call: parts.decode_call()?,
+        };
+        let is_paid = parts.call.len() as u64 / BYTES_PER_COST <= body.cost();
+        if is_paid { Ok(body) } else { Err(DecodeError::Padded) }
     }
 }
 
@@ -125,7 +146,7 @@ impl Transaction {
     ///
     /// # Errors
     /// Why the extrinsic cannot be a transaction.
-    pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, ExtrinsicError> {
+    pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, DecodeError> {
         Ok(Transaction { body: extrinsic.decode()?, proof: Proof::Extrinsic(Box::new(extrinsic)) })
     }
 
@@ -155,7 +176,7 @@ impl Transaction {
         if let Some((message, signature)) = self.ethereum() {
             let Body { genesis, nonce, tip, .. } = self.body;
             return self.body == Body::ethereum(genesis, nonce, tip, message.clone())
-                && envelope::verify(nonce, message, signature);
+                && ethereum::verify(nonce, message, signature);
         }
         match &self.proof {
             Proof::Signature(signature) if signature.is_sr25519() => {

@@ -117,12 +117,8 @@ impl Proposal {
         value: BlockId,
         justification: Option<(u32, Vec<Vote>)>,
     ) -> Proposal {
-        let (valid_round, polka) = match justification {
-            Some((round, polka)) => (Some(round), polka),
-            None => (None, Vec::new()),
-        };
-        let proposer = key.account();
-        let signature = Signature([0; 64]);
+        let (valid_round, polka) = justification.unzip();
+        let (polka, proposer, signature) = (polka.unwrap_or_default(), key.account(), Signature([0; 64]));
         let mut proposal = Proposal { height, round, value, valid_round, polka, proposer, signature };
         proposal.signature = key.sign(Domain::PROPOSAL, &proposal.signed_bytes(network));
         proposal

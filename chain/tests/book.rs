@@ -5,8 +5,10 @@
 //! 2. The screens in the chapter on explanations match the snapshots of the tests. The example line in the chapter on
 //!    hyperparameters is in the registry.
 //! 3. Every chapter with an example has the sections that the introduction promises, and every page is in the summary.
+//! 4. The page on errors lists the table of errors.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{collections::BTreeSet, fmt::Write, fs, path::Path};
+use taonet_chain::{CallError, Code};
 
 /// The parts of the specification that name functions.
 const SPECIFICATION: [&str; 9] = [
@@ -176,4 +178,45 @@ fn every_page_is_in_the_summary() {
     let pages = names.map(|name| name.to_string_lossy().into_owned()).filter(|name| name.ends_with(".md"));
     let lost = pages.filter(|page| page != "SUMMARY.md" && !summary.contains(&format!("]({page})")));
     nothing("docs/book/SUMMARY.md does not name these", &lost.collect::<Vec<_>>());
+}
+
+/// Two tables in Markdown: the codes with the errors of each, and the errors by number.
+fn error_tables() -> String {
+    let mut text = String::from("\n## By code\n\n| code | errors |\n| --- | --- |\n");
+    for &code in Code::ALL {
+        let names: Vec<_> =
+            CallError::ALL.iter().filter(|error| error.code() == code).map(|error| error.name()).collect();
+        let names = if names.is_empty() { "(of tools)".to_owned() } else { names.join(", ") };
+        // Writing into a string cannot fail.
+        let _ = writeln!(text, "| `{code}` | {names} |");
+    }
+    text.push_str("\n## By number\n\n| number | error | code | what is wrong | what to do |\n");
+    text.push_str("| --- | --- | --- | --- | --- |\n");
+    for error in CallError::ALL {
+        let (name, code) = (error.name(), error.code());
+        let _ = writeln!(
+            text,
+            "| {} | `{name}` | `{code}` | {} | {} |",
+            error.number(),
+            error.sentence(),
+            error.remedy(),
+        );
+    }
+    text.push('\n');
+    text
+}
+
+/// The marks between which the page on errors holds the generated tables.
+const ERROR_MARKS: (&str, &str) = ("<!-- errors -->\n", "<!-- end of errors -->\n");
+
+#[test]
+fn the_page_on_errors_is_up_to_date() {
+    let page = read("docs/book/errors.md");
+    let (_, rest) = page.split_once(ERROR_MARKS.0).expect("the page has a place for the errors");
+    let (printed, _) = rest.split_once(ERROR_MARKS.1).expect("and its end");
+    let expected = error_tables();
+    assert!(
+        printed == expected,
+        "docs/book/errors.md is not up to date; between its marks belongs\n{expected}"
+    );
 }

@@ -134,18 +134,15 @@ fn deserialize_units<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, 
 fn parse_decimal(text: &str) -> Result<u64, ParseError> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
+    let error = |text: &str| ParseError(text.into());
     if !digits(whole) || !digits(fraction) || (whole.is_empty() && fraction.is_empty()) {
-        return Err(ParseError(
-            "not an amount; write digits with at most one decimal point, such as 1.5".into(),
-        ));
+        return Err(error("not an amount; write digits with at most one decimal point, such as 1.5"));
     }
     if fraction.len() > DECIMAL_PLACES {
-        return Err(ParseError("too many decimals; the smallest unit is 0.000000001".into()));
+        return Err(error("too many decimals; the smallest unit is 0.000000001"));
     }
     let all = format!("{whole}{fraction:0<DECIMAL_PLACES$}");
-    all.parse().map_err(|_| {
-        ParseError("the amount is too large; at most 18446744073.709551615 can be written".into())
-    })
+    all.parse().map_err(|_| error("the amount is too large; at most 18446744073.709551615 can be written"))
 }
 
 #[cfg(test)]

@@ -46,7 +46,7 @@ pub(super) enum Number {
 }
 
 /// The cost of a subnet in block `now`.
-pub(crate) fn lock_cost(state: &dyn StateRead, now: u64) -> Tao {
+pub fn lock_cost(state: &dyn StateRead, now: u64) -> Tao {
     let network = params::network(state);
     let Creation { last_block, last_lock } = subnets::creation(state);
     let emission = block_emission(issuance::issuance(state).total);

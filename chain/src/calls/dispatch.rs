@@ -1,7 +1,9 @@
 //! The table of contents of the chain: the function of each call.
 
 use super::{
-    channels, count_entries, create, dissolve, governance, keys, locking, owner,
+    channels, count_entries, create, dissolve,
+    governance::{self, Setter},
+    keys, locking, owner,
     prelude::*,
     proposals, protection, register, serve,
     stake::{self, Limit},
@@ -111,14 +113,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         } => {
             let (from, to) =
                 (position(origin_hotkey, origin_netuid), position(destination_hotkey, destination_netuid));
-            let request = Move {
-                kind: Kind::Move,
-                from,
-                to,
-                amount: *amount,
-                limit: None,
-                min_received: *min_received,
-            };
+            let kind = Kind::Move;
+            let request = Move { kind, from, to, amount: *amount, limit: None, min_received: *min_received };
             stake_moves::move_stake(state, block, &request)
         }
         Call::TransferStake {
@@ -278,13 +274,9 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
             channels::close(state, now, Channel { payer: *origin, payee: *payee, netuid: *netuid })
         }
 
-        Call::SetParam { netuid, param, value } => governance::set_param(
-            state,
-            block,
-            governance::Setter::Account(origin),
-            *netuid,
-            (*param, *value),
-        ),
+        Call::SetParam { netuid, param, value } => {
+            governance::set_param(state, block, Setter::Account(origin), *netuid, (*param, *value))
+        }
         Call::SetAlphaValues { netuid, low, high } => {
             governance::set_alpha_values(state, now, origin, *netuid, (*low, *high))
         }
@@ -312,7 +304,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
 
         Call::DevFund { account, amount } => fund(state, account, *amount),
         Call::DevSetParam { netuid, param, value } => {
-            governance::set_param(state, block, governance::Setter::Developer, *netuid, (*param, *value))
+            governance::set_param(state, block, Setter::Developer, *netuid, (*param, *value))
         }
         Call::DevImpersonate { account, call } => {
             ensure(!accounts::is_keyless(account), CallError::CannotUseSystemAccount)?;

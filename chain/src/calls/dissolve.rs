@@ -68,12 +68,12 @@ pub(super) fn weakest_subnet(state: &dyn StateRead, now: u64) -> Option<u16> {
 
 /// The data that decides which subnet makes room for a new one.
 pub fn subnet_slots(state: &dyn StateRead) -> Vec<SubnetSlot> {
-    let standing = |(netuid, subnet): (u16, SubnetState)| SubnetSlot {
+    let slot = |(netuid, subnet): (u16, SubnetState)| SubnetSlot {
         netuid,
         moving_price: subnet.moving_price,
         registered: subnets::subnet(state, netuid).map_or(0, |subnet| subnet.registered_at),
     };
-    live(state).into_iter().map(standing).collect()
+    live(state).into_iter().map(slot).collect()
 }
 
 /// Adds the work of dissolving a subnet in this block to `meter`.

@@ -15,7 +15,7 @@
 //!
 //! Deviation: an unknown subnet is reported before a missing right.
 
-use super::{prelude::*, stake::clear_all_small};
+use super::{owner::begin_change, prelude::*, stake::clear_all_small};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
     ledger::params::{check_owner_rate, is_frozen, set_owner_clock},
@@ -87,25 +87,15 @@ pub(super) fn set_alpha_values(
     netuid: u16,
     (low, high): (u16, u16),
 ) -> CallResult {
-    let role = role_over(state, origin, netuid)?;
-    if role == Role::Owner {
-        check_owner_rate(state, netuid, (ParamId::alpha_high, Rate::Setting), now)?;
-    }
-    ensure(!is_frozen(state, origin, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
+    begin_change(state, now, origin, netuid, (ParamId::alpha_high, Rate::Setting))?;
     let mut values = params::subnet(state, netuid);
     ensure(values.liquid_alpha_enabled, CallError::LiquidAlphaDisabled)?;
     ensure(high >= MIN_ALPHA, CallError::AlphaHighTooLow)?;
     ensure((MIN_ALPHA..=high).contains(&low), CallError::AlphaLowOutOfRange)?;
     (values.alpha_low, values.alpha_high) = (low, high);
     params::put_subnet(state, netuid, &values);
-    if role == Role::Owner {
-        set_owner_clock(state, netuid, ParamId::alpha_high, now);
-    }
-    let event = |(param, value): (ParamId, u16)| {
-        let setting = Setting { param, value: value.into() };
-        Event::ParamSet { netuid: Some(netuid), setting }
-    };
-    Ok([(ParamId::alpha_low, low), (ParamId::alpha_high, high)].map(event).into())
+    let event = |param, value| Event::ParamSet { netuid: Some(netuid), setting: Setting { param, value } };
+    Ok(vec![event(ParamId::alpha_low, low.into()), event(ParamId::alpha_high, high.into())])
 }
 
 fn set_network(
@@ -268,8 +258,8 @@ pub(super) fn unjail(
     authority: &AccountId,
 ) -> CallResult {
     ensure_key_of(state, origin, authority)?;
-    let sentence = authorities::jail_term(state, authority).ok_or(CallError::NotJailed)?;
-    ensure(now >= sentence.until, CallError::JailNotOver)?;
+    let term = authorities::jail_term(state, authority).ok_or(CallError::NotJailed)?;
+    ensure(now >= term.until, CallError::JailNotOver)?;
     authorities::free(state, authority);
     Ok(vec![Event::AuthorityUnjailed { authority: *authority }])
 }

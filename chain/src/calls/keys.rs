@@ -60,12 +60,23 @@ pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
 /// used it.
 pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) -> CallResult {
     check_hotkey(hotkey)?;
-    let stranger = stakes::owner(state, hotkey).filter(|owner| coldkey == hotkey && owner != hotkey);
-    if stranger.is_some_and(|owner| stakes::is_unused_by(state, &owner, hotkey)) {
+    let other_owner = stakes::owner(state, hotkey).filter(|owner| coldkey == hotkey && owner != hotkey);
+    if other_owner.is_some_and(|owner| is_unused_by(state, &owner, hotkey)) {
         stakes::disown(state, hotkey);
     }
     stakes::own(state, hotkey, coldkey);
     Ok(Vec::new())
+}
+
+/// Whether a hotkey can be taken from its owner without a loss: the owner has no stake with it, and it has no role
+/// except a slot on root, where anybody could have registered it. The voice of locks on root is a role.
+fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {
+    let has_stake = stakes::netuids_of_stake(state, hotkey, owner).next().is_some();
+    let has_role = subnets::netuids(state).into_iter().any(|netuid| {
+        let has_slot = netuid != ROOT && neurons::uid(state, netuid, hotkey).is_some();
+        has_slot || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey))
+    });
+    !has_stake && !has_role && locks::lockers(state, ROOT, hotkey).next().is_none()
 }
 
 /// Sets the hotkey with which the miners of `coldkey` on a subnet stake their incentive.

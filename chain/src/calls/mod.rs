@@ -25,7 +25,8 @@ mod swap_hotkey;
 mod weights;
 
 pub(crate) use channels::collection_fee;
-pub(crate) use create::{check_price_signed, create_subnet, free_symbol, lock_cost};
+pub use create::lock_cost;
+pub(crate) use create::{check_price_signed, create_subnet, free_symbol};
 pub use dispatch::dispatch;
 pub(crate) use dispatch::{check_development, try_call};
 pub(crate) use dissolve::continue_dissolution;

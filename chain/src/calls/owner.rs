@@ -98,6 +98,22 @@ pub(super) fn set_owner_hotkey(
     Ok(vec![Event::SubnetOwnerHotkeySet { netuid, hotkey: *hotkey }])
 }
 
+/// Checks that `origin` may change a setting of a subnet in block `now`. If `origin` is the owner, this also checks and
+/// restarts the rate limit of `clock`.
+pub(super) fn begin_change(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    netuid: u16,
+    (clock, rate): (ParamId, Rate),
+) -> Result<(), CallError> {
+    if role_over(state, origin, netuid)? == Role::Owner {
+        check_owner_rate(state, netuid, (clock, rate), now)?;
+        set_owner_clock(state, netuid, clock, now);
+    }
+    ensure(!is_frozen(state, origin, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)
+}
+
 /// Trims a subnet to `max_n` slots.
 pub(super) fn trim(
     state: &mut Overlay<'_>,
@@ -106,12 +122,8 @@ pub(super) fn trim(
     netuid: u16,
     max_n: u16,
 ) -> CallResult {
-    if role_over(state, origin, netuid)? == Role::Owner {
-        let rate = Rate::Blocks(params::network(state).trim_rate_limit);
-        check_owner_rate(state, netuid, (TRIM, rate), now)?;
-        set_owner_clock(state, netuid, TRIM, now);
-    }
-    ensure(!is_frozen(state, origin, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
+    let rate = Rate::Blocks(params::network(state).trim_rate_limit);
+    begin_change(state, now, origin, netuid, (TRIM, rate))?;
     let mut values = params::subnet(state, netuid);
     let allowed = values.min_allowed_uids..=values.max_allowed_uids;
     ensure(allowed.contains(&max_n), CallError::InvalidValue)?;
@@ -177,16 +189,9 @@ pub(super) fn set_split(
     split: Option<&[u16]>,
 ) -> CallResult {
     ensure(netuid != ROOT, CallError::SubnetDoesNotExist)?;
-    let role = role_over(state, origin, netuid)?;
-    if role == Role::Owner {
-        check_owner_rate(state, netuid, (SPLIT, MECHANISMS_RATE), now)?;
-    }
-    ensure(!is_frozen(state, origin, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)?;
+    begin_change(state, now, origin, netuid, (SPLIT, MECHANISMS_RATE))?;
     let count = params::subnet(state, netuid).mechanism_count;
     ensure(split.is_none_or(|split| is_valid_split(split, count)), CallError::InvalidValue)?;
     epochs::set_split(state, netuid, split);
-    if role == Role::Owner {
-        set_owner_clock(state, netuid, SPLIT, now);
-    }
     Ok(vec![Event::MechanismSplitSet { netuid, split: split.map(<[u16]>::to_vec) }])
 }

@@ -104,12 +104,8 @@ pub(super) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
     ensure(proposal.voice() >= proposal.quorum(), CallError::TooLittleVoice)?;
     accounts::transfer(state, origin, &DEPOSITS, proposal.deposit)?;
     let Proposal { proposer, deposit, ends_at, .. } = proposal;
-    events.push(Event::Proposed {
-        proposal: proposals::add(state, &proposal, calls),
-        proposer,
-        deposit,
-        ends_at,
-    });
+    let number = proposals::add(state, &proposal, calls);
+    events.push(Event::Proposed { proposal: number, proposer, deposit, ends_at });
     Ok(events)
 }
 

@@ -39,8 +39,8 @@ pub(super) fn burned_register(
     hotkey: &AccountId,
     limit: Tao,
 ) -> CallResult {
-    let is_too_dear = subnets::state_of(state, netuid).is_some_and(|subnet| subnet.burn > limit);
-    ensure(!is_too_dear, CallError::RegistrationPriceLimitExceeded)?;
+    let is_too_expensive = subnets::state_of(state, netuid).is_some_and(|subnet| subnet.burn > limit);
+    ensure(!is_too_expensive, CallError::RegistrationPriceLimitExceeded)?;
     let (subnet, rules) = open_subnet(state, netuid)?;
     ensure(rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
     if rules.uses_intervals() {
@@ -51,13 +51,13 @@ pub(super) fn burned_register(
     ensure(accounts::balance(state, origin) >= burn, CallError::NotEnoughBalanceToStake)?;
     check_hotkey(hotkey)?;
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
-    let place = choose_slot(state, netuid, now)?;
+    let slot = choose_slot(state, netuid, now)?;
     stakes::own(state, hotkey, origin);
     let paid = burn.min(accounts::spendable(state, origin));
     ensure(!paid.is_zero(), CallError::InsufficientBalance)?;
     accounts::transfer(state, origin, &accounts::subnet_account(netuid), paid)?;
     let trade = pools::buy(state, netuid, paid, DEFAULT_BUY_LIMIT, rules.fee_rate)?;
-    let mut events = take_slot(state, netuid, hotkey, place, now);
+    let mut events = take_slot(state, netuid, hotkey, slot, now);
     subnets::update(state, netuid, |subnet| {
         subnet.recycle(trade.paid_out);
         let counts = &mut subnet.registrations;
@@ -90,8 +90,8 @@ pub(super) fn register_by_work(
     coldkey: &AccountId,
 ) -> CallResult {
     let (subnet, rules) = open_subnet(state, netuid)?;
-    let pays = params::network(state).pow_registration && rules.uses_intervals();
-    ensure(pays && rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
+    let accepts_work = params::network(state).pow_registration && rules.uses_intervals();
+    ensure(accepts_work && rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
     check_counts(&subnet.registrations, &rules)?;
     ensure(neurons::uid(state, netuid, origin).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
     let hash = registration::workable(state, work.number, now).ok_or(CallError::InvalidWorkBlock)?;
@@ -122,19 +122,19 @@ pub(super) fn root_register(
     check_counts(&root.registrations, &limits)?;
     ensure(neurons::uid(state, ROOT, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
     check_hotkey(hotkey)?;
-    let place = place_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?;
+    let slot = slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?;
     if !stakes::is_new_or_owned(state, hotkey, origin) && origin != hotkey {
         children::set_lends_to_new_subnets(state, hotkey, false);
     }
     stakes::own(state, hotkey, origin);
-    let events = take_slot(state, ROOT, hotkey, place, now);
+    let events = take_slot(state, ROOT, hotkey, slot, now);
     stakes::become_delegate(state, hotkey);
     subnets::update(state, ROOT, |root| root.registrations.count());
     Ok(events)
 }
 
 /// A free slot on root, or that of the member with the least root stake, if the newcomer has more.
-fn place_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
+fn slot_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
     let all = neurons::neurons(state, ROOT);
     if all.len() < max {
         return Ok(SlotChoice::Free);

@@ -150,10 +150,8 @@ fn check_successor(
     is_rescue: bool,
 ) -> Result<(), CallError> {
     let hotkeys = |coldkey| stakes::staking_hotkeys(state, coldkey).len();
-    ensure(
-        is_rescue || old == new || swaps::announcement(state, new).is_none(),
-        CallError::ColdkeySwapAnnounced,
-    )?;
+    let is_available = is_rescue || old == new || swaps::announcement(state, new).is_none();
+    ensure(is_available, CallError::ColdkeySwapAnnounced)?;
     let pending = swaps::announcement(state, old);
     let is_announced = pending.is_some();
     let is_accepted =

@@ -110,10 +110,8 @@ fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostM
             break;
         }
         let mut links = CostMeter::new(u64::MAX);
-        links.add(
-            PER_PARENT,
-            [swap.old, swap.new].iter().flat_map(|key| children::parents(state, netuid, key)),
-        );
+        let parents = |hotkey| children::parents(state, netuid, hotkey);
+        links.add(PER_PARENT, [swap.old, swap.new].into_iter().flat_map(parents));
         for (_, request) in children::requests(state, netuid) {
             links.add(PER_REQUEST + if request.names(swap.old) { PER_CHANGED_REQUEST } else { 0 }, [()]);
         }
@@ -141,11 +139,8 @@ fn count_stakers(
     meter.add(PER_STAKE.saturating_add(watermarks), stakers());
     meter.add(watermarks, stakes::holders(state, netuid, swap.new));
     if swap.netuid.is_some() {
-        meter.add(
-            1,
-            stakers()
-                .flat_map(|coldkey| stakes::staking_hotkeys(state, &coldkey).into_iter().skip(FEW_HOTKEYS)),
-        );
+        let more_hotkeys = |coldkey| stakes::staking_hotkeys(state, &coldkey).into_iter().skip(FEW_HOTKEYS);
+        meter.add(1, stakers().flat_map(more_hotkeys));
     }
 }
 

@@ -7,7 +7,7 @@
 //!    favor of itself leaves its TAO in its account.
 //! 3. TAO that is sent to a precompile of the ledger stays with the caller, unless the precompile transfers it.
 
-use super::{Environment, precompiles, wei};
+use super::{Environment, wei};
 use crate::{
     Call, CallError, Event, Hash, dispatch,
     ethereum::{Address, Message, WEI_PER_RAO, keccak},
@@ -34,9 +34,21 @@ use taonet_subnets::amount::Tao;
 /// The code of the ledger's precompiles, which never runs. Solidity does not call an address without code.
 const PRECOMPILE_CODE: [u8; 1] = [0xfe];
 
+/// The number of the precompile at an address.
+pub(super) fn precompile_number(address: H160) -> Option<u16> {
+    let (high, low) = address.0.split_last_chunk()?;
+    let number = u16::from_be_bytes(*low);
+    (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x80d)).then_some(number)
+}
+
+/// Whether an address is that of a precompile of the public network.
+fn is_ledger_precompile(address: H160) -> bool {
+    precompile_number(address).is_some_and(|number| number >= 0x400)
+}
+
 /// The code at an address.
 pub fn code(state: &dyn StateRead, address: Address) -> Vec<u8> {
-    if precompiles::is_of_ledger(H160(address.0)) {
+    if is_ledger_precompile(H160(address.0)) {
         PRECOMPILE_CODE.to_vec()
     } else {
         contracts::code(state, address)
@@ -127,12 +139,8 @@ impl<'a, 'b> Backend<'a, 'b> {
 
     /// Makes a call in the name of an address.
     pub(super) fn dispatch(&mut self, origin: H160, call: &Call) -> Result<(), CallError> {
-        self.events.extend(dispatch(
-            self.state,
-            &self.environment.block,
-            &Address(origin.0).account(),
-            call,
-        )?);
+        let origin = Address(origin.0).account();
+        self.events.extend(dispatch(self.state, &self.environment.block, &origin, call)?);
         Ok(())
     }
 
@@ -168,7 +176,7 @@ impl<'a, 'b> Backend<'a, 'b> {
     }
 
     fn code_info(&self, address: H160) -> Option<(u64, Hash)> {
-        match precompiles::is_of_ledger(address) {
+        match is_ledger_precompile(address) {
             true => Some((1, keccak(&PRECOMPILE_CODE))),
             false => contracts::code_info(self.state, Address(address.0)),
         }
@@ -240,7 +248,7 @@ impl RuntimeBaseBackend for Backend<'_, '_> {
     }
     fn exists(&self, address: H160) -> bool {
         // Every contract has a nonce, except in Ethereum's tests.
-        precompiles::is_of_ledger(address)
+        is_ledger_precompile(address)
             || !self.nonce(address).is_zero()
             || !self.balance(address).is_zero()
             || self.rules.is_ethereum && self.code_info(address).is_some()
@@ -261,8 +269,7 @@ impl RuntimeBackend for Backend<'_, '_> {
         self.temporary.contains_key(&Temporary::Created(address))
     }
     fn is_cold(&self, address: H160, index: Option<H256>) -> bool {
-        precompiles::number(address).is_none()
-            && !self.temporary.contains_key(&Temporary::Warm(address, index))
+        precompile_number(address).is_none() && !self.temporary.contains_key(&Temporary::Warm(address, index))
     }
     fn mark_hot(&mut self, address: H160, _: TouchKind) {
         self.remember(Temporary::Warm(address, None), H256::zero());
@@ -312,7 +319,7 @@ impl RuntimeBackend for Backend<'_, '_> {
             true => Tao::new(value.low_u64()),
             false => rao(value),
         };
-        if amount.is_zero() || precompiles::is_of_ledger(target) {
+        if amount.is_zero() || is_ledger_precompile(target) {
             return Ok(());
         }
         self.dispatch(source, &Call::Transfer { to: Address(target.0).account(), amount }).map_err(|error| {

@@ -258,19 +258,15 @@ impl Etable<Backend<'_, '_>> for Instructions {
             machine.state.gasometer.merge(repaid, MergeStrategy::Revert);
         }
         let extra = if backend.rules.is_ethereum { 0 } else { extra_gas(machine, backend, opcode) };
-        match machine
-            .state
-            .gasometer
-            .record_gas64(extra)
-            .and_then(|()| prepare(machine, &backend.rules, opcode))
-        {
+        let paid = machine.state.gasometer.record_gas64(extra);
+        match paid.and_then(|()| prepare(machine, &backend.rules, opcode)) {
             Ok(()) => eval_any(machine, backend, position),
             Err(error) => Control::Exit(Err(error)),
         }
     }
 }
 
-/// What an instruction costs besides Ethereum's gas. `cargo bench --bench contracts` measures whether it is enough.
+/// What an instruction costs besides Ethereum's gas. `cargo bench --bench calls` measures whether it is enough.
 fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -> u64 {
     let operand = |index| machine.stack.peek(index).unwrap_or_default();
     let length = |index| u64::from(operand(index).try_into().unwrap_or(u32::MAX));

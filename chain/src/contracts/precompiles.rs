@@ -1,4 +1,4 @@
-//! Precompiles: Ethereum's first four, and the ledger's, whose [`functions`](super::functions) are a table.
+//! Precompiles: Ethereum's first four, and those of the ledger with the addresses and signatures of the public network.
 //!
 //! Rules:
 //! 1. A function that changes the ledger makes a call in the name of its direct caller. So it refuses a delegated call,
@@ -10,15 +10,20 @@
 //!    taken for a valid proof.
 
 use super::{
-    abi::{self, Arguments},
-    backend::{Backend, rao},
-    functions::{Body, FUNCTIONS},
+    abi::{self, Arguments, Output},
+    backend::{Backend, precompile_number, rao},
+    wei,
 };
 use crate::{
-    CallError, Hash, MAX_TRANSACTION_BYTES,
+    AccountId, AxonInfo, Call, CallError, Hash, MAX_TRANSACTION_BYTES, PrometheusInfo, Reveal, Signature,
     calls::count_entries,
     error::ensure,
-    ethereum::{Address, GAS_PER_COST, envelope::recover, keccak},
+    ethereum::{Address, GAS_PER_COST, keccak, recover},
+    ledger::{
+        epochs, neurons, params, stakes,
+        subnets::{self, ROOT, SubnetState},
+    },
+    query::{Price, at},
     state::StateRead,
 };
 use evm::{
@@ -29,6 +34,11 @@ use evm::{
 use ripemd::Ripemd160;
 use sha2::{Digest, Sha256};
 use std::{cell::Cell, collections::BTreeMap, sync::LazyLock};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    fixed::U64F64,
+    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
+};
 
 /// The gas of every call of the ledger's precompiles. It covers the read during which the gas ends.
 const BASE_GAS: u64 = 1_000;
@@ -39,6 +49,16 @@ const READ_GAS: u64 = 100;
 /// The gas of starting a list, in which a database also passes removed entries.
 const SCAN_GAS: u64 = 5_000;
 
+/// The gas of computing a trade.
+const QUOTE_GAS: u64 = 2_000;
+
+/// The gas of checking a signature.
+const VERIFY_GAS: u64 = 5_000;
+
+/// The gas of listing the stakers of a hotkey, or the stakes of a coldkey. A database also passes removed entries, and
+/// their number differs between nodes, so gas cannot count them. This pays for as many as a node keeps.
+const LIST_GAS: u64 = 1_000_000;
+
 /// The functions by address and selector.
 static SELECTORS: LazyLock<BTreeMap<(u16, [u8; 4]), Body>> = LazyLock::new(|| {
     let entry = |&(address, signature, body): &(u16, &str, Body)| {
@@ -47,18 +67,6 @@ static SELECTORS: LazyLock<BTreeMap<(u16, [u8; 4]), Body>> = LazyLock::new(|| {
     };
     FUNCTIONS.iter().map(entry).collect()
 });
-
-/// The number of the precompile at an address.
-pub(super) fn number(address: H160) -> Option<u16> {
-    let (high, low) = address.0.split_last_chunk()?;
-    let number = u16::from_be_bytes(*low);
-    (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x80d)).then_some(number)
-}
-
-/// Whether an address is that of a precompile of the public network.
-pub(super) fn is_of_ledger(address: H160) -> bool {
-    number(address).is_some_and(|number| number >= 0x400)
-}
 
 pub(super) struct Precompiles;
 
@@ -71,7 +79,7 @@ impl PrecompileSet<State<'_>, Backend<'_, '_>> for Precompiles {
         backend: &mut Backend<'_, '_>,
     ) -> Option<(ExitResult, Vec<u8>)> {
         let words = input.len().div_ceil(32) as u64;
-        let output = match number(address)? {
+        let output = match precompile_number(address)? {
             1 => pay(frame, if backend.rules.is_ethereum { 3_000 } else { 5_000 })
                 .map(|()| ecrecover(input).map(|address| word(&address.0)).unwrap_or_default()),
             2 => pay(frame, 60 + 12 * words).map(|()| Sha256::digest(input).to_vec()),
@@ -121,7 +129,8 @@ fn call(
             pay(frame, state.used.get()).and(output)
         }
         Body::Write(build) => {
-            let is_direct = number(context.address) == Some(precompile) && !frame.gasometer.is_static;
+            let is_direct =
+                precompile_number(context.address) == Some(precompile) && !frame.gasometer.is_static;
             ensure(is_direct, CallError::IndirectPrecompileCall)?;
             let call = build(rao(context.apparent_value), arguments)?;
             pay(frame, call.cost().saturating_mul(GAS_PER_COST))?;
@@ -142,7 +151,7 @@ pub(super) struct Metered<'a> {
 }
 
 impl Metered<'_> {
-    pub(super) fn pay(&self, gas: u64) -> Result<(), CallError> {
+    fn pay(&self, gas: u64) -> Result<(), CallError> {
         self.used.set(self.used.get().saturating_add(gas));
         ensure(self.used.get() <= self.limit, CallError::OutOfGas)
     }
@@ -158,4 +167,257 @@ impl StateRead for Metered<'_> {
         let entries = self.pay(SCAN_GAS).map(|()| self.state.scan_from(prefix, from)).into_iter().flatten();
         Box::new(entries.take_while(|(_, value)| self.pay(READ_GAS + value.len() as u64 / 4).is_ok()))
     }
+}
+
+/// What a function does with its arguments.
+#[derive(Clone, Copy)]
+pub(super) enum Body {
+    /// Returns an encoded value.
+    Read(fn(&Metered<'_>, &mut Arguments<'_>) -> Result<Vec<u8>, CallError>),
+    /// Returns the call to make, given the TAO that the caller sent.
+    Write(fn(Tao, &mut Arguments<'_>) -> Result<Call, CallError>),
+}
+
+macro_rules! functions {
+    (@read $state:ident $value:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
+        Body::Read(|$state, arguments| {
+            $(let $name $(: $type)? = arguments.read()?;)*
+            Ok(Output::encode($result))
+        })
+    };
+    (@write $state:ident $value:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
+        Body::Write(|$value, arguments| {
+            $(let $name $(: $type)? = arguments.read()?;)*
+            Ok($result)
+        })
+    };
+    (
+        $state:ident, $value:ident;
+        $($address:literal { $($kind:ident $signature:literal $names:tt => $result:expr;)* })*
+    ) => {
+        /// Each function with its address and signature.
+        #[allow(unused_variables)]
+        pub(super) const FUNCTIONS: &[(u16, &str, Body)] =
+            &[$($(($address, $signature, functions!(@$kind $state $value $names $result)),)*)*];
+    };
+}
+
+functions! { state, value;
+    // Signatures: ed25519 and sr25519.
+    0x402 {
+        read "verify(bytes32,bytes32,bytes32,bytes32)" (message: Hash, key: AccountId, r, s)
+            => key.verify_raw(&message.0, &signature(state, [r, s])?);
+    }
+    0x403 {
+        read "verify(bytes32,bytes32,bytes32,bytes32)" (message: Hash, key: AccountId, r, s)
+            => key.verify_sr25519(&message.0, &signature(state, [r, s])?);
+    }
+    // Transfers to accounts that have no address.
+    0x800 {
+        write "transfer(bytes32)" (to) => Call::Transfer { to, amount: value };
+    }
+    // The metagraph. Rank and trust are 0, as on the public network.
+    0x802 {
+        read "getUidCount(uint16)" (netuid) => neurons::count(state, netuid) as u64;
+        read "getStake(uint16,uint16)" (netuid, uid) => stakes::hotkey_worth(state, &hotkey(state, netuid, uid)?);
+        read "getRank(uint16,uint16)" () => 0u16;
+        read "getTrust(uint16,uint16)" () => 0u16;
+        read "getConsensus(uint16,uint16)" (netuid, uid) => at(&epochs::vectors(state, netuid).consensus, uid);
+        read "getDividends(uint16,uint16)" (netuid, uid) => at(&epochs::vectors(state, netuid).dividends, uid);
+        read "getVtrust(uint16,uint16)" (netuid, uid) => at(&epochs::vectors(state, netuid).validator_trust, uid);
+        read "getIsActive(uint16,uint16)" (netuid, uid) => at(&epochs::vectors(state, netuid).active, uid);
+        read "getIncentive(uint16,uint16)" (netuid, uid) => at(&epochs::incentive(state, netuid), uid);
+        read "getEmission(uint16,uint16)" (netuid, uid) => at(&epochs::emission(state, netuid), uid);
+        read "getLastUpdate(uint16,uint16)" (netuid, uid) => at(&epochs::last_update(state, netuid), uid);
+        read "getValidatorStatus(uint16,uint16)" (netuid, uid) => epochs::has_permit(state, netuid, uid);
+        read "getAxon(uint16,uint16)" (netuid, uid) => axon(state, netuid, &hotkey(state, netuid, uid)?);
+        read "getHotkey(uint16,uint16)" (netuid, uid) => hotkey(state, netuid, uid)?;
+        read "getColdkey(uint16,uint16)" (netuid, uid)
+            => stakes::owner(state, &hotkey(state, netuid, uid)?).unwrap_or_default();
+    }
+    // The parameters of subnets.
+    0x803 {
+        read "getServingRateLimit(uint16)" (netuid) => params::subnet(state, netuid).serving_rate_limit;
+        read "getMinDifficulty(uint16)" (netuid) => params::subnet(state, netuid).min_difficulty;
+        read "getMaxDifficulty(uint16)" (netuid) => params::subnet(state, netuid).max_difficulty;
+        read "getDifficulty(uint16)" (netuid) => params::subnet(state, netuid).difficulty;
+        read "getWeightsVersionKey(uint16)" (netuid) => params::subnet(state, netuid).weights_version_key;
+        read "getWeightsSetRateLimit(uint16)" (netuid) => params::subnet(state, netuid).weights_set_rate_limit;
+        read "getAdjustmentAlpha(uint16)" (netuid) => params::subnet(state, netuid).adjustment_alpha;
+        read "getMaxWeightLimit(uint16)" (netuid) => params::subnet(state, netuid).max_weight_limit;
+        read "getImmunityPeriod(uint16)" (netuid) => params::subnet(state, netuid).immunity_period;
+        read "getMinAllowedWeights(uint16)" (netuid) => params::subnet(state, netuid).min_allowed_weights;
+        read "getKappa(uint16)" (netuid) => params::subnet(state, netuid).kappa;
+        read "getRho(uint16)" (netuid) => params::subnet(state, netuid).rho;
+        read "getActivityCutoff(uint16)" (netuid) => params::subnet(state, netuid).activity_cutoff;
+        read "getActivityCutoffFactor(uint16)" (netuid) => params::subnet(state, netuid).activity_cutoff_factor;
+        read "getMinBurn(uint16)" (netuid) => params::subnet(state, netuid).min_burn;
+        read "getMaxBurn(uint16)" (netuid) => params::subnet(state, netuid).max_burn;
+        read "getBondsMovingAverage(uint16)" (netuid) => params::subnet(state, netuid).bonds_moving_average;
+        read "getLiquidAlphaEnabled(uint16)" (netuid) => params::subnet(state, netuid).liquid_alpha_enabled;
+        read "getYuma3Enabled(uint16)" (netuid) => params::subnet(state, netuid).yuma3_enabled;
+        read "getBondsResetEnabled(uint16)" (netuid) => params::subnet(state, netuid).bonds_reset_enabled;
+        read "getAlphaSigmoidSteepness(uint16)" (netuid)
+            => params::subnet(state, netuid).alpha_sigmoid_steepness as u16;
+        read "getNetworkRegistrationAllowed(uint16)" (netuid) => params::subnet(state, netuid).registration_allowed;
+        read "getNetworkPowRegistrationAllowed(uint16)" (netuid)
+            => params::subnet(state, netuid).uses_intervals() && params::network(state).pow_registration;
+        read "getCommitRevealWeightsEnabled(uint16)" (netuid) => params::subnet(state, netuid).commit_reveal_enabled;
+        read "getCommitRevealWeightsInterval(uint16)" (netuid) => params::subnet(state, netuid).reveal_period;
+        read "getAlphaValues(uint16)" (netuid)
+            => [params::subnet(state, netuid).alpha_low, params::subnet(state, netuid).alpha_high];
+        read "getNetworkRegistrationBlock(uint16)" (netuid)
+            => subnets::subnet(state, netuid).map_or(0, |subnet| subnet.registered_at);
+    }
+    // Neurons. The caller is the coldkey of a registration, and the hotkey of everything else.
+    0x804 {
+        write "burnedRegister(uint16,bytes32)" (netuid, hotkey) => Call::BurnedRegister { netuid, hotkey };
+        write "registerLimit(uint16,bytes32,uint64)" (netuid, hotkey, limit)
+            => Call::RegisterLimit { netuid, hotkey, limit };
+        write "setWeights(uint16,uint16[],uint16[],uint64)" (netuid, uids, values, version_key)
+            => Call::SetWeights { netuid, uids, values, version_key };
+        write "commitWeights(uint16,bytes32)" (netuid, hash) => Call::CommitWeights { netuid, mechanism: 0, hash };
+        write "revealWeights(uint16,uint16[],uint16[],uint16[],uint64)" (netuid, uids, values, salt, version_key)
+            => Call::RevealWeights { netuid, mechanism: 0, reveal: Reveal { uids, values, salt, version_key } };
+        write "serveAxon(uint16,uint32,uint128,uint16,uint8,uint8,uint8,uint8)"
+            (netuid, version, ip, port, ip_type, protocol)
+            => Call::ServeAxon { netuid, axon: AxonInfo { version, ip, port, ip_type, protocol } };
+        write "serveAxonTls(uint16,uint32,uint128,uint16,uint8,uint8,uint8,uint8,bytes)"
+            (netuid, version, ip, port, ip_type, protocol, _first: u8, _second: u8, certificate)
+            => Call::ServeAxonTls { netuid, axon: AxonInfo { version, ip, port, ip_type, protocol }, certificate };
+        write "servePrometheus(uint16,uint32,uint128,uint16,uint8)" (netuid, version, ip, port, ip_type)
+            => Call::ServePrometheus { netuid, prometheus: PrometheusInfo { version, ip, port, ip_type } };
+    }
+    // Staking, in RAO and in units of alpha.
+    0x805 {
+        write "addStake(bytes32,uint256,uint256)" (hotkey, amount, netuid) => Call::AddStake { hotkey, amount, netuid };
+        write "removeStake(bytes32,uint256,uint256)" (hotkey, amount, netuid)
+            => Call::RemoveStake { hotkey, amount, netuid };
+        write "burnAlpha(bytes32,uint256,uint256)" (hotkey, amount, netuid)
+            => Call::BurnAlpha { hotkey, amount, netuid };
+        write "addStakeLimit(bytes32,uint256,uint256,bool,uint256)"
+            (hotkey, amount, limit: Tao, allow_partial, netuid)
+            => Call::AddStakeLimit { hotkey, amount, limit: limit.units(), allow_partial, netuid };
+        write "removeStakeLimit(bytes32,uint256,uint256,bool,uint256)"
+            (hotkey, amount, limit: Tao, allow_partial, netuid)
+            => Call::RemoveStakeLimit { hotkey, amount, limit: limit.units(), allow_partial, netuid };
+        write "removeStakeFull(bytes32,uint256)" (hotkey, netuid)
+            => Call::RemoveStakeFullLimit { hotkey, netuid, limit: None };
+        write "removeStakeFullLimit(bytes32,uint256,uint256)" (hotkey, netuid, limit)
+            => Call::RemoveStakeFullLimit { hotkey, netuid, limit: Some(limit) };
+        write "moveStake(bytes32,bytes32,uint256,uint256,uint256)"
+            (origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount)
+            => Call::MoveStake {
+                origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount, min_received: Alpha::ZERO
+            };
+        write "transferStake(bytes32,bytes32,uint256,uint256,uint256)"
+            (destination_coldkey, hotkey, origin_netuid, destination_netuid, amount)
+            => Call::TransferStake {
+                destination_coldkey, hotkey, origin_netuid, destination_netuid, amount, min_received: Alpha::ZERO
+            };
+        read "getStake(bytes32,bytes32,uint256)" (hotkey, coldkey, netuid)
+            => stakes::stake(state, netuid, &hotkey, &coldkey);
+        read "getTotalAlphaStaked(bytes32,uint256)" (hotkey, netuid) => stakes::hotkey_total(state, netuid, &hotkey);
+        read "getTotalHotkeyStake(bytes32)" (hotkey) => stakes::hotkey_worth(state, &hotkey);
+        read "getTotalColdkeyStake(bytes32)" (coldkey) => stake_of_coldkey(state, &coldkey, None)?;
+        read "getTotalColdkeyStakeOnSubnet(bytes32,uint256)" (coldkey, netuid)
+            => stake_of_coldkey(state, &coldkey, Some(netuid))?;
+        read "getAlphaStakedValidators(bytes32,uint256)" (hotkey, netuid)
+            => state.pay(LIST_GAS).map(|()| Vec::from_iter(stakes::holders(state, netuid, &hotkey)))?;
+        read "getNominatorMinRequiredStake()" () => params::network(state).min_nomination();
+    }
+    // Pools. A price is in wei for a whole alpha.
+    0x808 {
+        read "getAlphaPrice(uint16)" (netuid) => in_wei(subnet(state, netuid).pool.price());
+        read "getMovingAlphaPrice(uint16)" (netuid) => in_wei(moving_price(state, netuid));
+        read "getSumAlphaPrice()" () => in_wei(sum_of_prices(state));
+        read "getTaoInPool(uint16)" (netuid) => subnet(state, netuid).pool.tao;
+        read "getAlphaInPool(uint16)" (netuid) => subnet(state, netuid).pool.alpha;
+        read "getAlphaOutPool(uint16)" (netuid) => subnet(state, netuid).alpha_out;
+        read "getAlphaIssuance(uint16)" (netuid) => subnet(state, netuid).alpha_issuance();
+        read "getSubnetVolume(uint16)" (netuid) => subnet(state, netuid).volume;
+        read "getTaoInEmission(uint16)" (netuid) => subnet(state, netuid).last.tao_in;
+        read "getAlphaInEmission(uint16)" (netuid) => subnet(state, netuid).last.alpha_in;
+        read "getAlphaOutEmission(uint16)" (netuid) => subnet(state, netuid).last.alpha_out;
+        read "getSubnetMechanism(uint16)" (netuid) => netuid != ROOT && subnets::exists(state, netuid);
+        read "getEMAPriceHalvingBlocks(uint16)" (netuid) => params::subnet(state, netuid).ema_price_halving;
+        read "getRootNetuid()" () => ROOT;
+        read "getTaoWeight()" () => params::network(state).tao_weight;
+        read "getCKBurn()" () => params::network(state).ck_burn;
+        read "simSwapTaoForAlpha(uint16,uint64)" (netuid, tao) => buy(state, netuid, tao)?;
+        read "simSwapAlphaForTao(uint16,uint64)" (netuid, alpha) => sell(state, netuid, alpha)?.0;
+    }
+    // The account of an address.
+    0x80c {
+        read "addressMapping(address)" (address: Address) => address.account();
+    }
+}
+
+/// Pays for the check of a signature, and joins its halves.
+fn signature(state: &Metered<'_>, halves: [Hash; 2]) -> Result<Signature, CallError> {
+    state.pay(VERIFY_GAS)?;
+    halves.map(|half| half.0).concat().try_into().map(Signature).map_err(|_| CallError::InvalidPrecompileCall)
+}
+
+fn hotkey(state: &Metered<'_>, netuid: u16, uid: u16) -> Result<AccountId, CallError> {
+    let hotkey = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.hotkey);
+    hotkey.ok_or(CallError::HotKeyNotRegisteredInSubNet)
+}
+
+fn axon(state: &Metered<'_>, netuid: u16, hotkey: &AccountId) -> [u128; 6] {
+    let Some(neurons::Axon { info, block }) = neurons::axon(state, netuid, hotkey) else { return [0; 6] };
+    let AxonInfo { version, ip, port, ip_type, protocol } = info;
+    [block.into(), version.into(), ip, port.into(), ip_type.into(), protocol.into()]
+}
+
+fn subnet(state: &Metered<'_>, netuid: u16) -> SubnetState {
+    subnets::state_of(state, netuid).unwrap_or_default()
+}
+
+fn in_wei(price: U64F64) -> u128 {
+    wei(Tao::new(Price::from(price).rao))
+}
+
+fn moving_price(state: &Metered<'_>, netuid: u16) -> U64F64 {
+    if netuid == ROOT { U64F64::ONE } else { subnet(state, netuid).moving_price.convert() }
+}
+
+/// The public network leaves out prices from 1 on.
+fn sum_of_prices(state: &Metered<'_>) -> U64F64 {
+    let prices = subnets::states(state).into_iter().map(|(_, subnet)| subnet.pool.price());
+    prices.filter(|price| *price < U64F64::ONE).fold(U64F64::ZERO, U64F64::add)
+}
+
+/// Pays for a quote, and returns the pool with its fee rate.
+fn market(state: &Metered<'_>, netuid: u16) -> Result<(Pool, u16), CallError> {
+    state.pay(QUOTE_GAS)?;
+    let subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
+    Ok((subnet.pool, params::subnet(state, netuid).fee_rate))
+}
+
+fn buy(state: &Metered<'_>, netuid: u16, tao: Tao) -> Result<Alpha, CallError> {
+    let (pool, fee_rate) = market(state, netuid)?;
+    Ok(pool.quote_buy(tao, DEFAULT_BUY_LIMIT, fee_rate)?.paid_out)
+}
+
+/// What a sale would pay, and what its fee is worth.
+fn sell(state: &Metered<'_>, netuid: u16, alpha: Alpha) -> Result<(Tao, Tao), CallError> {
+    let (pool, fee_rate) = market(state, netuid)?;
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, fee_rate)?;
+    Ok((sale.paid_out, pool.worth(sale.fee)))
+}
+
+/// What the stakes of a coldkey would be sold for, each alone and before fees.
+fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Result<Tao, CallError> {
+    state.pay(LIST_GAS)?;
+    let mut sum = Tao::ZERO;
+    for hotkey in stakes::staking_hotkeys(state, coldkey) {
+        let netuids = stakes::netuids_of_stake(state, &hotkey, coldkey);
+        for netuid in netuids.filter(|netuid| only.is_none_or(|only| only == *netuid)) {
+            let (paid, fee) =
+                sell(state, netuid, stakes::stake(state, netuid, &hotkey, coldkey)).unwrap_or_default();
+            sum = sum.saturating_add(paid).saturating_add(fee);
+        }
+    }
+    Ok(sum)
 }

@@ -6,8 +6,9 @@
 use super::{
     Address, Environment, Execution, Message,
     abi::Arguments,
-    functions::{Body, FUNCTIONS},
-    machine, wei,
+    machine,
+    precompiles::{Body, FUNCTIONS},
+    wei,
 };
 use crate::{
     AccountId, AxonInfo, Call, DevOptions, Event, Genesis, Hash, PrometheusInfo, Reveal, dispatch,

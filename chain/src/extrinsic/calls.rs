@@ -7,16 +7,14 @@
 //! 3. `Sudo.sudo` makes a call of governance. It needs no call of its own here, because a call of governance checks
 //!    its signer.
 
-use super::{
-    ExtrinsicError::{self, NotText, Unavailable},
-    types::{
-        BoundedVec, CommitmentInfo, FixedI128, FixedU128, MultiAddress, RootClaimTypeEnum, SubnetIdentityV3,
-        enum_type,
-    },
+use super::types::{
+    BoundedVec, CommitmentInfo, FixedI128, FixedU128, MultiAddress, RootClaimTypeEnum, SubnetIdentityV3,
+    enum_type,
 };
 use crate::{
     call::{AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, Reveal, SubnetIdentity},
     crypto::{AccountId, Hash},
+    error::DecodeError::{self, NotText, Unavailable},
     params::ParamId,
 };
 use parity_scale_codec::{Compact, Decode, Error, Input};
@@ -30,7 +28,7 @@ type U64F64 = FixedU128;
 type MechId = u8;
 
 /// A decoded call: the call of this network that it means, or why there is none.
-pub struct RuntimeCall(pub(super) Result<Call, ExtrinsicError>);
+pub struct RuntimeCall(pub(super) Result<Call, DecodeError>);
 
 /// Declares the pallets with their calls: number, name, arguments, and the call of this network.
 macro_rules! pallets {
@@ -40,13 +38,13 @@ macro_rules! pallets {
         )*}
     )*) => {
         #[allow(unreachable_code, unused_variables)]
-        fn read_call(input: &mut impl Input) -> Result<Call, ExtrinsicError> {
+        fn read_call(input: &mut impl Input) -> Result<Call, DecodeError> {
             Ok(match read::<[u8; 2]>(input)? {
                 $($([$index, $number] => {
                     $(let $field: $type = read(input)?;)*
                     $native
                 })*)*
-                _ => return Err(ExtrinsicError::Call),
+                _ => return Err(DecodeError::Call),
             })
         }
 
@@ -82,7 +80,7 @@ macro_rules! pallets {
 impl Decode for RuntimeCall {
     fn decode<I: Input>(input: &mut I) -> Result<RuntimeCall, Error> {
         match read_call(input) {
-            Err(ExtrinsicError::Call) => Err("invalid call".into()),
+            Err(DecodeError::Call) => Err("invalid call".into()),
             call => Ok(RuntimeCall(call)),
         }
     }
@@ -90,8 +88,8 @@ impl Decode for RuntimeCall {
 
 /// Reads an argument. One copy for each type keeps the build short.
 #[inline(never)]
-fn read<T: Decode>(input: &mut impl Input) -> Result<T, ExtrinsicError> {
-    T::decode(input).map_err(|_| ExtrinsicError::Call)
+fn read<T: Decode>(input: &mut impl Input) -> Result<T, DecodeError> {
+    T::decode(input).map_err(|_| DecodeError::Call)
 }
 
 pallets! {
@@ -223,7 +221,7 @@ pallets! {
         } => {
             let lengths = [uids_list.len(), values_list.len(), salts_list.len()];
             if lengths != [version_keys.len(); 3] {
-                return Err(ExtrinsicError::UnequalLists);
+                return Err(DecodeError::UnequalLists);
             }
             let rows = uids_list.into_iter().zip(values_list).zip(salts_list.into_iter().zip(version_keys));
             let reveal = |((uids, values), (salt, version_key))| Reveal { uids, values, salt, version_key };
@@ -238,7 +236,7 @@ pallets! {
         109 set_pending_childkey_cooldown { cooldown: u64 } => of_network(ParamId::pending_childkey_cooldown, cooldown);
         112 update_symbol { netuid: u16, symbol: Vec<u8> } => Call::UpdateSymbol { netuid, symbol: text(symbol)? };
         113 commit_timelocked_weights { netuid: u16, commit: Vec<u8>, reveal_round: u64, commit_reveal_version: u16 }
-            => return Err(ExtrinsicError::Beacon);
+            => return Err(DecodeError::Beacon);
         114 set_coldkey_auto_stake_hotkey { netuid: u16, hotkey: AccountId }
             => Call::SetColdkeyAutoStakeHotkey { netuid, hotkey };
         115 commit_mechanism_weights { netuid: u16, mecid: u8, commit_hash: Hash }
@@ -248,7 +246,7 @@ pallets! {
         } => Call::RevealWeights { netuid, mechanism: mecid, reveal: Reveal { uids, values, salt, version_key } };
         118 commit_timelocked_mechanism_weights {
             netuid: u16, mecid: u8, commit: Vec<u8>, reveal_round: u64, commit_reveal_version: u16
-        } => return Err(ExtrinsicError::Beacon);
+        } => return Err(DecodeError::Beacon);
         119 set_mechanism_weights { netuid: u16, mecid: u8, dests: Vec<u16>, weights: Vec<u16>, version_key: u64 }
             => Call::SetMechanismWeights { netuid, mechanism: mecid, uids: dests, values: weights, version_key };
         120 root_dissolve_network { netuid: u16 } => Call::DissolveNetwork { netuid };
@@ -439,13 +437,13 @@ fn account(MultiAddress::Id(account): MultiAddress) -> AccountId {
     account
 }
 
-fn text(bytes: Vec<u8>) -> Result<String, ExtrinsicError> {
+fn text(bytes: Vec<u8>) -> Result<String, DecodeError> {
     String::from_utf8(bytes).map_err(|_| NotText)
 }
 
 /// The only values that can be written directly, on development networks: a subnet's moving price and its owner. Tests
 /// of the public network's tools write them, because no call there does.
-fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, ExtrinsicError> {
+fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, DecodeError> {
     let call = |(key, value): &(Vec<u8>, Vec<u8>)| {
         let (item, netuid) = key.strip_prefix(&SUBTENSOR_MODULE)?.split_first_chunk::<16>()?;
         let netuid = u16::from_le_bytes(netuid.try_into().ok()?);
@@ -486,15 +484,15 @@ fn signed(value: FixedU128) -> i128 {
     i128::try_from(value.bits).unwrap_or(i128::MAX)
 }
 
-fn batch(calls: Vec<RuntimeCall>, mode: BatchMode) -> Result<Call, ExtrinsicError> {
-    let inner = |RuntimeCall(call)| Inner::new(call?).ok_or(ExtrinsicError::Nested);
+fn batch(calls: Vec<RuntimeCall>, mode: BatchMode) -> Result<Call, DecodeError> {
+    let inner = |RuntimeCall(call)| Inner::new(call?).ok_or(DecodeError::Nested);
     Ok(Call::Batch { calls: calls.into_iter().map(inner).collect::<Result<_, _>>()?, mode })
 }
 
 impl TryFrom<SubnetIdentityV3> for SubnetIdentity {
-    type Error = ExtrinsicError;
+    type Error = DecodeError;
 
-    fn try_from(identity: SubnetIdentityV3) -> Result<SubnetIdentity, ExtrinsicError> {
+    fn try_from(identity: SubnetIdentityV3) -> Result<SubnetIdentity, DecodeError> {
         Ok(SubnetIdentity {
             subnet_name: text(identity.subnet_name)?,
             github_repo: text(identity.github_repo)?,

@@ -366,6 +366,3 @@ impl Genesis {
         self.timing
     }
 }
-
-#[cfg(test)]
-mod tests;

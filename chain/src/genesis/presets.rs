@@ -187,6 +187,8 @@ impl Genesis {
 
     /// A network with the public network's timing and defaults, and without subnets.
     pub fn mainnet(options: MainnetOptions) -> Genesis {
+        let authority = |account| GenesisAuthority { account, power: 1 };
+        let account = |(account, balance)| GenesisAccount { account, balance };
         Genesis {
             id: options.id,
             dev: false,
@@ -196,20 +198,12 @@ impl Genesis {
             consensus: ConsensusMode::Authority,
             timing: Timing::MAINNET,
             limits: Limits::default(),
-            authorities: options
-                .authorities
-                .into_iter()
-                .map(|account| GenesisAuthority { account, power: 1 })
-                .collect(),
+            authorities: options.authorities.into_iter().map(authority).collect(),
             params: ParamTexts::new(),
             new_subnet: ParamTexts::new(),
             root: GenesisRoot::default(),
             subnets: Vec::new(),
-            accounts: options
-                .accounts
-                .into_iter()
-                .map(|(account, balance)| GenesisAccount { account, balance })
-                .collect(),
+            accounts: options.accounts.into_iter().map(account).collect(),
             root_owner: None,
             chain_id: None,
         }

@@ -23,7 +23,6 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_subnets::{
     amount::{Alpha, Tao},
-    fixed::U64F64,
     yuma::stake,
 };
 
@@ -133,14 +132,8 @@ pub fn stake_weight(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u
 /// Whether all stake with a hotkey, over all subnets at present prices, reaches the threshold for having children.
 pub(crate) fn reaches_threshold(state: &dyn StateRead, hotkey: &AccountId) -> bool {
     let threshold = params::network(state).stake_threshold;
-    let worth = || {
-        subnets::states(state).iter().fold(U64F64::ZERO, |sum, (netuid, subnet)| {
-            let alpha = U64F64::from_int(stakes::hotkey_total(state, *netuid, hotkey).units());
-            sum.add(alpha.mul(subnet.pool.price()))
-        })
-    };
     // The threshold is checked first: it is usually 0, and computing the worth reads every subnet.
-    threshold == 0 || worth().to_u64() >= threshold
+    threshold == 0 || stakes::hotkey_worth(state, hotkey).units() >= threshold
 }
 
 /// Checks whether `hotkey` may have these children.
@@ -185,14 +178,11 @@ pub(crate) fn request(
 /// dropped.
 pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Vec<Event> {
     let is_started = params::subnet(state, netuid).subtoken_enabled;
-    let due: Vec<((u16, AccountId), Pending)> = PENDING_CHILDREN
-        .iter_from(state, &netuid)
-        .filter(|(_, pending)| pending.cool_down < now || !is_started)
-        .collect();
+    let due: Vec<_> = requests(state, netuid).filter(|(_, one)| one.cool_down < now || !is_started).collect();
     let mut events = Vec::new();
-    for (key, Pending { children, .. }) in due {
-        PENDING_CHILDREN.remove(state, &key);
-        events.extend(set(state, netuid, &key.1, children));
+    for (hotkey, Pending { children, .. }) in due {
+        PENDING_CHILDREN.remove(state, &(netuid, hotkey));
+        events.extend(set(state, netuid, &hotkey, children));
     }
     events
 }
@@ -354,16 +344,13 @@ fn weaker(
 
 /// Makes room for a request of `hotkey`, if necessary; returns whether there is room.
 fn make_room_for_request(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) -> bool {
-    let waiting: Vec<AccountId> =
-        PENDING_CHILDREN.iter_from(state, &netuid).map(|((_, hotkey), _)| hotkey).collect();
+    let waiting: Vec<AccountId> = requests(state, netuid).map(|(hotkey, _)| hotkey).collect();
     if waiting.len() < MAX_PENDING || waiting.contains(hotkey) {
         return true;
     }
-    let weaker = weaker(state, netuid, waiting.into_iter(), hotkey);
-    if let Some(weaker) = &weaker {
-        PENDING_CHILDREN.remove(state, &(netuid, *weaker));
-    }
-    weaker.is_some()
+    let Some(weaker) = weaker(state, netuid, waiting.into_iter(), hotkey) else { return false };
+    PENDING_CHILDREN.remove(state, &(netuid, weaker));
+    true
 }
 
 /// Makes room for `hotkey` among the parents of its new children; returns whether all of them have room. If not,

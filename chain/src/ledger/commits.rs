@@ -100,11 +100,8 @@ pub fn oldest_open(
     // Commits outlive the slots of their hotkeys, so the table can be much longer than the list of neurons.
     if HASH_COMMITS.iter_from(state, &index).next().is_some() {
         for Neuron { hotkey, .. } in neurons {
-            times
-                .entry(*hotkey)
-                .or_default()
-                .0
-                .extend(by_hash(state, index, hotkey).iter().map(HashCommit::time));
+            let (hashed, _) = times.entry(*hotkey).or_default();
+            hashed.extend(by_hash(state, index, hotkey).iter().map(HashCommit::time));
         }
     }
     for epoch in epochs_of(&waiting(state), index) {

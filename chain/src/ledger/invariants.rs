@@ -20,23 +20,19 @@
 //! The checks read every table completely. Tests run them after calls, and simulations after every height.
 
 use super::{
-    accounts,
-    accounts::EXISTENTIAL_DEPOSIT,
+    accounts::{self, EXISTENTIAL_DEPOSIT},
     authorities,
+    channels::CHANNELS,
     children::{CHILDREN, Link, PARENTS},
-    claims,
-    claims::{CLAIMANT_INDICES, CLAIMANTS},
+    claims::{self, CLAIMANT_INDICES, CLAIMANTS},
     epochs,
     governance::{HOLDERS, governance},
-    issuance, locks,
-    locks::LOCKERS,
-    neurons,
-    neurons::UIDS,
+    issuance,
+    locks::{self, LOCKERS},
+    neurons::{self, UIDS},
     proposals::{self, PROPOSALS, VOTERS, Voter},
-    stakes,
-    stakes::{AUTO_STAKE, OWNED, OWNERS, SHARE_ORDER, STAKE_POOLS, STAKE_SHARES},
-    subnets,
-    subnets::{CREATIONS, REMAINS, ROOT, SubnetState},
+    stakes::{self, AUTO_STAKE, OWNED, OWNERS, SHARE_ORDER, STAKE_POOLS, STAKE_SHARES},
+    subnets::{self, CREATIONS, REMAINS, ROOT, SubnetState},
     tables,
 };
 use crate::{crypto::AccountId, error::errors, state::StateRead};
@@ -269,9 +265,8 @@ fn claimant_violation(state: &dyn StateRead) -> Option<Violation> {
         .iter(state)
         .filter(|(coldkey, index)| *index < listed && claims::claimant(state, *index) == Some(*coldkey));
     let (indexed, entries) = (indexed.count(), CLAIMANTS.iter(state).count());
-    let holds = [indexed, entries, CLAIMANT_INDICES.iter(state).count()]
-        .into_iter()
-        .all(|count| u64::try_from(count).is_ok_and(|count| count == listed));
+    let holds =
+        [indexed, entries, CLAIMANT_INDICES.iter(state).count()].map(|count| count as u64) == [listed; 3];
     (!holds).then_some(Violation::Claimants { listed, indexed, entries })
 }
 
@@ -290,8 +285,7 @@ fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
 
 /// Whether entries of a dissolved subnet can stay: what the next subnet inherits, and the shares of empty pools.
 fn outlives(state: &dyn StateRead, prefix: u8, netuid: u16) -> bool {
-    let inherited =
-        [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), super::channels::CHANNELS.prefix()];
+    let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), CHANNELS.prefix()];
     let shares = [STAKE_POOLS.prefix(), STAKE_SHARES.prefix(), SHARE_ORDER.prefix()];
     let is_empty = || stakes::share_pools(state, netuid).iter().all(|(_, pool)| pool.value.is_zero());
     inherited.contains(&prefix) || shares.contains(&prefix) && is_empty()

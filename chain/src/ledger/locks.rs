@@ -149,10 +149,8 @@ fn locked(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, now: u64) -> 
 
 /// All alpha of a coldkey on a subnet, over all hotkeys.
 pub fn total_alpha(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> Alpha {
-    let stakes = stakes::staking_hotkeys(state, coldkey).into_iter();
-    stakes
-        .map(|hotkey| stakes::stake(state, netuid, &hotkey, coldkey))
-        .fold(Alpha::ZERO, Alpha::saturating_add)
+    let stake = |hotkey| stakes::stake(state, netuid, &hotkey, coldkey);
+    stakes::staking_hotkeys(state, coldkey).into_iter().map(stake).fold(Alpha::ZERO, Alpha::saturating_add)
 }
 
 /// The alpha of a coldkey on a subnet that is not locked.
@@ -323,10 +321,8 @@ pub(crate) fn check_swap(
     new: &AccountId,
     now: u64,
 ) -> Result<(), CallError> {
-    ensure(
-        accepts_locked_alpha(state, new) || !has_mass(state, old, now),
-        CallError::AccountRejectsLockedAlpha,
-    )
+    let is_accepted = accepts_locked_alpha(state, new) || !has_mass(state, old, now);
+    ensure(is_accepted, CallError::AccountRejectsLockedAlpha)
 }
 
 /// Moves all locks of a swapped coldkey to the new one, and whether they are perpetual. Two locks on a subnet become

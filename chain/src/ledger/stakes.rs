@@ -9,7 +9,10 @@
 //! 6. A coldkey has at most [`MAX_HOTKEYS`] hotkeys, owned or staked to, because unstakes, claims and swaps read all
 //!    of them. Only a coldkey swap can give it more.
 
-use super::{neurons, params, subnets, subnets::ROOT};
+use super::{
+    neurons, params,
+    subnets::{self, ROOT, SubnetState},
+};
 use crate::{
     crypto::AccountId,
     state::{Overlay, StateRead, table::tables},
@@ -17,6 +20,7 @@ use crate::{
 use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, Tao},
+    fixed::U64F64,
     share_pool::{SafeFloat, SharePool},
 };
 
@@ -125,6 +129,14 @@ pub fn hotkey_total(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> A
     share_pool(state, netuid, hotkey).value
 }
 
+/// The stake with a hotkey on all subnets, at their prices. Only the sum is rounded.
+pub(crate) fn hotkey_worth(state: &dyn StateRead, hotkey: &AccountId) -> Tao {
+    let worth = |(netuid, subnet): (u16, SubnetState)| {
+        subnet.pool.price().mul(U64F64::from_int(hotkey_total(state, netuid, hotkey).units()))
+    };
+    Tao::new(subnets::states(state).into_iter().map(worth).fold(U64F64::ZERO, U64F64::add).to_u64())
+}
+
 /// All TAO staked with a hotkey on root, where one alpha is one TAO.
 pub fn root_stake(state: &dyn StateRead, hotkey: &AccountId) -> Tao {
     Tao::new(hotkey_total(state, ROOT, hotkey).units())
@@ -207,17 +219,6 @@ pub(crate) fn has_room(state: &dyn StateRead, coldkey: &AccountId, hotkey: &Acco
 /// Whether a coldkey owns or has staked to more than `count` hotkeys.
 pub(crate) fn has_more_hotkeys(state: &dyn StateRead, coldkey: &AccountId, count: usize) -> bool {
     STAKING.iter_from(state, coldkey).nth(count).is_some()
-}
-
-/// Whether a hotkey can be taken from its owner without a loss: the owner has no stake with it, and it has no role
-/// except a slot on root, where anybody could have registered it. The voice of locks on root is a role.
-pub(crate) fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {
-    let has_stake = netuids_of_stake(state, hotkey, owner).next().is_some();
-    let has_role = subnets::netuids(state).into_iter().any(|netuid| {
-        let has_slot = netuid != ROOT && neurons::uid(state, netuid, hotkey).is_some();
-        has_slot || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey))
-    });
-    !has_stake && !has_role && super::locks::lockers(state, ROOT, hotkey).next().is_none()
 }
 
 /// Removes the owner of a hotkey.

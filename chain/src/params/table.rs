@@ -8,7 +8,6 @@ use super::{
     Scope, Unit,
     Who::{self, Constant, Fixed, Owner, Root},
     Window::{self, Frozen, FrozenOwner, Open},
-    value::Stored,
 };
 use crate::error::CallError;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -379,4 +378,38 @@ impl SubnetParams {
         target_registrations: 1,
         ..SubnetParams::DEFAULT
     };
+}
+
+/// The conversion between a stored type and the common integer.
+trait Stored: Sized {
+    fn to_common(self) -> i128;
+    /// The value; `None` if it does not fit the type.
+    fn from_common(value: i128) -> Option<Self>;
+}
+
+macro_rules! stored {
+    ($($integer:ty),*) => {$(
+        impl Stored for $integer {
+            fn to_common(self) -> i128 {
+                i128::try_from(self).unwrap_or(i128::MAX)
+            }
+            fn from_common(value: i128) -> Option<Self> {
+                value.try_into().ok()
+            }
+        }
+    )*};
+}
+stored!(u8, u16, u32, u64, u128, i16, i128);
+
+impl Stored for bool {
+    fn to_common(self) -> i128 {
+        i128::from(self)
+    }
+    fn from_common(value: i128) -> Option<bool> {
+        match value {
+            0 => Some(false),
+            1 => Some(true),
+            _ => None,
+        }
+    }
 }

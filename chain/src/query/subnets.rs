@@ -5,7 +5,8 @@ use crate::{
     call::{AxonInfo, SubnetIdentity},
     crypto::{AccountId, Hash},
     ledger::{
-        children, commits,
+        children,
+        commits::{self, HashCommit, Timelocked},
         epochs::{self, Mechanism},
         identities, locks, neurons, params, stakes,
         subnets::{self, Pending, ROOT},
@@ -275,9 +276,6 @@ fn neuron_info(
     neuron: &neurons::Neuron,
     vectors: &epochs::Vectors,
 ) -> NeuronInfo {
-    fn at<T: Copy + Default>(vector: &[T], uid: u16) -> T {
-        vector.get(usize::from(uid)).copied().unwrap_or_default()
-    }
     let hotkey = neuron.hotkey;
     NeuronInfo {
         uid,
@@ -297,6 +295,11 @@ fn neuron_info(
         last_update: at(&vectors.last_update, uid),
         axon: neurons::axon(state, netuid, &hotkey).map(|axon| axon.info),
     }
+}
+
+/// The entry of a neuron in a vector of an epoch; the default if the vector has none.
+pub(crate) fn at<T: Copy + Default>(vector: &[T], uid: u16) -> T {
+    vector.get(usize::from(uid)).copied().unwrap_or_default()
 }
 
 /// The weights that each neuron of a subnet set in the first mechanism, by UID.
@@ -394,24 +397,17 @@ pub fn open_commits(
     };
     let mut by_hash = Vec::new();
     for hotkey in hotkeys {
-        let commits = commits::by_hash(state, index, &hotkey).into_iter();
-        by_hash.extend(commits.map(|one| CommitInfo {
-            hotkey,
-            hash: one.hash,
-            epoch: one.epoch,
-            block: one.block,
-        }));
+        for HashCommit { hash, epoch, block } in commits::by_hash(state, index, &hotkey) {
+            by_hash.push(CommitInfo { hotkey, hash, epoch, block });
+        }
     }
     let mut timelocked = Vec::new();
-    for (_, epoch) in commits::waiting(state).into_iter().filter(|(of, _)| *of == index) {
-        let commits = commits::timelocked(state, index, epoch).into_iter();
-        let wanted = commits.filter(|one| only.is_none_or(|hotkey| one.hotkey == *hotkey));
-        timelocked.extend(wanted.map(|one| TimelockedInfo {
-            hotkey: one.hotkey,
-            epoch,
-            block: one.block,
-            round: one.round,
-        }));
+    for epoch in commits::epochs_of(&commits::waiting(state), index) {
+        for Timelocked { hotkey, block, round, .. } in commits::timelocked(state, index, epoch) {
+            if only.is_none_or(|only| *only == hotkey) {
+                timelocked.push(TimelockedInfo { hotkey, epoch, block, round });
+            }
+        }
     }
     Some(CommitsInfo {
         epoch: commits::now_epoch(state, netuid, height.saturating_add(1)),

@@ -8,8 +8,8 @@ use std::cell::Cell;
 use taonet_chain::{
     AccountId, BatchMode, BlockContext, Body, Call,
     CallError::{self, *},
-    Event, Genesis, Hash, Inner, InvalidTransaction, Keypair, Transaction, admit,
-    contracts::{self, Address, Environment, EthereumError, Execution, Message, TransactionType, wei},
+    DecodeError, Event, Genesis, Hash, Inner, InvalidTransaction, Keypair, Transaction, admit,
+    contracts::{self, Address, Environment, Execution, Message, TransactionType, wei},
     dispatch,
     ethereum::GAS_PER_COST,
     execute::{self, BlockError},
@@ -116,7 +116,7 @@ fn the_example_of_eip_155_has_one_valid_signature() {
     assert_eq!(with("25", low).map(|one| (one.body.signer, one.verify())), Ok((sender.account(), true)));
     assert_eq!(
         (with("26", high), with("1b", low)),
-        (Err(EthereumError::Signature), Err(EthereumError::Format))
+        (Err(DecodeError::EthereumSignature), Err(DecodeError::Rlp))
     );
     assert_eq!(Address::from_hex("0x9d8a62f656a8d1615C1294fd71e9CFb3E4855A4F"), None);
 }

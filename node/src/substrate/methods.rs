@@ -241,7 +241,7 @@ impl Endpoint {
 
     /// The transaction of an extrinsic that was signed at or shortly before the last block.
     async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
-        let invalid = |error: taonet_chain::ExtrinsicError| {
+        let invalid = |error: taonet_chain::DecodeError| {
             let remedy = "Look at the calls in the metadata of this network.";
             RpcError::refused(&ApiError::invalid(error, remedy))
         };

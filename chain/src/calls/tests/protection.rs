@@ -95,7 +95,7 @@ fn in_safe_mode_neurons_serve_and_commit() {
     change(&mut chain, |state| with_params(state, |params| params.commit_reveal_enabled = true));
     assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
     for (signer, call) in [
-        ("//m1", super::serve::axon(4, 1, 80)),
+        ("//m1", super::neuron::axon(4, 1, 80)),
         ("//m1", Call::SetCommitment { netuid: 1, fields: Vec::new() }),
         ("//val-a", Call::CommitWeights { netuid: 1, mechanism: 0, hash: crate::Hash::ZERO }),
     ] {
