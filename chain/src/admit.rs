@@ -3,9 +3,10 @@
 //! Rules:
 //! 1. Size, network, window, nonce, signature and fee are checked here and nowhere else.
 //! 2. The mempool can hold transactions whose nonce is up to [`MAX_NONCE_AHEAD`] ahead; a block executes only the
-//!    next one.
-//! 3. A call without a fee must pass its own checks as well, so that failing calls cannot fill blocks. So must every
-//!    call of a coldkey whose swap is announced, so that fees of failing calls cannot empty it.
+//!    transaction with the next nonce.
+//! 3. A call without a fee must pass its own checks as well, so that failing calls cannot fill blocks. Every call of a
+//!    coldkey with an announced swap must pass them too, so that a thief cannot empty the coldkey with the fees of
+//!    failing calls.
 //! 4. A transaction that would not even fit into an empty block is rejected, because nobody would ever pay for it.
 
 use crate::{
@@ -41,7 +42,7 @@ errors! {
 }
 
 impl InvalidTransaction {
-    /// Its stable name, its kind, and the remedy.
+    /// The stable name, the code and the remedy of the error.
     const fn details(&self) -> (&'static str, Code, &'static str) {
         const ASK_NONCE: &str = "Ask the node for the account's nonce and sign again.";
         match self {
@@ -85,7 +86,7 @@ impl InvalidTransaction {
     }
 }
 
-/// Checks whether `transaction` can wait for the block at `height` on top of `state`.
+/// Checks whether the mempool may accept `transaction`. The next block has `height` and is built on `state`.
 ///
 /// # Errors
 /// The first check that fails.
@@ -125,7 +126,7 @@ pub fn check_body(
     height: u64,
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
-    // The hash of the parent is known only in the next block, which checks it.
+    // The state does not have the hash of the head yet. If the extrinsic names the head, the next block checks it.
     if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
         check_birth(state, height, transaction)?;
     }
@@ -141,7 +142,7 @@ pub(crate) fn check_birth(
     let Some(extrinsic) = transaction.extrinsic() else { return Ok(()) };
     let is_known = blocks::recent(state, extrinsic.birth, height) == Some(extrinsic.birth_hash);
     let is_expired = height > transaction.body.valid_until;
-    // An expired one is reported as that.
+    // `check` rejects an expired extrinsic with a clearer error.
     if is_known || is_expired || transaction.body.valid_until == u64::MAX {
         Ok(())
     } else {
@@ -157,7 +158,8 @@ impl Extrinsic {
     }
 }
 
-/// The checks of a body that take little time; returns the fee. Its nonce can be `max_ahead` above the next one.
+/// Makes the cheap checks of a body, and returns the fee. The nonce may be up to `max_ahead` above the signer's next
+/// nonce.
 pub(crate) fn check(
     state: &dyn StateRead,
     height: u64,
@@ -169,7 +171,7 @@ pub(crate) fn check(
         return Err(InvalidTransaction::WrongNetwork);
     }
     if let Call::Ethereum { message } = &body.call {
-        // The tip follows from what was signed.
+        // The wallet does not sign the tip, so the tip must match the signed gas price.
         if body.tip != message.tip(&settings.limits) {
             return Err(InvalidTransaction::BadSignature);
         }
@@ -202,8 +204,8 @@ pub(crate) fn check(
     Ok(needed)
 }
 
-/// The checks of [`admit_verified`] that can take long, and so follow the check of the signature: whether a stake can
-/// pay the fee, and whether a call that must succeed does, if it is the signer's next one.
+/// The expensive checks of [`admit_verified`], which run after the check of the signature. A stake must be able to pay
+/// the fee if the balance cannot. A call that must succeed is tried out if it has the signer's next nonce.
 ///
 /// # Errors
 /// The first check that fails.

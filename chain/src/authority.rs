@@ -1,13 +1,13 @@
 //! Authorities: the accounts that make blocks, with their voting power.
 //!
 //! Rules:
-//! 1. An authority set is a list of accounts with powers; its order is part of its identity.
+//! 1. An authority set is a list of accounts with powers; the hash of the set depends on their order.
 //! 2. A quorum is *more than two thirds* of all power; a blocking minority is *more than one third*.
-//! 3. With equal powers the proposer of a round is `(height + round) mod n`. With unequal powers it is chosen by
-//!    `hash(chain, height, round) mod total`, each authority with a probability in proportion to its power.
+//! 3. With equal powers the proposer of a round is `(height + round) mod n`. With unequal powers, `hash(chain, height,
+//!    round) mod total` selects the proposer, so the chance of each authority is proportional to its power.
 //! 4. A set is chosen in one of two modes ([`ConsensusMode`]). Consensus sees only the powers.
 //!
-//! Deviation: CometBFT keeps a priority queue between rounds. This rule has no state that must be kept or replayed.
+//! Deviation: CometBFT keeps a priority queue between rounds. Rule 3 needs no such state.
 
 use crate::crypto::{AccountId, Domain, Hash};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -17,23 +17,12 @@ use std::{fmt, str::FromStr};
 /// The account of an authority; the same key is its identity on the peer-to-peer network.
 pub type AuthorityId = AccountId;
 
-/// At most this many authorities: every vote of a round is kept in memory, and certificates list them all.
+/// The maximum number of authorities. Every vote of a round is kept in memory, and certificates list them all.
 pub const MAX_AUTHORITIES: usize = 128;
 
 /// How a network chooses its authorities.
 #[derive(
-    Clone,
-    Copy,
-    Debug,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    BorshSerialize,
-    BorshDeserialize,
-    Serialize,
-    Deserialize,
+    Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
 #[serde(rename_all = "lowercase")]
 pub enum ConsensusMode {
@@ -75,7 +64,7 @@ impl FromStr for ConsensusMode {
 pub struct Authority {
     /// Its account.
     pub id: AuthorityId,
-    /// Its power, above zero; in stake mode RAO staked on root.
+    /// Its power, which is above zero. In stake mode, the power is the authority's root stake in RAO.
     pub power: u64,
 }
 
@@ -98,7 +87,7 @@ impl AuthoritySet {
         set
     }
 
-    /// A set in which every account counts the same.
+    /// A set in which every account has the same power.
     pub fn equal(ids: impl IntoIterator<Item = AuthorityId>) -> AuthoritySet {
         AuthoritySet::new(ids.into_iter().map(|id| Authority { id, power: 1 }))
     }
@@ -138,7 +127,7 @@ impl AuthoritySet {
         power * 3 > self.total() * 2
     }
 
-    /// Whether `power` is more than one third of the total, so that at least one honest authority is in it.
+    /// Whether `power` is more than one third of the total, and so includes at least one honest authority.
     pub fn is_blocking(&self, power: u128) -> bool {
         power * 3 > self.total()
     }

@@ -1,16 +1,18 @@
-//! The beacon: bytes sealed to a round cannot be opened before the block of that round (yuma.md section 10.4).
+//! The beacon provides timelock encryption: bytes that are *sealed* (encrypted) to a round cannot be opened before the
+//! block of that round (yuma.md section 10.4).
 //!
 //! The public network locks weights to rounds of an external beacon. Here the chain is its own beacon, so that
 //! timelocked weights work offline.
 //!
 //! Rules:
-//! 1. A round is a height. The header of that height contains its secret ([`round_secret`]). Its public key is the
-//!    X25519 key of that secret, which everybody can compute in advance.
-//! 2. Sealed bytes are a public key that is used only once and the ciphertext: ChaCha20-Poly1305 under a hash of the
-//!    secret that both keys share. Each key seals once, so the nonce is zero.
+//! 1. A round is a height. The header of that height contains the round's secret ([`round_secret`]). The round's public
+//!    key is the X25519 key of that secret, which everybody can compute in advance.
+//! 2. Sealed bytes consist of a one-time public key and the ciphertext. The cipher is ChaCha20-Poly1305, and its key is
+//!    a hash of the secret that the one-time key shares with the round's key. Each cipher key is used once, so the
+//!    nonce is zero.
 //!
-//! Deviation: the secrets follow from the genesis, which is public. So anybody can open a seal early; it reproduces the
-//! timing of the public network, not its secrecy.
+//! Deviation: the secrets follow from the genesis, which is public. So anybody can open a seal early; this beacon
+//! reproduces the timing of the public network, not its secrecy.
 
 use crate::crypto::{Domain, Hash};
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, aead::Aead};
@@ -45,7 +47,7 @@ pub fn seal(round_key: &[u8; 32], entropy: &[u8; 32], payload: &[u8]) -> Vec<u8>
     let secret = Hash::of_value(Domain::SEED, &("seal", entropy, round_key, payload)).0;
     let public = x25519(secret, X25519_BASEPOINT_BYTES);
     let cipher = cipher(&public, &x25519(secret, *round_key));
-    // A payload that fits into memory can be encrypted.
+    // Encryption fails only for payloads that are too long to fit into memory.
     let ciphertext = cipher.encrypt(&Default::default(), payload).unwrap_or_default();
     [&public[..], &ciphertext].concat()
 }
@@ -66,7 +68,7 @@ pub enum Opened {
 pub struct LocalBeacon {
     /// The genesis hash of the network.
     pub genesis: Hash,
-    /// The block being executed: its secret is the newest one.
+    /// The height of the block that is being executed. The secrets of later rounds are not known yet.
     pub height: u64,
 }
 

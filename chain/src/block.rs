@@ -18,12 +18,12 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_subnets::amount::Tao;
 
-/// Everything about a block except its lists.
+/// Everything about a block except its transactions and evidence.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Header {
     /// The genesis hash of the network.
     pub genesis: Hash,
-    /// The number of the block. The genesis is block 0, unless the network continues another one.
+    /// The number of the block. The genesis is block 0, unless the network is a fork of another network.
     pub height: u64,
     /// When it was proposed, in milliseconds since the Unix epoch; at least one slot after its parent.
     pub timestamp_ms: u64,
@@ -43,7 +43,8 @@ pub struct Header {
     pub authorities: Hash,
     /// The hash of the authority set of the next height.
     pub next_authorities: Hash,
-    /// The secret of the beacon round of this height, which opens what was sealed to it ([`crate::beacon`]).
+    /// The secret of the beacon round of this height, which decrypts the weights that were sealed to this round
+    /// ([`crate::beacon`]).
     pub beacon: [u8; 32],
 }
 
@@ -54,7 +55,7 @@ impl Header {
     }
 }
 
-/// A header with the lists that it commits to.
+/// A header with the evidence and the transactions that it commits to.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Block {
     /// The header.
@@ -71,7 +72,8 @@ impl Block {
         self.header.id()
     }
 
-    /// Whether the lists are those that the header commits to. Only then does the id identify the whole block.
+    /// Whether the transactions and the evidence match their roots in the header. Only then does the id identify the
+    /// whole block.
     pub fn is_whole(&self) -> bool {
         transactions_root(&self.transactions) == self.header.transactions_root
             && evidence_root(&self.evidence) == self.header.evidence_root
@@ -102,7 +104,7 @@ pub struct Head {
     pub authorities: AuthoritySet,
 }
 
-/// The data of a block that its step and its calls can read.
+/// The data of a block that the block step and the calls can read.
 #[derive(Clone, Copy, Debug)]
 pub struct BlockContext {
     /// The number of the block.
@@ -124,7 +126,7 @@ pub struct Receipt {
     pub fee: Tao,
     /// The index of its first event among the events of the block.
     pub first_event: u32,
-    /// The number of its events. If the call failed, there is at most that of a fee in alpha, or of the used gas.
+    /// The number of its events. A failed call has at most one event, which reports a fee in alpha or the used gas.
     pub event_count: u32,
 }
 
@@ -136,7 +138,7 @@ impl Receipt {
         of_block.get(first..end).unwrap_or_default()
     }
 
-    /// The hash that the header commits to: of the receipt with its events.
+    /// The hash of the receipt together with its events. The header commits to this hash.
     pub fn hash(&self, of_block: &[Event]) -> Hash {
         Hash::of_value(Domain::RECEIPT, &(self, self.events(of_block)))
     }

@@ -2,10 +2,10 @@
 //!
 //! Rules:
 //! 1. One entry of the table defines the constants of a call: its number, the public network's name, its fields, its
-//!    cost, and its flags. [`calls`](crate::calls) implements it.
-//! 2. A number never changes: it is signed and stored.
-//! 3. A unit of cost is about a microsecond of work. Fees and the limits of blocks follow from it. Some calls cost more
-//!    for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
+//!    cost, and its flags. The module [`calls`](crate::calls) executes the calls.
+//! 2. The number of a call never changes, because signed and stored transactions contain it.
+//! 3. A unit of cost is about a microsecond of work. Fees and the limits of blocks are based on this unit. Some calls
+//!    cost more for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
 
 use crate::{
     authority::{Authority, ConsensusMode},
@@ -21,15 +21,15 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// A flag of a call.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Flag {
-    /// It costs no fee. In return it must pass its own checks before it may enter a block.
+    /// The call has no fee. Instead it must pass its own checks before it may enter a block.
     Free,
-    /// It exists on development networks only.
+    /// The call exists on development networks only.
     Development,
-    /// A coldkey can make it while its swap is announced.
+    /// A coldkey can make the call even after it has announced a swap.
     DuringSwap,
-    /// Anybody can make it in safe mode.
+    /// Anybody can make the call in safe mode.
     Safe,
-    /// It uses a right of governance, which can make it in safe mode.
+    /// The call uses a right of governance. Governance can make the call in safe mode.
     Governing,
 }
 
@@ -70,11 +70,11 @@ macro_rules! calls {
 calls! {
     /// Moves TAO to another account.
     0 transfer Transfer { to: AccountId, amount: Tao } costs 100;
-    /// Moves TAO to another account, unless that would remove the signer's.
+    /// Moves TAO to another account, unless the signer would be left below the existential deposit.
     1 transfer_keep_alive TransferKeepAlive { to: AccountId, amount: Tao } costs 100;
-    /// Moves all TAO to another account; with `keep_alive` all but the existential deposit.
+    /// Moves all TAO to another account. With `keep_alive`, the signer keeps the existential deposit.
     2 transfer_all TransferAll { to: AccountId, keep_alive: bool } costs 100;
-    /// Makes several calls. None can move entries of others that cost extra.
+    /// Makes several calls. A call in a batch fails if it would cost extra for the entries that it moves.
     3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls);
     /// Does nothing; its bytes stay in the block.
     4 remark Remark { bytes: Vec<u8> } costs 100, Safe;
@@ -82,7 +82,7 @@ calls! {
     5 ethereum_transact Ethereum { message: Box<Message> } costs message.gas_limit.div_ceil(GAS_PER_COST);
 
     // Stake (staking.md sections 1 to 7 and 9). A limit is a price in RAO per whole alpha. With `allow_partial` a call
-    // trades what fits within the limit; otherwise it fails if not everything fits.
+    // trades what fits within the limit; otherwise the whole amount must fit.
 
     /// Stakes TAO of the signer with a hotkey on a subnet.
     10 add_stake AddStake { hotkey: AccountId, netuid: u16, amount: Tao } costs 400 + on_root(*netuid);
@@ -96,13 +96,13 @@ calls! {
     13 remove_stake_limit RemoveStakeLimit {
         hotkey: AccountId, netuid: u16, amount: Alpha, limit: u64, allow_partial: bool
     } costs 600 + on_root(*netuid);
-    /// Sells the whole stake, all of it within the limit price if there is one.
+    /// Sells the whole stake. If there is a limit price, the whole stake must sell within it.
     14 remove_stake_full_limit RemoveStakeFullLimit { hotkey: AccountId, netuid: u16, limit: Option<u64> }
         costs 600 + on_root(*netuid);
-    /// Sells all stake with a hotkey on all subnets where that is possible, for `min_received` at least. The cost
-    /// covers one trade on each subnet, for the default limit of subnets.
+    /// Sells all stake with a hotkey on all subnets where that is possible, and fails if that brings less than
+    /// `min_received`. The cost covers one trade on each subnet, for the default limit of subnets.
     15 unstake_all UnstakeAll { hotkey: AccountId, min_received: Tao } costs 128 * 400;
-    /// The same for all subnets but root, and stakes the TAO with the hotkey on root.
+    /// Like `UnstakeAll`, but leaves root stake alone and stakes the TAO with the hotkey on root.
     16 unstake_all_alpha UnstakeAllAlpha { hotkey: AccountId, min_received: Tao } costs 128 * 400;
     /// Moves stake to another hotkey, another subnet, or both.
     17 move_stake MoveStake {
@@ -149,8 +149,8 @@ calls! {
     } costs 10_000;
     /// Sets the identity of a subnet; for its owner.
     33 set_subnet_identity SetSubnetIdentity { netuid: u16, identity: Box<SubnetIdentity> } costs 200;
-    /// Changes the symbol of a subnet's token to a free one; for its owner. Every subnet is checked for the same
-    /// symbol.
+    /// Changes the symbol of a subnet's token to an unused symbol; for its owner. The cost covers reading the symbols
+    /// of all subnets.
     34 update_symbol UpdateSymbol { netuid: u16, symbol: String } costs 500, Governing;
     /// Dissolves a subnet; for the sudo account.
     35 root_dissolve_network DissolveNetwork { netuid: u16 } costs 10_000, Governing;
@@ -193,13 +193,13 @@ calls! {
     /// Reveals committed weights.
     63 reveal_weights RevealWeights { netuid: u16, mechanism: u8, reveal: Reveal }
         costs 300 + reveal.uids.len() as u64, Free, Safe;
-    /// Reveals several commits in mechanism 0, all or none. Each costs as much as a full row: a signer who reveals more
-    /// than can be committed fails early.
+    /// Reveals several commits in mechanism 0, all or none. Each reveal costs as much as a full row of weights. A batch
+    /// with more reveals than the signer has commits fails early.
     64 batch_reveal_weights BatchRevealWeights { netuid: u16, reveals: Vec<Reveal> }
         costs 200 + 400 * reveals.len() as u64, Free, Safe;
     /// Commits to weights that the chain itself opens: a
     /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), sealed to a round of the
-    /// [`beacon`](crate::beacon). Opening it is paid here, since nobody pays when it happens.
+    /// [`beacon`](crate::beacon). The cost includes the decryption, because nobody pays for it later.
     65 commit_timelocked_weights CommitTimelockedWeights {
         netuid: u16, mechanism: u8, commit: Vec<u8>, round: u64, version: u16
     } costs 700 + commit.len() as u64 / 16, Free, Safe;
@@ -207,19 +207,22 @@ calls! {
     /// owner.
     66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200, Governing;
 
-    // Who governs, and proposals of holders; this network's own.
+    // Who governs, and proposals of token holders. The public network does not have these calls.
 
-    /// Offers governance to a key or to the holders; for governance. The cost covers counting the voice of holders.
+    /// Offers governance to a key or to the holders; for governance. The cost covers counting the holders' voting
+    /// power.
     70 hand_over HandOver { to: AccountId } costs 5_000, Governing;
     /// Takes governance that was offered to the signer.
     71 accept_governance AcceptGovernance costs 100, Safe;
     /// Names the key that can veto proposals and enter safe mode; for governance.
     72 set_guardian SetGuardian { guardian: Option<AccountId> } costs 100, Governing;
-    /// Opens a vote of holders about calls. Making them is paid here, since nobody pays when it happens.
+    /// Opens a vote of the holders on a list of calls. The cost includes these calls, because nobody pays when they are
+    /// executed.
     73 propose Propose { calls: Vec<Inner> } costs with_calls(10_000, calls), Safe;
-    /// Votes with the signer's lock on root, in place of its hotkey.
+    /// Votes with the signer's lock on root. The hotkey of the lock then no longer votes with this lock.
     74 vote Vote { proposal: u32, aye: bool } costs 500, Safe;
-    /// Votes with the root locks for a hotkey whose coldkeys do not vote; signed by it or its coldkey.
+    /// Votes as a hotkey, with the root locks for it whose coldkeys do not vote themselves. The hotkey or its owner
+    /// signs.
     75 vote_as_hotkey VoteAsHotkey { proposal: u32, hotkey: AccountId, aye: bool } costs 500, Safe;
     /// Ends the signer's proposal.
     76 withdraw_proposal WithdrawProposal { proposal: u32 } costs 500, Safe;
@@ -236,15 +239,16 @@ calls! {
     81 set_authorities SetAuthorities { authorities: Vec<Authority> }
         costs 200 + 8 * authorities.len() as u64, Governing;
 
-    // Safe mode (peripherals.md section 6), and guards, which are this network's own.
+    // Safe mode (peripherals.md section 6), and guards, which the public network does not have.
 
     /// Stops all calls that move value, for a limited time; for governance and the guardian.
     82 enter_safe_mode EnterSafeMode costs 100, Safe;
     /// Ends safe mode early; for governance.
     83 leave_safe_mode LeaveSafeMode costs 100, Governing;
-    /// Limits what leaves the signer in a day, and names a key that can freeze it. It stores the price of every subnet.
+    /// Limits how much can leave the signer's account in a day, and names a key that can freeze the account. The cost
+    /// covers storing the price of every subnet.
     84 set_guard SetGuard { daily: Option<Tao>, rescuer: Option<AccountId> } costs 1_000, Safe;
-    /// Freezes a coldkey until governance resets or swaps it; signed by it or its rescuer.
+    /// Freezes a coldkey until governance resets or swaps it; signed by the coldkey or its rescuer.
     85 freeze_coldkey FreezeColdkey { coldkey: AccountId } costs 1_500, Safe;
 
     // Root dividends (emission.md section 9) and locks (staking.md section 10).
@@ -265,7 +269,7 @@ calls! {
     // Child keys (staking.md section 8).
 
     /// Requests the children of a hotkey on a subnet, each with its proportion of the stake (2^64 - 1 is all of it).
-    /// Granting the request is paid here as well: each child has a list of its parents.
+    /// The cost includes granting the request, which updates each child's list of parents.
     110 set_children SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> }
         costs 1_000 + 300 * children.len() as u64;
     /// Sets the part of its parents' dividends that a child hotkey keeps, in 65,535ths.
@@ -276,11 +280,11 @@ calls! {
 
     // Identities, commitments, and keys that are replaced (registration.md section 10, peripherals.md sections 2 to 4).
 
-    /// Sets the identity of the signer. The cost covers the check that one of its hotkeys has a slot.
+    /// Sets the identity of the signer. The cost covers the check that one of the signer's hotkeys is registered.
     120 set_identity SetIdentity { identity: Box<Identity> } costs 800;
     /// Replaces a hotkey of the signer, on one subnet or on all.
     121 swap_hotkey SwapHotkey { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16> } costs HOTKEY_SWAP_COST;
-    /// The same; with `keep_stake`, stake and dividends stay with the old hotkey.
+    /// Like `SwapHotkey`. With `keep_stake`, stake and dividends stay with the old hotkey.
     122 swap_hotkey_v2 SwapHotkeyV2 { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16>, keep_stake: bool }
         costs HOTKEY_SWAP_COST;
     /// Announces the coldkey that will replace the signer, by its [`coldkey_hash`](crate::ledger::swaps::coldkey_hash).
@@ -288,21 +292,22 @@ calls! {
     123 announce_coldkey_swap AnnounceColdkeySwap { new_coldkey_hash: Hash } costs 2_000, DuringSwap, Safe;
     /// Replaces the signer by the coldkey that it announced.
     124 swap_coldkey_announced SwapColdkeyAnnounced { new_coldkey: AccountId } costs 20_000, DuringSwap, Safe;
-    /// Freezes the signer because somebody else made its announcement.
+    /// Freezes the signer's coldkey because a thief has announced its swap.
     125 dispute_coldkey_swap DisputeColdkeySwap costs 1_500, DuringSwap, Safe;
     /// Withdraws the signer's announcement.
     126 clear_coldkey_swap_announcement ClearColdkeySwapAnnouncement costs 100, DuringSwap, Safe;
     /// Removes the announcement of a coldkey, disputed or not; for the sudo account.
     127 reset_coldkey_swap ResetColdkeySwap { coldkey: AccountId } costs 100, DuringSwap, Governing;
-    /// Accepts the announced swap of a coldkey to the signer.
+    /// Accepts an announced coldkey swap in which the signer is the new coldkey.
     119 accept_coldkey_swap AcceptColdkeySwap { old_coldkey: AccountId } costs 100, Safe;
     /// Replaces a coldkey at once; for the sudo account.
     128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId } costs 20_000, Governing;
-    /// Publishes a commitment of the signer, a hotkey. A reset of bonds writes the row of every validator.
+    /// Publishes a commitment of the signer, a hotkey. A reset of bonds costs more, because it rewrites the bonds of
+    /// every validator.
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
         costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 }, Free, Safe;
 
-    // Payment channels; this network's own.
+    // Payment channels, which the public network does not have.
 
     /// Collects what a payer owes the signer, a miner's hotkey, and buys alpha with it up to a limit price. The fee is
     /// taken from the collected amount.
@@ -311,14 +316,14 @@ calls! {
     /// Starts the notice period of the signer's channel to a miner; after that period, returns the channel's TAO.
     131 close_channel CloseChannel { payee: AccountId, netuid: u16 } costs 300;
 
-    // Authorities; this network's own.
+    // Elections of authorities, which the public network does not have.
 
-    /// Makes a hotkey a candidate in the elections of authorities; signed by it or its coldkey. Its node must run
-    /// with the hotkey's key. The cost covers a search through a full list of candidates.
+    /// Makes a hotkey a candidate in the elections of authorities; signed by the hotkey or its coldkey. The candidate's
+    /// node must run with the hotkey's key. The cost covers a search through a full list of candidates.
     140 join_authorities JoinAuthorities { hotkey: AccountId } costs 2_000, Safe;
-    /// Ends the candidacy of a hotkey; signed by it or its coldkey.
+    /// Ends the candidacy of a hotkey; signed by the hotkey or its coldkey.
     141 leave_authorities LeaveAuthorities { hotkey: AccountId } costs 200, Safe;
-    /// Frees a jailed authority; signed by it or its coldkey.
+    /// Frees a jailed authority; signed by the authority or its coldkey.
     142 unjail_authority UnjailAuthority { authority: AccountId } costs 200, Safe;
     /// Sets how authorities are chosen from the next era on; for the sudo account.
     143 set_consensus_mode SetConsensusMode { mode: ConsensusMode } costs 200, Governing;
@@ -327,7 +332,7 @@ calls! {
 
     /// Mints TAO for an account.
     150 dev_fund DevFund { account: AccountId, amount: Tao } costs 100, Development;
-    /// Sets a parameter at any time, without rights.
+    /// Sets a parameter at any time, whoever signs.
     151 dev_set_param DevSetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200, Development;
     /// Makes a call in the name of any account.
     152 dev_impersonate DevImpersonate { account: AccountId, call: Inner } costs 100 + call.call().cost(), Development;
@@ -337,16 +342,17 @@ calls! {
     154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, Development;
 }
 
-/// The maximum number of bytes of an encoded transaction. Twice the longest valid call: a weights row for 4,096 UIDs.
+/// The maximum number of bytes of an encoded transaction. This is twice the longest valid call: a weights row for 4,096
+/// UIDs.
 pub const MAX_TRANSACTION_BYTES: usize = 32 * 1024;
 
 /// The cost of collecting a payment: a signature check and a trade.
 pub(crate) const COLLECT_COST: u64 = 500;
 
-/// What a hotkey swap costs without its entries.
+/// The cost of a hotkey swap, without the extra cost of the entries that it moves.
 pub(crate) const HOTKEY_SWAP_COST: u64 = 20_000;
 
-/// The additional cost of a change of root stake, which moves a watermark on every subnet.
+/// The additional cost of a change of root stake, which updates the staker's claimed root dividends on every subnet.
 const fn on_root(netuid: u16) -> u64 {
     if netuid == ROOT { 600 } else { 0 }
 }
@@ -356,7 +362,7 @@ fn with_calls(cost: u64, calls: &[Inner]) -> u64 {
 }
 
 impl Call {
-    /// Whether the call costs no fee. In return it must pass its own checks before it may enter a block.
+    /// Whether the call has no fee. Such a call must pass its own checks before it may enter a block.
     pub fn is_free(&self) -> bool {
         match self {
             // A longer certificate would be ignored.
@@ -366,7 +372,8 @@ impl Call {
         }
     }
 
-    /// The memory of its lists whose items can be encoded in one byte. Queues count it besides the encoded bytes.
+    /// The memory of those lists in the call whose items can be as short as one byte when encoded. Queues count this
+    /// memory in addition to the encoded size.
     pub fn extra_memory(&self) -> usize {
         match self {
             Call::Batch { calls, .. } | Call::Propose { calls } => {
@@ -383,7 +390,7 @@ impl Call {
         self.has(Flag::Development)
     }
 
-    /// Whether a coldkey can make the call while its swap is announced.
+    /// Whether a coldkey can make the call after it has announced a swap.
     pub(crate) fn is_allowed_during_swap(&self) -> bool {
         self.has(Flag::DuringSwap)
     }
@@ -393,7 +400,7 @@ impl Call {
         self.has(Flag::Governing)
     }
 
-    /// Whether a signer, who `governs` or not, can make the call in safe mode.
+    /// Whether the call is allowed in safe mode. `governs` is true if the signer is governance.
     pub(crate) fn is_safe(&self, governs: bool) -> bool {
         match self {
             Call::Batch { calls, .. } => calls.iter().all(|call| call.call().is_safe(governs)),
@@ -402,7 +409,7 @@ impl Call {
         }
     }
 
-    /// The stake that the call takes alpha out of, which can pay its fee: the hotkey and the subnets.
+    /// The hotkey and the subnets of the stake that the call takes alpha out of. That stake can pay the fee.
     pub(crate) fn stake_taken(&self) -> Option<(&AccountId, RangeInclusive<u16>)> {
         match self {
             Call::RemoveStake { hotkey, netuid, .. }
@@ -424,11 +431,11 @@ impl Call {
 /// The first number of a development call. All calls with this number or a higher one are development calls.
 pub(crate) const FIRST_DEVELOPMENT_CALL: u8 = 150;
 
-/// The numbers of a batch and of a proposal.
+/// The call numbers of `Batch` and `Propose`.
 const WITH_CALLS: [u8; 2] = [3, 73];
 
-/// A call inside a batch, a proposal or a development call. It is none of these itself, which the decoder checks as
-/// well. So calls nest only once, and no input causes deep recursion in the decoder.
+/// A call inside a batch, a proposal or a development call. An inner call cannot be one of these three, and the decoder
+/// enforces this. So calls nest only once, and no input causes deep recursion in the decoder.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct Inner(Box<Call>);
 
@@ -461,7 +468,7 @@ impl BorshDeserialize for Inner {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BatchMode {
-    /// The calls after it are not made; those before it stay.
+    /// The later calls are skipped. The earlier calls keep their effects.
     Stop,
     /// The whole batch fails.
     All,
@@ -482,13 +489,14 @@ pub struct Reveal {
 /// A payer's signed promise to pay a miner from their [channel](crate::ledger::channels).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 pub struct Voucher {
-    /// The branch of the network. Miners and customers check it; the ledger does not know its branch.
+    /// The branch of the network, which changes when a development network is reverted. Only miners and customers check
+    /// it, because the ledger does not know the branch.
     pub branch: u32,
     /// The price of this question and of all earlier ones.
     pub total: Tao,
     /// The hash of the request that it pays for.
     pub question: Hash,
-    /// Covers the genesis hash, the channel, and the fields above.
+    /// The payer's signature over the genesis hash, the channel, and the fields above.
     pub signature: Signature,
 }
 

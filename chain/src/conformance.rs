@@ -1,7 +1,7 @@
 //! Direct writes to the state, for conformance tests with recorded runs of the public network.
 //!
-//! A recorded run contains calls of users, and values that its recorder wrote directly to reach interesting states
-//! sooner: parameters, reserves, child links. Rules:
+//! A recorded run contains calls of users, and values that the recording tool wrote directly into the state to reach
+//! interesting states sooner: parameters, reserves, child links. Rules:
 //! 1. No call, block or node uses this module: the state of a chain follows from its genesis and its blocks alone.
 //! 2. A write checks only that its target exists, not permissions, times or ranges. So it can break the invariants of
 //!    economics.md section 5 ([`Write::Pool`]).
@@ -45,8 +45,8 @@ pub enum Write {
     ChildkeyTake { netuid: u16, hotkey: AccountId, take: u16 },
 }
 
-/// Stores the emission of a recorded epoch by UID. It determines which neuron a registration replaces. It is within a
-/// unit of what the epoch itself would store.
+/// Stores the emission of each neuron in a recorded epoch. These amounts decide which neuron a registration replaces.
+/// They differ by at most one unit from what the epoch itself would store.
 pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings]) {
     let emission = |earned: &Earnings| earned.incentive.units().saturating_add(earned.dividend);
     epochs::set_emission(state, netuid, &recorded.iter().map(emission).collect());

@@ -1,16 +1,18 @@
 //! Contracts: the Ethereum Virtual Machine with the rules of Cancun, on the ledger's own balances and nonces.
 //!
 //! Rules:
-//! 1. An [`Address`] has an ordinary account. A RAO is 10^9 wei; only whole RAO move, and code is told what moved.
-//! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So guards and frozen coldkeys hold for
-//!    them too. In safe mode no Ethereum transaction enters a block.
-//! 3. Gas is cost: its base price is constant, and it takes room in blocks like other calls. The gas limit must fit
-//!    into the block and is paid first. What is not used is returned, to the sender and to the block.
-//! 4. A failed transaction keeps only its fee, its nonce, and the event that says why it failed.
-//! 5. The hash that wallets know does not cover the sender. So blocks and mempools use [`Transaction::id`].
-//! 6. The contracts of a block share its [execution gas](params::Settings::execution_gas), so that they end within the
-//!    slot. The part of a gas limit above that is the *reservoir*. It pays only for code and new words
-//!    of storage, which cost much gas and little time.
+//! 1. An [`Address`] has an ordinary account. A RAO is 10^9 wei; only whole RAO move, and a contract sees the amount
+//!    that really moved.
+//! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So the limits of guards and frozen
+//!    coldkeys also apply to contracts. In safe mode no Ethereum transaction enters a block.
+//! 3. Gas converts to the units of cost that other calls use: its base price is constant, and it takes room in the
+//!    block. The gas limit must fit into the block, and the sender pays for it in advance. Unused gas is refunded to
+//!    the sender and frees its room in the block.
+//! 4. A failed transaction only pays its fee, raises the nonce, and emits the event that says why it failed.
+//! 5. The Ethereum hash of a transaction does not cover the sender. So blocks and mempools use [`Transaction::id`].
+//! 6. All contracts in a block share the block's [execution gas](params::Settings::execution_gas), so that they finish
+//!    within the slot. The part of a gas limit above the execution gas is the *reservoir*. The reservoir pays only for
+//!    deployed code and new words of storage, which cost much gas but little time.
 
 mod abi;
 mod backend;
@@ -42,7 +44,7 @@ use taonet_subnets::amount::Tao;
 /// The gas that every transaction uses.
 const TRANSACTION_GAS: u64 = 21_000;
 
-/// The runs with which [`estimate_gas`] looks for a lower limit than that of a block.
+/// How many lower gas limits [`estimate_gas`] tries before it returns the highest possible limit.
 const ESTIMATES: usize = 3;
 
 /// The block in which a message runs.
@@ -64,7 +66,7 @@ pub struct Execution {
     pub output: Vec<u8>,
     /// The gas that the sender pays for.
     pub gas_used: u64,
-    /// The part of it that did not come from the reservoir.
+    /// The part of `gas_used` that did not come from the reservoir.
     pub execution_gas: u64,
     /// Logs and changes of the ledger, in their order; none after a failure.
     pub events: Vec<Event>,
@@ -78,7 +80,7 @@ impl Execution {
 }
 
 impl Message {
-    /// What it pays for a gas: the base price and its priority fee, in whole RAO.
+    /// The price that the message pays per unit of gas: the base price plus its priority fee, in whole RAO.
     pub fn gas_price(&self, limits: &Limits) -> Tao {
         let priority = if self.kind == TransactionType::DynamicFee {
             rao(self.max_priority_fee.into())
@@ -88,7 +90,8 @@ impl Message {
         limits.gas_price().saturating_add(priority).min(rao(self.max_fee.into())).max(limits.gas_price())
     }
 
-    /// The priority fee that it pays in any case, by which mempools rank it.
+    /// The priority fee for the minimum gas of a transaction. The message always pays this much, and mempools rank it
+    /// by this amount.
     pub(crate) fn tip(&self, limits: &Limits) -> Tao {
         self.gas_price(limits).saturating_sub(limits.gas_price()).saturating_mul(TRANSACTION_GAS)
     }
@@ -121,7 +124,7 @@ pub fn simulate(state: &dyn StateRead, environment: Environment, message: &Messa
     machine::run(&mut Overlay::new(state), environment, message, gas_limit)
 }
 
-/// A gas limit with which a message succeeds. It has a reserve, because the ledger changes in every block.
+/// A gas limit with which a message succeeds. The limit includes a margin, because the ledger changes in every block.
 ///
 /// # Errors
 /// The execution, if the message fails with its own gas limit.
@@ -166,13 +169,13 @@ pub fn transact(
         .map_err(|_| InvalidTransaction::CannotPayFee { needed: prepaid, balance })?;
     guards::spend(state, &body.signer, prepaid, environment.block.number);
     let mut execution = machine::run(state, environment, message, message.gas_limit);
-    // The engine counts the transaction unless it refuses to start.
+    // The EVM raises the nonce, unless it refuses to start.
     if accounts::nonce(state, &body.signer) == body.nonce {
         accounts::count_transaction(state, &body.signer);
     }
     let Execution { to, gas_used, .. } = execution;
     let due = message.gas_price(&params::settings(state).limits).saturating_mul(gas_used).min(prepaid);
-    // A rest that is too small to open the account again goes to the author.
+    // If the refund would leave the sender below the existential deposit, the block's author gets it.
     let fee = accounts::deposit(state, &body.signer, prepaid.saturating_sub(due)).map_or(prepaid, |()| due);
     accounts::pay_fee(state, environment.block.author, fee);
     let reason = execution.reason();

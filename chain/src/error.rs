@@ -1,7 +1,7 @@
 //! The errors of calls: the public network's names with stable numbers (events-errors.md section 2).
 //!
 //! Rules:
-//! 1. A name has the same meaning as on the public network; tools and vectors rely on it.
+//! 1. A name has the same meaning as on the public network; tools and test vectors rely on that.
 //! 2. A number never changes and is never reused.
 //! 3. Every error has one of eighteen [`Code`]s, a sentence that says what is wrong, and a remedy. The table below is
 //!    the only place that defines them.
@@ -59,7 +59,8 @@ errors! {
 
 macro_rules! codes {
     ($($name:ident = $text:literal),* $(,)?) => {
-        /// The kind of an error, the same for calls, transactions and tools: eighteen words for programs to branch on.
+        /// The kind of an error. Calls, transactions and tools share these eighteen codes, on which programs can
+        /// branch.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Code {
             $(#[doc = concat!("`", $text, "`")] $name),*
@@ -430,7 +431,7 @@ call_errors! {
     824 TipTooHigh LimitExceeded "The tip is too high for safe mode, or for a coldkey that has announced a swap."
         "In safe mode, tip up to 1 TAO in all. During a swap, up to the fee, or 1 TAO to swap, dispute or freeze.";
 
-    // Authorities; this network's own.
+    // Authorities. This group and the next four are not on the public network.
     900 InvalidAuthorities InvalidArgument "The list of authorities is empty, repeats an account or is too long."
         "Send one to 128 different accounts.";
     901 AlreadyCandidate AlreadyExists "The hotkey already stands for election."
@@ -450,13 +451,13 @@ call_errors! {
     908 ConsensusModeUnchanged AlreadyExists "The network is in this mode, or about to be."
         "Nothing to do.";
 
-    // Development networks; this network's own.
+    // Development networks.
     920 NotADevelopmentNetwork NotAuthorized "Development calls exist on development networks only."
         "Start one with `taonet up`, or make the call as the account that it is about.";
     921 SupplyExhausted LimitExceeded "Less TAO than that is left to be minted."
         "Ask for less: there are never more than 21,000,000 TAO.";
 
-    // Payment channels; this network's own.
+    // Payment channels.
     930 NothingToCollect InsufficientBalance "The channel owes or holds no more than the fee of collecting."
         "Collect a voucher with a higher total; `taonet channel show` shows what was collected.";
     931 InvalidVoucher NotAuthorized "The payer did not sign this voucher for this channel."
@@ -466,7 +467,7 @@ call_errors! {
     933 NoticePeriodNotOver TooEarly "The miner still has time to collect from this channel."
         "Close it again from the block that `taonet channel show` names.";
 
-    // Governance by holders; this network's own.
+    // Governance by holders.
     940 GovernanceNotOffered NotAuthorized "Governance is not offered to this account."
         "Let governance run `taonet governance hand-over` first.";
     941 HoldersDoNotGovern Disabled "A key governs this network, not the holders."
@@ -490,7 +491,7 @@ call_errors! {
     950 NotGuardian NotAuthorized "The signer is not the guardian, or its term has ended."
         "See who governs and who is the guardian with `taonet governance list`.";
 
-    // Safe mode and guards; this network's own.
+    // Safe mode and guards.
     960 SafeMode Disabled "The network is in safe mode, which does not allow this call."
         "Wait until it ends; see `taonet safe-mode show`.";
     961 SafeModeTooSoon TooEarly "After a safe mode, the guardian must wait as long as it lasted."

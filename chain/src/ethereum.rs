@@ -24,10 +24,10 @@ use std::fmt;
 /// The gas that pays for one unit of cost.
 pub const GAS_PER_COST: u64 = 50;
 
-/// A TAO has 18 decimals for Ethereum's tools, and 9 in the ledger.
+/// The wei in one RAO: a TAO has 18 decimals for Ethereum's tools, and 9 in the ledger.
 pub const WEI_PER_RAO: u64 = 1_000_000_000;
 
-/// The chain id of development networks whose genesis names none.
+/// The chain id of development networks whose genesis does not set a chain id.
 pub const DEV_CHAIN_ID: u64 = 1337;
 
 /// The first two development accounts of Hardhat and Foundry: address and secret key. Everybody knows these keys.
@@ -52,7 +52,7 @@ impl Address {
         AccountId(Blake2b::<U32>::new_with_prefix("evm:").chain_update(self.0).finalize().into())
     }
 
-    /// Reads `0x` and 40 hex digits. Letters in both cases must be the checksum of EIP-55.
+    /// Reads `0x` and 40 hex digits. If the text mixes upper and lower case, it must have a valid EIP-55 checksum.
     pub fn from_hex(text: &str) -> Option<Address> {
         let digits = text.strip_prefix("0x")?;
         let address = Address(hex::decode(digits).ok()?.try_into().ok()?);
@@ -76,7 +76,7 @@ impl Serialize for Address {
     }
 }
 
-/// The format in which a transaction is signed, in the order of Ethereum's numbers.
+/// The format in which a transaction is signed. The variants are Ethereum's transaction types 0, 1 and 2.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum TransactionType {
     /// EIP-155.
@@ -88,7 +88,7 @@ pub enum TransactionType {
     DynamicFee,
 }
 
-/// The fields of an Ethereum transaction, besides its nonce and the numbers of its signature. Amounts are in wei.
+/// The fields of an Ethereum transaction, except the nonce and the signature's `r` and `s`. Amounts are in wei.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[allow(missing_docs)]
 pub struct Message {
@@ -102,7 +102,7 @@ pub struct Message {
     pub gas_limit: u64,
     /// The highest price of gas that the sender accepts.
     pub max_fee: u128,
-    /// The most that it pays for a gas above the base price.
+    /// The most that the sender pays above the base price, per unit of gas.
     pub max_priority_fee: u128,
     pub access_list: Vec<(Address, Vec<Hash>)>,
     pub y_parity: bool,
@@ -174,7 +174,7 @@ fn sender(nonce: u64, message: &Message, signature: &Signature) -> Option<Addres
     address.filter(|_| low.serialize_compact() == signature.0)
 }
 
-/// Reads the fields into `message`, which has its type already. Returns the nonce and the signature.
+/// Reads the fields into `message`, whose `kind` must be set already. Returns the nonce and the signature.
 fn read(list: &Rlp<'_>, message: &mut Message) -> Option<(u64, Signature)> {
     let mut items = list.iter();
     if message.kind != Legacy {
@@ -203,7 +203,7 @@ fn read(list: &Rlp<'_>, message: &mut Message) -> Option<(u64, Signature)> {
     Some((nonce, Signature([number()?, number()?].concat().try_into().ok()?)))
 }
 
-/// The bytes that a wallet sends; without a signature, those that it signs.
+/// With a signature, the bytes that a wallet sends. Without a signature, the bytes that the wallet signs.
 pub(crate) fn encode(nonce: u64, message: &Message, signature: Option<&Signature>) -> Vec<u8> {
     let is_typed = message.kind != Legacy;
     let mut list = rlp::RlpStream::new();

@@ -1,8 +1,8 @@
 //! Events: everything that can be observed in a block (events-errors.md section 1).
 //!
 //! Rules:
-//! 1. Names and fields are the public network's, so that its tools and vectors can be used. Prices, removals and the
-//!    amounts of claims are additions.
+//! 1. Names and fields are the public network's, so that its tools and vectors can be used. The events for paid prices
+//!    and removed neurons, and the amounts of claims, exist only here.
 //! 2. Events are in order: first those of the block step, then those of each transaction.
 //! 3. The number of an event never changes: headers commit to it and nodes store it.
 
@@ -90,7 +90,7 @@ pub enum Event {
     /// The owner of a hotkey keeps less of its dividends. The take is in 65,535ths.
     TakeDecreased { coldkey: AccountId, hotkey: AccountId, take: u16 } = 21,
 
-    /// A subnet was created. Mechanism 1 is a dynamic pool.
+    /// A subnet was created. `mechanism` is always 1, which means that a pool sets the price.
     NetworkAdded { netuid: u16, mechanism: u16 } = 30,
     /// A subnet was started. `block` is the first one with emission.
     FirstEmissionBlockNumberSet { netuid: u16, block: u64 } = 31,
@@ -111,7 +111,7 @@ pub enum Event {
     NeuronRegistered { netuid: u16, uid: u16, hotkey: AccountId } = 40,
     /// A signer without enough TAO paid the fee of a transaction out of its stake. The author got `tao` for it.
     TransactionFeePaidWithAlpha { who: AccountId, netuid: u16, alpha: Alpha, tao: Tao } = 41,
-    /// A hotkey lost its UID, to another one or by a trim. Its score was its last emission, or on root its stake.
+    /// A hotkey lost its UID to another hotkey or in a trim. `score` is its last emission, or on root its stake.
     NeuronRemoved { netuid: u16, uid: u16, hotkey: AccountId, score: Alpha, replaced_by: Option<AccountId> } =
         42,
     /// The price of a registration, a subnet or a key swap was paid, in addition to the fee.
@@ -180,14 +180,14 @@ pub enum Event {
     /// The coldkey of the hotkey with most conviction became the owner of a subnet.
     SubnetOwnerChanged { netuid: u16, old_coldkey: AccountId, new_coldkey: AccountId } = 104,
 
-    /// A hotkey requested other children. They are set by the first epoch slot after `block`.
+    /// A hotkey requested other children. They are set when the first epoch after `block` is due.
     SetChildrenScheduled { hotkey: AccountId, netuid: u16, block: u64, children: Vec<(u64, AccountId)> } =
         110,
     /// A hotkey got new children, each with its proportion of the stake (2^64 - 1 is all of it).
     SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> } = 111,
-    /// A child hotkey keeps another part of its parents' dividends, in 65,535ths.
+    /// A child hotkey changed the part of its parents' dividends that it keeps, in 65,535ths.
     ChildKeyTakeSet { hotkey: AccountId, take: u16 } = 112,
-    /// A root validator chose whether it lends to the owners of new subnets.
+    /// A root validator chose whether it lends its stake weight to the owners of new subnets.
     AutoParentDelegationEnabledSet { hotkey: AccountId, enabled: bool } = 113,
 
     /// The identity of a coldkey was set.
@@ -212,7 +212,7 @@ pub enum Event {
     /// The successor of a coldkey accepted its announced swap.
     ColdkeySwapAccepted { old_coldkey: AccountId, new_coldkey: AccountId } = 129,
 
-    /// A miner collected `amount` from a payment channel. What the fee left of it bought `alpha`.
+    /// A miner collected `amount` from a payment channel. The amount minus the fee bought `alpha`.
     PaymentCollected { netuid: u16, payer: AccountId, payee: AccountId, amount: Tao, fee: Tao, alpha: Alpha } =
         135,
     /// The notice period of a payment channel began. The payer can withdraw from block `closes_at` on.
@@ -230,9 +230,9 @@ pub enum Event {
     ConsensusModeSet { mode: ConsensusMode, last_block: u64 } = 143,
     /// The authorities of the next era were chosen. They decide from the next block on.
     EraStarted { era: u64, first_block: u64, mode: ConsensusMode, authorities: u16, hash: Hash } = 144,
-    /// Too few accounts could be authorities, so the authorities and the mode stay.
+    /// Too few accounts could be authorities, so the authorities and the mode do not change.
     ElectionFailed { mode: ConsensusMode, candidates: u16, needed: u16 } = 145,
-    /// The only authority signed conflicting messages. It stays, because without it there would be no blocks.
+    /// The only authority signed conflicting messages. It is not jailed, because without it there would be no blocks.
     LastAuthoritySpared { authority: AccountId, height: u64, burned: Tao } = 146,
     /// TAO was minted for an account of a development network.
     Funded { account: AccountId, amount: Tao } = 150,
@@ -245,11 +245,11 @@ pub enum Event {
     GuardianSet { guardian: Option<AccountId>, until: Option<u64> } = 162,
     /// A proposal was opened. Its votes are first counted in block `ends_at`.
     Proposed { proposal: u32, proposer: AccountId, deposit: Tao, ends_at: u64 } = 163,
-    /// A coldkey, or a hotkey for its lockers, voted or changed its vote.
+    /// A coldkey voted or changed its vote, or a hotkey did so with the locks that name it.
     Voted { proposal: u32, voter: AccountId, aye: bool, voice: Tao } = 164,
     /// A proposal passed the first count. It is executed in block `ends_at` if it still passes then.
     ProposalAccepted { proposal: u32, ends_at: u64 } = 165,
-    /// The guardian vetoed its own replacement, which now needs more than half of the voice.
+    /// The guardian vetoed a proposal to replace the guardian. The proposal now needs more than half of the voice.
     QuorumRaised { proposal: u32, quorum: Tao } = 166,
     /// A call of an accepted proposal failed, so none of its calls was made.
     ProposedCallFailed { proposal: u32, index: u32, error: CallError } = 167,
@@ -260,7 +260,7 @@ pub enum Event {
     SafeModeEntered { by: AccountId, until: u64 } = 170,
     /// Governance ended safe mode early.
     SafeModeLeft { by: AccountId } = 171,
-    /// A coldkey set its guard. What is looser than before holds from `from_block` on.
+    /// A coldkey set its guard. Terms that are looser than before apply from `from_block` on.
     GuardSet { coldkey: AccountId, daily: Option<Tao>, rescuer: Option<AccountId>, from_block: u64 } = 172,
     /// A coldkey was frozen by itself or by its rescuer.
     ColdkeyFrozen { coldkey: AccountId, by: AccountId } = 173,
@@ -306,7 +306,7 @@ impl ProposalStatus {
         matches!(self, ProposalStatus::Voting | ProposalStatus::Waiting)
     }
 
-    /// Its name in answers and on screens.
+    /// Its name in the API and on screens.
     pub fn name(self) -> String {
         format!("{self:?}").to_lowercase()
     }
@@ -323,7 +323,7 @@ pub struct AuthorityJailed {
     pub height: u64,
     /// The first block in which it can be freed.
     pub until: u64,
-    /// What it lost.
+    /// The TAO that was burned as a punishment.
     pub burned: Tao,
 }
 
@@ -339,7 +339,7 @@ pub enum JailCause {
 }
 
 impl JailCause {
-    /// Its name in answers and on screens.
+    /// Its name in the API and on screens.
     pub const fn name(self) -> &'static str {
         match self {
             JailCause::DoubleSign => "lie",
@@ -349,7 +349,7 @@ impl JailCause {
 }
 
 impl Event {
-    /// The Ethereum addresses that it names. Other events name only their accounts.
+    /// The Ethereum addresses that it names. Only the events of contracts have any.
     pub fn addresses(&self) -> Vec<Address> {
         match *self {
             Event::EthereumExecuted { from, to, .. } => vec![from, to],
@@ -358,8 +358,8 @@ impl Event {
         }
     }
 
-    /// The public network's name, where it is not the name of the variant: each parameter has an event of its own
-    /// there.
+    /// The public network's name of the event, if it differs from the name of the variant. The public network has a
+    /// separate event for each parameter.
     pub fn public_name(&self) -> Option<String> {
         match self {
             Event::ParamSet { setting, .. } => setting.event_name(),

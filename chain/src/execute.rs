@@ -1,4 +1,4 @@
-//! The state transition: from one block to the next.
+//! The state transition: how a block turns one state into the next.
 //!
 //! A block does, in this order:
 //! 1. A missed slot is counted, if the network counts them.
@@ -10,8 +10,8 @@
 //!
 //! [`build`] makes a block out of a draft, and [`execute`] checks a block of another authority; both run the same
 //! steps. A header contains the roots after its block, so authorities that vote for a block vote for its result. A node
-//! checks each signature once: drafts come from a mempool that checked them, and [`execute_with`] is told which ones
-//! are known.
+//! checks each signature only once. The transactions of a draft come from the mempool, which has checked them, and the
+//! caller of [`execute_with`] says which transactions it has already checked.
 
 mod run;
 
@@ -43,11 +43,12 @@ pub const MAX_EVIDENCE: usize = 16;
 /// The contents of a block that an authority wants to propose.
 #[derive(Clone, Debug)]
 pub struct Draft {
-    /// The authority's clock. The block gets at least its parent's timestamp plus one slot.
+    /// The time on the proposer's clock. The block's timestamp is raised to one slot after its parent if this is
+    /// earlier.
     pub timestamp_ms: u64,
     /// The authority.
     pub proposer: AuthorityId,
-    /// The misbehavior that it has seen.
+    /// The misbehavior that the proposer has seen.
     pub evidence: Vec<Evidence>,
     /// The transactions in the order of their execution. Their signatures have been checked.
     pub transactions: Vec<Transaction>,
@@ -114,9 +115,9 @@ pub fn build(
 
 /// Transactions that wait for a block.
 pub trait Waiting {
-    /// The next transaction, best first. `was_taken` says whether the block took the last one. If it did not, no later
-    /// transaction of the same signer can be in this block. Transactions for which `may_fit` is false are skipped
-    /// unchecked, because nobody would pay for the check.
+    /// The next transaction, best first. `was_taken` says whether the block included the previous transaction. If it
+    /// did not, no later transaction of the same signer can be in this block. Transactions for which `may_fit` is false
+    /// are skipped unchecked, because nobody would pay for the check.
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction>;
 }
 
@@ -127,8 +128,8 @@ impl Waiting for () {
     }
 }
 
-/// [`build`] with further transactions, which are read only while there is room. So invalid transactions keep no others
-/// out of the block.
+/// [`build`] with further transactions, which are read only while there is room. So invalid transactions cannot crowd
+/// valid transactions out of the block.
 pub fn build_from(
     network: &Network,
     head: &Head,
@@ -160,8 +161,8 @@ pub fn build_from(
     (Block { header, evidence, transactions }, outcome)
 }
 
-/// Executes and checks a block of another authority on top of `head`, signatures of its transactions included.
-/// Whether its timestamp is too far in the future is checked by callers that have a clock.
+/// Executes and checks a block of another authority on top of `head`, signatures of its transactions included. The
+/// caller must check that the timestamp is not too far in the future, because this crate has no clock.
 ///
 /// # Errors
 /// The first check that fails.

@@ -6,14 +6,16 @@
 //! 2. The signature covers `call | era | nonce | tip | spec version | transaction version | genesis hash | hash of the
 //!    block of birth`, or the BLAKE2b-256 hash of these bytes if they are more than 256. Nodes check it from the bytes
 //!    that the signer sent.
-//! 3. An era names its first block, the block of birth, only modulo its period. So the node that accepts an extrinsic
-//!    adds that block's height and hash, and every block checks them against the last 256 blocks. Nobody can change the
-//!    window of an expired extrinsic.
-//! 4. With sr25519 anybody can sign for the account of 32 zero bytes. So neither that one nor the account of a subnet
-//!    can be a signer.
-//! 5. The fee follows from the decoded call. So a call cannot have more bytes than that fee pays for.
+//! 3. The *era* of an extrinsic is the range of blocks in which it is valid. Its first block is the *block of birth*.
+//!    The extrinsic contains the height of that block only modulo the era's length. So the node that accepts an
+//!    extrinsic adds the full height and the hash of that block, and every block checks both against the last 256
+//!    blocks. This keeps anybody from moving an expired extrinsic to a later era.
+//! 4. With sr25519 anybody can sign for the account of 32 zero bytes. So that account cannot be a signer, and neither
+//!    can the other accounts without a key.
+//! 5. The fee depends on the decoded call. An extrinsic is rejected if its encoded call has more bytes than that fee
+//!    pays for.
 //!
-//! Deviation: there are no extensions besides the six that the signature covers here.
+//! Deviation: the only signed extensions are those in rule 2.
 
 pub mod calls;
 pub mod types;
@@ -30,8 +32,8 @@ use calls::RuntimeCall;
 use parity_scale_codec::{Compact, Decode, DecodeLimit, Encode};
 use types::MultiSignature;
 
-/// The version of the calls that extrinsics can make, and of everything else in the metadata. Tools keep the metadata
-/// of a version, so it must change with them.
+/// The version of the calls that extrinsics can make, and of everything else in the metadata. Tools cache the metadata
+/// by this version, so it must change whenever the metadata changes.
 pub const SPEC_VERSION: u32 = 4;
 
 /// The version of the format that signatures cover.
@@ -46,20 +48,20 @@ const SIGNED: u8 = 0x84;
 /// The first bytes of a call of `MevShield.submit_encrypted`.
 const ENCRYPTED: [u8; 2] = [30, 1];
 
-/// How deep calls can contain others: governance makes a batch of calls.
+/// How deeply calls can be nested. The deepest valid case is a batch inside `Sudo.sudo`.
 const MAX_DEPTH: u32 = 4;
 
 /// Signed bytes longer than this are hashed.
 const MAX_SIGNED_BYTES: usize = 256;
 
-/// An extrinsic, and what its signature covers besides it.
+/// An extrinsic, together with the values that its signature covers but its bytes do not contain.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Extrinsic {
     /// The genesis hash of the network for which it is signed.
     pub genesis: Hash,
     /// The version of the metadata that the signer read.
     pub spec_version: u32,
-    /// The height of the block of birth; 0 for one that never expires.
+    /// The height of the block of birth; 0 for an extrinsic that never expires.
     pub birth: u64,
     /// The hash of that block; for height 0 the genesis hash.
     pub birth_hash: Hash,
@@ -67,7 +69,8 @@ pub struct Extrinsic {
     pub bytes: Vec<u8>,
 }
 
-/// The heights at which an extrinsic is valid: from a height that is `phase` modulo `period` on, for `period` blocks.
+/// The heights at which an extrinsic is valid: `period` blocks, starting at a height that equals `phase` modulo
+/// `period`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Era {
     /// The number of blocks, a power of two.
@@ -85,7 +88,7 @@ impl Era {
         }
         let second = u8::decode(input).map_err(|_| DecodeError::Format)?;
         let bits = u16::from_le_bytes([first, second]);
-        // Above 4,096 blocks the phase is coarser, but such eras are refused.
+        // Substrate encodes the phase differently for periods above 4,096 blocks, but such eras are refused.
         let (period, phase) = (2u64 << (bits & 15), u64::from(bits >> 4));
         if (4..=MAX_ERA).contains(&period) && phase < period {
             Ok(Some(Era { period, phase }))
@@ -183,7 +186,7 @@ impl Extrinsic {
         Parts::read(&self.bytes).ok()?.call.first().copied()
     }
 
-    /// The encrypted extrinsic that this one contains; `None` if it is another call.
+    /// The ciphertext of a `MevShield.submit_encrypted` call; `None` for other calls.
     pub fn encrypted(&self) -> Option<Vec<u8>> {
         let mut bytes = Parts::read(&self.bytes).ok()?.call.strip_prefix(&ENCRYPTED)?;
         Vec::decode(&mut bytes).ok()

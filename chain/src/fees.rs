@@ -1,15 +1,18 @@
 //! Fees: what a transaction costs, and who pays it (peripherals.md section 5).
 //!
 //! Rules:
-//! 1. A fee is paid in TAO to the author of the block, and stays paid when the call fails.
+//! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails.
 //! 2. If the signer has too little TAO, and its call takes alpha out of exactly one stake, that stake pays: alpha
 //!    worth the fee is sold without the pool's fee, and the author gets the TAO. Locked or slashable stake cannot
 //!    pay. A tip is always paid in TAO.
-//! 3. A fee worth less than one unit of alpha takes the whole stake. A stake worth less than the fee cannot pay.
-//! 4. The cost of entries that a call moves is added to the fee, even if a stake pays. Other calls fail if the signer
-//!    has too little TAO for it. But an announced coldkey swap costs at most the signer's balance: the announcement had
-//!    a price, and the mempool must know without counting that the swap will succeed.
-//! 5. Whatever pays a fee counts against the signer's guard, and no fee is higher than the guard allows.
+//! 3. If the fee is worth less than one base unit of alpha, the whole stake is sold for it. A stake worth less than the
+//!    fee cannot pay.
+//! 4. Some calls cost extra for the entries of the state that they move. This cost is added to the fee, also if a stake
+//!    pays. If no stake can pay and the signer has too little TAO for the entries, the call fails. An announced coldkey
+//!    swap is the exception: it costs at most the signer's balance. The signer has already paid for the announcement,
+//!    and the mempool must know that the swap will succeed without counting its entries.
+//! 5. A fee in TAO or in alpha counts against the daily limit of the signer's guard, and no fee is higher than the
+//!    guard allows.
 
 use crate::{
     block::BlockContext,
@@ -33,7 +36,7 @@ use taonet_subnets::{
     pool::DEFAULT_SELL_LIMIT,
 };
 
-/// The fee of a transaction, tip included; of an Ethereum transaction, if it uses all its gas.
+/// The fee of a transaction, tip included. For an Ethereum transaction, the fee if it uses all its gas.
 pub fn fee(settings: &Settings, body: &Body) -> Tao {
     if let Call::Ethereum { message } = &body.call {
         return message.gas_price(&settings.limits).saturating_mul(message.gas_limit);
@@ -47,7 +50,8 @@ pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {
     if body.call.stake_taken().is_some() { body.tip } else { fee(settings, body) }
 }
 
-/// Whether no stake has to pay the fee, whatever the entries of the call cost. This reads only a few of them.
+/// Whether the signer certainly pays the fee in TAO, whatever the entries of the call cost. This check reads only a few
+/// entries.
 pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, body: &Body) -> bool {
     if body.call.stake_taken().is_none() {
         return true;
@@ -64,11 +68,11 @@ pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, bod
 pub struct EntryCost {
     /// In units of work.
     pub units: u64,
-    /// Why the call is not executed; then the units are the price of counting.
+    /// Why the call is not executed. If this is set, `units` is the cost of counting the entries.
     pub error: Option<CallError>,
 }
 
-/// The cost of the entries of a call ([`calls`]), if the signer also pays the fee.
+/// The cost of the entries of a call ([`calls`]), within what the signer can pay after the fee.
 pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
     if !calls::can_have_entries(&body.call) {
         return EntryCost { units: 0, error: None };
@@ -130,7 +134,7 @@ pub(crate) fn pay(
     Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
 }
 
-/// What the tip and a fee in alpha count against the signer's guard.
+/// The amount that the signer's guard counts for the tip and a fee in alpha.
 fn counted_by_guard(state: &dyn StateRead, body: &Body, netuid: u16, alpha: Alpha) -> Tao {
     guards::worth(state, &body.signer, [(netuid, alpha)]).saturating_add(body.tip)
 }

@@ -1,11 +1,12 @@
-//! Secret URIs: keys from words and paths (keys-and-axons.md section 1).
+//! Secret URIs: how keys are derived from a phrase and a path (keys-and-axons.md section 1).
 //!
 //! Rules:
 //! 1. A URI is `PHRASE//junction//junction…`; an empty phrase means the well-known development phrase.
 //! 2. Each junction is hard: seed' = blake2b-256(SCALE("Ed25519HDKD") ‖ seed ‖ chain code).
 //!    An sr25519 key derives from the same seeds by the rule of schnorrkel.
-//! 3. The chain code of a decimal number is its `u64`, little endian; of any other text its SCALE string, hashed with
-//!    blake2b-256 when longer than 32 bytes; both zero-padded to 32 bytes.
+//! 3. The chain code of a decimal number is the number as a little-endian `u64`. The chain code of any other text is
+//!    its SCALE encoding, hashed with blake2b-256 if it is longer than 32 bytes. Both are padded with zeros to 32
+//!    bytes.
 //!
 //! Here a phrase is the root seed itself, as 64 hex digits. The wallet derives a root seed from mnemonic words.
 
@@ -39,7 +40,7 @@ impl Keypair {
     }
 }
 
-/// A key of the development phrase. Its secret is public, so its signatures need not hide it.
+/// A key of the development phrase. Its secret is public, so it can use a faster way of signing that leaks the secret.
 #[derive(Clone, Debug)]
 pub struct DevKey(Keypair);
 

@@ -2,13 +2,14 @@
 //!
 //! From a transaction to the state root:
 //!
-//! 1. An account signs a [`Call`] in a [`Transaction`]; [`admit`](admit::admit) checks whether it can wait for a block.
+//! 1. An account signs a [`Call`] in a [`Transaction`]; [`admit`](admit::admit) checks whether the mempool may accept
+//!    it.
 //! 2. An authority [`build`]s a [`Block`], and the others [`execute`](execute()) it. Both do the same: evidence, the
 //!    block [`step`], then the [`calls`] of the transactions.
 //! 3. Calls and the block step change the tables of the [`ledger`], which are views of one ordered [`state`]. The
-//!    [`params`] contain the numbers that govern them.
-//! 4. [`Receipt`]s and [`Event`]s report the results, and [`query`] reads the state. The header commits to all of it
-//!    by the root of the state tree.
+//!    [`params`] are the adjustable numbers of these rules.
+//! 4. [`Receipt`]s and [`Event`]s report the results, and [`query`] reads the state. The header contains the root of
+//!    the state tree and the hash of the receipts.
 //!
 //! The modules form layers: types, then [`state`], [`ledger`], [`calls`] and [`step`], [`contracts`], [`fees`],
 //! [`admit`], [`execute`](mod@execute). A module uses only layers below its own. There is no I/O and no clock: the same

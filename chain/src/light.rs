@@ -2,10 +2,10 @@
 //!
 //! Rules:
 //! 1. The anchor is the genesis, or a header whose id the user trusts.
-//! 2. A header is valid if it names the authorities that are known for its height and has their certificate. The
-//!    headers in between are not needed.
-//! 3. The authorities change only by an [`AuthoritySetChange`]: a valid header with the set that it names for the next
-//!    height. A client that applies every change knows the set of every height after the anchor.
+//! 2. A header is valid if it names the authority set that the client knows for its height, and these authorities have
+//!    signed its certificate. The headers in between are not needed.
+//! 3. The authorities change only by an [`AuthoritySetChange`]: a valid header together with the new set, whose hash
+//!    the header contains. A client that applies every change knows the set of every height after the anchor.
 //! 4. A value, or its absence, is valid if a proof leads to the state root of a valid header.
 //!
 //! The client assumes that no set of authorities ever signed another chain with two thirds of its power, not even after
@@ -60,7 +60,7 @@ impl AuthoritySetChange {
         self.certified.header.height
     }
 
-    /// Whether the set is the one its header names.
+    /// Whether the set matches the hash in the header.
     fn is_whole(&self) -> bool {
         self.authorities.hash() == self.certified.header.next_authorities
     }
@@ -89,7 +89,7 @@ pub struct LightChain {
 }
 
 impl LightChain {
-    /// Trusts a genesis, on a branch of its network. The branch is 0 unless a development network was rolled back.
+    /// Starts from a trusted genesis. `branch` is 0 unless a development network was reverted to a checkpoint.
     ///
     /// # Errors
     /// The genesis is invalid.
@@ -104,7 +104,7 @@ impl LightChain {
         LightChain { network, height, authorities }
     }
 
-    /// Trusts the header with this id; it needs no certificate.
+    /// Starts from the trusted header with this id. The certificate of that header is not checked.
     ///
     /// # Errors
     /// `OtherNetwork`, `NotTheAnchor` or `NextAuthorities`.
@@ -135,7 +135,7 @@ impl LightChain {
         self.network
     }
 
-    /// The authorities after that height, until the next change.
+    /// The authorities that decide the blocks after [`height`](LightChain::height), until the next change.
     pub fn authorities(&self) -> &AuthoritySet {
         &self.authorities
     }

@@ -1,13 +1,14 @@
-//! The registry of parameters (hyperparameters.md): one entry each, from which storage, checks, tools and docs derive.
+//! The registry of parameters (hyperparameters.md): each parameter is declared once, and its storage, checks, tools and
+//! docs derive from that entry.
 //!
 //! Rules:
 //! 1. A parameter belongs to a subnet or to the whole network. Root is a subnet here and has its own values.
-//! 2. Numbers never change and are never reused, because transactions contain them.
-//! 3. A value is an integer in the parameter's own unit; a fixed-point number as its raw integer.
+//! 2. The number of a parameter never changes and is never reused, because transactions contain it.
+//! 3. A value is an integer in the parameter's own unit. A fixed-point number is given as its raw integer.
 //! 4. Setting a parameter causes one event, which has the public network's name ([`Param::event_name`]) and shows the
 //!    value as text.
 //!
-//! Deviation: the pair of liquid alpha's rates is two parameters, so that every parameter is one number.
+//! Deviation: `alpha_low` and `alpha_high` are two parameters and not one pair, so that every parameter is one number.
 
 mod table;
 
@@ -34,7 +35,7 @@ pub enum Who {
     Root,
     /// Nobody after the genesis.
     Fixed,
-    /// Nobody, not even the genesis: the rules have the value built in.
+    /// Nobody, not even the genesis: the value is hard-coded.
     Constant,
 }
 
@@ -130,7 +131,7 @@ impl Param {
         self.min <= value && value <= self.max
     }
 
-    /// Whether `value` is in the owner's range; never if the owner cannot set the parameter.
+    /// Whether `value` is in the owner's range; false if the owner cannot set the parameter.
     pub const fn allows_owner(&self, value: i128) -> bool {
         matches!(self.who, Who::Owner(min, max) if min <= value && value <= max) && self.allows(value)
     }
@@ -140,7 +141,8 @@ impl Param {
         self.unit.show(value)
     }
 
-    /// A value from text: an integer in the parameter's unit; `true` and `false`; decimals of fixed-point numbers.
+    /// Parses a value: an integer in the parameter's unit, `true` or `false`, the name of a rule, or the decimal form
+    /// of a fixed-point number.
     pub fn parse(&self, text: &str) -> Option<i128> {
         self.unit.parse(text)
     }
@@ -256,11 +258,11 @@ pub enum Unit {
     Fixed64,
     /// A rule by which subnets share the TAO of a block.
     ShareRule,
-    /// A rule by which that TAO becomes liquidity.
+    /// A rule by which a subnet's TAO emission becomes liquidity.
     InjectionRule,
     /// A rule by which the price of a registration moves.
     RegistrationRule,
-    /// A rule by which dividends and the pot of a dissolved subnet are paid.
+    /// A rule by which dividends and the TAO of a dissolved subnet are paid.
     PayoutRule,
 }
 

@@ -1,13 +1,13 @@
-//! A subnet as its miners and validators see it: the translation between the state and the plain numbers of
+//! A subnet as its miners and validators see it: this module converts the state into the plain inputs of
 //! [`taonet_subnets::neurons`].
 //!
 //! Rules:
 //! 1. A [`Subnet`] is the same data whether it is read from a state or received from a node.
-//! 2. The seed of a validator's round is a hash of the block and its hotkey. Nobody knows it before the block, and
-//!    every validator has a different one, so that no miner can prepare. A real validator mixes its secret key into
-//!    the block's hash, so that miners cannot compute the seed afterwards either.
-//! 3. Where the subnet uses commit-reveal, weights are sealed to the height of the epoch that should open them. If the
-//!    tempo changes in between, they are opened earlier or later, but never before that height.
+//! 2. The seed of a validator's round is a hash of the block and its hotkey. Nobody knows the seed before the block,
+//!    and every validator has a different seed, so that no miner can prepare. A real validator mixes its secret key
+//!    into the block's hash, so that miners cannot compute the seed afterwards either.
+//! 3. Where the subnet uses commit-reveal, weights are encrypted (sealed) until the height of the epoch that should use
+//!    them. If the tempo changes in between, they are opened earlier or later, but never before that height.
 
 pub mod payments;
 
@@ -40,7 +40,7 @@ pub struct Subnet {
     pub height: u64,
     /// Blocks between two epochs.
     pub tempo: u64,
-    /// The height of the next epoch; the largest number if none is due.
+    /// The height of the next epoch; `u64::MAX` if the subnet has no epochs.
     pub next_epoch: u64,
     /// RAO per whole alpha.
     pub alpha_price: u64,
@@ -50,7 +50,7 @@ pub struct Subnet {
     pub neurons: Vec<Neuron>,
 }
 
-/// A neuron as a role sees it.
+/// A neuron as miners and validators see it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Neuron {
     /// Its number.
@@ -110,8 +110,8 @@ impl Subnet {
         self.neurons.iter().find(|neuron| neuron.hotkey == *hotkey)
     }
 
-    /// The miners that a customer asks, by descending incentive. A `buyer` that is a miner itself asks only others, and
-    /// only those that earn.
+    /// The miners that a customer asks, by descending incentive. `buyer` is set if the customer is itself a miner: it
+    /// then asks only other miners, and only those with incentive.
     pub fn sellers(&self, buyer: Option<AccountId>) -> Vec<&Neuron> {
         let suits = |miner: &&Neuron| buyer.is_none_or(|buyer| miner.hotkey != buyer && miner.incentive > 0);
         let mut miners: Vec<&Neuron> =
@@ -159,7 +159,7 @@ impl Subnet {
         MinerView { height: self.height, registered: me.is_some(), published: me.and_then(|me| me.axon) }
     }
 
-    /// A neuron that sends a request to a miner.
+    /// What a miner needs to know about the sender of a request; `None` if the hotkey is not registered.
     pub fn asker(&self, hotkey: &AccountId) -> Option<Caller> {
         self.neuron(hotkey).map(|neuron| Caller { uid: neuron.uid, permit: neuron.permit })
     }
@@ -197,8 +197,9 @@ pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
         .collect()
 }
 
-/// The calls with which a validator repeats its weights after block `height`, wherever half of its activity cutoff has
-/// passed. Weights that no longer count are left out: those of an inactive validator, and those for a replaced neuron.
+/// The calls that set a validator's current weights again after block `height`, so that it stays active. There is one
+/// call for each mechanism in which half of the activity cutoff has passed. Weights that no longer count are left out:
+/// all weights of an inactive validator, and weights for a neuron that was replaced.
 pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) -> Vec<Call> {
     let mut calls = Vec::new();
     for (netuid, uid) in neurons::registrations(state, hotkey) {
@@ -214,7 +215,7 @@ pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) 
                 subnet.neurons.get(usize::from(j)).is_some_and(|one| one.registered_at < last)
             });
             let rules = Rules::read(state, netuid);
-            // The old weights would be revealed after newer ones, and replace them.
+            // If a commit is open, the repeated weights would be revealed after it and overwrite the newer weights.
             let has_commit = rules.reveal_period.is_some_and(|period| {
                 let (all, epoch) =
                     (neurons::neurons(state, netuid), commits::now_epoch(state, netuid, height));
@@ -277,7 +278,7 @@ impl Ballot {
     }
 }
 
-/// The form of an address on the chain.
+/// Converts a socket address into the form that the chain stores.
 pub fn axon_info(address: SocketAddr) -> AxonInfo {
     let (ip, ip_type) = match address.ip() {
         IpAddr::V4(ip) => (u128::from(ip.to_bits()), 4),

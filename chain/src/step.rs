@@ -1,17 +1,18 @@
 //! The block step: what happens in every block before its transactions (economics.md section 3).
 //!
-//! In this order, after a part of a dissolution that takes several blocks:
+//! If a subnet is being dissolved over several blocks, the step first continues that dissolution. Then, in this order:
 //! 1. The prices of registrations fall a little on every subnet, root included.
-//! 2. The TAO of the block is minted as a credit.
+//! 2. The TAO of the block is minted. It is called the *credit* until it is in an account.
 //! 3. Timelocked weights whose time has come are opened (`epochs`).
 //! 4. The credit is shared among subnets, becomes liquidity and buys alpha. The alpha of each subnet is set aside for
 //!    its participants. The rest of the credit is destroyed (`coinbase`).
-//! 5. Subnets with a due epoch take the alpha that was set aside (`epochs`). Then their epochs run one by one, and pay
-//!    everybody (`payout`).
-//! 6. The moving prices follow the prices, after they were used.
-//! 7. Where an epoch was due, requests for children are granted after their cool-down.
-//! 8. A few coldkeys are drawn by the parent's hash, and their root dividends are claimed.
-//! 9. If the phase of a proposal ends, its votes are counted, and its calls may be made.
+//! 5. Each subnet whose epoch is due takes the alpha that was set aside for it (`epochs`). Then their epochs run one by
+//!    one, and pay everybody (`payout`).
+//! 6. The moving prices are updated. So the emission of this block has used the old moving prices.
+//! 7. On subnets whose epoch was due, the requests for child keys whose cool-down is over are granted.
+//! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed.
+//! 9. If a proposal's voting or waiting phase ends, its votes are counted. After the second count, its calls are
+//!    executed if it has passed.
 
 mod coinbase;
 mod epochs;
@@ -49,8 +50,9 @@ use taonet_subnets::{
     },
 };
 
-/// The maximum number of hotkeys, and dividends by hotkey and subnet, that the automatic claims of a block read: about
-/// 60 ms of work. Five coldkeys that stake to fifteen validators of 128 subnets each need less.
+/// The maximum number of entries that the automatic claims of a block read, which is about 60 ms of work. An entry is a
+/// hotkey, or the dividends of a hotkey on one subnet. This is enough for five coldkeys that each stake to fifteen
+/// validators on 128 subnets.
 const MAX_CLAIM_ENTRIES: usize = 10_240;
 
 /// A subnet during the step. All subnets are read once and written back together.
@@ -75,7 +77,8 @@ pub fn step(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     step_observed(state, block, &ledger_epochs::run, &mut ())
 }
 
-/// [`step`] with another function for epochs, so that recorded ones can be replayed, and an observer.
+/// Like [`step`], but reports to `observer` and runs epochs with the function `epoch`, so that recorded epochs can be
+/// replayed.
 pub fn step_observed(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -110,7 +113,7 @@ pub fn step_observed(
     }
     update_moving_prices(&mut live, &network, block.number);
     store(state, &live);
-    // Only an epoch slot of this block has set this clock so far.
+    // No transaction has run yet, so `last_epoch_block` is this block only if the subnet's epoch was due in it.
     let slots = live.iter().filter(|live| live.subnet.clock.last_epoch_block == block.number);
     for netuid in slots.map(|live| live.netuid).filter(|netuid| *netuid != ROOT) {
         events.extend(children::grant_requests(state, netuid, block.number));
@@ -172,15 +175,16 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
             }
             _ => rule.decayed(subnet.burn, block),
         };
-        // Root's interval ends whenever it would have an epoch: from block 100 on, in every block (matches subtensor).
+        // Root's interval ends whenever its epoch is due. Root never runs an epoch, so this happens in every block from
+        // block 100 on (matches subtensor).
         if *netuid == ROOT && subnet.clock.counters(params.tempo).due(block) {
             subnet.registrations.this_interval = 0;
         }
     }
 }
 
-/// The earlier rule: adjusts price and difficulty in every block whose number is a multiple of the interval, by the
-/// registrations since the last time.
+/// The earlier rule: adjusts price and difficulty in every block whose number is a multiple of the interval, according
+/// to the registrations since the last adjustment.
 fn adjust_price(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -208,10 +212,10 @@ fn adjust_price(
     }
 }
 
-/// Claims the root dividends of up to `count` coldkeys that the parent's hash draws (emission.md section 9). A failing
-/// claim is dropped. If `payout_rule` is `fair`, all coldkeys are drawn equally often, and those without root stake
-/// leave the list. Nobody pays for this, so the number of entries read is bounded; one coldkey gets at most a fifth of
-/// it.
+/// Claims the root dividends of up to `count` coldkeys that the parent block's hash selects (emission.md section 9). A
+/// failing claim is dropped. If `payout_rule` is `fair`, all coldkeys are selected equally often, and a selected
+/// coldkey without root stake is not selected again. Nobody pays for this, so the number of entries read is bounded;
+/// one coldkey can use at most a fifth of that bound.
 fn claim_automatically(
     state: &mut Overlay<'_>,
     parent: &Hash,

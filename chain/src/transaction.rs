@@ -4,9 +4,10 @@
 //! 1. The signer signs the whole [`Body`]: nonce, network, window of heights, tip and call.
 //! 2. A transaction is executed at most once: its nonce must be the next one of its signer.
 //! 3. It is valid on one network (the genesis hash) and in a window of heights, both ends included.
-//! 4. The tools of the public network sign an [`Extrinsic`] instead. Its bytes are kept, and its body follows from
-//!    them. Nobody can sign for the account of 32 zero bytes, so this signer marks an extrinsic.
-//! 5. If the call is an Ethereum transaction, the signature is Ethereum's, and the body follows from its message.
+//! 4. The tools of the public network sign an [`Extrinsic`] instead. The transaction keeps the extrinsic's bytes, and
+//!    the body is decoded from them. An encoded transaction that begins with 32 zero bytes is an extrinsic: these bytes
+//!    would be the burn account, which cannot be a signer.
+//! 5. If the call is an Ethereum transaction, the signature is Ethereum's, and the body is derived from the message.
 //! 6. Otherwise the signature is ed25519 or, from a wallet of the public network, sr25519.
 
 use crate::{
@@ -23,8 +24,8 @@ use taonet_subnets::amount::Tao;
 
 pub use crate::call::MAX_TRANSACTION_BYTES;
 
-/// This many bytes cost as much as a microsecond of work, so that a block that is full by bytes costs as much as one
-/// that is full by work.
+/// The number of bytes that cost as much as one microsecond of work. With this rate, a block that reaches its byte
+/// limit pays about the same fees as a block that reaches its cost limit.
 pub(crate) const BYTES_PER_COST: u64 = 4;
 
 /// Everything a signer signs.
@@ -53,8 +54,8 @@ impl Body {
         Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip, call }
     }
 
-    /// The share of a block that the transaction takes, in units of cost: the work of its call or, if that is more, its
-    /// bytes.
+    /// The share of a block that the transaction takes, in units of cost: the work of its call or the cost of its
+    /// bytes, whichever is higher.
     pub fn cost(&self) -> u64 {
         let bytes = borsh::object_length(self).unwrap_or(usize::MAX) as u64;
         self.call.cost().max(bytes / BYTES_PER_COST)
@@ -96,7 +97,7 @@ pub struct Transaction {
 pub enum Proof {
     /// The signature of the body.
     Signature(Signature),
-    /// The extrinsic from which the body follows.
+    /// The extrinsic from which the body was decoded.
     Extrinsic(Box<Extrinsic>),
 }
 

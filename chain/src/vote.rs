@@ -22,21 +22,21 @@ use std::collections::BTreeSet;
 /// The id of a block: the hash of its header.
 pub type BlockId = Hash;
 
-/// The network that every signature of consensus covers.
+/// Identifies a network. Every signature of consensus covers these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Network {
     /// The hash of the genesis.
     pub genesis: Hash,
-    /// Raised when a development network is taken back to a checkpoint; 0 otherwise.
+    /// Starts at 0, and is raised each time a development network is reverted to a checkpoint.
     pub branch: u32,
 }
 
 /// The two votes of a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub enum VoteKind {
-    /// The first vote: this proposal may be decided.
+    /// The first vote: the voter accepts the proposal.
     Prevote,
-    /// The second vote: more than two thirds prevoted for it.
+    /// The second vote: the voter has seen prevotes for the proposal from more than two thirds of the power.
     Precommit,
 }
 
@@ -71,7 +71,7 @@ impl Vote {
         vote
     }
 
-    /// The signature of a precommit for a mined block, in round 0.
+    /// The signature of a precommit in round 0, for a block that a development network mines on request.
     pub fn sign_mined(key: &DevKey, network: &Network, height: u64, value: BlockId) -> Signature {
         let (kind, value, voter) = (VoteKind::Precommit, Some(value), key.account());
         let vote = Vote { height, round: 0, kind, value, voter, signature: Signature([0; 64]) };
@@ -99,7 +99,8 @@ pub struct Proposal {
     pub value: BlockId,
     /// The earlier round in which more than two thirds prevoted for this block, if it is proposed again.
     pub valid_round: Option<u32>,
-    /// The prevotes of that round. Without them one double signer could hide the proof and stall the chain forever.
+    /// The prevotes of that round. The proposal carries them because a double signer could send its prevote to only
+    /// some nodes, which would stall the chain forever.
     pub polka: Vec<Vote>,
     /// The authority that proposes.
     pub proposer: AuthorityId,
@@ -230,7 +231,7 @@ impl Evidence {
 }
 
 fn encode(value: &impl BorshSerialize) -> Vec<u8> {
-    // Writing into a vector cannot fail; an encoding error of plain data would be a bug of its derive.
+    // Writing into a vector cannot fail.
     borsh::to_vec(value).unwrap_or_default()
 }
 

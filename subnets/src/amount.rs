@@ -5,8 +5,8 @@
 //! 2. The alpha of one subnet is a different token from the alpha of another. The types separate TAO from alpha; the
 //!    code that stores amounts separates the subnets.
 //! 3. At most 21 million whole units of either exist ([`MAX_SUPPLY`]).
-//! 4. There are no operators that could overflow: sums and differences are checked or saturating, and the name says
-//!    which.
+//! 4. There are no operators that could overflow: sums and differences are checked or saturating, as the name of each
+//!    method says.
 //! 5. Text shows whole units with nine decimals: `1.500000000`. JSON contains base units as an integer. Whole units as
 //!    text (`"1.5"`) can be read as well, because people write genesis files.
 

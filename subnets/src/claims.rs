@@ -1,11 +1,12 @@
-//! Root dividends: rates that grow, and watermarks of what was claimed (emission.md section 9).
+//! Root dividends: how much alpha a coldkey can claim for its stake on root (emission.md section 9).
 //!
 //! Rules:
 //! 1. A hotkey has, per subnet, a cumulative rate: alpha per unit of root stake. A dividend raises the rate, so that no
 //!    staker's entry has to change.
-//! 2. A coldkey is owed `rate * stake - claimed`, but never less than 0.
-//! 3. When the root stake of a coldkey changes, its watermark `claimed` moves with it, so that it is owed the same.
-//! 4. Each block claims for a few coldkeys, which are selected by the hash of its parent.
+//! 2. A coldkey is owed `rate * stake - claimed`, but never less than 0. The amount `claimed` is called the
+//!    *watermark*.
+//! 3. When the root stake of a coldkey changes, its watermark is adjusted so that the owed amount stays the same.
+//! 4. Each block claims for a few coldkeys, which are selected by the hash of the parent block.
 
 use std::collections::BTreeSet;
 
@@ -42,8 +43,8 @@ pub fn watermark_after_stake(claimed: i128, rate: I96F32, added: Tao) -> i128 {
     claimed.saturating_add(earned(rate, added).floor())
 }
 
-/// The watermark after root stake has shrunk by `removed`. On the public network it stops at 0, so that part of what
-/// was not claimed before is lost. With `below_zero` nothing is lost.
+/// The watermark after root stake has shrunk by `removed`. On the public network it stops at 0, so that a part of the
+/// unclaimed dividends is lost. With `below_zero` nothing is lost.
 pub fn watermark_after_unstake(claimed: i128, rate: I96F32, removed: Tao, below_zero: bool) -> i128 {
     let claimed = claimed.saturating_sub(earned(rate, removed).floor());
     if below_zero { claimed } else { claimed.max(0) }

@@ -7,9 +7,9 @@
 //!    (section 6);
 //! 4. [`dividends`]: how the epoch pays validators, the parents that lent them stake, and their nominators (section 8).
 //!
-//! Root dividends end as rates that stakers claim against: [`crate::claims`].
+//! Root dividends are not paid directly; stakers claim them later: [`crate::claims`].
 //!
-//! Amounts are floored when they leave fixed point. The remainder is never minted.
+//! Amounts are floored when they are converted from fixed point to integers. The remainder is never minted.
 
 pub mod dividends;
 
@@ -56,7 +56,7 @@ pub enum ShareRule {
 /// The properties of a subnet that determine its share.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Candidate {
-    /// A subnet without a market has the price 1.
+    /// How the subnet's price is set. A subnet without a market has the price 1.
     pub mechanism: Mechanism,
     /// The moving price of its alpha.
     pub moving_price: I96F32,
@@ -77,8 +77,8 @@ impl Candidate {
     }
 }
 
-/// Whether root dividends of this block are kept for root's stakers, which requires that the moving prices sum to more
-/// than 1, or recycled (emission.md section 6).
+/// Whether root's stakers get root dividends in this block (emission.md section 6). They do if the moving prices sum to
+/// more than 1. Otherwise the root dividends are recycled.
 pub fn root_sells(candidates: &[Candidate]) -> bool {
     sum(candidates.iter().map(Candidate::price)) > U64F64::ONE
 }
@@ -146,8 +146,8 @@ fn sum(parts: impl Iterator<Item = U64F64>) -> U64F64 {
 /// How much alpha may enter the pool with the TAO of a block: the current rule and the two before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectionRule {
-    /// As much alpha as the whole block has TAO if the subnet gets more TAO than its price justifies, else the amount
-    /// that the price gives: February to autumn 2025.
+    /// If the subnet's share of the block's TAO is above its price, at most one alpha for each TAO of the whole block.
+    /// Otherwise the subnet's TAO divided by its price. In force from February to autumn 2025.
     BlockEmission,
     /// At most the subnet's alpha emission, and at most as much alpha as the block has TAO: November 2025 to June 2026.
     AlphaEmission,
@@ -157,7 +157,7 @@ pub enum InjectionRule {
 }
 
 impl InjectionRule {
-    /// Whether alpha that was bought with the excess stays in circulation, owned by the protocol. The first rule took
+    /// Whether alpha that was bought with the excess stays in circulation, owned by the protocol. `BlockEmission` takes
     /// it out of circulation.
     pub fn keeps_bought_alpha(self) -> bool {
         self != Self::BlockEmission
@@ -194,7 +194,7 @@ pub struct TermsInput {
 
 /// Divides a subnet's TAO of a block into liquidity and purchases (emission.md section 5).
 ///
-/// TAO and alpha enter the pool in the ratio of the price. The alpha is capped by `rule`: under the current one,
+/// TAO and alpha enter the pool in the ratio of the price. The alpha is capped by `rule`: under the current rule,
 /// liquidity grows fast in a young subnet and slowly in an old one. TAO without matching alpha is the excess and buys
 /// alpha.
 ///
@@ -229,7 +229,7 @@ pub struct Accrual {
     pub validator: Alpha,
     /// For root's stakers.
     pub root: Alpha,
-    /// Root's part if root dividends are not sold: it is taken out of circulation.
+    /// Root's part if [`root_sells`] is false. This alpha is taken out of circulation.
     pub recycled: Alpha,
 }
 
@@ -296,9 +296,9 @@ impl Default for FlowRule {
 
 /// Each subnet's share by net flow of TAO, the rule from November 2025 to June 2026 (emission.md section 10).
 ///
-/// The flow is what users put in minus what they took out, minus the same for the protocol. The protocol's flows are
-/// scaled down so that their sum never exceeds that of the users'. What exceeds the cutoff, raised to a power, is the
-/// subnet's claim; shares are in proportion to the claims.
+/// A subnet's net flow is the users' flow minus the protocol's flow. Each flow is the TAO put in minus the TAO taken
+/// out. The protocol's flows are scaled down so that their sum never exceeds the sum of the users' flows. A subnet's
+/// claim is its net flow above the cutoff, raised to a power. The shares are proportional to the claims.
 ///
 /// Deviation: the public network evaluated the power with 32 fraction bits, so that its shares are off by up to
 /// `7 * 10^-4`. Here it is exact to 10^-18 of the largest claim. With the default power of 1 both agree.

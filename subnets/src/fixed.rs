@@ -300,7 +300,8 @@ fn divide_unsigned(a: u128, b: u128, fraction: u32) -> Option<u128> {
     if whole >> (128 - fraction) != 0 {
         return None;
     }
-    // floor(floor(r * 2^64 / b) / 2^(64 - f)) = floor(r * 2^f / b): one 64-bit digit serves both widths.
+    // floor(floor(r * 2^64 / b) / 2^(64 - f)) = floor(r * 2^f / b): so one 64-bit digit is enough for 32 and for 64
+    // fraction bits.
     let digit = next_digit(a % b, b) >> (64 - fraction);
     Some((whole << fraction) | digit as u128)
 }
@@ -316,7 +317,7 @@ const fn next_digit(remainder: u128, divisor: u128) -> u64 {
         digit = u64::MAX as u128;
     }
     let mut rest = remainder - digit * high;
-    // At most two corrections: the leading digit of the divisor alone overestimates by no more.
+    // At most two corrections: an estimate from the divisor's leading digit is at most 2 too high.
     while rest >> 64 == 0 && digit * low > rest << 64 {
         digit -= 1;
         rest += high;

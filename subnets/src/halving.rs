@@ -1,4 +1,5 @@
-//! How much a block emits. Emission halves with the supply, not with time (emission.md section 2).
+//! How much a block emits. The emission halves when the supply reaches a threshold, not after a fixed time (emission.md
+//! section 2).
 //!
 //! Rule: one whole unit per block until half of the cap exists, half a unit until three quarters exist, and so on. The
 //! number of halvings is the number of thresholds `t_j = ceil(cap * (1 - 2^-j))` that the issuance has reached; after

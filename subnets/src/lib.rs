@@ -1,7 +1,7 @@
 //! The economics of subnets as pure functions.
 //!
 //! Nothing here depends on accounts, keys, blocks or a clock: plain numbers go in, plain numbers come out, and the same
-//! inputs give the same bits on every machine. From the weights that validators set to the tokens that people own:
+//! inputs give the same bits on every machine. The modules, in reading order:
 //!
 //! 1. [`fixed`]: numbers with a fraction, each with one stated rounding rule. [`amount`]: TAO and alpha, which cannot
 //!    be mixed.
@@ -16,8 +16,8 @@
 //! [`neurons`] is the other half of a subnet, outside the chain: the behavior of miners and validators. The modules
 //! above do not depend on it.
 //!
-//! All functions are total: every input is valid and none panics. Deviations from the public network are stated in the
-//! module concerned.
+//! All functions are total: every input is valid and none panics. Each module states where it deviates from the public
+//! network.
 
 #![cfg_attr(
     not(test),

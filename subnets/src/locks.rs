@@ -1,8 +1,10 @@
 //! Stake locks: mass that decays, and conviction that matures (staking.md section 10).
 //!
 //! Rules:
-//! 1. A locked mass decays with the time constant `unlock`, unless the lock is perpetual.
-//! 2. The mass gives conviction for a hotkey with the time constant `maturity`; conviction decays with it too.
+//! 1. The *mass* of a lock is its locked alpha. It decays with the time constant `unlock`, unless the lock is
+//!    perpetual.
+//! 2. The mass builds up *conviction*, a weight for the lock's hotkey, with the time constant `maturity`. Existing
+//!    conviction decays with the same time constant.
 //! 3. A lock for the subnet owner's hotkey has its whole mass as conviction at once.
 //! 4. A lock with less than 100 units of mass and of conviction is dust and is removed.
 
@@ -56,7 +58,7 @@ impl Lock {
         Self { last_update: now, ..rolled }.settled(terms.owner)
     }
 
-    /// Applies rules 3 and 4, which follow every change.
+    /// Gives an owner's lock its full conviction, and removes dust (rules 3 and 4). Call this after every change.
     #[must_use]
     pub fn settled(mut self, owner: bool) -> Self {
         if owner {

@@ -159,8 +159,8 @@ impl Pool {
     ///
     /// Returns false if a weight would be out of range. The weights then stay, and nothing may be deposited.
     ///
-    /// These are two steps because a purchase of the same block happens in between, with the new weights and the old
-    /// reserves (emission.md section 5).
+    /// Reweighing and depositing are separate steps because the protocol buys alpha between them, with the new weights
+    /// and the old reserves (emission.md section 5).
     #[must_use = "a rejected injection must not be deposited"]
     pub fn reweigh(&mut self, tao: Tao, alpha: Alpha) -> bool {
         let (x, y) = (self.alpha.units(), self.tao.units());
@@ -248,7 +248,7 @@ fn weighted(weight: u64, other: u64, reserve: u64, addition: u64) -> u128 {
 /// How fast a moving price follows the price.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Averaging {
-    /// The weight of one block's price in an old subnet.
+    /// The weight of one block's price in the average, for an old subnet.
     pub alpha: I96F32,
     /// The age in blocks at which half of that weight is reached.
     pub halving_blocks: u64,
@@ -263,10 +263,10 @@ impl Default for Averaging {
 
 /// The moving price after `block`, for a subnet that has emitted since `first_emission_block` (pools.md section 10).
 ///
-/// The price counts for at most 1, with a weight of `alpha * age / (age + halving_blocks)`.
+/// The spot price is capped at 1, and enters the average with a weight of `alpha * age / (age + halving_blocks)`.
 ///
-/// Matches subtensor's rounding: products and the result are floored to 2^-32. At maturity, a rising average therefore
-/// stops about `8 * 10^-5` below the price, and a falling one drops by at least one unit per block.
+/// Matches subtensor's rounding: products and the result are floored to 2^-32. In an old subnet, a rising average
+/// therefore stops about `8 * 10^-5` below the price, and a falling one drops by at least one unit per block.
 pub fn moving_price(
     old: I96F32,
     spot: U64F64,

@@ -4,13 +4,13 @@
 //! 1. A neuron slot has a burn price. It halves in `half_life` blocks and is multiplied by 1.26 with every
 //!    registration, so that demand determines the price ([`BurnRule`], section 3).
 //! 2. A new neuron in a full subnet replaces the one with the lowest emission ([`neuron_to_prune`], section 4).
-//! 3. A new subnet locks TAO. The lock costs twice the last one at first. It falls linearly, reaches the last price
-//!    after an interval, and later a minimum ([`LockPrice`], section 7).
+//! 3. A new subnet locks TAO. Right after a creation, the lock cost is twice the last price. It then falls linearly,
+//!    reaches the last price after an interval, and stops at a minimum ([`LockPrice`], section 7).
 //! 4. The pool of a new subnet starts at the median price of all subnets ([`median_price`], section 8).
 //! 5. If there are too many subnets, the one with the lowest moving price is dissolved ([`subnet_to_prune`], section
 //!    9), and its TAO is divided among those with a claim ([`divide_pot`]).
 //!
-//! [`historic`] has the rules that these replaced: prices per interval, and proof of work.
+//! [`historic`] has the earlier rules: prices per interval, and proof of work.
 
 pub mod historic;
 
@@ -67,7 +67,7 @@ impl BurnRule {
         self.clamped(Tao::new(raised.to_u64()))
     }
 
-    /// The price within its bounds; if they contradict each other, the upper one counts.
+    /// The price within its bounds; if the minimum is above the maximum, the maximum applies.
     fn clamped(&self, burn: Tao) -> Tao {
         burn.max(self.min).min(self.max)
     }
@@ -131,8 +131,9 @@ impl Default for PruneRule {
     }
 }
 
-/// The UIDs that are never pruned: the first `limit` by registration of `owned`, the neurons of the subnet owner's
-/// coldkey. The neuron of the owner hotkey is put first if it is not among them.
+/// The UIDs that are never pruned. `owned` are the neurons of the subnet owner's coldkey, and the `limit` oldest of
+/// them are chosen. If the owner hotkey's neuron is not among these, it is put first and the list is cut to `limit`
+/// again.
 pub fn immortal_uids(owned: &[NeuronSlot], owner_hotkey: Option<u16>, limit: usize) -> Vec<u16> {
     let mut ordered: Vec<(u64, u16)> = owned.iter().map(|slot| (slot.registered, slot.uid)).collect();
     ordered.sort_unstable();
@@ -188,7 +189,7 @@ impl LockPrice {
     }
 }
 
-/// The blocks in which the lock cost falls to the last price. They become fewer as the emission falls.
+/// The blocks in which the lock cost falls to the last price. The interval shrinks in proportion to the block emission.
 pub fn reduction_interval(interval: u64, block_emission: Tao) -> u64 {
     let whole = U64F64::from_ratio(block_emission.units(), RAO_PER_TAO);
     U64F64::from_int(interval).mul(whole).to_u64()

@@ -9,9 +9,9 @@
 //!
 //! Consequences, which match subtensor:
 //! - In a pool with a denominator but without value, a deposit gets no share. Callers ask [`SharePool::accepts`] first.
-//! - The denominator has as many digits as a share but is larger, so that it loses digits that the shares keep. When
-//!   nearly all stake leaves a large pool, the values of the remaining shares can differ from the value of the pool by
-//!   some units ([`SharePool::rounding`]).
+//! - The denominator is larger than a share but has the same 21 digits, so it loses low digits that the shares keep.
+//!   When nearly all stake leaves a large pool, the values of the remaining shares can differ from the value of the
+//!   pool by some units ([`SharePool::rounding`]).
 //!
 //! Deviation: each dividend to a nearly empty pool multiplies that difference, which would let stakers create alpha. So
 //! no share is worth more than its pool, and the pool also keeps the precise sum of its shares. That sum replaces the
@@ -38,7 +38,7 @@ pub struct SharePool {
 }
 
 impl SharePool {
-    /// An empty pool in which rounding has left `shares`. Its first deposit gets as many for each unit.
+    /// An empty pool in which rounding has left `shares` behind. The first deposit gets this many shares for each unit.
     pub fn inflated(shares: u64) -> SharePool {
         SharePool { shares: ShareSum::of(SafeFloat::from_u64(shares)), ..SharePool::default() }
     }
@@ -105,13 +105,13 @@ impl SharePool {
             return Some(self.replace(share, SafeFloat::ZERO));
         }
         let removed = self.shares_for(amount);
-        // Subtracting from zero is an error, which leaves zero.
+        // `minus` returns `None` when it subtracts from zero. The value then stays zero.
         self.value = self.value.saturating_sub(amount);
         self.denominator = self.denominator.minus(removed).unwrap_or(self.denominator);
         Some(self.replace(share, share.minus(removed).unwrap_or(share)))
     }
 
-    /// Takes out the value of a share, and gives up what rounding leaves of it; returns the value.
+    /// Withdraws the whole value of a share, and drops the part of the share that rounding leaves; returns the value.
     pub fn leave(&mut self, share: SafeFloat) -> Alpha {
         let value = self.value_of(share);
         let rest = self.withdraw(share, value).unwrap_or(share);
@@ -135,7 +135,8 @@ impl SharePool {
         }
     }
 
-    /// The shares of the first deposit: one for each unit, or so many that the shares of former stakers get one unit.
+    /// The shares of the first deposit into an empty pool: one for each unit. If former stakers have left shares
+    /// behind, the deposit gets so many shares that the leftover shares are worth only one unit.
     fn first_shares(&self, amount: Alpha) -> SafeFloat {
         let (amount, left) = (SafeFloat::from_u64(amount.units()), self.shares.to_float());
         amount.scaled(left, SafeFloat::from_u64(1)).filter(|_| left.to_u64() > 0).unwrap_or(amount)
@@ -148,7 +149,7 @@ impl SharePool {
     }
 }
 
-/// A sum of shares, `mantissa * 10^exponent`, with about 60 digits. If these are too few, it is rounded up.
+/// A sum of shares, `mantissa * 10^exponent`, with about 60 digits. A sum that needs more digits is rounded up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 struct ShareSum {
     mantissa: [u64; 4],
@@ -192,7 +193,7 @@ impl ShareSum {
 
     /// Its first 21 digits.
     fn to_float(self) -> SafeFloat {
-        // A digit has more than three bits, so the rest fits into 128.
+        // Each dropped decimal digit removes more than three bits, so the remaining mantissa fits into 128 bits.
         let dropped = U256::from_limbs(self.mantissa).bit_len().saturating_sub(128).div_ceil(3);
         let exponent = self.exponent.saturating_add(dropped as i64);
         SafeFloat::normalized(self.at(exponent, U256::wrapping_div).saturating_to(), exponent)
@@ -325,7 +326,7 @@ impl fmt::Display for SafeFloat {
     }
 }
 
-/// `10^digits`, where every shift beyond the limit counts as the limit.
+/// `10^digits`, with `digits` capped at [`SHIFT_LIMIT`].
 fn power_of_ten(digits: u64) -> u128 {
     // At most 10^22.
     10u128.pow(digits.min(SHIFT_LIMIT) as u32)

@@ -2,13 +2,14 @@
 //!
 //! Rules:
 //! 1. The payee collects the part of a voucher's total that it has not collected yet, as far as the channel has TAO.
-//! 2. A hotkey has no TAO for fees, so the fee of collecting is taken from the collected amount.
+//! 2. A hotkey usually has no TAO for fees, so the fee of collecting is taken from the collected amount.
 //! 3. The rest buys alpha of the subnet, which is staked with the payee for its owner. The owner gets TAO instead if
-//!    the pool cannot trade within the limit price. So no trade of others can make a collection fail.
-//! 4. A payee that is no longer a neuron of the subnet gets the TAO itself, because anybody can become the owner of a
-//!    hotkey that was swapped.
+//!    the pool cannot trade within the limit price. So nobody can make a collection fail by trading first.
+//! 4. If the payee is no longer a neuron of the subnet, the TAO goes to the payee itself and not to its owner. The
+//!    payee may be a swapped hotkey, and anybody can become the owner of such a hotkey.
 //! 5. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
-//!    still collect. The second returns the rest. Nobody can collect in safe mode, so the period begins again after it.
+//!    still collect. The second call returns the remaining TAO to the payer. Nobody can collect in safe mode, so the
+//!    period restarts when safe mode ends.
 
 use super::{prelude::*, stake::market};
 use crate::{

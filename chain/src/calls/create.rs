@@ -1,16 +1,19 @@
 //! Creating subnets (registration.md sections 7 and 8).
 //!
 //! Rules:
-//! 1. The price of a subnet is its lock, which goes to the subnet's account. Its pool starts with the lock at the
-//!    median price.
-//! 2. When the limit of subnets is reached, the one with the lowest moving price of those that are old enough is
-//!    dissolved, and the new one gets its netuid.
-//! 3. The creator's hotkey gets UID 0 and owns the subnet with its coldkey. Root validators lend to it.
-//! 4. A creation doubles the next price. So a call that was signed before it fails ([`check_price_signed`]): nobody
-//!    pays more than the price that was visible.
-//! 5. Nobody can stake to the subnet until its start call. Governance decides whether it shares in the TAO of blocks.
+//! 1. The creator pays the *lock cost* into the subnet's account. The subnet's pool starts with this TAO, at the median
+//!    alpha price of all subnets.
+//! 2. When the limit of subnets is reached, the subnet with the lowest moving price is dissolved, and the new subnet
+//!    gets its netuid. Subnets in their immunity period are exempt.
+//! 3. The creator owns the subnet. Its hotkey gets UID 0 and becomes the owner hotkey. Root validators make that hotkey
+//!    their child, which lends it their stake weight.
+//! 4. Each creation doubles the lock cost. So a call that was signed before the last creation fails
+//!    ([`check_price_signed`]), and nobody pays more than they expected.
+//! 5. Nobody can stake to the subnet until its start call. Governance decides whether the subnet gets a share of the
+//!    TAO emission.
 //! 6. A token has a symbol from a fixed list, and each symbol belongs to at most one subnet. A new subnet gets the
-//!    symbol at its netuid if that is free, or else the first free one from number 1, or else root's.
+//!    symbol whose index is its netuid. If that symbol is taken, it gets the first free symbol from index 1 on. If all
+//!    are taken, it gets root's symbol.
 
 use super::{dissolve, keys, prelude::*};
 use crate::{
@@ -39,9 +42,9 @@ const SYMBOLS: &str = "\
 
 /// The netuid of a new subnet.
 pub(super) enum Number {
-    /// One that no subnet has.
+    /// A netuid that no subnet has.
     Free(u16),
-    /// That of a subnet that is dissolved for it.
+    /// The netuid of a subnet that is dissolved to make room.
     Of(u16),
 }
 
@@ -54,8 +57,8 @@ pub fn lock_cost(state: &dyn StateRead, now: u64) -> Tao {
     LockPrice { min: Tao::new(network.network_min_lock), last: last_lock, last_block, interval }.at(now)
 }
 
-/// Checks that no subnet was created since a transaction was signed. The block of the signature is the one from which
-/// the transaction is valid, if it names one.
+/// Checks that no subnet was created since a transaction was signed. A `valid_from` above 0 counts as the block in
+/// which the transaction was signed.
 pub(crate) fn check_price_signed(state: &dyn StateRead, body: &Body) -> Result<(), CallError> {
     let is_creation =
         |call: &Call| matches!(call, Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. });
@@ -84,7 +87,7 @@ pub(super) fn register_network(
             let name = identities::subnet_name(state, netuid);
             let mut events = vec![Event::NetworkPruned { netuid, name, moving_price, by: *origin }];
             events.extend(dissolve::dissolve(state, netuid));
-            // A subnet that is dissolved over several blocks keeps its netuid until the end.
+            // If the dissolution takes several blocks, the old subnet still has its netuid.
             let free = if subnets::exists(state, netuid) { free_number(state) } else { Some(netuid) };
             (free.ok_or(CallError::SubnetLimitReached)?, events)
         }
@@ -117,7 +120,7 @@ pub(super) fn register_network(
     Ok(events)
 }
 
-/// Stores a new subnet without neurons. It inherits what remains of the last one with its netuid.
+/// Stores a new subnet without neurons. It inherits some settings from the last dissolved subnet with the same netuid.
 pub(crate) fn create_subnet(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -178,7 +181,7 @@ pub(super) fn symbols() -> impl Iterator<Item = String> {
     SYMBOLS.chars().map(String::from)
 }
 
-/// The symbols that subnets have.
+/// The symbols that are in use.
 pub(super) fn taken_symbols(state: &dyn StateRead) -> BTreeSet<String> {
     let subnets = subnets::netuids(state).into_iter().filter_map(|netuid| subnets::subnet(state, netuid));
     subnets.map(|subnet| subnet.symbol).collect()

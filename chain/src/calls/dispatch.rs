@@ -40,8 +40,8 @@ pub(crate) fn check_development(state: &dyn StateRead, call: &Call) -> Result<()
     ensure(is_allowed, CallError::NotADevelopmentNetwork)
 }
 
-/// Checks whether a call would succeed now, by executing it without keeping its changes. For an announced swap, which
-/// is much work, only the cheap checks are made.
+/// Checks whether a call would succeed now, by executing it without keeping its changes. An announced coldkey swap is
+/// too expensive to execute here, so only its checks run.
 pub(crate) fn try_call(
     state: &dyn StateRead,
     block: &BlockContext,
@@ -76,7 +76,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         }
         Call::Batch { calls, mode } => batch(state, block, origin, calls, *mode),
         Call::Remark { .. } => Ok(Vec::new()),
-        // Blocks give signed ones to `contracts`. Inside another call, nothing proves the sender.
+        // A block passes signed Ethereum transactions directly to `contracts`. So this message is nested in another
+        // call, where no signature proves its sender.
         Call::Ethereum { .. } => Err(CallError::BadOrigin),
 
         Call::AddStake { hotkey, netuid, amount } => {
@@ -329,8 +330,8 @@ fn transfer(state: &mut Overlay<'_>, origin: &AccountId, to: &AccountId, amount:
     Ok(vec![Event::Transfer { from: *origin, to: *to, amount }])
 }
 
-/// Makes the calls of a batch. One that would cost extra for the entries of others fails, because the signer has not
-/// paid for them.
+/// Makes the calls of a batch. A call fails if it has entries that cost extra, because the signer has not paid for
+/// them.
 fn batch(
     state: &mut Overlay<'_>,
     block: &BlockContext,

@@ -2,24 +2,26 @@
 //!
 //! Rules, in this order:
 //! 1. Unclaimed root dividends of the subnet are lost.
-//! 2. The TAO of its pool is divided among all holders of alpha, by amount, and the protocol, which owns some of the
-//!    alpha. Of the pool of a genesis subnet the protocol owns nothing (matches subtensor), so that even a last-minute
-//!    buyer gets a part of the whole pool, unless `payout_rule` is `fair`. The TAO of a failed payment stays in the
-//!    account.
-//! 3. The owner of a subnet older than `network_registration_start_block` gets its lock back, minus the worth of the
-//!    owner's cut of the last epoch.
-//! 4. The rest in the subnet's account above the existential deposit is recycled.
+//! 2. The TAO of the pool is divided among the stakers and the protocol, in proportion to their alpha. The protocol
+//!    owns the alpha that it bought, and the alpha in the pool. In a genesis subnet the alpha in the pool does not
+//!    count (matches subtensor), so even a last-minute buyer gets a part of the whole pool. If `payout_rule` is `fair`,
+//!    it counts there too. The TAO of a failed payment stays in the subnet's account.
+//! 3. The owner of a subnet older than `network_registration_start_block` gets the lock cost back, minus the value of
+//!    the owner's cut in the last epoch.
+//! 4. The remaining TAO in the subnet's account above the existential deposit is recycled.
 //! 5. Everything about the subnet is removed, except what the next subnet with its netuid inherits (matches subtensor):
-//!    some parameters ([`inherited`]), the root proportion, and where coldkeys stake the incentive of miners there.
+//!    some parameters ([`inherited`]), the root proportion, and the auto-stake hotkeys that coldkeys chose on the
+//!    subnet.
 //!
-//! A subnet with very many holders is dissolved over several blocks. Its token is not traded and it earns nothing.
-//! Every block first sums some pools, later pays some holders and removes some entries, until the rest fits into one
-//! block. So nobody can prevent a dissolution by creating many tiny stakes.
+//! A subnet with very many stakers is dissolved over several blocks. Meanwhile its token is not traded and it gets no
+//! emission. The first blocks add up the stake of all hotkeys. Each later block pays some stakers and removes some
+//! entries, until the rest fits into one block. So nobody can prevent a dissolution by creating many tiny stakes.
 //!
-//! Governance can dissolve a subnet, and so does the creation of another one when the limit is reached. Owners cannot.
+//! Governance can dissolve a subnet, but its owner cannot. Creating a subnet dissolves another subnet if the limit of
+//! subnets is reached.
 //!
-//! Deviation: a lock is paid back only out of the subnet's account. The lock of a genesis subnet is the TAO of its
-//! pool, which belongs to the holders.
+//! Deviation: the lock cost is refunded only out of the subnet's account. In a genesis subnet, the locked TAO is the
+//! TAO of the pool, which belongs to the stakers.
 
 use super::{CostMeter, prelude::*};
 use crate::{
@@ -37,10 +39,10 @@ use taonet_subnets::{
     registration::{SubnetSlot, divide_pot, subnet_to_prune},
 };
 
-/// The pools that a block sums, or the holders and other entries that it removes. Nobody pays for this work.
+/// How many share pools one block adds up, or how many stakers and other entries it removes. Nobody pays for this work.
 const PER_BLOCK: usize = 1_000;
 
-/// The cost of paying a holder and removing the stake.
+/// The cost of paying a staker and removing the stake.
 const PER_HOLDER: u64 = 16;
 
 /// The cost of removing any other entry.
@@ -61,7 +63,7 @@ pub(super) fn live(state: &dyn StateRead) -> Vec<(u16, SubnetState)> {
     live
 }
 
-/// The subnet that has to make room for a new one in block `now`, if one is old enough.
+/// The subnet that a new subnet would replace in block `now`; `None` if all subnets are in their immunity period.
 pub(super) fn weakest_subnet(state: &dyn StateRead, now: u64) -> Option<u16> {
     subnet_to_prune(&subnet_slots(state), now, params::network(state).network_immunity_period)
 }
@@ -83,7 +85,7 @@ pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     meter.include(&at_once);
 }
 
-/// The maximum cost of a dissolution at once: two fifths of a block.
+/// The maximum cost of a dissolution that happens in a single block: two fifths of a block.
 fn most_at_once(state: &dyn StateRead) -> u64 {
     params::settings(state).limits.block_cost / 5 * 2
 }
@@ -101,11 +103,11 @@ fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
         let cost = if table.prefix == STAKE_SHARES_PREFIX { PER_HOLDER } else { PER_ENTRY };
         meter.add(cost, state.scan(&[table.prefix, high, low]));
     }
-    // The rates of the subnet are searched among all rates.
+    // The rates of root dividends are stored by hotkey, so a dissolution reads all of them.
     meter.add(1, state.scan(&[ROOT_RATES_PREFIX]));
 }
 
-/// Dissolves a subnet, at once or starting with this block.
+/// Dissolves a subnet now, or starts a dissolution over several blocks if the subnet is too large.
 pub(super) fn dissolve(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     if is_too_large(state, netuid) {
         start_dissolution(state, netuid);
@@ -125,7 +127,7 @@ fn start_dissolution(state: &mut Overlay<'_>, netuid: u16) {
     sum_pools(state, netuid, Dissolution { pot, claims, summed_to: None });
 }
 
-/// Adds the next pools to the claims of a dissolution.
+/// Adds the alpha of the next share pools to the total among which a dissolution divides the TAO.
 fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
     let totals = stakes::totals_after(state, netuid, before.summed_to, PER_BLOCK);
     let claims =
@@ -134,7 +136,8 @@ fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
     subnets::put_dissolution(state, netuid, &Dissolution { claims, summed_to, ..before });
 }
 
-/// Continues one dissolution. Those with holders come first, because new entries can keep the others from ending.
+/// Continues one dissolution. Subnets that still have stakers come first, because an attacker can prolong the other
+/// dissolutions by adding entries.
 pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
     let is_paid = |(netuid, _): &(u16, _)| stakes::first_stakes(state, *netuid, 1).is_empty();
     let Some((netuid, dissolution)) = subnets::dissolutions(state).into_iter().min_by_key(is_paid) else {
@@ -167,7 +170,8 @@ pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
     if is_full { Vec::new() } else { dissolve_now(state, netuid) }
 }
 
-/// Pays TAO out of a subnet's account. An amount too small to open the receiver's account stays, and is recycled later.
+/// Pays TAO out of a subnet's account. If the receiver would be left below the existential deposit, the TAO stays and
+/// is recycled later.
 fn pay(state: &mut Overlay<'_>, netuid: u16, to: &AccountId, amount: Tao) {
     let _ = accounts::transfer(state, &subnet_account(netuid), to, amount);
 }
@@ -193,7 +197,7 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     identity_removed.into_iter().chain([Event::NetworkRemoved { netuid }]).collect()
 }
 
-/// The parameters of a new subnet with the netuid of a dissolved one.
+/// The parameters of a new subnet that reuses the netuid of a dissolved subnet.
 pub(super) fn inherited(fresh: SubnetParams, old: &SubnetParams) -> SubnetParams {
     SubnetParams {
         recycle_withheld: old.recycle_withheld,
@@ -216,7 +220,8 @@ fn pay_holders(state: &mut Overlay<'_>, netuid: u16) {
     }
 }
 
-/// The alpha of a subnet that belongs to the protocol: what it bought and, except in a genesis subnet, the pool's.
+/// The alpha of a subnet that belongs to the protocol: the alpha that it bought, and usually the alpha in the pool
+/// (rule 2).
 fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
     let is_of_genesis = subnets::subnet(state, netuid).is_none_or(|subnet| subnet.registered_at == 0);
@@ -226,7 +231,7 @@ fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     }
 }
 
-/// Pays the lock back to the owner of a subnet that is older than open registration.
+/// Refunds the lock cost if the subnet is older than `network_registration_start_block` (rule 3).
 fn refund_lock(state: &mut Overlay<'_>, netuid: u16) {
     let network = params::network(state);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();

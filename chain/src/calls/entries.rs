@@ -1,11 +1,12 @@
 //! The additional cost of calls that move entries of others.
 //!
 //! Rules:
-//! 1. Most lists that a call reads are short, and its constant cost covers full ones. Some are not: the stakers and
-//!    locks of a swapped hotkey, the stakes of a swapped coldkey, the holders of a dissolved subnet, the dividends of
-//!    several validators that a coldkey claims or moves, and the hotkeys of a coldkey with many.
-//! 2. These entries are counted before the call. The signer pays for them in addition to the fee, and they take room
-//!    in the block.
+//! 1. An *entry* is a key of the state. Most lists of entries are short, and the constant cost of a call covers reading
+//!    them at their maximum length. These lists can be long: the stakers and locks of a swapped hotkey, the stakes of a
+//!    swapped coldkey, the stakers of a dissolved subnet, the root dividends that a coldkey has with several
+//!    validators, and the hotkeys of a coldkey.
+//! 2. The entries of long lists are counted before the call runs. The signer pays for them in addition to the fee, and
+//!    they take room in the block.
 //! 3. A call with more entries than the signer can pay, or than fit into a block, is not executed. Counting stops at
 //!    that limit, and the signer pays one unit for each entry that was counted.
 
@@ -21,16 +22,16 @@ use super::{
 use crate::{ledger::governance::HOLDERS, params::ParamId, transaction::Body};
 use std::collections::BTreeSet;
 
-/// The cost of reading the stakes of a signer with another hotkey.
+/// The cost of reading the signer's stake with one more hotkey.
 const PER_HOTKEY: u64 = 4;
 
-/// The cost of checking whether a stake can pay a fee, without the lists that this reads.
+/// The cost of checking whether a stake can pay a fee, without the lists that the check reads.
 const FEE_CHECK: u64 = 100;
 
-/// The number of dividends, of all hotkeys of a signer together, that the constant costs cover.
+/// How many rates of root dividends the constant costs cover, summed over all hotkeys of the signer.
 const FEW_DIVIDENDS: usize = 256;
 
-/// The cost of reading the dividends of a hotkey on a subnet, and raising the watermark there.
+/// The cost of reading the dividends of a hotkey on a subnet, and marking them as claimed.
 const PER_DIVIDEND: u64 = 6;
 
 /// The cost of selling the dividends of a hotkey on a subnet.
@@ -71,7 +72,7 @@ pub fn can_have_entries(call: &Call) -> bool {
 /// The cost of the entries that a call of `origin` moves or reads.
 ///
 /// # Errors
-/// The number of entries that were counted before their cost was above `most`.
+/// The cost is above `most`. The error is the number of entries that were counted until then.
 pub fn count_entries(
     state: &dyn StateRead,
     block: &BlockContext,
@@ -111,14 +112,15 @@ pub fn count_entries(
         Call::DissolveNetwork { netuid } if ensure_sudo(state, origin).is_ok() => {
             dissolve::count(state, *netuid, &mut meter);
         }
-        // A higher minimum can sell every stake, and for the holders that is work of the block step.
+        // A higher minimum can force the sale of any stake. If a proposal sets it, these sales run in the block step,
+        // whose work must be bounded.
         Call::SetParam { param: ParamId::nominator_min_required_stake, value, .. }
             if *origin == HOLDERS && *value > params::network(state).nominator_min_required_stake.into() =>
         {
             meter.add(PER_SALE, state.scan(&[stakes::STAKE_SHARES_PREFIX]));
         }
         Call::ClaimRoot { subnets } => count_claim(state, origin, subnets, &mut meter),
-        // A hotkey leaves its owner only if it has no role on any subnet.
+        // A hotkey can leave its owner only if it has no role on any subnet, so the call reads all subnets.
         Call::TryAssociateHotkey { hotkey } if hotkey == origin => meter.add(1, subnets::netuids(state)),
         Call::DevImpersonate { account, call } => {
             return count_entries(state, block, account, call.call(), most);
@@ -130,8 +132,8 @@ pub fn count_entries(
     meter.total().ok_or(meter.entries)
 }
 
-/// Counts the hotkeys of a coldkey with many: a call that takes out stake may read all of them, and one that leaves all
-/// subnets does so on every subnet with a lock.
+/// Counts the hotkeys of a coldkey beyond the first few. A call that takes out stake may read all of them. A call that
+/// unstakes from all subnets reads them again for each subnet on which the coldkey has a lock.
 fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
     let many = stakes::staking_hotkeys(state, origin).into_iter().skip(FEW_HOTKEYS);
     let leaves_all = matches!(call, Call::UnstakeAll { .. } | Call::UnstakeAllAlpha { .. });
@@ -145,8 +147,8 @@ fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: 
     meter.add(PER_HOTKEY.saturating_mul(locked as u64 + 1), many);
 }
 
-/// The work of checking whether a stake can pay the fee of a transaction. That reads the hotkeys of the signer, its
-/// stakes with one of them and, if it has many hotkeys, its locks on all subnets.
+/// The work of checking whether a stake can pay the fee of a transaction. The check reads the signer's hotkeys and its
+/// stakes with one hotkey. If the signer has many hotkeys, the check also reads its locks on all subnets.
 pub(crate) fn cost_of_fee_check(state: &dyn StateRead, body: &Body) -> u64 {
     let Some((hotkey, _)) = body.call.stake_taken() else { return 0 };
     let hotkeys = stakes::staking_hotkeys(state, &body.signer).len();
@@ -155,7 +157,7 @@ pub(crate) fn cost_of_fee_check(state: &dyn StateRead, body: &Body) -> u64 {
     FEE_CHECK.saturating_add(PER_HOTKEY.saturating_mul((hotkeys + stakes + locks) as u64))
 }
 
-/// Counts the dividends of hotkeys that a call only reads.
+/// Counts the root dividends of `hotkeys`, for a call that reads them and does not change them.
 fn count_dividends(state: &dyn StateRead, hotkeys: Vec<AccountId>, meter: &mut CostMeter) {
     let dividends = hotkeys.into_iter().flat_map(|hotkey| claims::rates(state, &hotkey));
     meter.add(2, dividends.skip(FEW_DIVIDENDS));

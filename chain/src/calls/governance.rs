@@ -1,19 +1,20 @@
 //! Setting parameters, and choosing authorities (hyperparameters.md).
 //!
 //! Rules for parameters:
-//! 1. The registry of [`crate::params`] defines who can set what. A frozen parameter is frozen for everybody, unless
-//!    its entry exempts governance or the holders govern. Rate limits hold for owners only.
-//! 2. A new tempo starts a new cycle. A new number of mechanisms makes their shares even. When the minimum of
-//!    nominations is raised, those below it are paid out.
+//! 1. The registry of [`crate::params`] defines who can set what. Shortly before an epoch, many parameters are
+//!    *frozen*: nobody can change them. Governance is exempt if the registry says so, or if the holders govern. Rate
+//!    limits apply only to subnet owners.
+//! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms resets their
+//!    emission split to even shares. Raising the minimum nomination unstakes all nominations below it.
 //! 3. On development networks anybody can set any parameter that is not built in, at any time, to any value in its
 //!    range.
 //!
 //! Rules for authorities:
-//! 4. Governance appoints the list and chooses the mode.
-//! 5. A hotkey or its coldkey starts and ends its candidacy, and frees it from jail. Everything takes effect in the
-//!    next era, except a new list in authority mode, which takes effect at the next height.
+//! 4. Governance appoints the list of authorities and chooses the consensus mode.
+//! 5. A hotkey can become a candidate, stop being one, and leave jail. The hotkey or its coldkey signs these calls. All
+//!    changes take effect in the next era, except that in authority mode a new list takes effect at the next height.
 //!
-//! Deviation: an unknown subnet is reported before a missing right.
+//! Deviation: the calls check that the subnet exists before they check the signer's rights.
 
 use super::{owner::begin_change, prelude::*, stake::clear_all_small};
 use crate::{
@@ -31,7 +32,7 @@ const MIN_ALPHA: u16 = 1_638;
 /// The account that sets a parameter.
 #[derive(Clone, Copy)]
 pub(super) enum Setter<'a> {
-    /// An account with its rights.
+    /// An ordinary account, whose rights are checked.
     Account(&'a AccountId),
     /// A developer, who needs no rights and has no rate limits (rule 3).
     Developer,
@@ -145,8 +146,8 @@ fn set_subnet(
     Ok(())
 }
 
-/// Checks the owner's rate limit, the freeze window, and whether the value is valid. For the owner's tempo, and the
-/// activity measured in it, the order is reversed.
+/// Checks the owner's rate limit, the freeze window, and whether the value is valid. For `tempo` and
+/// `activity_cutoff_factor` the three checks run in reverse order.
 fn check_limits(
     state: &dyn StateRead,
     (netuid, now): (u16, u64),
@@ -169,8 +170,8 @@ fn check_limits(
     }
 }
 
-/// Checks that a new value is consistent with the subnet's other values, its neurons, and the network's values. It is
-/// the error for a value out of range wherever the public network returns that.
+/// Checks that a new value is consistent with the subnet's other values, its neurons, and the network's values. The
+/// errors are those of the public network, which sometimes reports a conflict as a value out of range.
 fn check_consistent(
     state: &dyn StateRead,
     netuid: u16,
@@ -201,7 +202,7 @@ fn check_consistent(
     ensure(holds, error)
 }
 
-/// Replaces the appointed authorities, and frees those that it names.
+/// Replaces the appointed authorities, and releases the listed accounts from jail.
 pub(super) fn set_authorities(
     state: &mut Overlay<'_>,
     now: u64,
@@ -250,7 +251,6 @@ pub(super) fn leave(state: &mut Overlay<'_>, origin: &AccountId, hotkey: &Accoun
     Ok(vec![Event::CandidateLeft { hotkey: *hotkey }])
 }
 
-/// Frees a jailed authority.
 pub(super) fn unjail(
     state: &mut Overlay<'_>,
     now: u64,

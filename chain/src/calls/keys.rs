@@ -2,12 +2,15 @@
 //! section 10).
 //!
 //! Rules:
-//! 1. A coldkey claims a hotkey without the hotkey's signature, as on the public network. To prevent abuse, a hotkey
-//!    can sign the call itself, and so leave an owner that has not used it.
-//! 2. Others can add hotkeys to a coldkey's list by transferring stake to it. They can fill only half of the list, and
-//!    only a few entries on root.
-//! 3. One call raises the take and another lowers it. Either sets the first take. A raise has to wait after every
-//!    change, so that nominators can leave in time. The same holds for the takes of child keys.
+//! 1. A coldkey claims a hotkey without the hotkey's signature, as on the public network. To undo an unwanted claim,
+//!    the hotkey can sign the same call itself. It then becomes its own owner, provided that the claimant has not used
+//!    it.
+//! 2. Each coldkey has a bounded list of the hotkeys that it owns or stakes to. Other accounts can add to this list by
+//!    transferring stake to the coldkey. They can fill only half of the list, and add only a few hotkeys with root
+//!    stake.
+//! 3. One call raises the take and another call lowers it. Either call can set the first take. After any change, the
+//!    owner must wait before it can raise the take, so that nominators have time to leave. The same applies to childkey
+//!    takes.
 //! 4. Root validators lend all stake weight to the owner hotkey of every new subnet, unless they opted out.
 //!
 //! Deviation: the take of a child key can only be set on a subnet that exists.
@@ -16,11 +19,11 @@ use super::prelude::*;
 use crate::ledger::{children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS};
 use std::collections::BTreeSet;
 
-/// With this many hotkeys on root, a coldkey gets root stake with no others from strangers. Each has a watermark on
-/// every subnet, so more could make a swap of the coldkey too large.
+/// If a coldkey has root stake with this many hotkeys, other accounts cannot give it root stake with another hotkey.
+/// Each root stake has an entry on every subnet, so more could make a swap of the coldkey too large for a block.
 const MAX_GIVEN_ON_ROOT: usize = 32;
 
-/// Checks that the coldkey that gets a hotkey by a call, or stakes to it, has room for another one.
+/// If the call adds a hotkey to a coldkey's list of hotkeys, checks that the list has room for it.
 pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call) -> Result<(), CallError> {
     let (coldkey, hotkey, most) = match call {
         Call::TryAssociateHotkey { hotkey }
@@ -56,8 +59,8 @@ pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
     ensure(stakes::has_room(state, coldkey, hotkey, most), CallError::TooManyHotkeys)
 }
 
-/// Makes `coldkey` the owner of a hotkey that has none. A hotkey that signs for itself leaves an owner that has not
-/// used it.
+/// Makes `coldkey` the owner of a hotkey that has none. If the hotkey itself signs, it first leaves its owner, provided
+/// that the owner has not used it.
 pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) -> CallResult {
     check_hotkey(hotkey)?;
     let other_owner = stakes::owner(state, hotkey).filter(|owner| coldkey == hotkey && owner != hotkey);
@@ -68,8 +71,9 @@ pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey
     Ok(Vec::new())
 }
 
-/// Whether a hotkey can be taken from its owner without a loss: the owner has no stake with it, and it has no role
-/// except a slot on root, where anybody could have registered it. The voice of locks on root is a role.
+/// Whether the owner loses nothing if it loses the hotkey: the owner has no stake with the hotkey, the hotkey is
+/// neither a neuron nor an owner hotkey of a subnet, and it has no voting power from locks on root. A slot on root does
+/// not count, because anybody can register any hotkey there.
 fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {
     let has_stake = stakes::netuids_of_stake(state, hotkey, owner).next().is_some();
     let has_role = subnets::netuids(state).into_iter().any(|netuid| {
@@ -182,7 +186,7 @@ pub(super) fn set_childkey_take(
     Ok(vec![Event::ChildKeyTakeSet { hotkey, take }])
 }
 
-/// Sets whether a root validator of `origin` lends to the owners of new subnets.
+/// Sets whether a root validator of `origin` lends its stake weight to the owner hotkeys of new subnets.
 pub(super) fn set_auto_parent_delegation(
     state: &mut Overlay<'_>,
     origin: &AccountId,
@@ -195,8 +199,8 @@ pub(super) fn set_auto_parent_delegation(
     Ok(vec![Event::AutoParentDelegationEnabledSet { hotkey: *hotkey, enabled }])
 }
 
-/// Makes the root validators parents of a new subnet's owner hotkey, as if their owners had requested it. Requests
-/// that fail are skipped.
+/// Makes the root validators parents of a new subnet's owner hotkey, as if each validator's coldkey had called
+/// `set_children`. Requests that fail are skipped.
 pub(super) fn lend_to_new_subnet(
     state: &mut Overlay<'_>,
     now: u64,

@@ -1,17 +1,18 @@
 //! Locks on stake, and claims of root dividends (staking.md section 10, emission.md section 9).
 //!
 //! Rules:
-//! 1. A lock can be raised and moved to another hotkey, but only time ends it.
-//! 2. Both calls about claims add the coldkey to the list of automatic claims.
+//! 1. A coldkey can increase its lock and move it to another hotkey. It cannot unlock: a lock ends only by decaying.
+//! 2. `claim_root` and `set_root_claim_type` add the coldkey to the list of coldkeys whose dividends are claimed
+//!    automatically.
 
 use super::prelude::*;
 use crate::ledger::claims::RootClaimType;
 use std::collections::BTreeSet;
 
-/// The maximum number of subnets of a claim.
+/// The maximum number of subnets that one claim can name.
 pub(super) const MAX_CLAIMED_SUBNETS: usize = 5;
 
-/// The maximum number of subnets whose dividends a coldkey can keep: as many as there can be.
+/// The maximum number of subnets whose dividends a coldkey can keep as alpha. It equals the number of possible netuids.
 const MAX_KEPT_SUBNETS: usize = 4_096;
 
 /// Locks `amount` more alpha of the position's coldkey for its hotkey.
@@ -53,7 +54,7 @@ pub(super) fn set_perpetual_lock(
     Ok(vec![Event::PerpetualLockUpdated { coldkey: *origin, netuid, enabled }])
 }
 
-/// Sets whether `origin` rejects locked stake from others, which is the default.
+/// Sets whether `origin` rejects locked stake from other coldkeys. By default it does.
 pub(super) fn set_reject_locked_alpha(
     state: &mut Overlay<'_>,
     origin: &AccountId,

@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. Calls enter through [`dispatch`], after the checks of signature, nonce and fee. A failed call changes nothing.
-//! 2. Every call first checks, then applies. Checks are in the order of the public network, so that the first error
-//!    is the same.
+//! 2. Every call makes its checks before it changes the state. The checks run in the same order as on the public
+//!    network, so that a call fails with the same error.
 
 mod channels;
 mod create;
@@ -41,7 +41,7 @@ pub use stake::least_stake;
 pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES, check_revealed};
 pub(crate) use weights::{Submission, set_checked_weights};
 
-/// The names that every file of calls needs.
+/// The imports that all files in this folder share.
 mod prelude {
     pub(super) use super::{CallResult, Role, ensure_sudo, role_over};
     pub(super) use crate::{
@@ -81,7 +81,7 @@ enum Role {
     Root,
 }
 
-/// The role of `origin` for a subnet; governance, if it has both.
+/// The role of `origin` for a subnet. An account that is both owner and governance acts as governance.
 fn role_over(state: &dyn StateRead, origin: &AccountId, netuid: u16) -> Result<Role, CallError> {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
     if ensure_sudo(state, origin).is_ok() {
@@ -99,7 +99,7 @@ fn ensure_sudo(state: &dyn StateRead, origin: &AccountId) -> Result<(), CallErro
 /// The number of a signer's hotkeys that the constant costs cover.
 pub(crate) const FEW_HOTKEYS: usize = 16;
 
-/// A sum of costs up to a bound.
+/// Adds up the costs of entries, and stops counting when the sum is above `most`.
 struct CostMeter {
     sum: u64,
     most: u64,
@@ -107,7 +107,6 @@ struct CostMeter {
 }
 
 impl CostMeter {
-    /// An empty bill of at most `most`.
     const fn new(most: u64) -> CostMeter {
         CostMeter { sum: 0, most, entries: 0 }
     }

@@ -3,11 +3,12 @@
 //! Rules:
 //! 1. After the start call a subnet's token can be traded, and the subnet emits.
 //! 2. A trim removes the neurons that earned least in the last epoch, the highest UID first among equals. Neurons in
-//!    their immunity period and the owner's immortal ones stay; they must hold less than four fifths of the remaining
-//!    slots. The others are renumbered in their order.
-//! 3. A triggered epoch runs one freeze window later, so that it surprises nobody; until then parameters are frozen.
-//!    Commit-reveal counts in epochs, so an early epoch would make commits expire: it is refused.
-//! 4. The split divides the emission among the mechanisms. Its parts sum to the whole.
+//!    their immunity period stay, and so do the owner's neurons that are never pruned. Together they must hold less
+//!    than four fifths of the remaining slots. The neurons that stay get new UIDs in their old order.
+//! 3. A triggered epoch runs `admin_freeze_window` blocks later, so that it surprises nobody. Until then the parameters
+//!    are frozen. A subnet with commit-reveal cannot trigger an epoch, because an early epoch would make commits
+//!    expire.
+//! 4. The split divides the emission among the mechanisms. Its parts must sum to 65,535.
 
 use super::{
     create::{store_identity, symbols, taken_symbols},
@@ -44,7 +45,6 @@ pub(super) fn start_call(state: &mut Overlay<'_>, now: u64, origin: &AccountId, 
     Ok(vec![Event::FirstEmissionBlockNumberSet { netuid, block: first }])
 }
 
-/// Sets the identity of a subnet.
 pub(super) fn set_subnet_identity(
     state: &mut Overlay<'_>,
     origin: &AccountId,
@@ -72,8 +72,9 @@ pub(super) fn update_symbol(
     Ok(vec![Event::SymbolUpdated { netuid, symbol: symbol.to_owned() }])
 }
 
-/// Makes `hotkey` the owner hotkey of a subnet, which gets the owner's cut. It must be new or belong to the owner,
-/// because the incentive of another coldkey's hotkey would be withheld. The rate limit holds for governance as well.
+/// Makes `hotkey` the owner hotkey of a subnet, which gets the owner's cut. The hotkey must be unowned or belong to the
+/// subnet's owner. Otherwise the owner could have another coldkey's incentive withheld. The rate limit also applies to
+/// governance.
 pub(super) fn set_owner_hotkey(
     state: &mut Overlay<'_>,
     now: u64,

@@ -1,19 +1,27 @@
 //! Handing governance over, and how holders govern by proposals. The public network has only its sudo key.
 //!
+//! The *holders* are the coldkeys that have locked stake on root. Their voting power is called *voice*. The *guardian*
+//! is a key that can veto their proposals.
+//!
 //! Rules for a handover:
-//! 1. The governing account names a successor, and governs until that one accepts. A key accepts with a call. The
-//!    holders take over when they have enough voice, which is counted at the offer and then every `era_length` blocks.
-//! 2. When the holders take over, the guardian begins a new term. If there is no guardian, the former key gets the
-//!    role.
+//! 1. The governing account names a successor, and governs until the successor accepts. A key accepts with a call. The
+//!    holders take over as soon as they have enough voice. Their voice is counted at the time of the offer, and then
+//!    every `era_length` blocks.
+//! 2. When the holders take over, the guardian begins a new term. If there is no guardian, the key that governed before
+//!    becomes the guardian.
 //!
 //! Rules for proposals:
-//! 3. A proposal must pass twice: after `voting_period`, and after `enactment_period` more. Votes stay open until then.
-//! 4. Then the block step makes its calls as [`HOLDERS`], all or none. A block ends the phase of at most one proposal,
-//!    whose calls and entries cost at most one block.
-//! 5. A coldkey has one open proposal. If the list is full, a new one replaces the failing proposal whose proposer has
-//!    the least voice, if the new proposer has more. So deposits alone cannot keep others out.
+//! 3. The votes on a proposal are counted twice: after `voting_period`, and again `enactment_period` later. The
+//!    proposal must pass both times. Holders can vote until the second count.
+//! 4. After the second count, the block step executes the proposal's calls as [`HOLDERS`], all or none. A block counts
+//!    the votes of at most one proposal. The calls of a proposal, with their entries, can cost at most as much as one
+//!    block.
+//! 5. A coldkey can have one open proposal. If the list of open proposals is full, a new proposal can replace one that
+//!    is not passing: the one whose proposer has the least voice. The new proposer must have more voice. So nobody can
+//!    block the list just by paying deposits.
 //! 6. The deposit is returned if a tenth of the voice has voted, and always in safe mode. Otherwise it is recycled.
-//! 7. A veto ends a proposal. One that only replaces the guardian stays open, with a higher quorum.
+//! 7. A veto ends a proposal. But a proposal that only replaces the guardian stays open after a veto, with a higher
+//!    quorum.
 
 use super::{count_entries, dispatch, prelude::*};
 use crate::{
@@ -28,7 +36,7 @@ use crate::{
 /// The maximum number of calls of a proposal, so that none can hide among the others.
 const MAX_PROPOSED_CALLS: usize = 16;
 
-/// Offers governance to another account. An offer to `origin` itself withdraws the earlier one.
+/// Offers governance to another account. An offer to `origin` itself withdraws the pending offer.
 pub(super) fn hand_over(state: &mut Overlay<'_>, now: u64, origin: &AccountId, to: &AccountId) -> CallResult {
     ensure_sudo(state, origin)?;
     let successor = Some(*to).filter(|to| to != origin);
@@ -41,7 +49,7 @@ pub(super) fn hand_over(state: &mut Overlay<'_>, now: u64, origin: &AccountId, t
     Ok(events)
 }
 
-/// Makes `origin` governance, if that was offered to it.
+/// Makes `origin` the governing account, if it is the named successor.
 pub(super) fn accept_governance(state: &mut Overlay<'_>, origin: &AccountId) -> CallResult {
     ensure(governance(state).successor == Some(*origin), CallError::GovernanceNotOffered)?;
     Ok(vec![install(state, origin)])
@@ -109,7 +117,8 @@ pub(super) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
     Ok(events)
 }
 
-/// Applies rule 5. It compares the present voices, because one lock can be passed from proposer to proposer.
+/// Checks that `origin` can open a proposal, and ends a weaker proposal if the list is full (rule 5). It compares the
+/// proposers' current voice, because they could have passed one lock from one to the next.
 fn make_room(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> Result<Option<Event>, CallError> {
     let (voice, open) = (proposals::voice_of(state, origin, now), proposals::open(state));
     ensure(!voice.is_zero(), CallError::NoVoice)?;
@@ -139,8 +148,8 @@ pub(super) fn vote(state: &mut Overlay<'_>, origin: &AccountId, number: u32, aye
     Ok(vec![Event::Voted { proposal: number, voter: *origin, aye, voice }])
 }
 
-/// Votes for the lockers of a hotkey. Its owner signs, or the hotkey itself, which is easier to steal and so cannot
-/// overrule the owner. The thief of a frozen coldkey may have replaced its hotkeys, so they cannot vote.
+/// Votes with the locks that name a hotkey. The hotkey or its owner signs. A hotkey is easier to steal, so it cannot
+/// overrule its owner's vote. The hotkeys of a frozen coldkey cannot sign, because a thief may have replaced them.
 pub(super) fn vote_as_hotkey(
     state: &mut Overlay<'_>,
     (origin, hotkey): (&AccountId, &AccountId),
@@ -168,7 +177,7 @@ pub(super) fn withdraw(state: &mut Overlay<'_>, now: u64, origin: &AccountId, nu
     Ok(vec![end(state, now, (number, proposal), ProposalStatus::Withdrawn)])
 }
 
-/// Applies rule 7.
+/// Ends a proposal, or raises its quorum if it only replaces the guardian (rule 7).
 pub(super) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number: u32) -> CallResult {
     ensure(governance(state).guardian_at(now) == Some(*origin), CallError::NotGuardian)?;
     let mut proposal = open_proposal(state, number)?;
@@ -182,7 +191,8 @@ pub(super) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number
     Ok(vec![Event::QuorumRaised { proposal: number, quorum: proposal.quorum() }])
 }
 
-/// The part of the block step: ends the phase that is due first, and counts the voice for a handover.
+/// Runs in the block step. Counts the holders' voice if a handover waits for it, and ends the phase of the proposal
+/// that is due first.
 pub(crate) fn end_phases(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     let (agenda, now) = (proposals::agenda(state), block.number);
     let mut events = Vec::new();
@@ -216,7 +226,7 @@ fn end_phase(
     let calls = proposals::calls(state, number);
     let (mut events, status) = match enact(state, block, &calls) {
         Ok(events) => {
-            // The calls may have swapped the proposer.
+            // The calls may have swapped the proposer's coldkey, which changes the stored proposal.
             proposal = proposals::proposal(state, number).unwrap_or(proposal);
             (events, ProposalStatus::Executed)
         }
@@ -276,7 +286,7 @@ fn end(
     let is_returned =
         ayes.saturating_add(nays).saturating_mul(10) >= proposal.voice() || safe_mode(state).is_on(now);
     let mut refund = Tao::ZERO;
-    // Only governance can empty the account, by swapping it.
+    // This fails only if governance has emptied the account of deposits with a coldkey swap.
     if accounts::withdraw(state, &DEPOSITS, proposal.deposit).is_ok() {
         match is_returned && accounts::deposit(state, &proposal.proposer, proposal.deposit).is_ok() {
             true => refund = proposal.deposit,

@@ -1,18 +1,21 @@
 //! What stops a thief: safe mode, guards, and freezing a coldkey.
 //!
 //! Rules for safe mode:
-//! 1. Only calls with the flag `Safe` are allowed; governance can also make those with `Governing`. Every other account
-//!    can tip [`MAX_URGENT_TIP`] in total: enough to enter a full mempool, and little for a thief who makes blocks.
-//! 2. It ends after `safe_mode_duration`. Governance enters, extends and leaves it at any time. The guardian can only
-//!    enter it, and must first wait as long as the last one lasted.
+//! 1. Only calls with the flag `Safe` are allowed; governance can also make those with `Governing`. During one safe
+//!    mode, every other account can tip at most [`MAX_URGENT_TIP`] in total. That is enough to enter a full mempool,
+//!    but a thief who is also a block author gains little from it.
+//! 2. Safe mode ends after `safe_mode_duration`. Governance can enter, extend and leave it at any time. The guardian
+//!    can only enter it. After a safe mode, the guardian must wait for as many blocks as that safe mode lasted.
 //!
 //! Rules for guards:
-//! 3. A call fails if more would leave its signer than the [guard](crate::ledger::guards) still allows. Stake that it
-//!    locks, or whose lock it moves, counts too, because the owner could not undo that.
-//! 4. A transaction whose fee and tip are above the allowance enters no block. But a thief cannot use up the allowance
-//!    to keep the owner from freezing the coldkey, or from disputing a swap.
-//! 5. A coldkey or its rescuer can freeze it, which is stored as a disputed swap. Freezing removes the rescuer, so that
-//!    it cannot freeze the coldkey again after a reset.
+//! 3. A [guard](crate::ledger::guards) limits how much can leave a coldkey in a day. A call fails if it would move more
+//!    than the *allowance*, the unused part of that limit. Locking stake or moving a lock counts too, because the owner
+//!    could not undo either.
+//! 4. A transaction cannot enter a block if its fee and tip are above the allowance. Freezing the coldkey and disputing
+//!    its swap are exempt, so that a thief cannot prevent them by using up the allowance.
+//! 5. A coldkey can be frozen by itself or by its *rescuer*, a second key that the guard names. The ledger stores a
+//!    freeze as a disputed swap. Freezing removes the rescuer, so that the rescuer cannot freeze the coldkey again
+//!    after governance has reset it.
 //! 6. A coldkey that freezes itself or makes its announced swap can tip [`MAX_URGENT_TIP`] despite rules 1 and 4,
 //!    because a thief may have used up both limits.
 
@@ -26,13 +29,14 @@ use crate::{
     transaction::Body,
 };
 
-/// The lowest limit of a guard. It leaves enough for the fee of changing the guard again.
+/// The lowest daily limit of a guard. It leaves enough for the fee of changing the guard again.
 const MIN_DAILY: Tao = Tao::whole(1);
 
-/// The most that an account can tip in one safe mode, and for its own freeze or swap: the fees of eight blocks.
+/// The most that an account can tip during one safe mode, or to freeze or swap itself. It equals the fees of eight full
+/// blocks.
 const MAX_URGENT_TIP: Tao = Tao::whole(1);
 
-/// Checks that neither a swap of `origin` nor safe mode forbids a call.
+/// Checks that neither an announced swap of `origin` nor safe mode forbids a call.
 pub(super) fn check_call(
     state: &dyn StateRead,
     now: u64,
@@ -44,7 +48,7 @@ pub(super) fn check_call(
     ensure(is_allowed, CallError::SafeMode)
 }
 
-/// Checks that a swap, safe mode and the signer's guard allow a transaction with this fee, tip included.
+/// Checks that an announced swap, safe mode and the signer's guard allow a transaction with this fee, tip included.
 pub(crate) fn check_restrictions(
     state: &dyn StateRead,
     now: u64,
@@ -65,15 +69,16 @@ pub(crate) fn check_restrictions(
     ensure(fee.is_zero() || fee <= max_fee(state, now, body), CallError::GuardLimitExceeded)
 }
 
-/// Whether rule 6 applies.
+/// Whether the transaction freezes its signer or makes the signer's announced swap, with a small enough tip (rule 6).
 fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
     let is_swap = matches!(body.call, Call::SwapColdkeyAnnounced { .. })
         && swaps::announcement(state, &body.signer).is_some();
     body.tip <= MAX_URGENT_TIP && (is_swap || swaps::freezes_signer(state, &body.signer, &body.call))
 }
 
-/// The highest fee that the guard of the signer allows. Neither exception can be repeated to empty the coldkey:
-/// freezing always succeeds, and so must the few calls during a swap.
+/// The highest fee that the guard of the signer allows. There is no limit for urgent calls and during an announced
+/// swap. A thief cannot repeat these calls to empty the coldkey: a freeze always succeeds, and the few calls that are
+/// allowed during a swap enter a block only if they succeed.
 pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, &body.signer, now).allowance() else { return Tao::MAX };
     let is_exempt = is_urgent(state, body) || swaps::announcement(state, &body.signer).is_some();
@@ -88,7 +93,7 @@ pub(super) fn within_guard(
     execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
 ) -> CallResult {
     let allowance = guards::guard(state, origin, now).allowance().filter(|_| match call {
-        // Each inner call is measured, and a swap has waited as long as the removal of the guard would.
+        // Inner calls are checked one by one. An announced swap has already waited as long as removing the guard takes.
         Call::Batch { .. } | Call::DevImpersonate { .. } | Call::SwapColdkeyAnnounced { .. } => false,
         _ => !(call.is_governing() && ensure_sudo(state, origin).is_ok()),
     });
@@ -124,7 +129,7 @@ pub(super) fn set_guard(
     Ok(vec![Event::GuardSet { coldkey: *origin, daily, rescuer, from_block }])
 }
 
-/// Applies rule 5.
+/// Freezes a coldkey (rule 5).
 pub(super) fn freeze(
     state: &mut Overlay<'_>,
     now: u64,

@@ -4,13 +4,13 @@
 //! Rules:
 //! 1. The price buys alpha from the subnet's pool, and that alpha is destroyed. The pool's fee stays in the subnet's
 //!    account (matches subtensor).
-//! 2. Under the earlier rule (`registration_rule` is `interval`) a registration does not raise the price at once.
-//!    Instead the number of registrations per block and per interval is limited.
-//! 3. Root accepts anybody while it has room, and then only hotkeys with more root stake than its weakest member. A
-//!    hotkey that another account registered there does not lend to new subnets until its owner agrees.
+//! 2. If `registration_rule` is `interval`, the public network's earlier rule, a registration does not raise the price
+//!    at once. Instead the number of registrations per block and per interval is limited.
+//! 3. Root accepts anybody while it has room, and then only hotkeys with more root stake than its weakest member. If an
+//!    account other than the hotkey or its owner registers it, the hotkey does not lend its stake weight to new subnets
+//!    until its owner opts in.
 //! 4. Proof of work needs the network's option `pow_registration` and a subnet with the interval rule, which adjusts
-//!    the difficulty. The hotkey signs and names its owner. The call is free of fee, because the hotkey may have no
-//!    TAO.
+//!    the difficulty. The hotkey signs and names its owner. The call has no fee, because the hotkey may have no TAO.
 
 use super::prelude::*;
 use crate::{
@@ -22,7 +22,7 @@ use taonet_subnets::registration::historic;
 /// A proof of work.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Work {
-    /// The block on which it was done.
+    /// The number of the block whose hash the work is based on.
     pub(super) number: u64,
     /// The nonce that was found.
     pub(super) nonce: u64,
@@ -110,7 +110,7 @@ pub(super) fn register_by_work(
     Ok(events)
 }
 
-/// Makes a hotkey a member of root. Any account can do it; a hotkey without owner becomes the caller's.
+/// Makes a hotkey a member of root. Any account can do it; the caller becomes the owner of a hotkey that has none.
 pub(super) fn root_register(
     state: &mut Overlay<'_>,
     now: u64,
@@ -133,7 +133,8 @@ pub(super) fn root_register(
     Ok(events)
 }
 
-/// A free slot on root, or that of the member with the least root stake, if the newcomer has more.
+/// A free slot on root. If root is full, the slot of the member with the least root stake, provided that `hotkey` has
+/// more.
 fn slot_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
     let all = neurons::neurons(state, ROOT);
     if all.len() < max {

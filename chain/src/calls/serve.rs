@@ -1,10 +1,10 @@
 //! Publishing the addresses and commitments of neurons (peripherals.md sections 1 and 2).
 //!
 //! Rules:
-//! 1. Only a hotkey with a slot can publish, and it signs for itself.
-//! 2. An address must be reachable. Only an axon can have the address 0, which means that it is not served.
+//! 1. Only a hotkey that is registered on the subnet can publish. The hotkey itself signs the call.
+//! 2. An address must be reachable. Only an axon can have the address 0, which means that the axon is offline.
 //! 3. Axon and Prometheus have separate rate limits. The first publication of each is always allowed.
-//! 4. An invalid certificate is ignored, and the previous one stays.
+//! 4. An invalid certificate is ignored, and the previous certificate stays.
 //!
 //! Deviation: development networks accept loopback addresses, because everything runs on one machine there.
 
@@ -84,7 +84,8 @@ fn check(
     ensure(endpoint.port != 0, CallError::InvalidPort)
 }
 
-/// Publishes a commitment of the hotkey `origin`. If the subnet allows it, a request to reset its bonds is granted.
+/// Publishes a commitment of the hotkey `origin`. The field `ResetBonds` clears all bonds to the hotkey, if the subnet
+/// allows that.
 pub(super) fn set_commitment(
     state: &mut Overlay<'_>,
     now: u64,

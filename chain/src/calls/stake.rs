@@ -2,10 +2,12 @@
 //!
 //! Rules:
 //! 1. A trade is simulated before anything moves, and checked in the public network's order.
-//! 2. With a limit price, the amount that fits is computed first; its errors come first as well.
-//! 3. After an unstake by a nominator, the rest of its stake is paid out if it is too small.
+//! 2. With a limit price, a call first computes how much it can trade within the limit. So an error of that computation
+//!    is reported before other errors.
+//! 3. After an unstake by a nominator, its remaining stake is sold too if it is below the minimum nomination.
 //! 4. A call that trades has a limit price or a minimum result, because the author of a block can trade before it.
-//! 5. Recycled alpha leaves alpha out and can be emitted again. Burned alpha stays in it and belongs to nobody.
+//! 5. Recycled alpha is subtracted from the subnet's `alpha_out`, and can be emitted again. Burned alpha still counts
+//!    in `alpha_out`, but belongs to nobody.
 
 use super::prelude::*;
 use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
@@ -20,7 +22,7 @@ pub(super) struct Limit {
 }
 
 impl Limit {
-    /// A limit within which everything has to fit.
+    /// A limit within which the whole amount must trade.
     pub(super) fn whole(price: u64) -> Limit {
         Limit { price, allow_partial: false }
     }
@@ -38,7 +40,6 @@ fn is_too_large(pool: &Pool, amount: u64, reserve: u64) -> bool {
     pool.mechanism == Mechanism::Dynamic && amount > reserve.saturating_mul(MAX_INPUT_RATIO)
 }
 
-/// The minimum stake.
 pub(super) fn min_stake(state: &dyn StateRead) -> Tao {
     Tao::new(params::network(state).min_stake)
 }
@@ -145,7 +146,7 @@ fn check_remove(
     let Position { coldkey, hotkey, netuid } = *position;
     let (pool, fee_rate) = market(state, netuid);
     let is_started = params::subnet(state, netuid).subtoken_enabled;
-    // The TAO of a subnet in dissolution belongs to all holders: a sale would take it from the others.
+    // While a subnet is being dissolved, its TAO belongs to all stakers. A sale would take TAO from the others.
     let is_open = is_started || limit.is_some() && !subnets::is_dissolving(state, netuid);
     ensure(is_open, CallError::SubtokenDisabled)?;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
@@ -158,7 +159,7 @@ fn check_remove(
     Ok(amount.min(max))
 }
 
-/// The checks of every unstake: whether `amount`, of which at most `max` fits, can leave the position.
+/// The checks of every unstake: whether `amount` can leave the position. The limit price allows at most `max`.
 fn check_unstake(
     state: &dyn StateRead,
     now: u64,
@@ -181,7 +182,7 @@ fn check_unstake(
     locks::check_available(state, netuid, &coldkey, amount, now)
 }
 
-/// Checks that stake can leave a position: the root stake of an authority's owner may have to stay.
+/// Checks that stake can leave a position. The root stake of an authority's owner cannot leave while it can be slashed.
 pub(super) fn check_not_bound(state: &dyn StateRead, now: u64, position: &Position) -> Result<(), CallError> {
     let Position { coldkey, hotkey, netuid } = position;
     let is_bound = *netuid == ROOT && authorities::is_slashable(state, hotkey, coldkey, now);
@@ -189,7 +190,8 @@ pub(super) fn check_not_bound(state: &dyn StateRead, now: u64, position: &Positi
 }
 
 /// Sells all stake of a coldkey with a hotkey, root included. Subnets that are not started or fail the checks are
-/// skipped. If a checked sale fails, or all of them bring less than `min_received`, everything is reverted.
+/// skipped. If a sale fails after its checks, or all sales together bring less than `min_received`, everything is
+/// reverted.
 pub(super) fn unstake_all(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -242,7 +244,7 @@ fn leave(
     Ok((sum, events))
 }
 
-/// Stakes TAO and burns the alpha that it buys; with a limit price, all of it or nothing.
+/// Stakes TAO and burns the alpha that it buys. With a limit price, the whole amount must trade within the limit.
 pub(super) fn add_stake_burn(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -278,7 +280,8 @@ pub(super) fn recycle_alpha(
     Ok(vec![Event::AlphaRecycled { coldkey, hotkey, amount, netuid }])
 }
 
-/// Checks, and removes the alpha from the stake; returns the removed amount.
+/// The part that burning and recycling share: makes the checks and removes the alpha from the stake; returns the
+/// removed amount.
 fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha) -> Result<Alpha, CallError> {
     let Position { coldkey, hotkey, netuid } = position;
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
@@ -293,8 +296,8 @@ fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha)
     Ok(amount)
 }
 
-/// Pays out the rest of a nomination if it is below the minimum, and lowers a lock on it. If the payment fails, the
-/// stake is removed anyway (matches subtensor).
+/// Sells a nomination that is below the minimum, and lowers the coldkey's lock by the same amount. If the payment
+/// fails, the stake is removed anyway (matches subtensor).
 fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Position) -> Option<Event> {
     let Position { coldkey, hotkey, netuid } = position;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
@@ -309,7 +312,8 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
     paid.ok().map(|(_, removed)| removed)
 }
 
-/// Pays out all nominations below the minimum, by hotkey, coldkey and subnet; for when the minimum was raised.
+/// Sells all nominations below the minimum, in the order of hotkey, coldkey and subnet. This runs when the minimum is
+/// raised.
 pub(super) fn clear_all_small(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     let shares = stakes::shares_after(state, None, usize::MAX).into_iter();
     let positions = shares.map(|(hotkey, coldkey, netuid)| Position { coldkey, hotkey, netuid });

@@ -1,13 +1,13 @@
 //! Moving stake to another hotkey, coldkey or subnet (staking.md section 5).
 //!
 //! Rules:
-//! 1. The amount is reduced to the present stake.
-//! 2. Within a subnet nothing is traded: shares change hands, and they must be worth the minimum stake.
-//! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The fee is paid
-//!    once: at the origin, or at the destination if the origin is root. Too little TAO for a stake becomes free
-//!    balance.
-//! 4. Both subnets must allow stake to be given to another coldkey. Locked stake cannot leave its subnet. If it goes to
-//!    another coldkey there, it keeps its lock.
+//! 1. An amount above the current stake is reduced to that stake.
+//! 2. Within a subnet nothing is traded: the alpha moves directly, and must be worth at least the minimum stake.
+//! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The fee is paid once:
+//!    at the origin, or at the destination if the origin is root. If the sale brings less than the minimum stake, the
+//!    TAO becomes free balance.
+//! 4. A transfer to another coldkey needs `transfers_enabled` on both subnets. Locked stake cannot leave its subnet. If
+//!    locked stake goes to another coldkey on the same subnet, the lock moves with it.
 
 use super::{
     prelude::*,
@@ -15,20 +15,19 @@ use super::{
 };
 use taonet_subnets::pool::{Mechanism, max_move};
 
-/// A move of stake.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Move {
     pub(super) kind: Kind,
     pub(super) from: Position,
     pub(super) to: Position,
-    /// The alpha of the origin.
+    /// The amount, in alpha of the origin subnet.
     pub(super) amount: Alpha,
     pub(super) limit: Option<Limit>,
-    /// The minimum alpha at the destination.
+    /// The minimum amount of alpha that must arrive at the destination.
     pub(super) min_received: Alpha,
 }
 
-/// The kind of call.
+/// Which call asked for the move. It decides the event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Move,
@@ -67,7 +66,6 @@ impl Move {
     }
 }
 
-/// Moves stake.
 pub(super) fn move_stake(state: &mut Overlay<'_>, block: &BlockContext, request: &Move) -> CallResult {
     let amount = check(state, block.number, request)?;
     let (tao, received, mut events) = match request.is_within_subnet() {
@@ -117,12 +115,13 @@ fn max_amount(state: &dyn StateRead, request: &Move) -> Result<Alpha, CallError>
     let Some(limit) = request.limit.filter(|_| !request.is_within_subnet()) else { return Ok(Alpha::MAX) };
     let (origin, origin_fee) = market(state, request.from.netuid);
     let (destination, destination_fee) = market(state, request.to.netuid);
-    // A trade is simulated only if exactly one end has a pool, whose fee counts.
+    // The fee rate matters only if one end is root. Then the rate of the other subnet applies.
     let fee_rate = if destination.mechanism == Mechanism::Stable { origin_fee } else { destination_fee };
     Ok(max_move(&origin, &destination, limit.price, fee_rate)?)
 }
 
-/// Moves shares; returns their worth, the moved alpha, and the events of an unstake and a stake without a fee.
+/// Moves alpha without a trade. Returns its value in TAO, the moved alpha, and the events `StakeRemoved` and
+/// `StakeAdded` with a fee of 0.
 fn within_subnet(
     state: &mut Overlay<'_>,
     block: &BlockContext,

@@ -1,21 +1,23 @@
 //! Swapping a coldkey (peripherals.md section 4).
 //!
 //! Rules:
-//! 1. The coldkey announces the hash of its successor and waits. It pays only for the first announcement. Some time
-//!    after the swap became possible, it can replace or withdraw the announcement.
-//! 2. The successor must be unused: it has never staked, and is not a hotkey. But anybody can give stake to an account
-//!    or claim it as a hotkey, and the old coldkey is frozen until the swap. So a successor may be in use if it
-//!    accepts this swap, or locked stake from everybody. Anybody can copy the announced hash, so only a swap that the
-//!    successor has accepted can fill more than half of its list of hotkeys.
-//! 3. Everything moves: identity, subnets, stakes with their watermarks, hotkeys, locks, and finally the balance. A
-//!    successor that is already in use keeps its settings. A guard ends: only the successor can choose its own.
+//! 1. The coldkey announces the hash of its successor and waits. It pays only for the first announcement.
+//!    `coldkey_swap_reannounce_delay` blocks after the swap became possible, the coldkey can replace or withdraw the
+//!    announcement.
+//! 2. The successor must be unused: it has never staked, and is not a hotkey. But an attacker could block the swap by
+//!    giving stake to the successor or by claiming it as a hotkey. So a used successor is allowed if it has accepted
+//!    this swap, or if it accepts locked stake from everybody. Anybody can announce the same hash, so a swap can fill
+//!    more than half of the successor's list of hotkeys only if the successor has accepted that swap.
+//! 3. Everything moves: identity, subnets, stakes with their claimed root dividends (watermarks), hotkeys, locks, and
+//!    finally the balance. A successor that is already in use keeps its settings. The old coldkey's guard is removed;
+//!    the successor must set a guard itself.
 //! 4. The swap must fit into one block, which is checked when it is announced. From then on nobody can give stake to
 //!    the coldkey, because others could make the swap too large.
-//! 5. The owner of a stolen coldkey uses it to dispute the thief's announcement. Then nothing moves until governance
-//!    resets the coldkey. Governance can also swap directly.
-//! 6. Nobody can block the rescue of a frozen coldkey. Its successor may be in use, and so may one that the holders
-//!    have named in public. If its stakes take more than half a block, the oldest move, and it stays frozen with the
-//!    others for the next swap.
+//! 5. If a coldkey is stolen, its owner can still sign with it to dispute the thief's announcement. Then nothing moves
+//!    until governance resets the coldkey. Governance can also swap directly.
+//! 6. Nobody can block governance from swapping a frozen coldkey. In such a swap, and in every swap by a proposal of
+//!    the holders, the successor may be in use. If moving the stakes of a frozen coldkey costs more than half a block,
+//!    only the oldest stakes move. The coldkey stays frozen with the other stakes until the next swap.
 
 use super::{CostMeter, prelude::*, swap_hotkey::pay};
 use crate::ledger::{
@@ -43,15 +45,15 @@ pub(super) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMete
 
 fn count_hotkey(state: &dyn StateRead, old: &AccountId, hotkey: &AccountId, meter: &mut CostMeter) {
     meter.add(PER_SHARE, stakes::netuids_of_stake(state, hotkey, old));
-    // The coldkey cannot control on which subnets its hotkeys have rates of root dividends. A rate without a
-    // watermark costs only one read.
+    // The coldkey cannot control on how many subnets its hotkeys earn root dividends. So a subnet on which the coldkey
+    // has no watermark costs only one read.
     let rates = claims::rates(state, hotkey);
     meter.add(1, &rates);
     let has_watermark = |(netuid, _): &&_| claims::has_watermark(state, *netuid, hotkey, old);
     meter.add(PER_WATERMARK, rates.iter().filter(has_watermark));
 }
 
-/// The hotkeys of a coldkey whose stakes move in a swap, and those that stay (rule 6).
+/// Splits the hotkeys of a coldkey into those whose stakes move in this swap and those whose stakes stay (rule 6).
 fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec<AccountId>) {
     let (is_frozen, half) = (swaps::is_frozen(state, old), params::settings(state).limits.block_cost / 2);
     let mut meter = CostMeter::new(half);
@@ -128,7 +130,7 @@ pub(super) fn swap_announced(
     swap(state, now, origin, new)
 }
 
-/// Replaces a coldkey without announcement and price; for governance.
+/// Replaces a coldkey at once and for free; for governance.
 pub(super) fn swap_by_root(
     state: &mut Overlay<'_>,
     now: u64,
@@ -168,7 +170,7 @@ fn check_successor(
 
 /// Moves everything of `old` to `new`.
 fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> CallResult {
-    // This comes first because it can fail, and the rest may be much work.
+    // The locks move first, because this step can fail and the other steps may be expensive.
     locks::swap_coldkey(state, old, new, now)?;
     proposals::swap_coldkey(state, old, new);
     identities::move_identity(state, old, new);
@@ -187,7 +189,8 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     Ok(vec![Event::ColdkeySwapped { old_coldkey: *old, new_coldkey: *new }])
 }
 
-/// Moves stakes with their watermarks, and the entry in the list of automatic claims; returns whether all have moved.
+/// Moves the stakes with their watermarks, and puts `new` in place of `old` in the list of automatic claims; returns
+/// whether all stakes have moved.
 fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> bool {
     let (moving, staying) = split_hotkeys(state, old);
     for hotkey in moving {
@@ -201,15 +204,15 @@ fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> boo
     staying.is_empty()
 }
 
-/// Freezes `origin`, because somebody else made its announcement.
+/// Freezes `origin`, because a thief has announced its swap.
 pub(super) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     let pending = pending(state, origin)?;
     set_disputed(state, now, origin, pending);
     Ok(vec![Event::ColdkeySwapDisputed { coldkey: *origin }])
 }
 
-/// Freezes a coldkey. The thief may have chosen its votes, its rescuer and looser terms of its guard. The owner can no
-/// longer change them, so they are removed.
+/// Freezes a coldkey. A thief may have cast its votes, named its rescuer or loosened its guard. The owner of a frozen
+/// coldkey cannot undo these changes, so this function does.
 pub(super) fn set_disputed(state: &mut Overlay<'_>, now: u64, coldkey: &AccountId, pending: Announcement) {
     swaps::set_announcement(state, coldkey, Some(&Announcement { disputed: true, ..pending }));
     proposals::take_back_votes(state, coldkey);

@@ -1,19 +1,20 @@
 //! Swapping a hotkey (peripherals.md section 3).
 //!
 //! Rules:
-//! 1. The new hotkey gets the slot of the old one and everything that belongs to it: addresses, commits, links to
-//!    children and parents, takes, the role of the owner hotkey, the incentive of miners that stake with it, locks
-//!    and stake.
-//! 2. On root it also gets the claims of dividends, so it must not have its own. A candidacy ends, because a node makes
-//!    blocks with its old key; a jail sentence follows the stake. Stake that may be burned as a punishment stays.
-//! 3. On all subnets it also gets the owner and the take.
-//! 4. On request, stake and dividends stay with the old hotkey. Then it keeps its owner, or nobody could unstake.
-//! 5. The stakers do not pay more to the owner than before.
-//! 6. Anybody can register a hotkey on root, stake to it and lock for it. So neither a slot there that its owner did
-//!    not ask for, nor the stake of others, can prevent a swap. A swap with `keep_stake` always fits into a block: if
-//!    there are too many locks or links to move, those of the last subnets stay as well.
-//! 7. Swaps cannot fill the list of hotkeys of a staker. On all subnets the new hotkey replaces the old one there. On
-//!    one subnet the stake of a coldkey whose list is half full stays with the old hotkey.
+//! 1. The new hotkey gets the slot of the old hotkey and everything that belongs to the slot: addresses, commits, links
+//!    to children and parents, takes, the role of owner hotkey, the auto-stakes of miners, locks and stake.
+//! 2. On root, the new hotkey also gets the unclaimed root dividends, so it must not have any yet. A candidacy for
+//!    authority ends, because the candidate's node still signs with the old key. A jail term is copied to the new
+//!    hotkey. Stake that can be slashed cannot move.
+//! 3. In a swap on all subnets, the new hotkey also gets the owner and the take.
+//! 4. With `keep_stake`, stake and dividends stay with the old hotkey. The old hotkey then keeps its owner, because
+//!    nobody can unstake from a hotkey without an owner.
+//! 5. A swap never raises the take that the stakers pay.
+//! 6. Anybody can register a hotkey on root, stake to it and lock for it. So neither an unwanted slot on root nor the
+//!    stake of other coldkeys may prevent a swap. A swap with `keep_stake` always fits into a block: if there are too
+//!    many locks or links to move, the locks and links on the last subnets stay with the old hotkey.
+//! 7. Swaps cannot fill a staker's list of hotkeys. In a swap on all subnets, the new hotkey replaces the old hotkey in
+//!    that list. In a swap on one subnet, a staker whose list is half full keeps its stake with the old hotkey.
 
 use super::{CostMeter, FEW_HOTKEYS, prelude::*};
 use crate::call::HOTKEY_SWAP_COST;
@@ -37,16 +38,15 @@ const PER_NEURON: u64 = 3;
 /// The cost of reading a request for children. A swap reads all requests of a subnet.
 const PER_REQUEST: u64 = 2;
 
-/// The additional cost of changing one.
+/// The additional cost of changing such a request.
 const PER_CHANGED_REQUEST: u64 = 3;
 
 /// The cost of changing the children of a parent.
 const PER_PARENT: u64 = 10;
 
-/// The maximum number of locks, over all subnets, that move if the stake stays.
+/// The maximum number of locks, over all subnets, that move in a swap with `keep_stake`.
 const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
 
-/// A swap of hotkeys.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Swap<'a> {
     pub(super) old: &'a AccountId,
@@ -63,14 +63,15 @@ impl Swap<'_> {
     }
 }
 
-/// The first subnets on which locks, and links to parents and children, stay with the old hotkey (rule 6).
+/// The netuid from which on locks stay with the old hotkey, and the netuid from which on links to parents and children
+/// stay (rule 6). `None` means that all of them move.
 #[derive(Clone, Copy, Default)]
 struct Staying {
     locks: Option<u16>,
     links: Option<u16>,
 }
 
-/// Adds the entries that a swap moves to `meter`, unless it would fail.
+/// Adds the entries that a swap moves to `meter`. A swap that would fail adds nothing.
 pub(super) fn count(
     state: &dyn StateRead,
     now: u64,
@@ -123,7 +124,8 @@ fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostM
     Staying { locks, links: None }
 }
 
-/// Adds the stakers on a subnet to `meter`; `watermarks` is the cost of the watermarks of each.
+/// Adds the stakers on a subnet to `meter`; `watermarks` is the cost of moving one staker's watermarks (its claimed
+/// root dividends).
 fn count_stakers(
     state: &dyn StateRead,
     netuid: u16,
@@ -193,7 +195,8 @@ pub(super) fn pay(
     Ok(Event::PricePaid { who: *coldkey, amount: cost })
 }
 
-/// Whether more than `interval` blocks have passed since the last swap. Elsewhere `interval` blocks are enough.
+/// Whether more than `interval` blocks have passed since the last swap. Other rate limits are one block shorter:
+/// exactly `interval` blocks are enough for them.
 fn has_waited(last: Option<u64>, now: u64, interval: u64) -> bool {
     last.is_none_or(|last| now.saturating_sub(last) > interval)
 }
@@ -267,13 +270,14 @@ fn swap_on(
     Ok(())
 }
 
-/// Moves the claims of root's stakers. The stakers of the new hotkey get nothing of the old one's dividends.
+/// Moves the unclaimed root dividends of the old hotkey's stakers. Coldkeys that already stake to the new hotkey get
+/// none of these dividends.
 fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId, replaces: bool) {
     let others = stakes::stakers(state, ROOT, new);
     let former = claims::former_stakers(state, old).flatten();
     for coldkey in stakes::holders(state, ROOT, old).chain(former).collect::<BTreeSet<_>>() {
         if !stakes::follow_swap(state, &coldkey, old, new, replaces) {
-            // The rates move without this stake, so for its dividends it counts as unstaked.
+            // This stake stays with the old hotkey while the dividends move, so the dividends treat it as unstaked.
             let stake = stakes::root_stake_of(state, old, &coldkey);
             claims::root_stake_removed(state, old, &coldkey, stake);
         }

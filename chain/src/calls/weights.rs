@@ -2,17 +2,18 @@
 //!
 //! Rules for all weights:
 //! 1. Values are scaled so that the largest becomes 65,535. The row is stored in the submitted order, zeros included.
-//! 2. A single weight for the validator itself needs neither a permit nor a minimum number of entries.
+//! 2. A neuron that sets only a weight for itself needs neither a permit nor a minimum number of entries.
 //!
-//! Rules for commit-reveal, which prevents others from copying weights before they are stale:
-//! 3. A commit sets the neuron's last update, because it is the time of the decision. A reveal does not.
-//! 4. A commit can be revealed exactly `reveal_period` epochs later. A reveal removes all older commits of its
-//!    hotkey; a reveal in a batch removes only its own.
-//! 5. Revealed weights pass the checks of open weights, except for the rate limit, which held for the commit.
+//! Rules for commit-reveal, which hides weights until they are too old to be worth copying:
+//! 3. A commit sets the neuron's last update, because the validator chose its weights at that time. A reveal does not
+//!    set it.
+//! 4. A commit can be revealed exactly `reveal_period` epochs later. A reveal removes all older commits of its hotkey;
+//!    a reveal in a batch removes only the commit that it reveals.
+//! 5. Revealed weights pass the checks of open weights, except for the rate limit, which the commit has already passed.
 //! 6. Timelocked commits are only stored here; the block step opens them.
 //!
-//! Deviation: on root and on subnets that do not exist, the error names the subnet instead of commit-reveal. Nobody can
-//! commit on root: it has no epochs, so the commit would never be opened or removed.
+//! Deviation: on root and on subnets that do not exist, the error says that the subnet is wrong, not that commit-reveal
+//! is on. Nobody can commit on root: it has no epochs, so the commit would never be opened or removed.
 
 use super::prelude::*;
 use crate::{
@@ -31,7 +32,8 @@ use taonet_subnets::yuma::{
 /// The version of timelocked commits on this network.
 pub const COMMIT_REVEAL_VERSION: u16 = 4;
 
-/// The maximum number of bytes of a timelocked commit: a row for a thousand UIDs, four times a full subnet.
+/// The maximum number of bytes of a timelocked commit: enough for the weights of a thousand UIDs, which is four times a
+/// full subnet.
 pub const MAX_SEALED_BYTES: usize = 5_000;
 
 /// Weights of a validator.
@@ -176,7 +178,7 @@ pub(super) fn commit_timelocked(
     let epoch = commits::now_epoch(state, netuid, now);
     let all = commits::timelocked(state, index, epoch);
     let own = all.iter().filter(|one| one.hotkey == *origin).count();
-    // Commits outlive the slots of their hotkeys, so the number of slots does not bound them.
+    // A commit stays when its hotkey is deregistered, so the number of slots does not limit the number of commits.
     let has_room = own < MAX_OPEN_COMMITS && all.len() < MAX_TIMELOCKED;
     ensure(has_room, CallError::TooManyUnrevealedCommits)?;
     commits::push_timelocked(state, (index, epoch), origin, (now, round), bytes);
@@ -269,11 +271,11 @@ fn submission(reveal: &Reveal) -> Submission<'_> {
     Submission { uids: &reveal.uids, values: &reveal.values, version_key: reveal.version_key }
 }
 
-/// The commits of a hotkey in an epoch.
+/// The commits by hash of one hotkey, as they stand in the current epoch.
 struct Queue {
     /// The hashes of the commits at the front that can no longer be revealed.
     expired: Vec<Hash>,
-    /// The others, oldest first.
+    /// The other commits, oldest first.
     open: Vec<HashCommit>,
     epoch: u64,
     reveal_period: u64,
@@ -285,7 +287,8 @@ impl Queue {
         let reveal_period = params::subnet(state, netuid).reveal_period;
         let mut open = commits::by_hash(state, index, hotkey);
         let is_expired = |commit: &HashCommit| commit.time().is_expired(epoch, reveal_period);
-        // From the front only: a longer reveal period can make a later commit expire before an earlier one.
+        // Only commits at the front count as expired. After a change of the reveal period, a later commit can expire
+        // before an earlier commit.
         let expired = open.iter().take_while(|commit| is_expired(commit)).count();
         let expired = open.drain(..expired).map(|commit| commit.hash).collect();
         Queue { expired, open, epoch, reveal_period }

@@ -9,7 +9,7 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// The selector of `Error(string)`.
 const ERROR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
 
-/// The characters of a revert's reason that its event keeps.
+/// The maximum number of characters of a revert reason that an event keeps.
 const MAX_REASON: usize = 256;
 
 /// The arguments of a function.
@@ -34,7 +34,7 @@ impl<'a> Arguments<'a> {
         Some(word)
     }
 
-    /// The last bytes of a word whose others are zero.
+    /// The last `N` bytes of the next word; `None` unless its other bytes are zero.
     fn low<const N: usize>(&mut self) -> Option<[u8; N]> {
         let word = self.word()?;
         let (high, low) = word.split_last_chunk()?;
@@ -120,7 +120,7 @@ pub(super) fn error(text: &str) -> Vec<u8> {
     data
 }
 
-/// The text in the data of a revert. A stranger wrote it and terminals show it, so only printable ASCII is kept.
+/// The text in the data of a revert. The text is untrusted and terminals show it, so only printable ASCII is kept.
 pub(super) fn reason(data: &[u8]) -> Option<String> {
     let text: Vec<u8> = Arguments::new(data.strip_prefix(&ERROR)?).read().ok()?;
     let printable = |byte: u8| if matches!(byte, b' '..=b'~') { char::from(byte) } else { '?' };

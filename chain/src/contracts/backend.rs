@@ -1,8 +1,8 @@
-//! The ledger as the engine sees it.
+//! Gives the engine (the crate `evm`) access to the ledger.
 //!
 //! Rules:
-//! 1. There is no copy of the state. A frame is an attempt of the [`Overlay`], so its revert also takes back what
-//!    precompiles did in it, with their events.
+//! 1. There is no copy of the state. Each call frame is a nested transaction of the [`Overlay`]. So reverting a frame
+//!    also reverts the changes and events of the precompiles that it called.
 //! 2. The engine neither creates nor destroys TAO: fees are paid outside it, and a contract that destroys itself in
 //!    favor of itself leaves its TAO in its account.
 //! 3. TAO that is sent to a precompile of the ledger stays with the caller, unless the precompile transfers it.
@@ -41,7 +41,7 @@ pub(super) fn precompile_number(address: H160) -> Option<u16> {
     (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x80d)).then_some(number)
 }
 
-/// Whether an address is that of a precompile of the public network.
+/// Whether an address belongs to a precompile that the public network has and Ethereum does not.
 fn is_ledger_precompile(address: H160) -> bool {
     precompile_number(address).is_some_and(|number| number >= 0x400)
 }
@@ -55,12 +55,13 @@ pub fn code(state: &dyn StateRead, address: Address) -> Vec<u8> {
     }
 }
 
-/// The whole RAO in an amount of wei. Nobody has the maximum, which stands for all higher amounts.
+/// The whole RAO in an amount of wei. An amount that is too large becomes `Tao::MAX`, which no account can pay.
 pub(super) fn rao(wei: U256) -> Tao {
     (wei / WEI_PER_RAO).try_into().map_or(Tao::MAX, Tao::new)
 }
 
-/// What code sees of its network. Only Ethereum's state tests choose these values. Prices are in wei.
+/// The values that a contract can read about its network. Blocks derive them from the state; only Ethereum's state
+/// tests set them directly. Prices are in wei.
 #[derive(Clone, Copy, Debug)]
 #[allow(missing_docs)]
 pub struct Rules {
@@ -72,8 +73,8 @@ pub struct Rules {
     pub gas_price: u128,
     /// The gas that the message has for code and new words of storage, besides the gas that its code sees.
     pub reservoir: u64,
-    /// Whether gas and amounts are Ethereum's: nothing costs extra, a wei is a unit of the ledger, and code does not
-    /// see the existential deposit.
+    /// Whether gas and amounts follow Ethereum's rules, for its state tests: nothing costs extra, a wei is a unit of
+    /// the ledger, and code does not see the existential deposit.
     pub is_ethereum: bool,
 }
 
@@ -99,7 +100,7 @@ impl Rules {
     }
 }
 
-/// What lasts for one transaction, and is reverted with its frame.
+/// The keys of data that lasts for one transaction. A reverted frame undoes its changes to this data.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Temporary {
     Warm(H160, Option<H256>),
@@ -108,7 +109,8 @@ enum Temporary {
     Destroyed(H160),
 }
 
-/// The lengths to which a revert cuts the journals and the events.
+/// The lengths of both journals and of the events at the start of a call frame. A revert truncates them to these
+/// lengths.
 struct Frame {
     state: usize,
     journal: usize,
@@ -127,7 +129,7 @@ pub(super) struct Backend<'a, 'b> {
     frames: Vec<Frame>,
     temporary: BTreeMap<Temporary, H256>,
     journal: Vec<(Temporary, Option<H256>)>,
-    /// The written words of storage as they were before the transaction.
+    /// The values before the transaction of all storage words that it has written.
     original: BTreeMap<(H160, H256), H256>,
 }
 
@@ -186,7 +188,7 @@ impl<'a, 'b> Backend<'a, 'b> {
 impl RuntimeEnvironment for Backend<'_, '_> {
     fn block_hash(&self, number: U256) -> H256 {
         let (block, number) = (&self.environment.block, number.try_into().unwrap_or(u64::MAX));
-        // A simulation runs without the block step, which stores the parent.
+        // A simulation runs without the block step, which stores the parent's hash.
         let parent = (block.number.checked_sub(1) == Some(number)).then_some(block.parent_hash);
         H256(parent.or_else(|| blocks::recent(self.state, number, block.number)).unwrap_or_default().0)
     }
@@ -300,7 +302,7 @@ impl RuntimeBackend for Backend<'_, '_> {
     fn mark_create(&mut self, address: H160) {
         self.remember(Temporary::Created(address), H256::zero());
     }
-    /// An address without a nonce has no storage.
+    /// Does nothing: a contract is created only at an address without a nonce, and such an address has no storage.
     fn reset_storage(&mut self, _: H160) {}
     fn set_code(&mut self, address: H160, code: Vec<u8>, _: SetCodeOrigin) -> Result<(), ExitError> {
         let address = Address(address.0);

@@ -1,12 +1,12 @@
-//! Runs a message in the engine, and meters it.
+//! Runs a message in the engine (the crate `evm`), and counts its gas.
 //!
 //! Rules:
-//! 1. An instruction costs Ethereum's gas, and more where that would not pay for its time here ([`extra_gas`]).
-//! 2. Clearing storage returns no gas, because it returns no time to the block.
+//! 1. An instruction costs Ethereum's gas, plus a surcharge if that gas does not cover its time on this chain
+//!    ([`extra_gas`]).
+//! 2. Clearing storage refunds no gas, because it does not make the block faster.
 //! 3. A message pays for its bytes, and for those of its logs, at least at the rate of other transactions.
 //! 4. Frames are on the heap, so no contract can overflow the stack of a node.
-//! 5. A message reads a short value only once from the state, because the gas of a warm read does not pay for a
-//!    database.
+//! 5. Short values are cached during a message, because the gas of a warm read does not cover a database access.
 
 use super::{
     Environment, Execution,
@@ -39,13 +39,13 @@ static CANCUN: Config = Config::cancun();
 /// Ethereum's gas for a byte of stored code.
 const GAS_PER_CODE_BYTE: u64 = 200;
 
-/// What a new word of storage costs more than a changed one.
+/// How much more gas a new word of storage costs than a changed word.
 const GAS_PER_NEW_WORD: u64 = 17_100;
 
 /// The bytes of a transaction besides its message.
 const ENVELOPE_BYTES: u64 = 161;
 
-/// The longest value that [`Cached`] keeps. Longer ones are paid for by their length.
+/// The longest value that [`Cached`] keeps. The gas for reading a longer value grows with its length.
 const SHORT_VALUE: usize = 512;
 
 /// The gas that a message uses even if no code runs.
@@ -92,7 +92,7 @@ pub(super) fn run(
     }
 }
 
-/// The state before a message (rule 5).
+/// The state before a message, with a cache of short values (rule 5).
 struct Cached<'a> {
     state: &'a dyn StateRead,
     values: RefCell<BTreeMap<Vec<u8>, Option<Vec<u8>>>>,
@@ -173,8 +173,9 @@ pub fn run_with_rules(
     }
 }
 
-/// Gives a constructor that has ended the gas for its code from the reservoir, and returns what it must pay itself.
-/// The engine then takes the whole price or all gas of the frame, so the caller gets nothing of the reservoir.
+/// After a constructor has returned, adds gas from the reservoir to its frame to pay for storing the code. Returns the
+/// part of the price that the reservoir did not cover. The engine then charges the whole price or consumes all gas of
+/// the frame, so no gas of the reservoir returns to the caller.
 fn prepay_code(exit: &mut InvokerExit<State<'_>>, backend: &mut Backend<'_, '_>) -> u64 {
     let (Ok(_), Some(State { gasometer, .. })) = (&exit.result, &mut exit.substate) else { return 0 };
     let price = GAS_PER_CODE_BYTE * exit.retval.len() as u64;
@@ -198,7 +199,8 @@ where
         >,
 {
     let end = |frame: I::Interpreter, result| {
-        // The engine would end all callers too, which a callee could cause by creating code of an impossible length.
+        // On a fatal error the engine would also end all callers. A callee could cause that by creating code of an
+        // impossible length.
         let result =
             if let Err(ExitError::Fatal(_)) = result { Err(ExitException::OutOfGas.into()) } else { result };
         let (state, retval) = frame.deconstruct();
@@ -253,7 +255,7 @@ impl Etable<Backend<'_, '_>> for Instructions {
             return Control::Exit(result);
         }
         if before_store.is_some_and(|gas| gas - machine.state.gasometer.gas64() > GAS_PER_NEW_WORD) {
-            // The engine takes gas back only as the rest of a callee.
+            // The engine can add gas to a frame only by merging the unused gas of a callee.
             let repaid = GasometerState::new(backend.take_from_reservoir(GAS_PER_NEW_WORD), false);
             machine.state.gasometer.merge(repaid, MergeStrategy::Revert);
         }
@@ -266,7 +268,7 @@ impl Etable<Backend<'_, '_>> for Instructions {
     }
 }
 
-/// What an instruction costs besides Ethereum's gas. `cargo bench --bench calls` measures whether it is enough.
+/// The surcharge on Ethereum's gas for an instruction. `cargo bench --bench calls` measures whether it is enough.
 fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -> u64 {
     let operand = |index| machine.stack.peek(index).unwrap_or_default();
     let length = |index| u64::from(operand(index).try_into().unwrap_or(u32::MAX));
@@ -303,7 +305,7 @@ fn prepare(machine: &mut Machine<'_>, rules: &Rules, opcode: Opcode) -> Result<(
                 machine.state.gasometer.record_gas64(5)?;
             }
         }
-        // After these two the engine's `MSIZE` would differ from Ethereum's.
+        // Without these corrections, `MSIZE` would differ from Ethereum's after the two instructions.
         Opcode::CODECOPY => machine.memory.resize_offset(machine.stack.peek(0)?, machine.stack.peek(2)?)?,
         Opcode::CREATE2 if machine.stack.peek(2)?.is_zero() => machine.stack.set(1, U256::zero())?,
         _ => {}

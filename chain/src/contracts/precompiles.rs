@@ -1,13 +1,13 @@
 //! Precompiles: Ethereum's first four, and those of the ledger with the addresses and signatures of the public network.
 //!
 //! Rules:
-//! 1. A function that changes the ledger makes a call in the name of its direct caller. So it refuses a delegated call,
-//!    with which a contract would act for whoever called it, and a static call.
-//! 2. It pays the cost of that call and of its entries first. A function that reads pays for each read, and reads
-//!    nothing more when its gas is used.
-//! 3. An error of the ledger is a revert with its name, sentence and remedy.
-//! 4. A precompile that Ethereum or the public network has, and this one lacks, reverts. An empty success could be
-//!    taken for a valid proof.
+//! 1. A function that changes the ledger makes a call in the name of its direct caller. So it refuses a static call. It
+//!    also refuses a delegated call, because with one a contract could act in the name of its own caller.
+//! 2. Such a function first charges gas for the call and its entries. A function that only reads charges gas for each
+//!    read, and stops reading when the gas runs out.
+//! 3. An error of the ledger becomes a revert, whose text is the error's name, message and remedy.
+//! 4. A precompile of Ethereum or of the public network reverts if this chain does not implement it. A caller could
+//!    mistake an empty success for a valid proof.
 
 use super::{
     abi::{self, Arguments, Output},
@@ -40,13 +40,13 @@ use taonet_subnets::{
     pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
 };
 
-/// The gas of every call of the ledger's precompiles. It covers the read during which the gas ends.
+/// The gas of every call of the ledger's precompiles. It also covers the last read, for which the gas may run out.
 const BASE_GAS: u64 = 1_000;
 
 /// The gas of a read, without its bytes.
 const READ_GAS: u64 = 100;
 
-/// The gas of starting a list, in which a database also passes removed entries.
+/// The gas of starting a scan. It is high because the database also has to skip deleted entries.
 const SCAN_GAS: u64 = 5_000;
 
 /// The gas of computing a trade.
@@ -55,8 +55,9 @@ const QUOTE_GAS: u64 = 2_000;
 /// The gas of checking a signature.
 const VERIFY_GAS: u64 = 5_000;
 
-/// The gas of listing the stakers of a hotkey, or the stakes of a coldkey. A database also passes removed entries, and
-/// their number differs between nodes, so gas cannot count them. This pays for as many as a node keeps.
+/// The gas of listing the stakers of a hotkey, or the stakes of a coldkey. The database also has to skip deleted
+/// entries. Their number differs between nodes, so the gas cannot depend on it. This constant covers as many deleted
+/// entries as a node keeps.
 const LIST_GAS: u64 = 1_000_000;
 
 /// The functions by address and selector.
@@ -119,7 +120,8 @@ fn call(
 ) -> Result<Vec<u8>, CallError> {
     let (selector, arguments) = input.split_first_chunk().ok_or(CallError::InvalidPrecompileCall)?;
     let body = SELECTORS.get(&(precompile, *selector)).ok_or(CallError::InvalidPrecompileCall)?;
-    // The costs of calls assume that they fit into a transaction, where a number of a list has 2 bytes and not 32.
+    // The cost of a call assumes that the call fits into a transaction. A list item takes 2 bytes there and 32 bytes
+    // here, hence the factor 16.
     ensure(input.len() <= 16 * MAX_TRANSACTION_BYTES, CallError::InvalidPrecompileCall)?;
     let (arguments, context) = (&mut Arguments::new(arguments), frame.runtime.context.clone());
     match body {
@@ -143,7 +145,8 @@ fn call(
     }
 }
 
-/// A state whose reads cost gas. It seems empty once the gas is used; then the result is dropped.
+/// A state whose reads cost gas. When the gas has run out, the state appears empty, and the precompile discards its
+/// result.
 pub(super) struct Metered<'a> {
     state: &'a dyn StateRead,
     used: Cell<u64>,
@@ -353,7 +356,7 @@ functions! { state, value;
     }
 }
 
-/// Pays for the check of a signature, and joins its halves.
+/// Charges the gas of verifying a signature, and joins the signature's halves.
 fn signature(state: &Metered<'_>, halves: [Hash; 2]) -> Result<Signature, CallError> {
     state.pay(VERIFY_GAS)?;
     halves.map(|half| half.0).concat().try_into().map(Signature).map_err(|_| CallError::InvalidPrecompileCall)
@@ -382,13 +385,13 @@ fn moving_price(state: &Metered<'_>, netuid: u16) -> U64F64 {
     if netuid == ROOT { U64F64::ONE } else { subnet(state, netuid).moving_price.convert() }
 }
 
-/// The public network leaves out prices from 1 on.
+/// The sum of the alpha prices below 1. The public network leaves out the other prices too.
 fn sum_of_prices(state: &Metered<'_>) -> U64F64 {
     let prices = subnets::states(state).into_iter().map(|(_, subnet)| subnet.pool.price());
     prices.filter(|price| *price < U64F64::ONE).fold(U64F64::ZERO, U64F64::add)
 }
 
-/// Pays for a quote, and returns the pool with its fee rate.
+/// Charges the gas of a quote, and returns the pool with its fee rate.
 fn market(state: &Metered<'_>, netuid: u16) -> Result<(Pool, u16), CallError> {
     state.pay(QUOTE_GAS)?;
     let subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
@@ -407,7 +410,7 @@ fn sell(state: &Metered<'_>, netuid: u16, alpha: Alpha) -> Result<(Tao, Tao), Ca
     Ok((sale.paid_out, pool.worth(sale.fee)))
 }
 
-/// What the stakes of a coldkey would be sold for, each alone and before fees.
+/// What the stakes of a coldkey would be sold for, if each stake were sold separately and without a fee.
 fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Result<Tao, CallError> {
     state.pay(LIST_GAS)?;
     let mut sum = Tao::ZERO;

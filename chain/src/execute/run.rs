@@ -1,15 +1,16 @@
-//! A block during its execution.
+//! A block while it is being executed.
 //!
 //! Limits:
-//! 1. Bytes and cost are both limited. The cost of a transaction is the work of its call or, if that is more, its
-//!    bytes, plus the entries that it moves ([`crate::fees::cost_of_entries`]).
-//! 2. Free calls get half of a block, so that transactions with a fee always have the other half.
-//! 3. A transaction fits if it does so without its entries. So a proposer never counts entries for which nobody pays.
-//!    The entries of the last transaction can exceed the limit, by less than one block.
-//! 4. One trade can leave thousands of stakes too small for the fees that they should pay, and nobody pays for finding
-//!    that out. So a proposer spends at most the cost of one block on such checks ([`calls::cost_of_fee_check`]). After
-//!    that it reads only a few entries for each waiting transaction.
-//! 5. An Ethereum transaction fits only if the block has all the execution gas left that it could use.
+//! 1. Bytes and cost are both limited. The cost of a transaction is the work of its call or the cost of its bytes,
+//!    whichever is higher, plus the cost of the entries that it moves ([`crate::fees::cost_of_entries`]).
+//! 2. Calls without a fee can use at most half of a block, so that transactions with a fee always have the other half.
+//! 3. The entries do not count when the block checks whether a transaction fits. So a proposer never counts entries for
+//!    which nobody pays. The entries of the last transaction can exceed the limit, by less than one block.
+//! 4. After one trade, thousands of waiting transactions can have stakes that are too small to pay their fees. Nobody
+//!    pays for finding that out. So a proposer spends at most the cost of one block on such checks
+//!    ([`calls::cost_of_fee_check`]). After that it reads only a few entries for each waiting transaction.
+//! 5. An Ethereum transaction fits only if the block has enough execution gas left for the most that the transaction
+//!    could use.
 
 use super::{BlockError, MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
@@ -37,7 +38,6 @@ use crate::{
 use std::cell::Cell;
 use taonet_subnets::amount::Tao;
 
-/// A block during its execution.
 pub(super) struct Run<'a> {
     network: &'a Network,
     state: Overlay<'a>,
@@ -47,7 +47,7 @@ pub(super) struct Run<'a> {
     events: Vec<Event>,
     receipts: Vec<Receipt>,
     room: BlockSpace,
-    /// The cost of the checks of limit 4 so far.
+    /// What the proposer has spent so far on checking whether stakes can pay fees (limit 4).
     fee_checks: Cell<u64>,
 }
 
@@ -59,7 +59,7 @@ impl<'a> Run<'a> {
         timestamp_ms: u64,
     ) -> Run<'a> {
         let mut state = Overlay::new(state);
-        // The slot belongs to an authority of this height, so evidence must not have changed the set yet.
+        // A missed slot is counted first, because evidence can change the authority set of this height.
         let missed = authorities::note_proposer(&mut state, &network.genesis, &block);
         let settings = params::settings(&state);
         let room = BlockSpace {
@@ -152,7 +152,7 @@ impl<'a> Run<'a> {
         kept
     }
 
-    /// Applies limit 4 to a waiting transaction.
+    /// Whether the proposer has time left to check who pays the fee of a waiting transaction (limit 4).
     fn may_check_fee(&self, body: &Body) -> bool {
         if fees::surely_pays_in_tao(&self.state, &self.settings, body) {
             return true;
@@ -186,7 +186,8 @@ impl<'a> Run<'a> {
     }
 
     /// Executes a transaction that fits and whose signature is valid. An invalid one changes nothing; a failed call
-    /// changes only fee and nonce. `room` is what the block has left after it, without its entries.
+    /// changes only fee and nonce. `room` is the block's space after the transaction, not counting the transaction's
+    /// entries.
     fn transaction(&mut self, transaction: &Transaction, room: BlockSpace) -> Result<(), InvalidTransaction> {
         let body = &transaction.body;
         admit::check_birth(&self.state, self.block.number, transaction)?;
@@ -217,7 +218,7 @@ impl<'a> Run<'a> {
                 Err(error) if must_succeed && entries.units == 0 => {
                     return Err(InvalidTransaction::Call(error));
                 }
-                // Only an announced swap must succeed and has entries.
+                // An announced coldkey swap is the only call that must succeed and also has entries.
                 Err(_) if must_succeed => swaps::restart_delay(state, &body.signer, block.number),
                 _ => {}
             }
@@ -269,7 +270,7 @@ impl Used {
         Used { bytes: self.bytes.saturating_add(bytes), cost: self.cost.saturating_add(cost) }
     }
 
-    /// Whether it is within a fraction of the limits.
+    /// Whether bytes and cost are within the limits divided by `divisor`.
     fn fits(self, limits: &Limits, divisor: u64) -> bool {
         self.bytes <= limits.block_bytes / divisor && self.cost <= limits.block_cost / divisor
     }

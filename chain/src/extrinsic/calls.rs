@@ -1,11 +1,12 @@
-//! The calls of the public network that extrinsics can make, each with the call of this network that it means.
+//! The calls of the public network that extrinsics can make, and how each is translated into a call of this network.
 //!
 //! Rules:
 //! 1. Pallets, calls and arguments have the public network's names and numbers (its commit 14bc6f9f). The decoder and
 //!    the metadata that tools read both follow from this table.
-//! 2. A signed number or argument never changes its meaning. New calls get new numbers.
-//! 3. `Sudo.sudo` makes a call of governance. It needs no call of its own here, because a call of governance checks
-//!    its signer.
+//! 2. The number and the arguments of a call never change their meaning, because signed extrinsics contain them. New
+//!    calls get new numbers.
+//! 3. `Sudo.sudo` makes a call of governance. It is translated into its inner call, because each call of governance
+//!    checks its own signer.
 
 use super::types::{
     BoundedVec, CommitmentInfo, FixedI128, FixedU128, MultiAddress, RootClaimTypeEnum, SubnetIdentityV3,
@@ -27,7 +28,7 @@ type TaoBalance = u64;
 type U64F64 = FixedU128;
 type MechId = u8;
 
-/// A decoded call: the call of this network that it means, or why there is none.
+/// A decoded call, translated into a call of this network, or the reason why it cannot be translated.
 pub struct RuntimeCall(pub(super) Result<Call, DecodeError>);
 
 /// Declares the pallets with their calls: number, name, arguments, and the call of this network.
@@ -86,7 +87,7 @@ impl Decode for RuntimeCall {
     }
 }
 
-/// Reads an argument. One copy for each type keeps the build short.
+/// Reads an argument. It is not inlined, which keeps the build short.
 #[inline(never)]
 fn read<T: Decode>(input: &mut impl Input) -> Result<T, DecodeError> {
     T::decode(input).map_err(|_| DecodeError::Call)
@@ -441,8 +442,9 @@ fn text(bytes: Vec<u8>) -> Result<String, DecodeError> {
     String::from_utf8(bytes).map_err(|_| NotText)
 }
 
-/// The only values that can be written directly, on development networks: a subnet's moving price and its owner. Tests
-/// of the public network's tools write them, because no call there does.
+/// Translates `System.set_storage`. Only a subnet's moving price and its owner can be written, and only on development
+/// networks. The tests of the public network's tools write these values directly, because that network has no call for
+/// them.
 fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, DecodeError> {
     let call = |(key, value): &(Vec<u8>, Vec<u8>)| {
         let (item, netuid) = key.strip_prefix(&SUBTENSOR_MODULE)?.split_first_chunk::<16>()?;
@@ -479,7 +481,7 @@ fn of_network(param: ParamId, value: impl Into<i128>) -> Call {
     Call::SetParam { netuid: None, param, value: value.into() }
 }
 
-/// A value above the range of every parameter stays above it.
+/// Converts to `i128`, saturating. A saturated value is still outside the range of every parameter.
 fn signed(value: FixedU128) -> i128 {
     i128::try_from(value.bits).unwrap_or(i128::MAX)
 }

@@ -1,7 +1,7 @@
-//! Types of the public network that the tools of its users know by name and path.
+//! Types of the public network that wallets and other tools recognize by name and path.
 //!
 //! Tools find these types in the metadata by their path, and treat them specially: an `AccountId32` is shown as an
-//! address, and a `Data` is chosen by the length of its bytes.
+//! address, and the variant of a `Data` is chosen by the length of its bytes.
 
 use crate::{
     call::{Field, RootClaimType},
@@ -46,13 +46,13 @@ thirty_two_bytes! {
     Hash = "primitive_types"::"H256";
 }
 
-/// A field in the metadata: its name, its type, and the name of the type. Large types are tables of these, which
-/// compile much faster than what `derive(TypeInfo)` writes.
+/// A field in the metadata: its name, its type, and the name of the type. Large types are declared as tables of such
+/// fields, which compile much faster than the code that `derive(TypeInfo)` writes.
 pub type FieldInfo = (Option<&'static str>, fn() -> MetaType, Option<&'static str>);
 
 fn fields(table: &[FieldInfo]) -> Vec<scale_info::Field> {
     let field = |&(name, kind, type_name): &FieldInfo| {
-        // Tools expect the name of the number, however it is encoded.
+        // Tools expect the type name `u64`, even if the number has the compact encoding.
         let type_name = type_name.map(|name| if name == "Compact<u64>" { "u64" } else { name });
         scale_info::Field::new(name, kind(), type_name, Vec::new())
     };
@@ -190,7 +190,8 @@ impl<T: TypeInfo + 'static> TypeInfo for BoundedVec<T> {
     }
 }
 
-/// A field of a commitment. Bytes are `Raw0` to `Raw128` by their number, or `BigRaw`.
+/// A field of a commitment. Up to 128 bytes are encoded as `Raw0` to `Raw128`, depending on their length. More bytes
+/// are encoded as `BigRaw`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub enum Data {
@@ -203,7 +204,7 @@ pub enum Data {
 /// The most bytes that a `Raw…` variant has.
 const MAX_RAW: usize = 128;
 
-/// The variants above the `Raw…` ones.
+/// The numbers of the variants after `Raw128`.
 const BLAKE_TWO: u8 = 130;
 const TIMELOCKED: u8 = 134;
 const RESET_BONDS: u8 = 135;

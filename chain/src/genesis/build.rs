@@ -1,10 +1,11 @@
 //! The state of block 0.
 //!
 //! Rules:
-//! 1. A hotkey belongs to the first coldkey that is named with it.
-//! 2. The TAO of a pool, and the TAO staked on root, is in the account of the subnet. Staked alpha counts as alpha out.
+//! 1. A hotkey belongs to the first coldkey that the genesis lists with it.
+//! 2. The TAO of a pool, and the TAO staked on root, is in the account of the subnet. Staked alpha counts in the
+//!    subnet's `alpha_out`.
 //! 3. A started subnet emits from the first block on. Its moving price starts at the price of its pool.
-//! 4. A subnet that ran before continues instead ([`super::history`]).
+//! 4. A subnet with a history on another network starts from that history instead ([`super::history`]).
 
 use super::{Genesis, GenesisError, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing};
 use crate::{
@@ -100,7 +101,7 @@ impl Genesis {
         Ok(set)
     }
 
-    /// Chooses the first authorities. In stake mode this needs the stakes.
+    /// Chooses the first authorities. In stake mode the root stakes must be in the state already.
     fn choose_authorities(
         &self,
         state: &mut Overlay<'_>,
@@ -108,7 +109,7 @@ impl Genesis {
     ) -> Result<AuthoritySet, GenesisError> {
         if self.consensus == ConsensusMode::Stake {
             for authority in listed.iter() {
-                // The list of candidates is longer than the longest set.
+                // This cannot fail: there can be more candidates than authorities.
                 authorities::add_candidate(state, 0, &authority.id);
             }
         }
@@ -159,7 +160,7 @@ impl Genesis {
         for (index, subnet) in self.subnets.iter().enumerate() {
             subnet.add(state, &format!("subnets[{index}]"), self.height)?;
         }
-        // The owner of a subnet that ran before need not own its hotkey.
+        // In a subnet with a history, the owner hotkey may belong to another coldkey. `own` leaves such a hotkey alone.
         self.subnets.iter().for_each(|subnet| stakes::own(state, &subnet.owner_hotkey, &subnet.owner));
         Ok(())
     }
@@ -183,7 +184,7 @@ impl Genesis {
 }
 
 impl GenesisSubnet {
-    /// Adds the subnet after the block `height`.
+    /// Adds the subnet to a genesis at `height`.
     fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64) -> Result<(), GenesisError> {
         let has_index = Mechanism { netuid: self.netuid, number: 0 }.index().is_some();
         if self.netuid == ROOT || !has_index || subnets::exists(state, self.netuid) {

@@ -1,9 +1,10 @@
-//! The history of subnets and neurons: the part of a genesis that continues another network.
+//! The history of subnets and neurons: the part of a genesis that lets a network continue from the state of another
+//! network.
 //!
 //! Rules:
 //! 1. A subnet or a neuron without a history is new. A field that is left out has its default.
-//! 2. Heights are those of the other network, because the chain continues them ([`Genesis::height`]). So ages, activity
-//!    and the time of the next epoch stay what they were.
+//! 2. Heights are those of the other network, because the new chain starts at that network's last height
+//!    ([`Genesis::height`]). So ages, activity and the time of the next epoch stay what they were.
 //! 3. Only the first mechanism of a subnet is continued.
 
 use super::{
@@ -76,10 +77,11 @@ history! {
         /// The fraction of the last epoch's incentive that was withheld from the owner's miners.
         #[serde(with = "fixed")]
         miner_burned: I96F32,
-        /// Alpha outside the pool that is not among the stakes: pending, burned, or of others.
+        /// The alpha outside the pool that the listed stakes do not include: pending alpha, burned alpha, and the stake
+        /// of unlisted accounts.
         #[serde(serialize_with = "decimal")]
         other_alpha: Alpha,
-        /// The part of it that waits for the epoch, in base units.
+        /// The part of `other_alpha` that waits for the epoch, in base units.
         pending: Pending,
         /// The counters of its epochs.
         clock: Clock,
@@ -87,7 +89,7 @@ history! {
         identity: Option<SubnetIdentity>,
         /// The stake weight that hotkeys lend to others, in the order of each child's parents.
         children: Vec<GenesisChild>,
-        /// The shares of one unit of stake, if rounding has inflated them; otherwise 0.
+        /// How many shares one unit of stake has in a share pool, if rounding has inflated that number; otherwise 0.
         shares_per_unit: u64,
     }
 
@@ -97,19 +99,19 @@ history! {
         registered_at: u64,
         /// The block in which it last set weights.
         last_update: u64,
-        /// Whether that was recent enough to count.
+        /// Whether it set weights recently enough to be active.
         active: bool,
         /// Its share in all stake.
         stake_weight: u16,
-        /// The weight that enough stake supports.
+        /// Its consensus weight.
         consensus: u16,
-        /// Its share as a miner.
+        /// Its share of the miners' emission.
         incentive: u16,
-        /// Its share as a validator.
+        /// Its share of the validators' emission.
         dividends: u16,
         /// How much of its weights the consensus supports.
         validator_trust: u16,
-        /// The alpha that it got, in base units.
+        /// Its emission in the last epoch, in base units of alpha.
         emission: u64,
         /// The part of dividends that its owner keeps, in 65,535ths, if it was ever set.
         take: Option<u16>,
@@ -121,7 +123,7 @@ history! {
         bonds: Row,
     }
 
-    /// A part of the stake weight of a hotkey, lent to another one.
+    /// A part of the stake weight of a hotkey, lent to another hotkey.
     GenesisChild {
         /// The hotkey that lends.
         parent: AccountId,
@@ -129,7 +131,7 @@ history! {
         coldkey: AccountId,
         /// The part of dividends that the parent's owner keeps, in 65,535ths, if it was ever set.
         take: Option<u16>,
-        /// The hotkey that gets it.
+        /// The hotkey that borrows the stake weight.
         child: AccountId,
         /// The lent part; 2^64 - 1 is everything.
         #[serde(with = "text")]
@@ -167,7 +169,7 @@ mod text {
 }
 
 impl GenesisSubnet {
-    /// Restores the history of the subnet. Its neurons must exist, and its stakes are added later.
+    /// Restores the history of the subnet. Call this after adding its neurons and before adding its stakes.
     pub(super) fn restore(
         &self,
         state: &mut Overlay<'_>,
@@ -295,7 +297,7 @@ impl Genesis {
         genesis
     }
 
-    /// Everything that only a network has which continues another one; `None` if there is nothing.
+    /// The height and the histories, for the genesis hash; `None` if the network does not continue another network.
     pub(super) fn history(&self) -> Option<impl BorshSerialize> {
         let subnets: Vec<_> = self.subnets.iter().map(|subnet| &subnet.history).collect();
         let neurons = self.subnets.iter().flat_map(|subnet| &subnet.neurons);
@@ -305,15 +307,15 @@ impl Genesis {
     }
 }
 
-/// The parameters that differ from the usual ones. A value that this network does not allow becomes the nearest one
-/// that it does.
+/// The parameters whose `value` differs from their `usual` value. A value outside this network's range is clamped to
+/// that range.
 pub fn changed(
     value: impl Fn(ParamId) -> Option<i128>,
     usual: impl Fn(ParamId) -> Option<i128>,
 ) -> ParamTexts {
     let text = |param: &Param| {
         let value = value(param.id)?.clamp(param.min, param.max);
-        // Decimals of some parameters are rounded.
+        // The decimal form of some parameters is rounded. Then the raw integer is written.
         let shown = Some(param.show(value)).filter(|text| param.parse(text) == Some(value));
         let text = ParamText(shown.unwrap_or_else(|| value.to_string()));
         (usual(param.id) != Some(value)).then(|| (param.name.to_owned(), text))

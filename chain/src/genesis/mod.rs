@@ -1,14 +1,14 @@
-//! The genesis: a file that people write, from which block 0 follows.
+//! The genesis: a hand-written file that defines block 0.
 //!
 //! Rules:
 //! 1. A genesis is plain data in TOML. Its hash identifies the network.
-//! 2. The state of block 0 follows from it alone: the same genesis gives the same root everywhere.
+//! 2. The state of block 0 depends only on the genesis: the same genesis gives the same root everywhere.
 //! 3. The issuance at block 0 is the sum of all balances, including those of subnet accounts.
 //! 4. An invalid genesis is rejected with the field, the reason, and the remedy.
 //! 5. There are three presets: [`Genesis::dev`] has a subnet that works from block 1, [`Genesis::mainnet`] has none,
 //!    and [`Genesis::localnet`] has what the tests of the official SDK expect.
-//! 6. A network can continue another one: its genesis then has that network's last height and the [`history`] of its
-//!    subnets. If they are absent, they do not affect the hash of the genesis.
+//! 6. A network can continue from the state of another network. Its genesis then has that network's last height and the
+//!    [`history`] of its subnets. The genesis hash covers height and histories only if they are present.
 
 mod build;
 pub mod history;
@@ -27,7 +27,8 @@ use taonet_subnets::amount::{Alpha, Tao};
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use presets::{DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, DevOptions, MainnetOptions};
 
-/// The start of a network. An amount is whole units in decimal text, or base units as an integer.
+/// The start of a network. An amount is written either as decimal text, in whole units, or as an integer, in base
+/// units.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Genesis {
@@ -39,7 +40,8 @@ pub struct Genesis {
     /// The timestamp of block 0 in milliseconds since the Unix epoch; with 0, the clock starts with block 1.
     #[serde(default)]
     pub timestamp_ms: u64,
-    /// The height of the genesis; the first block has the next one. Above 0 the network continues another one.
+    /// The height of the genesis; the first block is one higher. A height above 0 means that the network continues
+    /// another network.
     #[serde(default, skip_serializing_if = "is_zero")]
     #[borsh(skip)]
     pub height: u64,
@@ -48,13 +50,13 @@ pub struct Genesis {
     /// How authorities are chosen.
     #[serde(default)]
     pub consensus: ConsensusMode,
-    /// The times of consensus.
+    /// The slot time and the timeouts of consensus.
     pub timing: Timing,
     /// The limits and prices of blocks.
     #[serde(default)]
     pub limits: Limits,
-    /// The authorities in the order in which they propose. In stake mode they are the first candidates, and need
-    /// stake on root; one without a coldkey owns itself.
+    /// The authorities in the order in which they propose. In stake mode they are the first candidates, and need stake
+    /// on root; an authority for which no coldkey is listed owns itself.
     pub authorities: Vec<GenesisAuthority>,
     /// Parameters of the network that differ from the defaults.
     #[serde(default)]
@@ -75,8 +77,8 @@ pub struct Genesis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(serialize_with = "if_set")]
     pub root_owner: Option<GenesisOwner>,
-    /// The chain id of Ethereum transactions; 0 switches contracts off. By default only development networks have one.
-    /// The hash covers this field only where it is set.
+    /// The chain id of Ethereum transactions; 0 switches contracts off. By default only development networks have a
+    /// chain id. The hash covers this field only where it is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(serialize_with = "if_set")]
     pub chain_id: Option<u64>,
@@ -99,7 +101,7 @@ pub struct GenesisOwner {
     pub hotkey: AccountId,
 }
 
-/// The times of consensus, in milliseconds.
+/// The slot time and the timeouts of consensus, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Timing {
@@ -207,8 +209,8 @@ impl<'de> Deserialize<'de> for ParamText {
 pub struct GenesisRoot {
     /// Its parameters.
     pub params: ParamTexts,
-    /// Its stakes. A hotkey needs an owner: a neuron or owner hotkey of a subnet has one, and so has an authority in
-    /// stake mode. One that stakes to itself is its own owner.
+    /// Its stakes. The hotkey of each stake needs an owner. Neurons and owner hotkeys of subnets have an owner, and so
+    /// do authorities in stake mode. A hotkey that stakes to itself becomes its own owner.
     pub stakes: Vec<GenesisRootStake>,
 }
 
@@ -341,7 +343,7 @@ impl Genesis {
 
     /// The genesis as a file that [`Genesis::from_toml`] reads.
     pub fn to_toml(&self) -> String {
-        // Plain data with text keys always has a TOML form.
+        // This cannot fail: the genesis is plain data, and all its keys are text.
         toml::to_string(self).unwrap_or_default()
     }
 
@@ -361,7 +363,7 @@ impl Genesis {
         self.dev
     }
 
-    /// The times of consensus.
+    /// The slot time and the timeouts of consensus.
     pub fn timing(&self) -> Timing {
         self.timing
     }

@@ -134,17 +134,17 @@ impl Genesis {
     /// fast blocks, on which the tests of the official SDK and of btcli rely.
     ///
     /// Deviations:
-    /// - New subnets share in the TAO of blocks without a decision of governance, as when those tests were written.
-    /// - A new subnet can be started only after four blocks. The tests expect that its first epoch has run when a tool
-    ///   has started it, registered a neuron and staked. On the public network blocks become final later, so that more
-    ///   of them pass between the transactions.
-    /// - The price of a registration falls more slowly, because the tests expect to pay nearly the first one.
+    /// - New subnets get TAO emission without a decision of governance, as they did when those tests were written.
+    /// - A new subnet can be started only after four blocks. The tests start a subnet, register a neuron and stake, and
+    ///   then expect that the first epoch has run. On the public network, more blocks pass between these transactions,
+    ///   because finality takes longer there.
+    /// - The price of a registration falls more slowly, because the tests expect to pay nearly the initial price.
     pub fn localnet(id: String, authorities: u16) -> Genesis {
         let account = |(index, uri): (usize, &&str)| GenesisAccount {
             account: sr25519_account(uri),
             balance: Tao::whole(if index < 3 { 1_000_000 } else { 2_000 }),
         };
-        // `taonet` signs with another key for the same URI, and pays fees.
+        // `taonet` derives a different key than the SDK from `//Alice`, and that key needs TAO for fees.
         let taonet = GenesisAccount { account: dev_account("//Alice"), balance: Tao::whole(1_000) };
         let root_params = texts([
             ("activity_cutoff_factor", 50_000),
@@ -168,7 +168,7 @@ impl Genesis {
             ]),
             new_subnet: texts([
                 ("tempo", 10),
-                // The nearest to the 5,000 blocks that were the rule when those tests were written.
+                // As close as possible to 5,000 blocks, the activity cutoff when those tests were written.
                 ("activity_cutoff_factor", 50_000),
                 ("burn_half_life", 1_000),
                 ("initial_burn", 100_000_000),
@@ -284,7 +284,7 @@ fn localnet_subnet() -> GenesisSubnet {
     }
 }
 
-/// The accounts of a development URI: that of `taonet`, and that of the official SDK.
+/// The two accounts of a development URI: the ed25519 account of `taonet`, and the sr25519 account of the official SDK.
 pub(super) fn accounts(uri: &str) -> [AccountId; 2] {
     [dev_account(uri), sr25519_account(uri)]
 }

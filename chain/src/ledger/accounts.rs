@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. An account exists while it holds at least the existential deposit of 500 RAO.
-//! 2. An account that is left with less is removed, and the rest is destroyed: the issuance falls.
+//! 2. An account that is left with less is removed. Its remaining balance is destroyed, which lowers the issuance.
 //! 3. A payment that would leave its receiver below the deposit fails. A payment of 0 always succeeds and does nothing.
 //! 4. All TAO is in accounts: each subnet, root included, has a keyless account that holds the TAO staked there.
 //! 5. A nonce remains when its account is removed, so that no transaction is executed twice.
@@ -51,7 +51,7 @@ pub fn is_subnet_account(account: &AccountId) -> bool {
     netuid.is_some_and(|netuid| subnet_account(netuid) == *account)
 }
 
-/// Whether an account belongs to the network itself.
+/// Whether an account belongs to the network itself and has no key.
 pub(crate) fn is_keyless(account: &AccountId) -> bool {
     [BURN_ACCOUNT, HOLDERS, DEPOSITS].contains(account) || is_subnet_account(account)
 }
@@ -61,12 +61,12 @@ pub fn balance(state: &dyn StateRead, account: &AccountId) -> Tao {
     BALANCES.read(state, account)
 }
 
-/// The nonce of an account's next transaction: the number of those that were executed.
+/// The nonce of an account's next transaction: the number of its executed transactions.
 pub fn nonce(state: &dyn StateRead, account: &AccountId) -> u64 {
     NONCES.read(state, account)
 }
 
-/// The raw key of an account's balance, which a proof is about.
+/// The raw key of an account's balance, for state proofs.
 pub fn balance_key(account: &AccountId) -> Vec<u8> {
     BALANCES.raw_key(account)
 }
@@ -86,13 +86,14 @@ pub fn spendable(state: &dyn StateRead, account: &AccountId) -> Tao {
     balance(state, account).saturating_sub(EXISTENTIAL_DEPOSIT)
 }
 
-/// Counts a transaction of `account`.
+/// Raises the nonce of `account`.
 pub(crate) fn count_transaction(state: &mut Overlay<'_>, account: &AccountId) {
     let next = nonce(state, account).saturating_add(1);
     NONCES.put(state, account, &next);
 }
 
-/// Removes the nonce of a destroyed contract, for which nobody can have signed.
+/// Removes the nonce of a destroyed contract. This allows no replay, because a contract cannot have signed
+/// transactions.
 pub(crate) fn forget_contract(state: &mut Overlay<'_>, account: &AccountId) {
     NONCES.remove(state, account);
 }
@@ -118,8 +119,8 @@ pub(crate) fn transfer(
     Ok(())
 }
 
-/// Gives `amount` of newly minted or withheld TAO to an account. Fails with `BelowMinimum` if that would leave the
-/// account below the deposit.
+/// Credits an account with TAO that the caller has minted or withdrawn. Fails with `BelowMinimum` if that would leave
+/// the account below the deposit.
 pub(crate) fn deposit(state: &mut Overlay<'_>, to: &AccountId, amount: Tao) -> Result<(), CallError> {
     if !amount.is_zero() {
         let credited = credited(state, to, amount)?;
@@ -128,14 +129,16 @@ pub(crate) fn deposit(state: &mut Overlay<'_>, to: &AccountId, amount: Tao) -> R
     Ok(())
 }
 
-/// Gives a fee to the author of a block. A fee too small to open the author's account is destroyed.
+/// Gives a fee to the author of a block. The fee is destroyed if it would leave the author below the existential
+/// deposit.
 pub(crate) fn pay_fee(state: &mut Overlay<'_>, author: Option<AccountId>, fee: Tao) {
     if deposit(state, &author.unwrap_or(BURN_ACCOUNT), fee).is_err() {
         issuance::destroy(state, fee);
     }
 }
 
-/// Takes `amount` from an account; the caller places or destroys it. Fails with `InsufficientBalance`.
+/// Takes `amount` from an account; the caller must deposit it elsewhere or destroy it. Fails with
+/// `InsufficientBalance`.
 pub(crate) fn withdraw(state: &mut Overlay<'_>, from: &AccountId, amount: Tao) -> Result<(), CallError> {
     let left = balance(state, from).checked_sub(amount).ok_or(CallError::InsufficientBalance)?;
     settle(state, from, left);
@@ -147,7 +150,8 @@ fn credited(state: &dyn StateRead, to: &AccountId, amount: Tao) -> Result<Tao, C
     if credited < EXISTENTIAL_DEPOSIT { Err(CallError::BelowMinimum) } else { Ok(credited) }
 }
 
-/// Writes the rest of an account's balance; removes the account if that is too little.
+/// Stores the balance that is left after a payment. Removes the account if that balance is below the existential
+/// deposit.
 fn settle(state: &mut Overlay<'_>, account: &AccountId, left: Tao) {
     if left >= EXISTENTIAL_DEPOSIT {
         BALANCES.put(state, account, &left);

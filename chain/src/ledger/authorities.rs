@@ -4,24 +4,29 @@
 //! 1. In authority mode governance appoints a list. In stake mode the candidates with most TAO staked on root are
 //!    elected; the power of each is its root stake in RAO. The genesis chooses the mode, and governance can change
 //!    it.
-//! 2. An era has `era_length` blocks. Its last block chooses the next set, after evidence and before anything else.
-//!    That set decides from the next block on. Only two changes do not wait for the next era: jail, and a list that
-//!    governance appoints in authority mode.
-//! 3. An election takes the free candidates with most root stake, at most `max_authorities`; equal stakes are ordered
-//!    by account. They must have joined in the first half of the era. Their least stake in any block of the era
-//!    counts, so that nobody is elected with stake borrowed for a block; it must reach `authority_min_stake`.
-//! 4. With fewer than `min_authorities` elected, or no free appointed authority, the set and the mode stay.
-//! 5. A candidate is a hotkey that asked to be one, in either mode. When the list is full, a newcomer with more root
+//! 2. An era has `era_length` blocks. Its last block chooses the next authority set, after it has processed its
+//!    evidence and before anything else. The new set decides blocks from the next height on. Only two changes do not
+//!    wait for the next era: jail, and a list that governance appoints in authority mode.
+//! 3. An election takes at most `max_authorities` candidates: those with the most root stake that are not jailed.
+//!    Candidates with equal stake are ordered by account. A candidate must have joined by the middle of the era. The
+//!    election counts each candidate's lowest stake during the era, so that nobody is elected with stake borrowed for
+//!    one block. This stake must reach `authority_min_stake`.
+//! 4. If fewer than `min_authorities` are elected, or all appointed authorities are jailed, the set and the mode do not
+//!    change.
+//! 5. A hotkey can become a candidate in either mode. When the list of candidates is full, a newcomer with more root
 //!    stake replaces the candidate with the least.
-//! 6. Terms are kept until misbehavior at their heights can no longer be punished.
+//! 6. A *term* is a range of heights in which an account is an authority. A term is stored until misbehavior during it
+//!    can no longer be punished.
 //!
 //! Rules for double signing:
 //! 7. Evidence is valid if it is inside the evidence window, proves misbehavior, and is about an account that was an
-//!    authority at its height. A punishment settles all misbehavior up to its block.
-//! 8. The authority leaves the set at once. It can ask to be freed after `jail_blocks`, and can be chosen again from
-//!    then on. The only authority stays, because a network without authorities could never be repaired.
-//! 9. It loses `jail_burn` of its free balance, and in stake mode `jail_burn_share` of the root stake that the owner of
-//!    the hotkey has with it. Both are 0 by default. Nominators lose nothing: they do not run the node.
+//!    authority at its height. One punishment covers all misbehavior of the authority up to the block of the
+//!    punishment.
+//! 8. The authority leaves the set at once. After `jail_blocks` it can ask to be freed, and can then be chosen again.
+//!    The last remaining authority is never jailed, because a network without authorities could never be repaired.
+//! 9. The authority loses `jail_burn` of its free balance. In stake mode, its owner also loses the fraction
+//!    `jail_burn_share` of the owner's root stake with it. Both are 0 by default. Nominators lose nothing: they do not
+//!    run the node.
 //! 10. Stake that could be burned cannot be moved ([`is_slashable`]): from the election until the authority's
 //!     misbehavior can no longer be punished.
 //!
@@ -29,12 +34,11 @@
 //! 11. The slot of a height belongs to the proposer of round 0. It is missed if another authority built the block.
 //! 12. Only slots missed in a row count. After `max_missed_slots` the authority is jailed, if more than two thirds of
 //!     the era's initial power remain. A missed slot does not prove that the authority was absent: a third of the power
-//!     can reject a proposer's blocks. With this bound such a minority cannot become a quorum by jailing the others,
-//!     unless it had four ninths of the power and could stop the network anyway.
+//!     can reject a proposer's blocks. Because of the bound, such a minority cannot become a quorum by jailing the
+//!     others. It would need four ninths of the power, and with that much it could stop the network anyway.
 //! 13. While `max_missed_slots` is 0, nothing is counted.
 //!
-//! Deviation: the authorities of the public network are a list that has never changed by stake. Everything here
-//! except the list is this network's own.
+//! Deviation: the public network has only an appointed list of authorities. It has no elections, eras or jail.
 
 use super::{
     accounts, issuance,
@@ -93,7 +97,7 @@ pub struct Era {
 }
 
 impl Era {
-    /// Its last block, unless the parameter changes before.
+    /// Its last block, unless `era_length` changes before that block.
     pub fn last_block(&self, network: &NetworkParams) -> u64 {
         self.first_block.saturating_add(network.era_length.saturating_sub(1))
     }
@@ -104,7 +108,7 @@ impl Era {
 pub(super) struct Candidate {
     /// The block in which it joined.
     since: u64,
-    /// Its least root stake in this era, up to the previous block.
+    /// Its lowest root stake in this era, up to the previous block.
     least_stake: Tao,
 }
 
@@ -117,7 +121,7 @@ pub(crate) struct TooFew {
     pub(crate) needed: u16,
 }
 
-/// The set that decides the next height.
+/// The authority set that decides the next block.
 pub fn authorities(state: &dyn StateRead) -> AuthoritySet {
     AUTHORITIES.read(state, &())
 }
@@ -267,7 +271,7 @@ pub(crate) fn end_era(state: &mut Overlay<'_>, number: u64, evidence_window: u64
     events
 }
 
-/// Lowers the least stake of each candidate to its present one; sets it to that when an era begins.
+/// Updates the lowest stake of each candidate in this era. When an era begins, it is reset to the current stake.
 fn update_least_stakes(state: &mut Overlay<'_>, era_begins: bool) {
     let changed: Vec<_> = CANDIDATES
         .iter(state)
@@ -279,7 +283,7 @@ fn update_least_stakes(state: &mut Overlay<'_>, era_begins: bool) {
     }
 }
 
-/// The set that a mode gives now.
+/// The set that `mode` would choose now.
 fn choose(state: &dyn StateRead, mode: ConsensusMode) -> Result<AuthoritySet, TooFew> {
     let network = params::network(state);
     let (set, needed) = match mode {
@@ -300,7 +304,8 @@ fn count(set: &AuthoritySet) -> u16 {
     u16::try_from(set.len()).unwrap_or(u16::MAX)
 }
 
-/// Makes `set` decide from the block after `number` on. Terms begin and end where an account enters or leaves the set.
+/// Makes `set` the authority set from block `number + 1` on. Starts a term for each account that enters the set, and
+/// ends the term of each account that leaves it.
 fn install(state: &mut Overlay<'_>, number: u64, set: &AuthoritySet) {
     let before = authorities(state);
     for left in before.iter().filter(|authority| set.power(&authority.id) == 0) {
@@ -370,7 +375,8 @@ pub(crate) fn free(state: &mut Overlay<'_>, authority: &AuthorityId) {
     JAIL.remove(state, authority);
 }
 
-/// Whether `evidence` is valid in block `number`: it proves misbehavior of an authority, is recent, and is not settled.
+/// Whether `evidence` is valid in block `number`: it proves misbehavior of an authority, is recent, and has not been
+/// punished yet.
 pub(crate) fn is_punishable(
     state: &dyn StateRead,
     network: &Network,
@@ -393,7 +399,7 @@ pub(crate) fn is_slashable(state: &dyn StateRead, hotkey: &AccountId, coldkey: &
         && served_since(state, hotkey, now.saturating_sub(params::settings(state).limits.evidence_window))
 }
 
-/// Punishes the accused: burns what it loses, and jails it unless it is the only authority.
+/// Punishes the accused authority: burns some of its TAO, and jails it unless it is the only authority.
 pub(crate) fn punish(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -411,7 +417,8 @@ pub(crate) fn punish(
     Event::AuthorityJailed(AuthorityJailed { authority, cause, height, until, burned })
 }
 
-/// Counts the missed slot of a block, if it was missed.
+/// Counts a missed slot if the proposer of round 0 did not build this block. Returns the event if that proposer is
+/// jailed.
 pub(crate) fn note_proposer(state: &mut Overlay<'_>, genesis: &Hash, block: &BlockContext) -> Option<Event> {
     let limit = params::network(state).max_missed_slots;
     let author = block.author.filter(|_| limit > 0)?;
@@ -476,7 +483,7 @@ fn burn_stake(state: &mut Overlay<'_>, block: &BlockContext, hotkey: &AuthorityI
     })
 }
 
-/// Forgets the offenses that were settled below `height`.
+/// Forgets the punishments before `height`.
 fn forget_offenses(state: &mut Overlay<'_>, height: u64) {
     let old: Vec<_> =
         OFFENSES.iter(state).filter(|(_, settled)| *settled < height).map(|(key, _)| key).collect();

@@ -1,6 +1,6 @@
-//! The hashes of recent blocks: work is done on them, and extrinsics are signed for one of them.
+//! The hashes of recent blocks: proofs of work and the signatures of extrinsics refer to these hashes.
 //!
-//! A block does not know its own hash, and knows its parent's only while it is executed.
+//! The state after a block cannot contain that block's hash. So each block stores the hash of its parent.
 
 use crate::{
     crypto::Hash,
@@ -14,13 +14,13 @@ tables! {
 /// The number of blocks whose hash is known.
 pub const KNOWN_BLOCKS: u64 = 256;
 
-/// The hash of the block at `number`, for the block at `now`; `None` if it is too old or not known yet.
+/// The hash of block `number` as block `now` sees it; `None` if it is too old or not known yet.
 pub fn recent(state: &dyn StateRead, number: u64, now: u64) -> Option<Hash> {
     let is_recent = (1..=KNOWN_BLOCKS).contains(&now.checked_sub(number)?);
     if is_recent { RECENT_BLOCKS.get(state, &place(number)) } else { None }
 }
 
-/// Stores the hash of the block before `now`, in the place of the one that is now too old.
+/// Stores the hash of the block before `now`, and overwrites the hash that has just become too old.
 pub(crate) fn remember_parent(state: &mut Overlay<'_>, now: u64, parent: &Hash) {
     if let Some(number) = now.checked_sub(1) {
         RECENT_BLOCKS.put(state, &place(number), parent);

@@ -38,7 +38,8 @@ impl Channel {
         AccountId(Hash::of_value(Domain::CHANNEL, self).0)
     }
 
-    /// The total that the payee has collected, and the first block in which the payer can withdraw the rest.
+    /// The total that the payee has collected and, if the channel is closing, the first block in which the payer can
+    /// withdraw the rest.
     pub fn read(&self, state: &dyn StateRead) -> (Tao, Option<u64>) {
         let (collected, closes_at) = CHANNELS.read(state, &(self.payee, self.netuid, self.payer));
         let after_safe_mode = |block: u64| match safe_mode(state).until {

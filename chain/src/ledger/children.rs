@@ -1,13 +1,15 @@
 //! Child keys: hotkeys that lend stake weight to other hotkeys on a subnet (staking.md section 8).
 //!
 //! Rules:
-//! 1. A hotkey lends fractions of its stake weight to at most five children. It is not its own child, lends no more
-//!    than everything, and none of its children is its parent.
-//! 2. A request for children waits for a cool-down, so that nobody can lend stake from block to block.
-//! 3. A child keeps a part of the dividends that its parents' stake earns, the take.
+//! 1. A hotkey lends fractions of its stake weight to at most five children. The fractions sum to at most 1. A hotkey
+//!    cannot be its own child, and none of its children can be its parent.
+//! 2. A request for children waits for a cool-down, so that nobody can move stake weight to another hotkey in every
+//!    block.
+//! 3. A child keeps a part of the dividends that its parents' stake earns. This part is the childkey take.
 //! 4. Lent stake counts in epochs and for dividends. Its ownership does not change.
-//! 5. A link is stored at both ends. The order of a list of parents matters where dividends are shared: a new parent
-//!    comes last, but the parents of a hotkey are sorted when its own children change (matches subtensor).
+//! 5. Each link between a parent and a child is stored under both hotkeys. The order of the parents affects how
+//!    dividends are shared. A new parent comes last, but the parents of a hotkey are sorted when its own children
+//!    change (matches subtensor).
 //! 6. Granting requests and sharing dividends happen in the block step, where nobody pays for the work. So the number
 //!    of parents and of requests is bounded. In a full list a hotkey with more stake replaces the one with the least.
 
@@ -42,7 +44,7 @@ pub type Link = (u64, AccountId);
 /// The maximum number of children of a hotkey on a subnet.
 pub const MAX_CHILDREN: usize = 5;
 
-/// The maximum number of parents of a hotkey on a subnet: twice the places on root.
+/// The maximum number of parents of a hotkey on a subnet: twice the number of slots on root.
 pub const MAX_PARENTS: usize = 128;
 
 /// The maximum number of hotkeys with a waiting request for children on a subnet.
@@ -53,7 +55,7 @@ pub const MAX_PENDING: usize = 256;
 pub struct Pending {
     /// The requested children.
     pub children: Vec<Link>,
-    /// They are set by the first epoch slot after this block.
+    /// The children are set when the first epoch after this block is due.
     pub cool_down: u64,
 }
 
@@ -84,7 +86,7 @@ pub(crate) fn requests(state: &dyn StateRead, netuid: u16) -> impl Iterator<Item
     PENDING_CHILDREN.iter_from(state, &netuid).map(|((_, hotkey), pending)| (hotkey, pending))
 }
 
-/// The minimum take that counts on a subnet, in 65,535ths.
+/// The minimum childkey take on a subnet, in 65,535ths.
 pub fn min_take(state: &dyn StateRead, netuid: u16) -> u16 {
     params::network(state).childkey_take_min.max(params::subnet(state, netuid).min_childkey_take)
 }
@@ -109,8 +111,8 @@ pub fn lends_to_new_subnets(state: &dyn StateRead, hotkey: &AccountId) -> bool {
     !NO_AUTO_PARENT.contains(state, hotkey)
 }
 
-/// The alpha and the root stake that count for a hotkey in a subnet's epoch: its own, minus the lent, plus the
-/// borrowed.
+/// The alpha and the root stake that count for a hotkey in a subnet's epoch: its own stake, minus what it lends to
+/// children, plus what its parents lend to it.
 pub fn inherited(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> (Alpha, Tao) {
     let lent: Vec<u64> = children(state, netuid, hotkey).iter().map(|link| link.0).collect();
     let parents = parents(state, netuid, hotkey);
@@ -152,9 +154,9 @@ pub(crate) fn check(
     ensure(!lends_back, CallError::ChildParentInconsistency)
 }
 
-/// Requests children for `hotkey` in block `now`. They are set after the cool-down, or at once while the subnet's
-/// token is not traded. If the list of requests is full of hotkeys with as much stake, only an empty request
-/// succeeds, at once.
+/// Requests children for `hotkey` in block `now`. They are set after the cool-down, or at once while the subnet's token
+/// is not traded. If the list of requests is full and `hotkey` has too little stake to replace another request, the
+/// call fails. A request for no children is the exception: it then takes effect at once.
 pub(crate) fn request(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -187,7 +189,7 @@ pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> 
     events
 }
 
-/// Sets the children of `hotkey`, unless they are inconsistent with its parents or one has no room for another parent.
+/// Sets the children of `hotkey`, unless they conflict with its parents or a child has no room for another parent.
 pub fn set(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, children: Vec<Link>) -> Option<Event> {
     check(state, netuid, hotkey, &children).ok()?;
     if !make_room_for_parent(state, netuid, hotkey, &children) {
@@ -198,7 +200,7 @@ pub fn set(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, children: V
     Some(Event::SetChildren { hotkey: *hotkey, netuid, children })
 }
 
-/// Adds or changes a link without any check; only recorded runs use this.
+/// Adds or changes a link without any check; only the genesis and the conformance tests use this.
 pub(crate) fn link(state: &mut Overlay<'_>, netuid: u16, parent: &AccountId, child: Link) {
     let mut children = children(state, netuid, parent);
     children.retain(|(_, other)| *other != child.1);
@@ -207,7 +209,6 @@ pub(crate) fn link(state: &mut Overlay<'_>, netuid: u16, parent: &AccountId, chi
     relink(state, netuid, parent, children, parents);
 }
 
-/// Sets the take of a hotkey on a subnet.
 pub(crate) fn set_take(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, take: u16) {
     CHILDKEY_TAKES.put(state, &(netuid, *hotkey), &take);
 }
@@ -253,9 +254,10 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
         | CHILDKEY_TAKE_CLOCKS.clear_some(state, &netuid, most)
 }
 
-/// Moves everything of a swapped hotkey on a subnet to the new one: links, requests by it and for it, take and
-/// clocks; on root, whether it lends to new subnets. Links of `new` are replaced. Requests that become inconsistent
-/// are dropped later. Fails with `InvalidChild` if `new` is at the other end of a link.
+/// Moves everything of a swapped hotkey on a subnet to the new one: links, requests that it made or that name it, the
+/// take, and the blocks of its last changes. On root, the choice whether it lends to new subnets moves too. The
+/// existing links of `new` are replaced. Requests that become inconsistent are dropped later. Fails with `InvalidChild`
+/// if `new` is a child or a parent of `old`.
 pub(crate) fn rename(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -293,7 +295,7 @@ fn sorted(links: &[Link]) -> Vec<Link> {
     by_hotkey.into_iter().map(|(hotkey, part)| (part, hotkey)).collect()
 }
 
-/// A table of links by one of their ends.
+/// `CHILDREN` or `PARENTS`.
 type Side = Table<(u16, AccountId), Vec<Link>>;
 
 /// Replaces all links of a hotkey, at both ends.
@@ -326,7 +328,8 @@ fn relink_side(
     near.put_or_remove(state, &(netuid, *hotkey), &links);
 }
 
-/// The hotkey with the least stake, if `newcomer` has more. All stake counts, whether it is lent or not.
+/// The one of `hotkeys` with the least stake, provided that `newcomer` has more. All stake counts, whether it is lent
+/// or not.
 fn weaker(
     state: &dyn StateRead,
     netuid: u16,

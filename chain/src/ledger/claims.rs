@@ -2,17 +2,19 @@
 //!
 //! Rules:
 //! 1. Each (hotkey, subnet) has a rate: the dividends per unit of root stake. It only grows.
-//! 2. Each (subnet, hotkey, coldkey) has a watermark: the part that the staker cannot claim, because it was claimed
-//!    or the stake was not there yet. It moves with root stake, so that moving stake does not change what is owed. It
-//!    is stored from the first change on, even at 0.
+//! 2. Each (subnet, hotkey, coldkey) has a watermark: the part that the staker cannot claim, because it was claimed or
+//!    the stake was not there yet. A staker is owed its root stake times the rate, minus the watermark. When the stake
+//!    changes, the watermark is adjusted so that the owed amount stays the same. A watermark is stored from its first
+//!    change on, even if it is 0.
 //! 3. Claimed alpha is sold for root stake or kept as stake, as the coldkey chose ([`RootClaimType`]).
-//! 4. Coldkeys with root stake are in a list without gaps: the last one replaces a coldkey that leaves. Each block
-//!    draws a few by their index and claims for them. Staking to root and calls about claims add a coldkey; the
-//!    unstake that leaves it without root stake removes it. A search through all shares, a few in every block, adds
-//!    the receivers of root stake that moved.
+//! 4. Coldkeys with root stake are in a numbered list of *claimants*. Each block selects a few claimants and claims for
+//!    them. A coldkey is added when it stakes to root or makes a call about claims. It is removed when it unstakes its
+//!    last root stake, and the last claimant then takes its number. Each block also scans a few of all stakes, to add
+//!    coldkeys that received root stake by a transfer.
 //! 5. Unclaimed dividends of a dissolved subnet are lost.
-//! 6. As on the public network, unstaking loses a part of the unclaimed dividends, one failing sale stops all claims
-//!    of a coldkey, and accounts without stake can fill the list. If `payout_rule` is `fair`, none of this happens.
+//! 6. As on the public network, unstaking loses a part of the unclaimed dividends, one failing sale stops all claims of
+//!    a coldkey, and accounts without stake can fill the list of claimants. If `payout_rule` is `fair`, none of this
+//!    happens.
 
 mod pay;
 
@@ -97,8 +99,9 @@ pub fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
     })
 }
 
-/// The coldkeys that unstaked from a hotkey and are still owed dividends, which needs `payout_rule` `fair`. There is
-/// one item for each watermark that is read.
+/// The coldkeys that unstaked from a hotkey and are still owed dividends. They exist only if `payout_rule` is `fair`.
+/// The iterator has one item for each watermark that it reads, so that callers can count the work. The item is `None`
+/// for all other coldkeys.
 pub(crate) fn former_stakers(
     state: &dyn StateRead,
     hotkey: &AccountId,
@@ -126,11 +129,12 @@ pub fn claimed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: 
     ROOT_CLAIMED.read(state, &(netuid, *hotkey, *coldkey))
 }
 
-/// Credits alpha of a subnet to the root stakers of a hotkey. More alpha than they have root stake would make the rate
-/// far too high, so it goes to the hotkey's owner as stake: all of it, or only the excess if `payout_rule` is `fair`.
+/// Credits alpha of a subnet to the root stakers of a hotkey. An amount above their root stake would make the rate far
+/// too high, so the hotkey's owner gets it as stake instead. If `payout_rule` is `fair`, the owner gets only the
+/// excess.
 pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
     let rate = ROOT_RATES.read(state, &(*hotkey, netuid));
-    // Most neurons earn nothing, which can be credited without reading their stake.
+    // Most neurons earn nothing. Crediting 0 does not need their stake, which saves a read.
     let root_stake = if amount.is_zero() { Tao::ZERO } else { root_stake(state, hotkey) };
     let most = Alpha::new(root_stake.units());
     let credited = if amount > most && params::network(state).pays_fairly() { most } else { amount };
@@ -151,12 +155,11 @@ pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, a
     }
 }
 
-/// Sets what happens to a coldkey's dividends.
 pub(crate) fn set_claim_type(state: &mut Overlay<'_>, coldkey: &AccountId, choice: &RootClaimType) {
     ROOT_CLAIM_TYPES.put(state, coldkey, choice);
 }
 
-/// Adds the rates of a hotkey to those of another one, and removes them.
+/// Adds the rates of the hotkey `from` to the rates of `to`, and removes the rates of `from`.
 pub(crate) fn move_rates(state: &mut Overlay<'_>, from: &AccountId, to: &AccountId) {
     for (netuid, rate) in rates(state, from) {
         ROOT_RATES.remove(state, &(*from, netuid));
@@ -165,7 +168,8 @@ pub(crate) fn move_rates(state: &mut Overlay<'_>, from: &AccountId, to: &Account
     }
 }
 
-/// Adds the watermarks of a stake (hotkey and coldkey) to those of another one, and removes them.
+/// Adds the watermarks of the stake `from` to those of `to`, and removes the watermarks of `from`. Each stake is a
+/// hotkey and a coldkey.
 pub(crate) fn move_watermarks(
     state: &mut Overlay<'_>,
     from: (&AccountId, &AccountId),
@@ -182,14 +186,14 @@ pub(crate) fn move_watermarks(
     }
 }
 
-/// Moves the watermarks along with root stake that was added.
+/// Raises the watermarks after root stake was added, so that the new stake gets no earlier dividends.
 pub(crate) fn root_stake_added(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey: &AccountId, added: Tao) {
     adjust_watermarks(state, hotkey, coldkey, |claimed, rate| {
         claims::watermark_after_stake(claimed, rate, added)
     });
 }
 
-/// Moves the watermarks along with root stake that was removed.
+/// Lowers the watermarks after root stake was removed.
 pub(crate) fn root_stake_removed(
     state: &mut Overlay<'_>,
     hotkey: &AccountId,
@@ -232,17 +236,17 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
     ROOT_CLAIMED.clear_some(state, &netuid, most)
 }
 
-/// The number of coldkeys in the list.
+/// The number of claimants.
 pub fn claimants(state: &dyn StateRead) -> u64 {
     CLAIMANT_COUNT.read(state, &())
 }
 
-/// The coldkey at an index of the list.
+/// The claimant with this index.
 pub fn claimant(state: &dyn StateRead, index: u64) -> Option<AccountId> {
     CLAIMANTS.get(state, &index)
 }
 
-/// Adds a coldkey, unless it is in the list.
+/// Adds a coldkey to the claimants, unless it is one already.
 pub(crate) fn enter(state: &mut Overlay<'_>, coldkey: &AccountId) {
     if !CLAIMANT_INDICES.contains(state, coldkey) {
         let count = claimants(state);
@@ -258,7 +262,7 @@ pub(crate) fn enter_by_call(state: &mut Overlay<'_>, coldkey: &AccountId) {
     }
 }
 
-/// Removes a coldkey that has no root stake any more.
+/// Removes a coldkey from the claimants if it has no root stake.
 pub(crate) fn leave_without_stake(state: &mut Overlay<'_>, coldkey: &AccountId) {
     if has_root_stake(state, coldkey) {
         return;
@@ -284,7 +288,8 @@ fn place(state: &mut Overlay<'_>, index: u64, coldkey: &AccountId) {
     CLAIMANT_INDICES.put(state, coldkey, &index);
 }
 
-/// Adds the coldkeys of the next shares on root. The search starts again after the last share of the chain.
+/// Scans the next few stakes, and adds the coldkeys of those on root to the claimants. After the last stake, the scan
+/// starts again.
 pub(crate) fn sweep(state: &mut Overlay<'_>) {
     let shares = stakes::shares_after(state, CLAIMANT_SWEEP.get(state, &()).as_ref(), SWEPT_PER_BLOCK);
     shares.iter().filter(|share| share.2 == ROOT).for_each(|share| enter(state, &share.1));

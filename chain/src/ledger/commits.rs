@@ -1,12 +1,12 @@
 //! Committed weights that are not revealed yet (yuma.md sections 10.3 and 10.4).
 //!
 //! Rules:
-//! 1. Commits are stored by mechanism index, like weights. A hotkey has at most [`MAX_OPEN_COMMITS`] by hash.
-//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). If that epoch was deferred, it belongs to the next
-//!    one.
-//! 3. Timelocked commits are stored in one list per epoch, in the order of their arrival. An index shows which lists
-//!    exist, so that a block with nothing to open reads one key.
-//! 4. Targets that registered after a hotkey's oldest open commit get no weight from it ([`oldest_open`]).
+//! 1. Commits are stored by mechanism index, like weights. A hotkey has at most [`MAX_OPEN_COMMITS`] commits by hash.
+//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). If that epoch was deferred, the commit belongs to the
+//!    next epoch.
+//! 3. Timelocked commits are stored in one list per epoch, in the order of their arrival. One more entry records which
+//!    lists exist, so that a block with nothing to open reads one key.
+//! 4. A validator's weights do not count for neurons that registered after its oldest open commit ([`oldest_open`]).
 
 use super::{neurons::Neuron, params, subnets};
 use crate::{
@@ -53,7 +53,7 @@ pub struct Timelocked {
     pub block: u64,
     /// The first round of the beacon that can open it.
     pub round: u64,
-    /// The number of the sealed bytes in the epoch.
+    /// The number under which its sealed bytes are stored, unique within the epoch.
     number: u32,
 }
 
@@ -97,7 +97,7 @@ pub fn oldest_open(
     reveal_period: u64,
 ) -> BTreeMap<AccountId, u64> {
     let mut times = BTreeMap::<AccountId, (Vec<CommitTime>, Vec<CommitTime>)>::new();
-    // Commits outlive the slots of their hotkeys, so the table can be much longer than the list of neurons.
+    // A commit stays when its hotkey is deregistered, so the table can be much longer than the list of neurons.
     if HASH_COMMITS.iter_from(state, &index).next().is_some() {
         for Neuron { hotkey, .. } in neurons {
             let (hashed, _) = times.entry(*hotkey).or_default();
@@ -115,7 +115,8 @@ pub fn oldest_open(
     times.into_iter().filter_map(oldest).collect()
 }
 
-/// Appends a timelocked commit, made in a block for a round, to the list of a mechanism index and an epoch.
+/// Appends a timelocked commit to the list of a mechanism and an epoch. It was made in `block` and is sealed to
+/// `round`.
 pub(crate) fn push_timelocked(
     state: &mut Overlay<'_>,
     (index, epoch): (u16, u64),
@@ -130,7 +131,7 @@ pub(crate) fn push_timelocked(
     put_timelocked(state, index, epoch, &all);
 }
 
-/// Removes the timelocked commits of an epoch except `kept`, which must be some of them.
+/// Removes the timelocked commits of an epoch except `kept`, which must be a subset of them.
 pub(crate) fn keep_timelocked(state: &mut Overlay<'_>, index: u16, epoch: u64, kept: &Vec<Timelocked>) {
     let old = timelocked(state, index, epoch);
     let numbers: BTreeSet<u32> = kept.iter().map(|commit| commit.number).collect();

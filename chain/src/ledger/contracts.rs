@@ -14,7 +14,7 @@ tables! {
     CONTRACT_STORAGE: Table<(Address, Hash), Hash> = 163, "The words that contracts store, except zeros.";
 }
 
-/// The chain id; `None` if the network has no contracts.
+/// The chain id; `None` if contracts are switched off.
 pub fn chain_id(state: &dyn StateRead) -> Option<u64> {
     let default = || params::settings(state).dev.then_some(DEV_CHAIN_ID);
     CHAIN_ID.get(state, &()).or_else(default).filter(|id| *id != 0)

@@ -3,11 +3,11 @@
 //! Rules:
 //! 1. The epochs of a subnet are one pure function, [`yuma::mechanisms::epochs`]. This file reads its input and
 //!    stores its output.
-//! 2. Each row of weights or bonds, and each vector, is one value. The key is the netuid, or the mechanism index where
-//!    mechanisms differ. The index of the first mechanism is the netuid.
-//! 3. A new neuron starts with nothing. Weights that others set for the former holder of its slot become an explicit
+//! 2. Each row of weights or bonds, and each vector, is one value. The key is the netuid, or the mechanism index for
+//!    data that each mechanism has separately. The index of the first mechanism is the netuid.
+//! 3. A new neuron starts with nothing. The weights that validators set for the previous neuron with its UID are set to
 //!    zero.
-//! 4. When a subnet is trimmed, everything that is stored by UID follows its neuron.
+//! 4. When a subnet is trimmed, everything that is stored by UID moves to the neuron's new UID.
 
 use super::{children, commits, neurons, params, subnets};
 use crate::{
@@ -21,7 +21,7 @@ use taonet_subnets::{
     yuma::{self, Ballot, Row, mechanisms, submission},
 };
 
-// An index is the number of a mechanism. Vectors have one entry for each UID.
+// An index identifies a mechanism of a subnet (`Mechanism::index`). Vectors have one entry for each UID.
 tables! {
     WEIGHTS: Table<(u16, u16), Row> = 50, "The weights that validators set, by index and UID.";
     BONDS: Table<(u16, u16), Row> = 51, "The bonds of validators after the last epoch, by index and UID.";
@@ -60,7 +60,7 @@ impl Mechanism {
 pub struct Vectors {
     /// The block in which weights were last set, or the slot was assigned.
     pub last_update: Vec<u64>,
-    /// The share of each miner.
+    /// Each neuron's share of the miners' emission.
     pub incentive: Vec<u16>,
     /// Whether the neuron set weights recently enough to count.
     pub active: Vec<bool>,
@@ -68,11 +68,11 @@ pub struct Vectors {
     pub permits: Vec<bool>,
     /// The share of each neuron in all stake.
     pub stake_weight: Vec<u16>,
-    /// The weight that enough stake supports.
+    /// The consensus weight of each neuron.
     pub consensus: Vec<u16>,
-    /// The share of each validator.
+    /// Each neuron's share of the validators' emission.
     pub dividends: Vec<u16>,
-    /// How much of a validator's row the consensus supports.
+    /// How much of each validator's weights the consensus supports.
     pub validator_trust: Vec<u16>,
     /// The emitted alpha: the score by which neurons are replaced.
     pub emission: Vec<u64>,
@@ -98,14 +98,14 @@ pub(crate) struct Slot {
 pub struct Earnings {
     /// The neuron's hotkey.
     pub hotkey: AccountId,
-    /// Its incentive as a miner, which is paid as it is.
+    /// Its incentive as a miner. Exactly this amount is paid.
     pub incentive: Alpha,
-    /// Its dividend as a validator, by which the validators' alpha is divided.
+    /// Its dividend as a validator. The validators' alpha is divided in proportion to these numbers.
     pub dividend: u64,
 }
 
-/// Runs the epoch of a subnet in a block and distributes some alpha; returns the earnings by UID. The block step has
-/// it as a parameter, so that recorded epochs can be replayed.
+/// Runs the epoch of a subnet in a block and distributes some alpha; returns the earnings by UID. The block step takes
+/// this function as a parameter, so that recorded epochs can be replayed.
 pub type EpochFunction<'f> = dyn Fn(&mut Overlay<'_>, u16, u64, Alpha) -> Vec<Earnings> + 'f;
 
 /// The results of the last epoch of a subnet.
@@ -136,7 +136,7 @@ pub fn indices(state: &dyn StateRead, netuid: u16) -> impl Iterator<Item = u16> 
     (0..count).filter_map(move |number| Mechanism { netuid, number }.index())
 }
 
-/// The shares of a subnet's mechanisms in its emission, in 65,535ths; `None` for even ones.
+/// The shares of a subnet's mechanisms in its emission, in 65,535ths; `None` if the shares are even.
 pub fn split(state: &dyn StateRead, netuid: u16) -> Option<Vec<u16>> {
     MECHANISM_SPLITS.get(state, &netuid)
 }
@@ -171,7 +171,8 @@ pub fn emission(state: &dyn StateRead, netuid: u16) -> Vec<u64> {
     EMISSION.read(state, &netuid)
 }
 
-/// The input of an epoch in the next block: the subnet, and the ballots of each mechanism.
+/// The input of an epoch in the next block: the subnet, and for each mechanism the ballots (the weights and bonds of
+/// each neuron).
 pub fn epoch_input(state: &dyn StateRead, netuid: u16) -> (yuma::Subnet, Vec<Vec<Ballot>>) {
     let permits = PERMITS.read(state, &netuid);
     let all = neurons::neurons(state, netuid);
@@ -282,7 +283,6 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
         .collect()
 }
 
-/// Stores the weights of a neuron.
 pub(crate) fn set_weights(state: &mut Overlay<'_>, index: u16, uid: u16, row: &Row) {
     WEIGHTS.put_or_remove(state, &(index, uid), row);
 }
@@ -292,7 +292,7 @@ pub(crate) fn set_last_update(state: &mut Overlay<'_>, index: u16, uid: u16, blo
     set_slot(&LAST_UPDATE, state, index, uid, block);
 }
 
-/// Stores the shares of the mechanisms in the emission; `None` for even ones.
+/// Stores the shares of the mechanisms in the emission; `None` makes them even.
 pub(crate) fn set_split(state: &mut Overlay<'_>, netuid: u16, split: Option<&[u16]>) {
     match split {
         Some(parts) => MECHANISM_SPLITS.put(state, &netuid, &parts.to_vec()),
@@ -300,8 +300,8 @@ pub(crate) fn set_split(state: &mut Overlay<'_>, netuid: u16, split: Option<&[u1
     }
 }
 
-/// Prepares another number of mechanisms: removed ones leave nothing, new ones start without weights, and the shares
-/// are even again. Must be called before the parameter changes.
+/// Prepares a change of the number of mechanisms. The data of removed mechanisms is deleted, new mechanisms start
+/// without weights, and the emission split becomes even. Must be called before the parameter changes.
 pub(crate) fn set_mechanism_count(state: &mut Overlay<'_>, netuid: u16, count: u8) {
     let old = params::subnet(state, netuid).mechanism_count;
     for index in (count..old).filter_map(|number| Mechanism { netuid, number }.index()) {
@@ -322,7 +322,7 @@ pub(crate) fn set_permit(state: &mut Overlay<'_>, netuid: u16, uid: u16, permit:
     set_slot(&PERMITS, state, netuid, uid, permit);
 }
 
-/// Stores the emission to each neuron, by UID; only recorded runs use this.
+/// Stores the emission to each neuron, by UID; only the conformance tests use this.
 pub(crate) fn set_emission(state: &mut Overlay<'_>, netuid: u16, emission: &Vec<u64>) {
     EMISSION.put(state, &netuid, emission);
 }
@@ -337,7 +337,7 @@ pub(crate) fn reset_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16, block: 
     put_slot(state, netuid, uid, &Slot { last_update: block, active: true, ..Slot::default() });
 }
 
-/// Stores the results of a neuron, the same for all mechanisms.
+/// Stores the results of a neuron. All mechanisms get the same values.
 pub(crate) fn put_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16, slot: &Slot) {
     for index in indices(state, netuid) {
         set_slot(&LAST_UPDATE, state, index, uid, slot.last_update);
@@ -368,8 +368,8 @@ fn set_slot<T: BorshSerialize + BorshDeserialize>(
     table.put(state, &key, &vector);
 }
 
-/// Forgets the weights and bonds of the former holder of a slot, and the weights for it. The bonds to it stay until the
-/// epoch masks them.
+/// Removes the weights and bonds of a replaced neuron, and zeroes the weights that others set for it. The bonds that
+/// others hold to it stay until the next epoch masks them.
 pub(crate) fn forget_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     for index in indices(state, netuid) {
         WEIGHTS.remove(state, &(index, uid));
@@ -393,8 +393,8 @@ pub(crate) fn forget_bonds_to(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     }
 }
 
-/// Keeps the neurons with the UIDs of `kept`, which ascend, and numbers them from 0. The parameters must still be the
-/// old ones.
+/// Keeps the neurons with the UIDs of `kept`, which must be ascending, and renumbers them from 0. Call this before the
+/// subnet's parameters change.
 pub(crate) fn renumber(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     for index in indices(state, netuid) {
         renumber_rows(&WEIGHTS, state, index, kept);
@@ -441,7 +441,7 @@ fn forget_mechanism(state: &mut Overlay<'_>, index: u16) {
     commits::clear(state, index);
 }
 
-/// Forgets everything about the epochs of a dissolved subnet. Its parameters must still be there.
+/// Forgets everything about the epochs of a dissolved subnet. Call this before its parameters are removed.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     for index in indices(state, netuid) {
         forget_mechanism(state, index);

@@ -1,8 +1,10 @@
 //! Who governs, who is the guardian, and whether the network is in safe mode.
 //!
 //! Rules:
-//! 1. Exactly one account governs: a key, or [`HOLDERS`], which acts only through accepted proposals.
-//! 2. The term of a guardian and a safe mode end at a stored block, so no block has to end them.
+//! 1. Exactly one account governs. It is either an ordinary key or [`HOLDERS`], the account of the token holders, which
+//!    acts only through accepted proposals.
+//! 2. The *guardian* is a key that can veto proposals and enter safe mode. The state stores the block in which the
+//!    guardian's term ends, and the block in which safe mode ends. So both end without any action.
 
 use crate::{
     crypto::AccountId,
@@ -51,12 +53,13 @@ pub struct SafeMode {
 }
 
 impl SafeMode {
-    /// Whether it lasts in block `now`.
+    /// Whether safe mode is on in block `now`.
     pub const fn is_on(&self, now: u64) -> bool {
         now < self.until
     }
 
-    /// The first block in which the guardian can enter the next one: it waits as long as this one lasted.
+    /// The first block in which the guardian can enter safe mode again. The guardian must wait for as long as this safe
+    /// mode lasted.
     pub const fn next_for_guardian(&self) -> u64 {
         self.until.saturating_add(self.until.saturating_sub(self.since))
     }

@@ -1,14 +1,15 @@
 //! Guards: the daily limit and the rescuer that the owner of a coldkey has chosen. The public network has none.
 //!
 //! Rules:
-//! 1. The limit caps the outflow in any `guard_period` blocks. An amount counts for that long, rounded up to the next
-//!    24th of the period.
-//! 2. A lower limit and a first rescuer apply at once. Every other change waits for `coldkey_swap_delay`, and the next
-//!    change replaces it.
-//! 3. What leaves is measured in the state, so no call can be forgotten: the decrease of TAO, free or on root, plus the
-//!    decrease of alpha on each subnet. What a trade brings in is not subtracted, because the thief may own the pool.
-//! 4. Alpha counts at the highest of its price, its moving price, and its prices when the guard was set. A thief can
-//!    lower only the first of them quickly.
+//! 1. The limit caps the outflow in any `guard_period` blocks. An amount that leaves counts against the limit for one
+//!    period, rounded up to the next 24th of a period.
+//! 2. The *rescuer* is a second key that can freeze the coldkey. Lowering the limit and naming a first rescuer apply at
+//!    once. Every other change waits for `coldkey_swap_delay` blocks, and a later change replaces a waiting change.
+//! 3. The outflow of a call is measured by comparing the state before and after it, so that the guard covers every
+//!    call. The outflow is the decrease of the coldkey's TAO, free or staked on root, plus the decrease of its alpha on
+//!    each subnet. What a trade brings in is not subtracted, because the thief may control the pool.
+//! 4. Alpha is valued at the highest of its current price, its moving price, and its price whenever the guard was set.
+//!    A thief can quickly lower only the current price.
 
 use super::{
     accounts, params,
@@ -35,10 +36,11 @@ tables! {
     GUARD_PRICES: Table<AccountId, Vec<(u16, U64F64)>> = 147, "The price of each subnet when a guard was set.";
 }
 
-/// The maximum number of sums in which a guard counts what has left: one for each hour of a day, and the current one.
+/// The maximum number of sums in which a guard records its outflow: one for each hour of the last day, and one for the
+/// current hour.
 const MAX_SUMS: u64 = 25;
 
-/// What the owner of a coldkey chooses. The default is no guard.
+/// The settings that the owner of a coldkey chooses. The default is no guard.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct GuardTerms {
     /// The most that can leave in `guard_period` blocks.
@@ -50,16 +52,16 @@ pub struct GuardTerms {
 /// The guard of a coldkey.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct Guard {
-    /// The terms that hold now.
+    /// The terms that apply now.
     pub terms: GuardTerms,
-    /// Looser terms, and the block from which they hold.
+    /// Looser terms, and the block from which they apply.
     pub pending: Option<(GuardTerms, u64)>,
-    /// What has left, each with the first block in which it no longer counts.
+    /// The amounts that have left, each with the first block in which it no longer counts.
     spent: Vec<(Tao, u64)>,
 }
 
 impl Guard {
-    /// What can still leave; `None` without a limit.
+    /// The unused part of the limit; `None` without a limit.
     pub fn allowance(&self) -> Option<Tao> {
         Some(self.spent.iter().fold(self.terms.daily?, |left, (amount, _)| left.saturating_sub(*amount)))
     }
@@ -75,7 +77,7 @@ pub fn guard(state: &dyn StateRead, coldkey: &AccountId, now: u64) -> Guard {
     guard
 }
 
-/// Changes the terms of a guard (rule 2); returns the block from which all of them hold.
+/// Changes the terms of a guard (rule 2); returns the block from which all new terms apply.
 pub(crate) fn set(state: &mut Overlay<'_>, coldkey: &AccountId, wanted: GuardTerms, now: u64) -> u64 {
     let mut guard = guard(state, coldkey, now);
     let GuardTerms { daily, rescuer } = guard.terms;
@@ -133,7 +135,7 @@ pub(crate) fn spend(state: &mut Overlay<'_>, coldkey: &AccountId, amount: Tao, n
     GUARDS.put(state, coldkey, &guard);
 }
 
-/// What amounts of alpha, by subnet, count against the limit of a coldkey (rule 4).
+/// The value in TAO that a coldkey's guard counts for these amounts of alpha, each given with its netuid (rule 4).
 pub(crate) fn worth(
     state: &dyn StateRead,
     coldkey: &AccountId,
@@ -153,7 +155,7 @@ pub(crate) fn worth(
     amounts.into_iter().map(worth).fold(Tao::ZERO, Tao::saturating_add)
 }
 
-/// What leaves a coldkey if `changes` are applied to the state (rule 3).
+/// The value that leaves a coldkey if `changes` are applied to the state (rule 3).
 pub(crate) fn outflow(before: &dyn StateRead, changes: &Changes, coldkey: &AccountId) -> Tao {
     let mut after = Overlay::new(before);
     after.apply(changes.clone());

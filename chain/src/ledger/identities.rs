@@ -2,10 +2,10 @@
 //! section 2).
 //!
 //! Rules:
-//! 1. An identity is text for people. Every field is bounded in bytes, because anybody can set one for the price of a
-//!    call.
-//! 2. A hotkey with a slot can publish a few fields on its subnet. A commitment replaces the previous one.
-//! 3. The bytes that a hotkey publishes in an epoch are limited. An empty commitment counts as well.
+//! 1. An identity is text for people. Every field is bounded in bytes, because setting an identity costs only the fee
+//!    of a call.
+//! 2. A registered hotkey can publish a few fields on its subnet. A commitment replaces the previous one.
+//! 3. The bytes that a hotkey publishes in an epoch are limited. Even an empty commitment uses up some of these bytes.
 //!
 //! Deviation: there are no timelocked commitment fields.
 
@@ -41,7 +41,7 @@ pub const MAX_FIELDS: usize = 3;
 /// The maximum number of bytes of a field.
 pub const MAX_FIELD_BYTES: usize = 512;
 
-/// The minimum number of bytes that a commitment counts as.
+/// A shorter commitment counts as this many bytes.
 pub const MIN_COUNTED_BYTES: u64 = 100;
 
 impl Identity {
@@ -104,7 +104,8 @@ pub fn subnet_identity(state: &dyn StateRead, netuid: u16) -> Option<SubnetIdent
     SUBNET_IDENTITIES.get(state, &netuid)
 }
 
-/// The name of a subnet on one line: from its identity, or else the name of its creation; empty if there is no subnet.
+/// The name of a subnet on one line: the name in its identity, or else the name that it was created with; empty if
+/// there is no subnet.
 pub fn subnet_name(state: &dyn StateRead, netuid: u16) -> String {
     let own = subnet_identity(state, netuid).unwrap_or_default().subnet_name;
     let own: String = own.trim().chars().filter(|one| !one.is_control()).take(MAX_SHOWN_NAME).collect();
@@ -127,17 +128,15 @@ pub fn used(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, epoch: u64) 
     if space.epoch == epoch { space.used } else { 0 }
 }
 
-/// Sets the identity of a coldkey.
 pub(crate) fn set_identity(state: &mut Overlay<'_>, coldkey: &AccountId, identity: &Identity) {
     IDENTITIES.put(state, coldkey, identity);
 }
 
-/// Sets the identity of a subnet.
 pub(crate) fn set_subnet_identity(state: &mut Overlay<'_>, netuid: u16, identity: &SubnetIdentity) {
     SUBNET_IDENTITIES.put(state, &netuid, identity);
 }
 
-/// Moves the identity of a swapped coldkey to the new one, unless that has its own.
+/// Moves the identity of a swapped coldkey to the new one, unless the new coldkey already has an identity.
 pub(crate) fn move_identity(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     match identity(state, new) {
         None => IDENTITIES.rename(state, old, new),

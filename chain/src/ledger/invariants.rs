@@ -3,19 +3,22 @@
 //! Rules:
 //! 1. All TAO that exists is in accounts, and it is never more than the cap.
 //! 2. Every subnet's account holds at least the TAO reserve of its pool. On root, one alpha is one TAO.
-//! 3. Alpha outside a pool covers the staked, pending and unclaimed alpha, and the protocol's own; except for what
-//!    `ck_burn` counted as recycled although it was paid.
-//! 4. The stakers of a hotkey own together what the hotkey has, up to rounding. It can be a few units more if nearly
-//!    all have left a large pool, and less by the shares that former stakers gave up (see the share pools).
-//! 5. UIDs are dense, and their index by hotkey agrees. Every vector of an epoch has an entry for each slot.
+//! 3. A subnet's `alpha_out` covers the staked, pending and unclaimed alpha, and the protocol's alpha. The exception is
+//!    alpha that `ck_burn` counted as recycled although it was paid.
+//! 4. The stakes with a hotkey sum to the value of its share pool, up to rounding. The sum can be a few units higher
+//!    after nearly all stakers have left a large pool. It can be lower by the shares that former stakers gave up (see
+//!    `share_pool.rs`).
+//! 5. The UIDs of a subnet have no gaps, and the index from hotkeys to UIDs matches them. Every vector of an epoch has
+//!    an entry for each slot.
 //! 6. An account holds at least the existential deposit.
-//! 7. The hotkeys of a coldkey are those that it owns. A link between hotkeys is the same at both ends. The index of
+//! 7. A coldkey's list of owned hotkeys matches the table of owners. Parent and child store the same link. The index of
 //!    locks and the list of claimants agree with their tables.
-//! 8. Every entry of a table by subnet belongs to an existing subnet, except what outlives its subnet (registration.md
-//!    section 9).
+//! 8. Every entry with a netuid in its key belongs to an existing subnet, except the entries that a dissolution keeps
+//!    (registration.md section 9).
 //! 9. The authorities are the accounts with an open term, and none of them is jailed.
-//! 10. The agenda lists the stored proposals, and the direct votes of an open one are those of its voters. Governance
-//!     is not offered to itself, and voice is counted exactly while it is offered to the holders.
+//! 10. The agenda (the list of proposals) names exactly the stored proposals. The vote totals of an open proposal match
+//!     the votes of its voters. Governance is never offered to the account that already governs. A count of the
+//!     holders' voting power is scheduled exactly while governance is offered to them.
 //!
 //! The checks read every table completely. Tests run them after calls, and simulations after every height.
 
@@ -122,7 +125,7 @@ fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Violation> {
         if owned > total.saturating_add(rounding.min(EXCESS_TOLERANCE.saturating_add(Alpha::new(1)))) {
             return Some(Violation::Shares { netuid, hotkey, owned, total });
         }
-        // Dividends of a hotkey without stakers wait for its next staker.
+        // A hotkey without stakers can hold dividends, which its next staker gets.
         let is_short =
             !stakers.is_empty() && owned.saturating_add(rounding) < total.saturating_sub(pool.unowned());
         is_short.then_some(Violation::Short { netuid, hotkey, owned, total })
@@ -232,7 +235,7 @@ fn vectors_fit(state: &dyn StateRead, netuid: u16, slots: usize) -> bool {
     lengths.into_iter().chain(by_mechanism).all(|length| length == slots)
 }
 
-/// Links that differ at their other end, searched from both ends.
+/// Links that parent and child store differently.
 fn link_violations(state: &dyn StateRead) -> Vec<Violation> {
     let mut found = Vec::new();
     for (near, far) in [(&CHILDREN, &PARENTS), (&PARENTS, &CHILDREN)] {

@@ -1,7 +1,7 @@
 //! The issuance of TAO: the only place where TAO is created or destroyed (emission.md section 1).
 //!
 //! Rules:
-//! 1. Minting never raises the issuance above [`MAX_SUPPLY`]; the amount is reduced to the rest.
+//! 1. Minting never raises the issuance above [`MAX_SUPPLY`]; a larger amount is reduced to what can still be minted.
 //! 2. Destroyed (*recycled*) TAO lowers the issuance, so that it can be emitted again.
 //! 3. At all times the issuance is the sum of all balances.
 
@@ -51,7 +51,7 @@ pub(crate) fn destroy(state: &mut Overlay<'_>, amount: Tao) {
     }
 }
 
-/// Mints the emission of a block and stores it.
+/// Mints the emission of a block, and stores the amount as `block_emission`.
 pub(crate) fn mint_block(state: &mut Overlay<'_>, emission: Tao) -> Tao {
     let minted = mint(state, emission);
     update(state, |totals| totals.block_emission = emission);

@@ -1,15 +1,19 @@
 //! Locks on stake (staking.md section 10).
 //!
 //! Rules:
-//! 1. A coldkey has at most one lock on a subnet, for one hotkey. It cannot unstake below the locked mass, and the lock
-//!    gives the hotkey *conviction*.
+//! 1. A coldkey has at most one lock on a subnet, for one hotkey. The locked alpha is the lock's *mass*, and the
+//!    coldkey cannot unstake it. Over time the lock gives the hotkey *conviction*, a weight that counts for the
+//!    ownership of the subnet.
 //! 2. A lock decays, unless its coldkey made locks on the subnet perpetual. That choice remains when the lock ends.
-//! 3. A lock is rolled to the present before it changes. Dust is removed.
+//! 3. Before a lock changes, it is *rolled*: its mass and conviction are updated to the current block. A lock that has
+//!    decayed to almost nothing (dust) is removed.
 //! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Locked stake keeps its lock and
-//!    its part of the conviction. Nobody gets a second lock, or locked alpha without having agreed.
-//! 5. Locks follow keys that are swapped.
-//! 6. `sums` holds the sums of all locks for a hotkey.
-//! 7. Conviction on root is the voice of holders, so no owner hotkey gets it at once there.
+//!    its part of the conviction. The transfer fails if the receiver has a lock for another hotkey, or does not accept
+//!    locked alpha.
+//! 5. When a hotkey or a coldkey is swapped, its locks move to the new key.
+//! 6. The module `sums` keeps the sum of all locks for each hotkey.
+//! 7. A lock for a subnet's owner hotkey has its full conviction at once. Root is the exception, because conviction on
+//!    root is voting power in governance.
 
 mod sums;
 
@@ -50,7 +54,7 @@ pub(super) struct HotkeyLock {
     lock: Lock,
 }
 
-/// The locks that are summed together, and how they change with time.
+/// Identifies a group of locks that share one sum: same subnet, same hotkey, and same terms of decay.
 #[derive(Clone, Copy, Debug)]
 struct Class {
     netuid: u16,
@@ -69,7 +73,7 @@ pub(super) fn terms(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perp
     LockTerms { unlock, maturity, perpetual, owner: owner_hotkey(state, netuid) == Some(*hotkey) }
 }
 
-/// The hotkey whose locks have their conviction at once.
+/// The subnet's owner hotkey, whose locks have their full conviction at once; `None` on root.
 fn owner_hotkey(state: &dyn StateRead, netuid: u16) -> Option<AccountId> {
     subnets::subnet(state, netuid).filter(|_| netuid != ROOT)?.owner_hotkey
 }
@@ -97,12 +101,13 @@ fn difference(lock: Lock, other: &Lock) -> Lock {
     Lock { mass, conviction, ..lock }
 }
 
-/// The lock of a coldkey on a subnet when it last changed, with its hotkey.
+/// The lock of a coldkey on a subnet as of its last change, with its hotkey.
 pub fn lock(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> Option<(AccountId, Lock)> {
     LOCKS.get(state, &(netuid, *coldkey)).map(|held| (held.hotkey, held.lock))
 }
 
-/// The same in block `now`. Its mass and conviction are 0 if only dust is left.
+/// The lock of a coldkey on a subnet in block `now`, with its hotkey. Its mass and conviction are 0 if only dust is
+/// left.
 pub fn lock_at(
     state: &dyn StateRead,
     netuid: u16,
@@ -113,7 +118,7 @@ pub fn lock_at(
     Some((hotkey, lock.rolled(now, &class_of(state, netuid, coldkey, &hotkey).terms)))
 }
 
-/// All locks on a subnet when they last changed: coldkey, hotkey and lock, ascending.
+/// All locks on a subnet as of their last change: coldkey, hotkey and lock, ascending.
 pub fn locks(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, AccountId, Lock)> {
     LOCKS.iter_from(state, &netuid).map(|((_, coldkey), held)| (coldkey, held.hotkey, held.lock)).collect()
 }
@@ -173,7 +178,8 @@ pub(crate) fn available_of(
     }
 }
 
-/// Checks that `amount`, at most a stake of the coldkey on a subnet, is not locked.
+/// Checks that the coldkey has `amount` of unlocked alpha on a subnet. `amount` must not be above one of its stakes
+/// there.
 pub(crate) fn check_available(
     state: &dyn StateRead,
     netuid: u16,
@@ -185,7 +191,7 @@ pub(crate) fn check_available(
     ensure(is_available, CallError::StakeUnavailable)
 }
 
-/// Rolls a coldkey's lock to the present; its sum loses what the lock loses.
+/// Updates a coldkey's lock, and the sum that contains it, to block `now`.
 pub(crate) fn roll(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, now: u64) {
     let Some((hotkey, before)) = lock(state, netuid, coldkey) else { return };
     let class = class_of(state, netuid, coldkey, &hotkey);
@@ -233,8 +239,8 @@ pub(crate) fn reduce(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, 
     sums::subtract(state, &class_of(state, netuid, coldkey, &hotkey), &lost);
 }
 
-/// Moves a coldkey's lock to another hotkey. The conviction is lost if that has another owner. Returns the former
-/// hotkey; `None` without a lock.
+/// Moves a coldkey's lock to another hotkey. The conviction is lost if the two hotkeys have different owners. Returns
+/// the former hotkey; `None` without a lock.
 pub(crate) fn redirect(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -274,13 +280,12 @@ pub(crate) fn set_perpetual(
     PERPETUAL_LOCKS.set(state, &(netuid, *coldkey), perpetual);
 }
 
-/// Sets whether a coldkey accepts locked stake from others.
 pub(crate) fn set_accepts_locked_alpha(state: &mut Overlay<'_>, coldkey: &AccountId, accepts: bool) {
     ACCEPT_LOCKED_ALPHA.set(state, coldkey, accepts);
 }
 
-/// Moves the locks along with `amount` alpha that is about to move between two coldkeys on a subnet; to be called
-/// before the stake moves.
+/// Moves the locked part of a transfer of `amount` alpha between two coldkeys on a subnet. Call this before the stake
+/// moves.
 pub(crate) fn transfer(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -325,9 +330,9 @@ pub(crate) fn check_swap(
     ensure(is_accepted, CallError::AccountRejectsLockedAlpha)
 }
 
-/// Moves all locks of a swapped coldkey to the new one, and whether they are perpetual. Two locks on a subnet become
-/// one, with the hotkey and the mode of the larger: others can give locked stake to a coldkey that accepts it, and
-/// must not decide about its own lock.
+/// Moves all locks of a swapped coldkey to the new one, and whether they are perpetual. If both coldkeys have a lock on
+/// a subnet, the locks are merged, and the larger lock determines the hotkey and the mode. Otherwise an attacker could
+/// choose both by giving the new coldkey a tiny lock.
 pub(crate) fn swap_coldkey(
     state: &mut Overlay<'_>,
     old: &AccountId,
@@ -359,7 +364,7 @@ pub(crate) fn swap_coldkey(
     Ok(())
 }
 
-/// Adds a lock for a hotkey to the lock that a coldkey has.
+/// Merges a lock into the existing lock of `coldkey`, or stores it if the coldkey has none.
 fn join(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -374,8 +379,8 @@ fn join(
     sums::add(state, &class, &joined);
 }
 
-/// Moves all locks for a swapped hotkey on a subnet to the new one. If the old hotkey is the subnet owner's, the new
-/// one is treated as such; to be called before that role moves.
+/// Moves all locks for a swapped hotkey on a subnet to the new one. If the old hotkey is the owner hotkey, the new
+/// hotkey is treated as the owner hotkey. Call this before the subnet's owner hotkey changes.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     let lockers: Vec<AccountId> = lockers(state, netuid, old).collect();
     let before = class(state, netuid, old, false);
@@ -389,7 +394,7 @@ pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId,
     sums::rename(state, &before, &after, now);
 }
 
-/// Forgets all locks of a dissolved subnet, and the choices of perpetual ones.
+/// Forgets all locks of a dissolved subnet, and which coldkeys chose perpetual locks there.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     LOCKS.clear(state, &netuid);
     LOCKERS.clear(state, &netuid);

@@ -2,10 +2,10 @@
 //! peripherals.md section 1).
 //!
 //! Rules:
-//! 1. UIDs are dense: 0 to n-1. A hotkey holds at most one slot of a subnet.
-//! 2. A new neuron inherits nothing from the former holder of its slot, who keeps its stake.
-//! 3. The addresses that a hotkey publishes belong to its slot: they are removed when it is replaced, and move when its
-//!    hotkey is swapped.
+//! 1. The UIDs of a subnet are 0 to n-1, without gaps. A hotkey holds at most one slot of a subnet.
+//! 2. A new neuron inherits nothing from the neuron that it replaces. The replaced hotkey keeps its stake.
+//! 3. The addresses that a hotkey has published are removed when it loses its slot. In a hotkey swap they move to the
+//!    new hotkey.
 
 use crate::{
     call::{AxonInfo, MAX_CERTIFICATE_BYTES, PrometheusInfo},
@@ -121,7 +121,7 @@ pub(super) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &A
     }
 }
 
-/// Keeps the neurons with these UIDs, which ascend, and renumbers them; removes the others.
+/// Keeps the neurons with these UIDs, which must be ascending, and renumbers them; removes the others.
 pub(super) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     let before = neurons(state, netuid);
     for (uid, neuron) in (0..).zip(&before) {
@@ -152,12 +152,10 @@ pub(crate) fn rename(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new:
     CERTIFICATES.rename(state, &(netuid, *old), &(netuid, *new));
 }
 
-/// Publishes the axon of a hotkey.
 pub(crate) fn serve_axon(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, axon: &Axon) {
     AXONS.put(state, &(netuid, *hotkey), axon);
 }
 
-/// Publishes the Prometheus metrics of a hotkey.
 pub(crate) fn serve_prometheus(
     state: &mut Overlay<'_>,
     netuid: u16,

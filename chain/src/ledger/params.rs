@@ -21,16 +21,17 @@ tables! {
     NEW_SUBNET: Table<(), SubnetParams> = 23, "The parameters of new subnets.";
 }
 
-/// The id for the last change of the owner hotkey, which is rate-limited like a parameter.
+/// The key in `OWNER_CLOCKS` for changes of the owner hotkey. This action and the next three are not parameters, but
+/// they have rate limits like parameters.
 pub(crate) const OWNER_HOTKEY: ParamId = ParamId(900);
 
-/// The id for the last trim.
+/// The key for trims.
 pub(crate) const TRIM: ParamId = ParamId(901);
 
-/// The id for the last triggered epoch.
+/// The key for triggered epochs.
 pub(crate) const TRIGGER: ParamId = ParamId(902);
 
-/// The id for the last change of the split among mechanisms.
+/// The key for changes of the emission split among mechanisms.
 pub(crate) const SPLIT: ParamId = ParamId(903);
 
 /// What the genesis fixes for the life of a network.
@@ -47,9 +48,9 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// The gas with which the contracts of a block can execute. It pays for a quarter of the slot, because the proposer
-    /// executes before the other nodes, and these can share cores. Slots below 250 ms get as much as that one, so that
-    /// ordinary contracts run on every network.
+    /// The gas that all contracts of a block can spend on execution. It corresponds to a quarter of the slot time,
+    /// because the other nodes execute the block only after the proposer, and several nodes may share a core. A slot
+    /// below 250 ms counts as 250 ms, so that ordinary contracts run on every network.
     pub fn execution_gas(&self) -> u64 {
         let micros = self.slot_ms.max(250).saturating_mul(1_000) / 4;
         micros.min(self.limits.block_cost).saturating_mul(GAS_PER_COST)
@@ -62,7 +63,8 @@ impl Settings {
 pub struct Limits {
     /// The maximum number of bytes of transactions in a block.
     pub block_bytes: u64,
-    /// The maximum cost of calls in a block ([`crate::call`]), without the entries of the last one.
+    /// The maximum cost of calls in a block ([`crate::call`]), not counting the extra cost of the entries that the last
+    /// call moves.
     pub block_cost: u64,
     /// The fee for one unit of cost.
     #[serde(serialize_with = "decimal")]
@@ -80,7 +82,7 @@ impl Limits {
         self.block_cost.saturating_mul(GAS_PER_COST)
     }
 
-    /// The fee for one gas.
+    /// The fee for one unit of gas.
     pub const fn gas_price(&self) -> Tao {
         Tao::new(self.fee_per_cost.units().div_ceil(GAS_PER_COST))
     }
@@ -109,7 +111,7 @@ pub fn settings(state: &dyn StateRead) -> Settings {
     SETTINGS.read(state, &())
 }
 
-/// The parameters of a subnet; the defaults for one that does not exist.
+/// The parameters of a subnet; the defaults if the subnet does not exist.
 pub fn subnet(state: &dyn StateRead, netuid: u16) -> SubnetParams {
     SUBNET_PARAMS.read(state, &netuid)
 }
@@ -124,8 +126,8 @@ pub fn new_subnet(state: &dyn StateRead) -> SubnetParams {
     NEW_SUBNET.get(state, &()).unwrap_or_else(SubnetParams::fresh)
 }
 
-/// Whether a subnet is so close to its epoch that its parameters are frozen for `origin`. The holders are exempt: their
-/// change was known for days, and the subnet's owner could make it fail by moving the epoch.
+/// Whether a subnet is so close to its epoch that its parameters are frozen for `origin`. A proposal of the holders is
+/// exempt: it has been public for days, and otherwise the subnet's owner could make it fail by moving the epoch.
 pub(crate) fn is_frozen(state: &dyn StateRead, origin: &AccountId, netuid: u16, now: u64) -> bool {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     let window = u64::from(network(state).admin_freeze_window);
@@ -137,7 +139,7 @@ pub(crate) const fn has_waited(last: u64, now: u64, interval: u64) -> bool {
     last == 0 || now.saturating_sub(last) >= interval
 }
 
-/// Checks that the owner of a subnet has waited long enough since the last change that `clock` counts.
+/// Checks that the owner of a subnet has waited long enough since it last changed the parameter `clock`.
 pub(crate) fn check_owner_rate(
     state: &dyn StateRead,
     netuid: u16,
@@ -160,17 +162,14 @@ pub(crate) fn init_settings(state: &mut Overlay<'_>, settings: &Settings) {
     SETTINGS.put(state, &(), settings);
 }
 
-/// Stores the parameters of a subnet.
 pub(crate) fn put_subnet(state: &mut Overlay<'_>, netuid: u16, params: &SubnetParams) {
     SUBNET_PARAMS.put(state, &netuid, params);
 }
 
-/// Stores the parameters of the network.
 pub(crate) fn put_network(state: &mut Overlay<'_>, params: &NetworkParams) {
     NETWORK_PARAMS.put(state, &(), params);
 }
 
-/// Stores the parameters of new subnets.
 pub(crate) fn put_new_subnet(state: &mut Overlay<'_>, params: &SubnetParams) {
     NEW_SUBNET.put(state, &(), params);
 }
@@ -180,7 +179,7 @@ pub(crate) fn set_owner_clock(state: &mut Overlay<'_>, netuid: u16, clock: Param
     OWNER_CLOCKS.put(state, &(netuid, clock.0), &now);
 }
 
-/// Forgets the parameters and clocks of a dissolved subnet.
+/// Forgets the parameters of a dissolved subnet, and when its owner last changed them.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     SUBNET_PARAMS.remove(state, &netuid);
     OWNER_CLOCKS.clear(state, &netuid);

@@ -1,13 +1,15 @@
 //! Trades with a subnet's pool, and how they are accounted for (pools.md section 8, staking.md sections 3 and 4).
 //!
 //! Rules:
-//! 1. A buy raises alpha out by the bought alpha. The whole amount counts as staked and as volume, fee included
-//!    (matches subtensor).
-//! 2. A sale lowers alpha out by the sold alpha, and the staked TAO by the proceeds, which count as volume.
-//! 3. The TAO itself is in the subnet's account: a buy finds it there, and a sale is paid from there.
+//! 1. A buy raises `alpha_out`, the alpha outside the pool, by the bought alpha. The whole amount counts as staked and
+//!    as volume, fee included (matches subtensor).
+//! 2. A sale lowers `alpha_out` by the sold alpha. It lowers the staked TAO by the proceeds, which also count as
+//!    volume.
+//! 3. The pool's TAO is in the subnet's account. A buyer's TAO moves there before the trade, and a seller is paid from
+//!    there.
 //! 4. TAO that the pool does not accept stays with the coldkey, except for a few RAO of rounding.
-//! 5. The author of the block gets the whole fee. The fee of a buy is TAO. The fee of a sale is alpha, which is sold
-//!    for the author without a fee, at the price after the user's own sale.
+//! 5. The author of the block gets the whole fee. The fee of a buy is TAO. The fee of a sale is alpha. That alpha is
+//!    sold right after the user's own sale, without a further fee, and the author gets the TAO.
 
 use super::{
     accounts::{self, subnet_account},
@@ -115,8 +117,8 @@ pub(crate) fn add_root_stake(state: &mut Overlay<'_>, hotkey: &AccountId, coldke
     issuance::stake(state, tao);
 }
 
-/// Turns TAO of a coldkey into stake; returns the bought alpha. The caller has checked the trade; only failures that
-/// show during the trade are left.
+/// Turns TAO of a coldkey into stake; returns the bought alpha. The caller must have checked the trade. This function
+/// fails only for reasons that appear during the trade itself.
 pub(crate) fn stake_into_subnet(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -145,8 +147,9 @@ pub(crate) fn stake_into_subnet(
     Ok((alpha_out, Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee }))
 }
 
-/// The part of `amount` that a pool accepts. A rest below the existential deposit is rounding, and stays with the
-/// subnet (matches subtensor). A pool cannot pay all its alpha: its price would be 0, and no limit price would hold.
+/// The part of `amount` that a pool accepts. If the pool leaves less than the existential deposit, that remainder
+/// counts as rounding and also goes to the subnet (matches subtensor). A pool cannot pay out all its alpha, because its
+/// price would then be 0 and limit prices would no longer work.
 fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Result<Tao, CallError> {
     let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let Ok(trade) = pool.quote_buy(amount, terms.limit, terms.fee_rate(state, netuid)) else {
@@ -160,8 +163,8 @@ fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Re
     Ok(if is_rounding { amount } else { accepted })
 }
 
-/// Turns stake into TAO of its coldkey; returns the TAO. The caller has checked the trade; only failures that show
-/// during the trade are left.
+/// Turns stake into TAO of its coldkey; returns the TAO. The caller must have checked the trade. This function fails
+/// only for reasons that appear during the trade itself.
 pub(crate) fn unstake_from_subnet(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -175,7 +178,7 @@ pub(crate) fn unstake_from_subnet(
     Ok((tao_out, Event::StakeRemoved { coldkey, hotkey, tao_out, alpha_in, netuid, fee }))
 }
 
-/// Sells stake without a fee for another account; returns the TAO that it got.
+/// Sells stake without a fee and pays the TAO to `receiver`; returns that TAO.
 pub(crate) fn sell_stake_for(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -233,7 +236,7 @@ fn pay_author(state: &mut Overlay<'_>, block: &BlockContext, netuid: u16, fee: T
     match block.author {
         Some(author) => accounts::transfer(state, &subnet_account(netuid), &author, fee),
         None => {
-            // A fee too small to open the burn account stays with the subnet.
+            // A fee that would leave the burn account below the existential deposit stays with the subnet.
             let _ = accounts::transfer(state, &subnet_account(netuid), &accounts::BURN_ACCOUNT, fee);
             Ok(())
         }

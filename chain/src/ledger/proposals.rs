@@ -1,12 +1,16 @@
 //! Proposals of holders, and their votes. The public network has none.
 //!
 //! Rules:
-//! 1. *Voice* is the conviction of a lock on root when a proposal is opened. What happens to the lock later does not
-//!    count for that proposal, so no lock can vote twice.
-//! 2. The hotkey of a lock is its *delegate*, and votes with its voice until the coldkey votes itself.
-//! 3. Opening a proposal stores only the sums of the largest delegates. The lock of a coldkey is stored when it is
-//!    about to change, or votes. A lock for another hotkey is added to the total voice when it votes.
-//! 4. A coldkey's entries for ended proposals are removed when it gets new ones, so ending a proposal reads no votes.
+//! 1. The *holders* are the coldkeys that have locked stake on root. The voting power of a holder, its *voice*, is the
+//!    conviction of that lock at the time a proposal is opened. Later changes of the lock do not count for that
+//!    proposal, so no lock can vote twice.
+//! 2. The hotkey of a lock is the holder's *delegate*. The delegate votes with the holder's voice unless the holder
+//!    votes itself.
+//! 3. Opening a proposal stores only the total voice of each of the largest delegates. A holder's own lock is stored
+//!    later: just before the lock changes, or when the holder votes. If the holder's hotkey is not among these
+//!    delegates, its voice is added to the total only when the holder votes.
+//! 4. A holder's entries for ended proposals are removed when its entries are next written. So ending a proposal does
+//!    not read any votes.
 
 use super::{locks, stakes, subnets::ROOT};
 use crate::{
@@ -33,7 +37,7 @@ pub const MAX_OPEN_PROPOSALS: usize = 16;
 /// The maximum number of ended proposals that the state keeps for people to look up.
 const MAX_ENDED_PROPOSALS: usize = 16;
 
-/// The maximum number of hotkeys that vote for their lockers on a proposal: as many as root has members.
+/// The maximum number of hotkeys that are delegates for a proposal. It equals the number of slots on root.
 pub const MAX_DELEGATES: usize = 64;
 
 /// The list of proposals. Unless a phase ends, the block step reads only this entry.
@@ -49,12 +53,12 @@ pub struct Agenda {
     pub next_count: Option<u64>,
 }
 
-/// A proposal without its calls.
+/// A proposal. Its calls are stored separately.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Proposal {
     /// The coldkey that paid the deposit.
     pub proposer: AccountId,
-    /// What it paid.
+    /// The deposit that the proposer paid.
     pub deposit: Tao,
     /// The block in which voice is measured.
     pub opened_at: u64,
@@ -70,26 +74,27 @@ pub struct Proposal {
     pub direct: [Tao; 3],
     /// The [`needed_voice`] when it was opened.
     pub needed: Tao,
-    /// The hotkeys that can vote for their lockers.
+    /// The hotkeys that can vote in place of the holders that locked for them.
     pub delegates: Vec<Delegate>,
 }
 
-/// A hotkey that can vote for its lockers.
+/// A hotkey that can vote in place of the holders that locked for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Delegate {
     /// The hotkey that the locks name.
     pub hotkey: AccountId,
-    /// Its owner when the proposal was opened. Anybody can become the owner of a hotkey that was swapped since.
+    /// Its owner when the proposal was opened. The current owner does not count, because anybody can claim a hotkey
+    /// after it was swapped.
     pub owner: Option<AccountId>,
-    /// The voice of its lockers that have not voted themselves.
+    /// The voice of its holders that have not voted themselves.
     pub voice: Tao,
     /// Its vote.
     pub aye: Option<bool>,
-    /// Whether only the owner can change the vote, because it has voted itself or is frozen.
+    /// Whether only the owner can change the vote, because the owner has voted itself or is frozen.
     pub only_owner: bool,
 }
 
-/// A coldkey, as one proposal counts it.
+/// The lock or the vote of a coldkey for one proposal.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) enum Voter {
     WithoutLock,
@@ -98,7 +103,8 @@ pub(super) enum Voter {
         lock: Lock,
         perpetual: bool,
     },
-    /// An inherited vote came with a coldkey swap, which a stranger may have made.
+    /// `is_inherited` marks a vote that came from another coldkey in a swap. This coldkey may not have wanted that
+    /// swap.
     Voted {
         aye: Option<bool>,
         voice: Tao,
@@ -143,13 +149,13 @@ impl Proposal {
         }
     }
 
-    /// The voice that voted aye, or nay.
+    /// The total voice of the ayes, or of the nays.
     pub fn votes(&self, aye: bool) -> Tao {
         let delegated = total(self.delegates.iter().filter(|delegate| delegate.aye == Some(aye)));
         delegated.saturating_add(self.direct[usize::from(aye)])
     }
 
-    /// The whole voice.
+    /// The total voice of all delegates and of the holders that voted themselves.
     pub fn voice(&self) -> Tao {
         self.direct.into_iter().fold(total(&self.delegates), Tao::saturating_add)
     }
@@ -162,7 +168,7 @@ impl Proposal {
         Tao::new(if self.vetoed { fifth.max(voice / 2 + 1) } else { fifth })
     }
 
-    /// Whether it would be accepted now. Nays do not count for the quorum, so a nay never helps it.
+    /// Whether it would be accepted now. Nays do not count for the quorum, so a nay never helps a proposal to pass.
     pub fn is_passing(&self) -> bool {
         self.votes(true) > self.votes(false) && self.votes(true) >= self.quorum()
     }
@@ -186,7 +192,7 @@ pub fn delegates(state: &dyn StateRead, now: u64) -> Vec<Delegate> {
     largest.map(delegate).collect()
 }
 
-/// The voice that holders need to take over: a tenth of the stake on root.
+/// The voice that the holders need to take over governance: a tenth of the stake on root.
 pub fn needed_voice(state: &dyn StateRead) -> Tao {
     let staked = super::subnets::state_of(state, ROOT).unwrap_or_default().pool.tao;
     Tao::new(staked.units().div_ceil(10).max(1))
@@ -202,12 +208,12 @@ pub fn agenda(state: &dyn StateRead) -> Agenda {
     AGENDA.read(state, &())
 }
 
-/// A proposal that is open, or ended lately.
+/// A proposal that is open, or has ended recently.
 pub fn proposal(state: &dyn StateRead, number: u32) -> Option<Proposal> {
     PROPOSALS.get(state, &number)
 }
 
-/// The calls of such a proposal.
+/// The calls of a stored proposal.
 pub fn calls(state: &dyn StateRead, number: u32) -> Vec<Inner> {
     PROPOSED_CALLS.read(state, &number)
 }
@@ -249,7 +255,8 @@ pub(crate) fn set_next_count(state: &mut Overlay<'_>, next_count: Option<u64>) {
     AGENDA.put_or_remove(state, &(), &agenda);
 }
 
-/// A coldkey as each open proposal counts it. Its lock has not changed since the opening of one without an entry.
+/// The lock or the vote of a coldkey for each open proposal. If nothing is stored for a proposal, the lock has not
+/// changed since that proposal was opened, and the current lock is used.
 fn voters(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u32, Voter> {
     let open = agenda(state).open;
     if open.is_empty() {
@@ -261,7 +268,7 @@ fn voters(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u32, Voter> {
     open.into_keys().map(|number| (number, stored.get(&number).copied().unwrap_or(present))).collect()
 }
 
-/// Stores the root lock of a coldkey for the open proposals; to be called before it changes.
+/// Stores the root lock of a coldkey for the open proposals; call this before the lock changes.
 pub(super) fn remember_lock(state: &mut Overlay<'_>, coldkey: &AccountId) {
     let voters = voters(state, coldkey);
     if !voters.is_empty() {
@@ -307,9 +314,9 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
     }
 }
 
-/// Gives the proposal, the delegates and the votes of a swapped coldkey to the new one, so that a thief loses them.
-/// If the new one has voted itself, its vote stays and gains the voice of the old one. Otherwise only the larger of
-/// the two voices can vote.
+/// Gives the proposal, the delegates and the votes of a swapped coldkey to the new one, so that a thief loses them. If
+/// the new coldkey has voted itself, its vote stays and gains the old coldkey's voice. Otherwise the new coldkey keeps
+/// the larger of the two voices, and the smaller voice can no longer vote.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let (mut from, mut to) = (voters(state, old), voters(state, new));
     for (number, mut proposal) in open(state) {

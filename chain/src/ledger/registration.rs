@@ -2,12 +2,13 @@
 //! sections 2 to 5).
 //!
 //! Rules:
-//! 1. In a full subnet a new neuron replaces the one that earned least. The subnet's owner hotkey is never replaced: if
-//!    it is chosen, nothing happens although the price was paid (matches subtensor).
-//! 2. Work is done on one of the last [`WORK_WINDOW`] blocks before the one that accepts it, and pays once.
+//! 1. In a full subnet a new neuron replaces the one that earned least. The subnet's owner hotkey is never replaced. If
+//!    pruning selects it, the new hotkey pays the price but gets no slot (matches subtensor).
+//! 2. A proof of work is based on the hash of one of the last [`WORK_WINDOW`] blocks. Each proof pays for only one
+//!    registration.
 //!
-//! A block does not know its own hash, and knows its parent's only while it is executed. So a mempool, which checks
-//! against the state before that, accepts work on the parent of the newest block and on older ones.
+//! The state contains the hash of a block only after the next block has started. So a mempool cannot check work on the
+//! newest block, and accepts only work on older blocks.
 
 use super::{accounts, blocks, epochs, neurons, params, stakes, subnets, subnets::Registrations};
 use crate::{
@@ -27,7 +28,7 @@ tables! {
     USED_WORK: Table<(u64, Hash), ()> = 87, "The seals of work that have paid for a registration, by block.";
 }
 
-/// The number of blocks, back from the previous one, on which work can be done.
+/// How many of the most recent blocks a proof of work can be based on.
 pub(crate) const WORK_WINDOW: u64 = 3;
 
 /// The slot of a new neuron.
@@ -62,7 +63,7 @@ pub(crate) fn check_counts(counts: &Registrations, limits: &SubnetParams) -> Res
     ensure(interval_has_room, CallError::TooManyRegistrationsThisInterval)
 }
 
-/// A free slot, or that of the neuron that will be replaced.
+/// A free slot, or the slot of the neuron that will be replaced.
 pub(crate) fn choose_slot(state: &dyn StateRead, netuid: u16, now: u64) -> Result<SlotChoice, CallError> {
     let limits = params::subnet(state, netuid);
     let place = match usize::from(limits.max_allowed_uids) {
@@ -80,7 +81,7 @@ pub(crate) fn choose_slot(state: &dyn StateRead, netuid: u16, now: u64) -> Resul
     place.ok_or(CallError::NoNeuronIdAvailable)
 }
 
-/// The data that decides which neuron is replaced, by UID, and the UIDs of the owner that are never replaced.
+/// Returns the pruning data of each neuron, by UID, and the UIDs of the owner's neurons that are never pruned.
 pub fn pruning_scores(state: &dyn StateRead, netuid: u16) -> (Vec<NeuronSlot>, Vec<u16>) {
     let all = neurons::neurons(state, netuid);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
@@ -113,7 +114,7 @@ pub(crate) fn register_neuron(
     Ok(take_slot(state, netuid, hotkey, place, block))
 }
 
-/// Gives the place to the hotkey, unless it is that of the subnet's owner hotkey.
+/// Gives the chosen slot to the hotkey, unless the subnet's owner hotkey holds that slot.
 pub(crate) fn take_slot(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -156,7 +157,7 @@ pub(crate) fn removals(
     (0..).zip(neurons::neurons(state, netuid)).filter(|(uid, _)| is_removed(*uid)).map(event).collect()
 }
 
-/// The hash of a block on which work for block `now` can be done.
+/// The hash of block `number`, if block `now` accepts work that is based on it.
 pub(crate) fn workable(state: &dyn StateRead, number: u64, now: u64) -> Option<Hash> {
     let age = now.checked_sub(number)?;
     if (1..=WORK_WINDOW).contains(&age) { blocks::recent(state, number, now) } else { None }
@@ -172,7 +173,7 @@ pub(crate) fn use_up(state: &mut Overlay<'_>, number: u64, seal: &Hash) {
     USED_WORK.put(state, &(number, *seal), &());
 }
 
-/// Forgets the seals on the block that has just become too old for work.
+/// Forgets the used seals of the block that has just become too old for proofs of work.
 pub(crate) fn forget_old_work(state: &mut Overlay<'_>, now: u64) {
     if let Some(old) = now.checked_sub(WORK_WINDOW + 1) {
         USED_WORK.clear(state, &old);

@@ -1,11 +1,11 @@
 //! Stake: the owners of hotkeys, and what each coldkey staked with them (staking.md sections 1, 2, 7 and 9).
 //!
 //! Rules:
-//! 1. A hotkey exists once a coldkey is its owner. Only a hotkey that its owner has not used can change its owner.
+//! 1. A hotkey exists once a coldkey owns it. A hotkey can leave its owner only if the owner has not used it.
 //! 2. Stake is a share in the pool of (subnet, hotkey): dividends raise the value of the pool and change no share.
 //! 3. Zero shares and empty pools are not stored.
-//! 4. A decrease by more than the share is worth does nothing; callers check before.
-//! 5. A hotkey without a stored take has the default one, even if the largest allowed take is lower.
+//! 4. Decreasing a stake by more than its value does nothing, so callers must check the amount first.
+//! 5. A hotkey without a stored take has the default take, even if `max_delegate_take` is lower.
 //! 6. A coldkey has at most [`MAX_HOTKEYS`] hotkeys, owned or staked to, because unstakes, claims and swaps read all
 //!    of them. Only a coldkey swap can give it more.
 
@@ -40,7 +40,7 @@ tables! {
 /// The key of a share: subnet, hotkey, coldkey.
 pub type ShareKey = (u16, AccountId, AccountId);
 
-/// The place of a share in the order of the public network: hotkey, coldkey, subnet.
+/// The key of a share in the order in which the public network iterates over shares: hotkey, coldkey, subnet.
 pub type SharePlace = (AccountId, AccountId, u16);
 
 /// The default part of dividends that a hotkey's owner keeps: 18 %, in 65,535ths.
@@ -99,7 +99,8 @@ pub fn share_pools(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, ShareP
     STAKE_POOLS.iter_from(state, &netuid).map(|((_, hotkey), pool)| (hotkey, pool)).collect()
 }
 
-/// The values of the next `most` pools of a subnet after that of a hotkey, or of its first ones.
+/// The values of up to `most` share pools of a subnet, starting after the hotkey `after`, or at the first pool for
+/// `None`.
 pub(crate) fn totals_after(
     state: &dyn StateRead,
     netuid: u16,
@@ -196,7 +197,8 @@ pub fn nominations(state: &dyn StateRead, hotkey: &AccountId) -> impl Iterator<I
     SHARE_ORDER.iter_from(state, hotkey).map(|((_, coldkey, netuid), ())| (coldkey, netuid))
 }
 
-/// The next `count` shares after one of them, or the first ones, by hotkey, coldkey and subnet.
+/// Up to `count` shares in the order of hotkey, coldkey and subnet, starting after `after`, or at the first share for
+/// `None`.
 pub fn shares_after(state: &dyn StateRead, after: Option<&SharePlace>, count: usize) -> Vec<SharePlace> {
     let place = |(place, ()): (SharePlace, ())| place;
     match after {
@@ -210,7 +212,7 @@ pub fn is_new_or_owned(state: &dyn StateRead, hotkey: &AccountId, coldkey: &Acco
     owner(state, hotkey).is_none_or(|owner| owner == *coldkey)
 }
 
-/// Whether a coldkey can own or stake to a hotkey: it did before, or has fewer than `most` of them.
+/// Whether a coldkey's list of hotkeys contains `hotkey` already, or has fewer than `most` entries.
 pub(crate) fn has_room(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, most: usize) -> bool {
     STAKING.contains(state, &(*coldkey, *hotkey))
         || STAKING.iter_from(state, coldkey).take(most).count() < most
@@ -242,11 +244,11 @@ fn set_owner(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey: &AccountId) {
     note_staking(state, coldkey, hotkey);
 }
 
-/// Adds a hotkey to those of a coldkey, unless it is one of them.
+/// Adds a hotkey to a coldkey's list of hotkeys, unless the list contains it.
 fn note_staking(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) {
     let key = (*coldkey, *hotkey);
     if !STAKING.contains(state, &key) {
-        // One counter for all coldkeys, so that nobody has to search for the last number of a list.
+        // One counter for all coldkeys, which saves searching a list for its highest number.
         let number = ASSOCIATIONS.read(state, &());
         ASSOCIATIONS.put(state, &(), &number.saturating_add(1));
         STAKING.put(state, &key, &number);
@@ -329,8 +331,9 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
     }
 }
 
-/// The claims of all stakers if a subnet were dissolved: coldkey and alpha, by hotkey, then coldkey. A worthless share
-/// claims its own number unless `payout_rule` is `fair`, and empty pools are skipped (matches subtensor).
+/// The claims of all stakers if a subnet were dissolved: coldkey and alpha, by hotkey, then coldkey. A share that is
+/// worth 0 claims one unit of alpha per share, unless `payout_rule` is `fair`. Empty pools are skipped. Both match
+/// subtensor.
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
     let (mut claims, is_fair) = (Vec::new(), params::network(state).pays_fairly());
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
@@ -382,8 +385,9 @@ fn put_share(state: &mut Overlay<'_>, key: &ShareKey, share: SafeFloat) {
     }
 }
 
-/// Adds the new hotkey of a swap to the list of a staker: in the place of the old one if it `replaces` that on all
-/// subnets, or else if the list is less than half full. Returns whether the list has it.
+/// Adds the new hotkey of a swap to a staker's list of hotkeys, and returns whether the list now contains it.
+/// `replaces` is true for a swap on all subnets: then the new hotkey replaces the old hotkey. Otherwise it is added
+/// only if the list is less than half full.
 pub(crate) fn follow_swap(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -413,7 +417,7 @@ pub(crate) fn move_stakes(
         if !follow_swap(state, &coldkey, old, new, replaces) {
             continue;
         }
-        // Each departure changes the value of the others' shares a little, so it is known only now.
+        // Each withdrawal slightly changes the value of the remaining shares, so the values cannot be read in advance.
         let value = leave(state, netuid, old, &coldkey);
         increase(state, netuid, new, &coldkey, value);
         moved = moved.saturating_add(value.units().into());
@@ -427,8 +431,8 @@ pub(crate) fn move_stakes(
     }
 }
 
-/// Lowers the take of `new` to that of `old`, and makes it wait as long before a raise. Otherwise a swap would be a
-/// raise without warning for the moved stakers.
+/// Lowers the take of `new` to that of `old`, and keeps the later of their last changes for the rate limit. Otherwise a
+/// swap would raise the take of the moved stakers without warning.
 pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let taken = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
     let (lower, clock) = (taken(old), take_clock(state, old).max(take_clock(state, new)));
@@ -452,8 +456,8 @@ pub(crate) fn rename(state: &mut Overlay<'_>, owner: &AccountId, old: &AccountId
     }
 }
 
-/// Replaces `old` by `new` where coldkeys stake the incentive of their miners on a subnet. Only coldkeys with miners
-/// there are updated: anybody can choose a hotkey without mining, so a list of all choices has no bound.
+/// Replaces `old` by `new` as the auto-stake hotkey of coldkeys on a subnet. Only coldkeys with neurons there are
+/// updated, because any coldkey can set an auto-stake hotkey, so the full list has no bound.
 pub(crate) fn redirect_auto_stake(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
     let neurons = neurons::neurons(state, netuid);
     let coldkeys: BTreeSet<AccountId> =
@@ -465,8 +469,8 @@ pub(crate) fn redirect_auto_stake(state: &mut Overlay<'_>, netuid: u16, old: &Ac
     }
 }
 
-/// Moves all stakes and hotkeys of a coldkey to another one, except for the `staying` hotkeys. The hotkeys chosen for
-/// the incentive of its miners move as well, unless the new coldkey has hotkeys and so its own choice.
+/// Moves all stakes and hotkeys of a coldkey to another one, except for the `staying` hotkeys. The auto-stake hotkeys
+/// move as well, unless the new coldkey already owns hotkeys and so may have chosen its own.
 pub(crate) fn replace_coldkey(
     state: &mut Overlay<'_>,
     old: &AccountId,

@@ -2,9 +2,10 @@
 //!
 //! Rules:
 //! 1. Netuid 0 is root: it has no market (one alpha is one TAO) and no epochs.
-//! 2. The netuid of a dissolved subnet is used again. The next subnet inherits its [`Remains`].
-//! 3. [`SubnetState`] is one value, so that a block without transactions writes one key per subnet, and the balance
-//!    of its account as the second.
+//! 2. The netuid of a dissolved subnet is used again. The next subnet with that netuid inherits a few values
+//!    ([`Remains`]).
+//! 3. [`SubnetState`] is one value, so that an empty block writes only two keys per subnet: this value and the balance
+//!    of the subnet's account.
 
 use crate::{
     crypto::AccountId,
@@ -35,7 +36,7 @@ pub use crate::params::ROOT;
 /// The part of a subnet that rarely changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Subnet {
-    /// The name from its creation.
+    /// The name that it was created with.
     pub name: String,
     /// The symbol of its token.
     pub symbol: String,
@@ -56,7 +57,7 @@ pub struct SubnetState {
     pub pool: Pool,
     /// The alpha outside the pool: staked, pending, or burned.
     pub alpha_out: Alpha,
-    /// The part of it that the protocol bought.
+    /// The part of `alpha_out` that the protocol bought.
     pub protocol_alpha: Alpha,
     /// The moving average of its price over the last weeks.
     pub moving_price: I96F32,
@@ -76,7 +77,7 @@ pub struct SubnetState {
     pub user_flow: i64,
     /// TAO that the protocol put in, minus what it took out.
     pub protocol_flow: i64,
-    /// The averages of both flows, if the emission depends on them.
+    /// The averages of both flows, which are updated only while `share_rule` is `flow`.
     pub flow_averages: FlowAverages,
     /// The counters of its epochs.
     pub clock: Clock,
@@ -122,7 +123,7 @@ pub struct LastBlock {
     pub alpha_out: Alpha,
     /// TAO that bought alpha.
     pub excess: Tao,
-    /// TAO that root's stakers have got for their dividends since.
+    /// TAO that root's stakers have received for their dividends since that block's emission.
     pub root_sold: Tao,
 }
 
@@ -180,7 +181,7 @@ pub struct Registrations {
     pub this_block: u16,
     /// In this interval.
     pub this_interval: u16,
-    /// Those of this interval that were paid by work.
+    /// In this interval, by proof of work.
     pub works: u16,
 }
 
@@ -213,7 +214,7 @@ impl SubnetState {
         self.pool.alpha.saturating_add(self.alpha_out)
     }
 
-    /// Lowers alpha out, so that the alpha can be emitted again.
+    /// Lowers `alpha_out`, so that the alpha can be emitted again.
     pub fn recycle(&mut self, amount: Alpha) {
         self.alpha_out = self.alpha_out.saturating_sub(amount);
     }
@@ -224,7 +225,7 @@ impl SubnetState {
 pub struct Creation {
     /// The block of the last creation by a user; 0 for none.
     pub last_block: u64,
-    /// Its cost; the least lock cost before the first creation.
+    /// Its cost; before the first creation, the minimum lock cost.
     pub last_lock: Tao,
 }
 
@@ -235,11 +236,12 @@ pub struct Dissolution {
     pub pot: Tao,
     /// The alpha among which it is divided.
     pub claims: u128,
-    /// The last hotkey whose pool is in `claims`; `None` when all are.
+    /// The last hotkey whose stake has been added to `claims`; `None` when all stakes have been added.
     pub summed_to: Option<AccountId>,
 }
 
-/// What a dissolved subnet leaves to the next one with its netuid (registration.md section 9; matches subtensor).
+/// The values of a dissolved subnet that the next subnet with its netuid inherits (registration.md section 9; matches
+/// subtensor).
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Remains {
     /// Its parameters, of which the next subnet inherits some.
@@ -288,7 +290,7 @@ pub fn creations(state: &dyn StateRead, netuid: u16) -> u64 {
     CREATIONS.read(state, &netuid)
 }
 
-/// What the last subnet with a netuid left.
+/// The values that a new subnet with this netuid inherits.
 pub(crate) fn remains(state: &dyn StateRead, netuid: u16) -> Option<Remains> {
     REMAINS.get(state, &netuid)
 }
@@ -302,7 +304,7 @@ pub(crate) fn insert(state: &mut Overlay<'_>, netuid: u16, subnet: &Subnet, star
     put_state(state, netuid, start);
 }
 
-/// Removes a subnet and stores what it leaves.
+/// Removes a subnet and stores the values that the next subnet inherits.
 pub(crate) fn remove(state: &mut Overlay<'_>, netuid: u16, remains: &Remains) {
     REMAINS.put(state, &netuid, remains);
     DISSOLUTIONS.remove(state, &netuid);
@@ -358,7 +360,6 @@ pub(crate) fn signed(tao: Tao) -> i64 {
     i64::try_from(tao.units()).unwrap_or(i64::MAX)
 }
 
-/// Stores the last creation.
 pub(crate) fn set_creation(state: &mut Overlay<'_>, creation: &Creation) {
     CREATION.put(state, &(), creation);
 }

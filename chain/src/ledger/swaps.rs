@@ -1,12 +1,14 @@
 //! Announced swaps of coldkeys, and the times of the last swaps of hotkeys (peripherals.md sections 3 and 4).
 //!
 //! Rules:
-//! 1. A coldkey announces the hash of its successor and waits, so that its owner sees a thief's announcement in time.
-//! 2. Until the swap the coldkey can only complete, dispute or withdraw it. A disputed swap freezes the coldkey until
-//!    governance resets it.
-//! 3. The coldkey cannot pay others by fees either: its tips are limited, and its calls must succeed to enter a block.
-//! 4. A swap that fails after its entries were counted does enter the block, and pays for that work. Then its delay
-//!    starts again, so that a thief cannot repeat it.
+//! 1. A coldkey announces the hash of its successor and must then wait. If a thief made the announcement, the delay
+//!    gives the real owner time to dispute it.
+//! 2. Until the swap the coldkey can only complete, dispute or withdraw the swap. A disputed swap freezes the coldkey
+//!    until governance resets it.
+//! 3. A thief cannot drain the coldkey through fees either: the coldkey's tips are limited, and its calls must succeed
+//!    to enter a block.
+//! 4. There is one exception. A swap that fails after its entries were counted enters the block and pays for the
+//!    counting. Its delay then restarts, so that a thief cannot repeat the failing swap.
 
 use crate::{
     call::Call,
@@ -38,7 +40,8 @@ pub struct Announcement {
     pub accepted: bool,
 }
 
-/// The hash by which a new coldkey is announced: BLAKE2b-256 of the account, as tools compute it themselves.
+/// The hash by which a new coldkey is announced: BLAKE2b-256 of the account, which is what the public network's tools
+/// compute.
 pub fn coldkey_hash(coldkey: &AccountId) -> Hash {
     blake2_256(&coldkey.0)
 }
@@ -62,7 +65,7 @@ pub fn freezes_signer(state: &dyn StateRead, signer: &AccountId, call: &Call) ->
     }
 }
 
-/// Checks that `signer` can make a call although its swap may be announced.
+/// If `signer` has announced a swap or is frozen, checks that it may still make this call.
 pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Result<(), CallError> {
     match announcement(state, signer) {
         // Governance must be able to end every dispute, even about itself.
@@ -75,8 +78,8 @@ pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Cal
     }
 }
 
-/// Checks that the tip of a signer whose swap is announced is at most its fee. Otherwise a thief who makes blocks could
-/// empty the coldkey by the tip of an allowed call.
+/// Checks that the tip of a signer whose swap is announced is at most its fee. Otherwise a thief who is also a block
+/// author could empty the coldkey by the tip of an allowed call.
 pub(crate) fn check_tip(
     state: &dyn StateRead,
     signer: &AccountId,
@@ -114,7 +117,7 @@ pub(crate) fn set_announcement(state: &mut Overlay<'_>, coldkey: &AccountId, pen
     }
 }
 
-/// Applies rule 4.
+/// Restarts the delay of an announced swap that has failed (rule 4).
 pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u64) {
     if let Some(pending) = announcement(state, coldkey) {
         let executable_at = now.saturating_add(super::params::network(state).coldkey_swap_delay);
@@ -122,12 +125,13 @@ pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u
     }
 }
 
-/// Forgets the first `most` clocks of a subnet that is being dissolved; returns whether there may be more.
+/// Forgets the first `most` times of hotkey swaps on a subnet that is being dissolved; returns whether there may be
+/// more.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most)
 }
 
-/// Forgets the clocks of a dissolved subnet.
+/// Forgets the times of hotkey swaps on a dissolved subnet.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     SUBNET_SWAP_CLOCKS.clear(state, &netuid);
 }

@@ -352,13 +352,14 @@ params! {
 }
 
 impl NetworkParams {
-    /// What a nomination must be worth, in RAO.
+    /// The minimum value of a nomination, in RAO.
     pub fn min_nomination(&self) -> u64 {
         let product = u128::from(self.min_stake) * u128::from(self.nominator_min_required_stake);
         u64::try_from(product / 1_000_000).unwrap_or(u64::MAX)
     }
 
-    /// Whether `payout_rule` is `fair`: it closes known ways to lose a claim or to take it from others.
+    /// Whether `payout_rule` is `fair`: that rule fixes the known ways in which stakers lose dividends or take them
+    /// from others.
     pub const fn pays_fairly(&self) -> bool {
         self.payout_rule == 1
     }
@@ -380,7 +381,7 @@ impl SubnetParams {
     };
 }
 
-/// The conversion between a stored type and the common integer.
+/// Converts between the stored type of a parameter and the `i128` that calls and tools use.
 trait Stored: Sized {
     fn to_common(self) -> i128;
     /// The value; `None` if it does not fit the type.

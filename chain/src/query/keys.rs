@@ -43,12 +43,11 @@ pub struct AccountInfo {
 
 /// A stake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[allow(missing_docs)]
 pub struct StakeInfo {
-    /// The subnet.
     pub netuid: u16,
     /// The hotkey that it is staked with.
     pub hotkey: AccountId,
-    /// Its amount.
     pub alpha: Alpha,
     /// Its value at the current price.
     pub worth: Tao,
@@ -92,8 +91,8 @@ fn stake(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &Accou
 
 /// The settings of a coldkey.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[allow(missing_docs)]
 pub struct ColdkeyInfo {
-    /// The coldkey.
     pub coldkey: AccountId,
     /// What happens to its root dividends.
     pub root_claim_type: RootClaimType,
@@ -105,13 +104,11 @@ pub struct ColdkeyInfo {
     pub accepts_locked_alpha: bool,
     /// The announced swap.
     pub swap: Option<Announcement>,
-    /// Its guard.
     pub guard: Option<Guard>,
-    /// Its identity.
     pub identity: Option<Identity>,
 }
 
-/// A lock in the next block.
+/// A lock as it will be in the next block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct LockInfo {
     /// The subnet.
@@ -191,7 +188,7 @@ pub struct HotkeySubnetInfo {
     pub stake: Alpha,
     /// The part of its parents' dividends that it keeps.
     pub childkey_take: u16,
-    /// The hotkeys to which it lends, with the part of 2^64 - 1.
+    /// The hotkeys to which it lends, each with the lent proportion (2^64 - 1 is everything).
     pub children: Vec<Link>,
     /// The hotkeys that lend to it.
     pub parents: Vec<Link>,

@@ -88,7 +88,8 @@ pub struct AuthoritiesInfo {
     pub first_block: u64,
     /// Its last block, which chooses the next authorities.
     pub last_block: u64,
-    /// The authorities in their order, then appointed, candidate and jailed accounts by falling root stake.
+    /// First the authorities in their order. Then the other appointed, candidate and jailed accounts, by descending
+    /// root stake.
     pub accounts: Vec<StandingInfo>,
 }
 
@@ -107,9 +108,9 @@ pub struct StandingInfo {
     pub appointed: bool,
     /// The block in which it became a candidate.
     pub candidate_since: Option<u64>,
-    /// The slots that it missed in a row, where they are counted.
+    /// The number of slots that it missed in a row, if the network counts missed slots.
     pub missed_slots: u32,
-    /// Its sentence, if it is jailed.
+    /// Its jail term, if it is jailed.
     pub jail: Option<JailTerm>,
 }
 
@@ -221,14 +222,14 @@ fn param_info(param: &Param, value: i128) -> ParamInfo {
 /// The maximum number of events, and of changed balances and stakes, that the preview of a proposal lists.
 const MAX_PREVIEWED: usize = 200;
 
-/// What calls would do if the holders made them in the next block.
+/// What the calls of a proposal would do if they were executed in the next block.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Preview {
     /// The index and the error of the call that would fail; then nothing would change.
     pub failure: Option<(u32, CallError)>,
     /// The first events.
     pub events: Vec<Event>,
-    /// The changes of governance, authorities and parameters, and the first ones of balances and stakes.
+    /// The changes of governance, authorities and parameters, and the first changes of balances and stakes.
     pub changes: Vec<Change>,
     /// The number of events and changes that are not listed.
     pub omitted: u64,

@@ -47,10 +47,9 @@ fn as_text<S: Serializer>(number: &u128, serializer: S) -> Result<S::Ok, S::Erro
 
 /// A subnet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[allow(missing_docs)]
 pub struct SubnetInfo {
-    /// Its number.
     pub netuid: u16,
-    /// Its name.
     pub name: String,
     /// The symbol of its token.
     pub symbol: String,
@@ -64,7 +63,7 @@ pub struct SubnetInfo {
     pub started: bool,
     /// Whether it emits alpha.
     pub emits: bool,
-    /// Whether it shares in the TAO of blocks.
+    /// Whether it gets a share of the TAO emission.
     pub emission_enabled: bool,
     /// The number of its neurons.
     pub neurons: u16,
@@ -74,11 +73,8 @@ pub struct SubnetInfo {
     pub burn: Tao,
     /// The part of the emission of each mechanism; empty for root.
     pub mechanism_split: Vec<u16>,
-    /// Its identity.
     pub identity: Option<SubnetIdentity>,
-    /// Its pool.
     pub pool: PoolInfo,
-    /// Its epochs.
     pub epochs: EpochInfo,
     /// Its emission in the last block.
     pub last_block: EmissionInfo,
@@ -102,7 +98,7 @@ pub struct PoolInfo {
     pub alpha: Alpha,
     /// The alpha outside the pool.
     pub alpha_out: Alpha,
-    /// The part of it that the protocol bought.
+    /// The part of `alpha_out` that the protocol bought.
     pub protocol_alpha: Alpha,
     /// The weight of TAO, in units of 10^-18.
     pub quote_weight: u64,
@@ -197,7 +193,7 @@ fn mechanism_split(state: &dyn StateRead, netuid: u16, count: u8) -> Vec<u16> {
     if netuid == ROOT {
         return Vec::new();
     }
-    // The parts are those of an emission of 65,535.
+    // Splitting an emission of 65,535 gives the parts in 65,535ths.
     let parts = split_emission(WHOLE.into(), count, epochs::split(state, netuid).as_deref());
     parts.into_iter().map(|part| u16::try_from(part).unwrap_or(WHOLE)).collect()
 }
@@ -238,8 +234,8 @@ pub struct NeuronInfo {
     pub alpha_stake: Alpha,
     /// The TAO staked with it on root.
     pub tao_stake: Tao,
-    /// Its stake weight in whole base units of alpha: its alpha and a part of its TAO, without what it lends to
-    /// children, and with what its parents lend.
+    /// Its stake weight in whole base units of alpha: its alpha plus its weighted root stake, minus what it lends to
+    /// children, plus what its parents lend to it.
     pub stake_weight: u64,
     /// Whether it set weights recently enough to count.
     pub active: bool,
@@ -247,11 +243,11 @@ pub struct NeuronInfo {
     pub validator_permit: bool,
     /// How much of its weights the consensus supports.
     pub validator_trust: u16,
-    /// The weight for it that enough stake supports.
+    /// Its consensus weight.
     pub consensus: u16,
-    /// Its share as a miner.
+    /// Its share of the miners' emission.
     pub incentive: u16,
-    /// Its share as a validator.
+    /// Its share of the validators' emission.
     pub dividends: u16,
     /// The last epoch's emission to it, before takes and withholdings.
     pub emission: Alpha,
@@ -310,7 +306,7 @@ pub fn weights(state: &dyn StateRead, netuid: u16) -> Option<Vec<Vec<(u16, u16)>
 /// The weights that each neuron set in a mechanism, by UID.
 pub fn mechanism_weights(state: &dyn StateRead, mechanism: Mechanism) -> Option<Vec<Vec<(u16, u16)>>> {
     let index = match mechanism.number {
-        // Root has no mechanisms, but an index for weights.
+        // Root has no mechanisms, but its weights can be read under mechanism 0.
         0 => mechanism.index().filter(|_| subnets::exists(state, mechanism.netuid)),
         _ => epochs::existing(state, mechanism),
     }?;

@@ -1,13 +1,15 @@
 //! How customers pay for answers and how miners accept payments, for the simulator and for real processes.
 //!
 //! Rules:
-//! 1. A customer signs a voucher whose total is the last total plus the price. It keeps no records: the miner shows the
-//!    last voucher, and the customer checks its own signature on it. So a miner can take at most the price of one
-//!    question without answering.
-//! 2. A miner accepts a voucher only if the channel covers it and is not closing. So it can collect each one.
+//! 1. A customer signs a voucher whose total is the last total plus the price. The customer keeps no records: the miner
+//!    shows the last voucher, and the customer checks its own signature on it. So a miner can take at most the price of
+//!    one question without answering.
+//! 2. A miner accepts a voucher only if the channel covers it and is not closing. So the miner can collect every
+//!    voucher that it accepts.
 //! 3. A miner collects shortly before each epoch, and at the latest one tempo after a sale.
-//! 4. Both ignore vouchers of another branch, which were signed before a development network was reverted.
-//! 5. A miner that buys answers for a customer spends at most what the customer paid.
+//! 4. Customers and miners ignore vouchers of another branch, that is, vouchers signed before a development network was
+//!    reverted.
+//! 5. A miner that buys answers from other miners to serve a customer spends at most what the customer paid.
 
 use super::Subnet;
 use crate::{
@@ -21,7 +23,7 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_subnets::amount::Tao;
 
-/// The price of an answer, unless the miner's policy has another: 0.001 TAO.
+/// The price of an answer, unless the miner's policy sets a price: 0.001 TAO.
 pub const DEFAULT_PRICE: Tao = Tao::new(1_000_000);
 
 /// The most that a customer pays for an answer, unless it sets another limit: 0.01 TAO.
@@ -33,7 +35,8 @@ const DEPOSIT: Tao = Tao::new(100_000_000);
 /// How many more miners a customer tries when the best ones do not answer.
 pub const SPARE_MINERS: usize = 2;
 
-/// The most payers whose last voucher a miner keeps, which takes about a megabyte. Each of them has paid.
+/// The maximum number of payers whose last voucher a miner keeps. The vouchers take about a megabyte, and only a payer
+/// who has paid gets an entry.
 const MAX_PAYERS: usize = 4_096;
 
 /// A miner collects this many blocks before an epoch.
@@ -107,7 +110,8 @@ impl ChannelView {
 #[derive(Clone, Debug)]
 pub struct Seller {
     price: Tao,
-    /// The shortest tempo so far, since a notice period may have begun under it. A dissolved subnet has the default.
+    /// The shortest tempo that the miner has seen, because a running notice period may be based on it. It starts at the
+    /// default tempo, which also applies after the subnet is dissolved.
     tempo: u64,
     /// The last voucher of each payer, and the height of the first sale or of the last attempt to collect.
     vouchers: BTreeMap<AccountId, (Voucher, u64)>,

@@ -1,10 +1,12 @@
 //! The emission of a block: its TAO, and the alpha of each subnet (emission.md sections 4 to 6 and 10).
 //!
 //! Rules:
-//! 1. The terms of all subnets are computed first, then applied one by one in ascending order.
+//! 1. First the *terms* of all subnets are computed: how much TAO and alpha each subnet gets. Then they are applied one
+//!    by one in ascending order.
 //! 2. The block's *credit* holds its new TAO. This TAO moves to a subnet's account first, and only then counts in the
 //!    subnet's pool. TAO that cannot be placed, or belongs to no subnet, stays in the credit.
-//! 3. The injection reweighs the pool; then the excess buys alpha at the old reserves; then the reserves grow.
+//! 3. An injection has three steps. The pool's weights are adjusted for the new liquidity. The *excess*, the TAO that
+//!    does not become liquidity, buys alpha at the old reserves. Then the liquidity is added to the reserves.
 //! 4. After all injections, each subnet's alpha is set aside for its participants.
 //!
 //! The rules of sharing and injecting are parameters, so that earlier blocks of the public network can be replayed:
@@ -151,7 +153,7 @@ fn inject(
 }
 
 /// Buys alpha for the protocol; returns the spent TAO, the bought alpha and the refused TAO, which stays in the
-/// subnet's account. Under the first injection rule the bought alpha is recycled.
+/// subnet's account. Under the injection rule `block_emission`, the bought alpha is recycled.
 fn chain_buy(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,

@@ -1,18 +1,18 @@
-//! The schedule of epochs: timelocked weights that are opened before them, the subnets that run one, and their owners
-//! (emission.md section 7, yuma.md section 10.4, staking.md section 10).
+//! The schedule of epochs: which subnets run an epoch in this block, the timelocked weights that are opened before it,
+//! and changes of a subnet's owner (emission.md section 7, yuma.md section 10.4, staking.md section 10).
 //!
 //! Rules for epochs:
-//! 1. Subnets are checked in ascending order. A limited number of epochs runs in a block; the others are deferred to
-//!    the next one. A subnet on which a hotkey holds two slots skips its epoch.
-//! 2. All subnets with an epoch take the alpha that was set aside before any of it is paid.
+//! 1. Subnets are checked in ascending order. A limited number of epochs runs in a block; the other epochs are deferred
+//!    to the next block. A subnet on which a hotkey holds two slots skips its epoch.
+//! 2. Every subnet that runs an epoch takes its pending alpha before any subnet pays out.
 //! 3. When a subnet runs an epoch, and is older than a year, its owner may change. The sum of all conviction must reach
-//!    a tenth of its alpha out. The coldkey of the hotkey with the most conviction becomes the owner; of equal hotkeys
-//!    the last one wins. The hotkey becomes the owner hotkey and needs a slot.
+//!    a tenth of the subnet's `alpha_out`. The coldkey of the hotkey with the most conviction becomes the owner; in a
+//!    tie, the hotkey that sorts last wins. That hotkey becomes the owner hotkey, and is registered if it has no slot.
 //!
 //! Rules for timelocked weights:
-//! 4. Commits are opened exactly `reveal_period` epochs after their own, in the order of their arrival; older ones
-//!    are removed. So with a period of 1, commits of one epoch are opened in the block of the next, and count in it.
-//!    Subnets whose epoch will be deferred wait.
+//! 4. A commit is opened exactly `reveal_period` epochs after the epoch in which it was made. Commits are opened in the
+//!    order of their arrival, and older commits are removed. So with a period of 1, a commit is opened in the block
+//!    that runs the next epoch, and counts in that epoch. If a subnet's epoch will be deferred, its commits wait too.
 //! 5. A commit sealed to a later round waits for the next block. A commit that does not open, is malformed, names
 //!    another hotkey, or fails the checks of weights is removed.
 
@@ -50,10 +50,11 @@ pub(super) const SAFE_BLOCKS: u64 = 2_629_800;
 /// the next block. Otherwise the commits of all subnets could be sealed to one round, whose block would take seconds.
 const MAX_OPENED_LATE: usize = 256;
 
-/// The sum of all conviction must reach alpha out divided by this.
+/// An owner can change only if the sum of all conviction reaches `alpha_out / QUORUM`.
 const QUORUM: u64 = 10;
 
-/// Decides for every subnet whether its epoch runs; returns those that run with the alpha that they took, ascending.
+/// Decides for every subnet whether its epoch runs; returns the netuids that run an epoch, ascending, each with its
+/// pending alpha.
 pub(super) fn run_due_epochs(
     state: &mut Overlay<'_>,
     live: &mut [LoadedSubnet],
@@ -67,7 +68,7 @@ pub(super) fn run_due_epochs(
         let blocks_since_last_step = clock.blocks_since_last_step.saturating_add(1);
         let is_due = Counters { blocks_since_last_step, ..clock }.due(block);
         let runs = is_due && epochs_run < network.max_epochs_per_block;
-        // The hotkeys are read only if it matters.
+        // The hotkeys are read only if the epoch would run.
         let is_unique = !runs || hotkeys_are_unique(state, netuid);
         match clock.enter_block(block, &mut epochs_run, network.max_epochs_per_block, is_unique) {
             EpochDecision::Wait => {}
@@ -85,7 +86,7 @@ pub(super) fn run_due_epochs(
     (due, events)
 }
 
-/// The subnets whose epoch this block will defer, by counters that do not include this block yet.
+/// The subnets whose epoch this block will defer. This runs before the counters are advanced for this block.
 fn deferred(
     state: &dyn StateRead,
     live: &[LoadedSubnet],
@@ -167,7 +168,7 @@ pub(super) fn open_timelocked(
     events
 }
 
-/// Opens at most `room` commits of a subnet, and subtracts them.
+/// Opens at most `room` commits of a subnet, and subtracts their number from `room`.
 fn open_subnet(
     state: &mut Overlay<'_>,
     LoadedSubnet { netuid, params, subnet }: &LoadedSubnet,

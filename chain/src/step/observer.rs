@@ -1,4 +1,4 @@
-//! Observing a block step: where every unit goes, in more detail than the events show.
+//! Observing a block step: where all TAO and alpha go, in more detail than the events show.
 //!
 //! The step reports each action when it happens. Nothing is computed only for the observer. Blocks are made with the
 //! observer `()`, which ignores everything; explanations use a `Vec<StepEvent>`.
@@ -21,7 +21,7 @@ use taonet_subnets::{
 pub enum StepEvent {
     /// The TAO of the block was minted.
     Minted(Tao),
-    /// The rules by which the TAO is shared, and by which alpha is injected with it.
+    /// These rules apply to sharing the TAO among subnets, and to injecting alpha with it.
     Ruled { shares: ShareRule, injection: InjectionRule },
     /// The terms of a subnet were computed from these inputs.
     Offered { netuid: u16, candidate: Candidate, input: TermsInput, terms: Terms },
@@ -36,13 +36,13 @@ pub enum StepEvent {
     Took { netuid: u16, pending: Pending },
     /// A child key shared its dividend with the hotkeys that lend it stake.
     Shared { netuid: u16, child: AccountId, parents: Vec<(AccountId, Alpha)>, kept: Alpha, recycled: Alpha },
-    /// The dividend of a hotkey after sharing with its parents, the stake that earned it, and its payment by kind of
-    /// stake.
+    /// A hotkey earned a dividend. `earned` is the dividend after sharing with parents, with the stake that earned it.
+    /// `dividends` is the payment for its alpha and for its root stake.
     Earned { netuid: u16, hotkey: AccountId, earned: Earned, dividends: Dividends },
     /// Alpha was recycled because dividends were shared between keys of different owners. This is in addition to the
     /// alpha for the epoch, all of which is paid.
     Recycled { netuid: u16, amount: Alpha },
-    /// Alpha was paid. The hotkey earned it; `None` if nobody did.
+    /// Alpha was paid. `hotkey` is the hotkey that earned it, if any.
     Paid { netuid: u16, payment: Payment, hotkey: Option<AccountId>, amount: Alpha },
     /// The root dividends of a coldkey were claimed automatically.
     Claimed { coldkey: AccountId, paid: Vec<Claimed> },

@@ -2,17 +2,19 @@
 //!
 //! Rules, in the order of the payments:
 //! 1. The owner gets the owner's cut, as stake with the owner's hotkey.
-//! 2. Miners get their incentive as stake with themselves, or with the hotkey that their coldkey chose. The incentive
-//!    of the owner's own keys is withheld, and recycled or burned.
-//! 3. Validators get their take as stake. The rest raises the value of every stake with them. If nobody stakes with
-//!    them, the next staker gets it (matches subtensor), or the owner if `payout_rule` is `fair`.
+//! 2. A miner's coldkey gets the incentive as stake with the miner's hotkey, or with the hotkey that their coldkey
+//!    chose. The incentive of the owner's own keys is withheld, and recycled or burned.
+//! 3. Validators get their take as stake. The rest of the dividend raises the value of every stake with the validator.
+//!    If the validator has no stakers, its next staker gets that rest (matches subtensor). If `payout_rule` is `fair`,
+//!    its owner gets the rest instead.
 //! 4. The same holds for root dividends, except that the rest becomes claimable by root's stakers of the validator.
 //!
 //! Rules for child keys (emission.md section 8.2):
 //! 5. The dividend of a hotkey is first shared with its parents. The shares only determine how the validators' alpha is
-//!    divided; all of it is paid. But `ck_burn` also recycles alpha, so that more alpha can be owed than alpha out
-//!    contains (matches subtensor).
-//! 6. Neurons without dividend are included: every included hotkey gets a rate of root dividends, even if it is 0.
+//!    divided; all of it is paid. But `ck_burn` counts some of the paid alpha as recycled, so stakers can own more
+//!    alpha than `alpha_out` (matches subtensor).
+//! 6. Neurons without a dividend take part too. So every hotkey gets a stored rate of root dividends, even if the rate
+//!    is 0.
 
 use super::{Payment, StepEvent, StepObserver};
 use crate::{
@@ -41,7 +43,7 @@ use taonet_subnets::{
     fixed::U96F32,
 };
 
-/// Runs the epoch of a subnet on the alpha that it took, and pays everybody.
+/// Runs the epoch of a subnet on its pending alpha, and pays everybody.
 pub(super) fn run(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -181,7 +183,8 @@ fn dividends(
     by_hotkey.into_keys().zip(split).collect()
 }
 
-/// Pays the owner's cut. If the subnet wants it, the cut is locked, for the hotkey of the owner's lock if there is one.
+/// Pays the owner's cut. If `owner_cut_auto_lock` is on, the cut is locked. It joins the owner's existing lock, or
+/// starts a lock for the owner hotkey.
 fn pay_owner(
     state: &mut Overlay<'_>,
     netuid: u16,

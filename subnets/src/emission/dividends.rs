@@ -6,11 +6,12 @@
 //!    it. Each parent gets its share in proportion to what it contributed, and the child gets the rest. If a parent has
 //!    another owner than the child, the child keeps its take of that parent's share, and the chain may recycle a part
 //!    of the share (8.2).
-//! 3. A dividend has two parts, in proportion to the hotkey's alpha and its weighted root stake. The accumulated
-//!    amounts are paid in proportion to these parts (8.3).
-//! 4. A validator keeps its take of both; the rest goes to everyone who staked to it (8.4).
-//! 5. The chain withholds the incentive of the subnet owner's keys. The withheld fraction reduces the TAO that the
-//!    subnet gets next (8.4).
+//! 3. A dividend has two parts, in proportion to the hotkey's alpha and its weighted root stake. The subnet's pending
+//!    alpha for validators is divided in proportion to the first parts, and its pending alpha for root in proportion to
+//!    the second parts (8.3).
+//! 4. A validator keeps its take of both payments; the rest goes to everyone who staked to it (8.4).
+//! 5. The chain withholds the incentive of the subnet owner's keys. The withheld fraction reduces the subnet's TAO
+//!    emission until the next epoch (8.4).
 
 use super::fraction_of_u16;
 use crate::amount::{Alpha, Tao};
@@ -139,7 +140,7 @@ pub fn self_contribution(stake: HotkeyStake, to_children: &[u64], tao_weight: U9
     stake.contribution(kept, tao_weight).to_u64()
 }
 
-/// Shares `dividend` between a hotkey and its parents, `own` being its [`self_contribution`].
+/// Shares `dividend` between a hotkey and its parents. `own` is the hotkey's [`self_contribution`].
 pub fn share_with_parents(dividend: u64, own: u64, parents: &[Parent], terms: &ChildTerms) -> SharedDividend {
     let contributions: Vec<U96F32> = parents
         .iter()

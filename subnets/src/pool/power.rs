@@ -43,8 +43,8 @@ pub(super) fn scaled_power(a: u128, b: u128, p: u64, q: u64) -> Option<u64> {
     let floor = power.evaluate::<448, 7>().or_else(|candidate| {
         if power.is_exactly(candidate) { Ok(candidate) } else { power.evaluate::<2304, 36>() }
     });
-    // The second evaluation fails only if the result is within 2^-1000 of an integer without being one. By definition
-    // it is then the upper bound, which is the same on every machine.
+    // The second evaluation fails only if the result is within 2^-1000 of an integer without being one. The function
+    // then returns the larger candidate, which is the same on every machine.
     Some(floor.unwrap_or_else(|candidate| candidate))
 }
 
@@ -72,7 +72,8 @@ impl Power {
         Self { a: a / base, b: b / base, p: part(p), q: part(q) }
     }
 
-    /// The floor if the error bound proves it, else the larger of the two integers that it could be.
+    /// Returns `Ok` with the floor if the error bound proves it. Otherwise returns `Err` with the larger of the two
+    /// integers that the floor could be.
     fn evaluate<const BITS: usize, const LIMBS: usize>(&self) -> Result<u64, u64> {
         let grows = self.a > self.b;
         let (large, small) = if grows { (self.a, self.b) } else { (self.b, self.a) };
@@ -128,10 +129,10 @@ fn multiply<const BITS: usize, const LIMBS: usize>(
 
 /// A bound on the error of [`exp_negative`] of an exponent made by [`ln_ratio`], in units of the last place.
 ///
-/// At 1,120 fraction bits a logarithm sums less than 2^8 terms, each with an error of at most 4 units, and adds at most
-/// 128 times a second one: less than 2^18. Multiplied by an exponent of at most 99: less than 2^25, which the
-/// exponential does not increase. The error of its own series is less than 2^9, and each of at most 14 squarings
-/// doubles it and adds one: less than 2^24. The rest up to 2^32 is margin.
+/// At 1,120 fraction bits a logarithm sums less than 2^8 terms, each with an error of at most 4 units, and adds `ln 2`
+/// at most 128 times. So its error is less than 2^18. After the multiplication by an exponent of at most 99, the error
+/// is less than 2^25, and the exponential does not increase it. The error of the exponential's own series is less than
+/// 2^9, and each of at most 14 squarings doubles it and adds one: less than 2^24. The rest up to 2^32 is margin.
 fn error_bound<const BITS: usize, const LIMBS: usize>() -> Uint<BITS, LIMBS> {
     Uint::ONE << 32
 }

@@ -1,7 +1,7 @@
 //! Trades with a pool (pools.md sections 5 and 7).
 //!
 //! Rules, in the order in which they are checked:
-//! 1. The fee is taken from the input. The rest may be at most 1,000 times the reserve that it goes into.
+//! 1. The fee is taken from the input. The remaining input may be at most 1,000 times the reserve that it goes into.
 //! 2. The other reserve must hold at least 0.001 alpha or TAO.
 //! 3. The price must be better than the limit: below it for a buy, above it for a sale.
 //! 4. If the whole input would move the price beyond the limit, only the part that reaches the limit is taken.

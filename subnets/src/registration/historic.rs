@@ -12,8 +12,9 @@ const FRACTION_BITS: u32 = 18;
 
 /// Compares the registrations of an interval with a target.
 ///
-/// With too many registrations, the price that was used more (burn or difficulty) rises. With too few, the price that
-/// was used less is adjusted and falls. With equal numbers both are adjusted.
+/// A slot has two prices: the burn and the difficulty. With too many registrations, the price of the more popular way
+/// to register rises. With too few, the price of the less popular way falls. If both ways were used equally often, both
+/// prices are adjusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IntervalRule {
     /// The intended number of registrations per interval.
@@ -66,7 +67,7 @@ impl IntervalRule {
     }
 }
 
-/// The work that a solver does: `keccak256(block hash, hotkey)`, computed once for all nonces.
+/// The fixed input of a proof of work: `keccak256(block hash, hotkey)`, computed once for all nonces.
 ///
 /// A solver looks for a nonce whose seal, read as a little-endian integer, times the difficulty is below 2^256. The
 /// seal depends on a recent block and on the hotkey, so that work can be neither done in advance nor stolen.

@@ -2,13 +2,13 @@
 //!
 //! Rules:
 //! 1. A claim goes through all hotkeys of a coldkey, and for each through the subnets, ascending.
-//! 2. Amounts below the subnet's threshold, or below one unit, wait.
-//! 3. A sale has no fee, and its TAO joins the root stake. That raises the watermarks of all subnets, so that the new
-//!    stake gets nothing of earlier dividends.
-//! 4. If one sale or payment fails, the whole claim is reverted. So a subnet whose owner allows tiny claims can stop
-//!    all of them. If `payout_rule` is `fair`, only the failing dividends wait.
-//! 5. An automatic claim stops at the hotkey at which it reaches its limit of entries. The coldkey can claim the rest
-//!    by a call.
+//! 2. An amount below the subnet's threshold, or below one base unit, is left for a later claim.
+//! 3. A sale has no fee, and its TAO joins the root stake. That raises the staker's watermarks (the dividends that it
+//!    cannot claim) on all subnets, so that the new stake gets nothing of earlier dividends.
+//! 4. If one sale or payment fails, the whole claim is reverted. So one subnet whose owner allows tiny claims can block
+//!    the claims from all subnets. If `payout_rule` is `fair`, only the failing sale is left for later.
+//! 5. An automatic claim may read only a limited number of entries, and skips the remaining hotkeys when it reaches
+//!    that limit. The coldkey can claim the rest with a call.
 //!
 //! A sale changes the watermarks of every subnet that the hotkey earns from, and a claim may have a thousand sales.
 //! So the watermarks are read once, kept in memory, and written once.
@@ -58,7 +58,7 @@ impl Claimed {
 }
 
 /// Claims the dividends of a coldkey, from all subnets or only from some. `room` is the number of entries that may be
-/// read: hotkeys, and their dividends by subnet. Those that were read are subtracted.
+/// read: hotkeys, and their dividends by subnet. The function subtracts the entries that it has read from `room`.
 pub(crate) fn claim(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -74,7 +74,8 @@ pub(crate) fn claim(
             }
             *room = room.saturating_sub(1);
             let root_stake = root_stake_of(state, &hotkey, coldkey);
-            // Without root stake nothing is owed, except what the fair rule kept when the stake was removed.
+            // Without root stake nothing is owed, except that `payout_rule` `fair` keeps the dividends of stake that
+            // was removed.
             if !root_stake.is_zero() || is_fair {
                 let claim = Claim::open(state, hotkey, *coldkey, root_stake);
                 *room = room.saturating_sub(claim.lines.len());

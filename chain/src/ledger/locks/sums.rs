@@ -1,12 +1,13 @@
 //! The sums of all locks for a hotkey (staking.md section 10).
 //!
 //! Rules:
-//! 1. Decaying and perpetual locks are summed separately, because they change differently. So are the locks for the
-//!    subnet owner's hotkey, which belong to the role and not to the key.
+//! 1. Decaying and perpetual locks are summed separately, because they change differently. The locks for the subnet's
+//!    owner hotkey have separate sums too. Those sums belong to the role of owner hotkey, not to a particular key.
 //! 2. A sum changes with time like a single lock with its mass and conviction.
-//! 3. When a roll lowers a lock, its sum is not rolled: it loses what the lock lost and counts as new. So it loses the
-//!    conviction that it would have gained since its last change, and the decay of its mass (matches subtensor). If
-//!    `exact_lock_sums` is on, the sum is rolled as well. It always is on root, where sums are counted as votes.
+//! 3. To *roll* a lock or a sum is to update it to the current block. When rolling lowers a lock, the lock's loss is
+//!    subtracted from its sum, and the sum is marked as up to date without being rolled. So the sum misses its own gain
+//!    of conviction and decay of mass since its last change (matches subtensor). If `exact_lock_sums` is on, the sum is
+//!    rolled instead. On root it is always rolled, because sums count as votes there.
 
 use super::{
     Class, HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS, class, difference, empty, is_empty, owner_hotkey, sum,
@@ -19,8 +20,8 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_subnets::{amount::Tao, fixed::U64F64, locks::Lock};
 
-/// The maximum number of sums of locks that count for the conviction on a subnet; the largest count. Every epoch reads
-/// them and nobody pays for it. A full subnet has half as many.
+/// The conviction on a subnet is computed from at most this many sums of locks, the largest first. Every epoch reads
+/// these sums, and nobody pays for that. The neurons of a full subnet have at most half as many.
 const MAX_COUNTED_SUMS: usize = 1_024;
 
 /// Both modes: whether the locks are perpetual.
@@ -38,8 +39,8 @@ impl Class {
     }
 }
 
-/// The sum of the perpetual or decaying locks for a hotkey when it last changed; without a hotkey, of those for the
-/// subnet owner's.
+/// The sum of the perpetual or the decaying locks for `hotkey`, as of its last change. `None` stands for the subnet's
+/// owner hotkey.
 pub fn lock_sum(
     state: &dyn StateRead,
     netuid: u16,
@@ -53,7 +54,7 @@ pub fn lock_sum(
     }
 }
 
-/// A sum when it last changed.
+/// A sum as of its last change.
 pub(super) fn read(state: &dyn StateRead, class: &Class) -> Option<Lock> {
     let hotkey = (!class.terms.owner).then_some(&class.hotkey);
     lock_sum(state, class.netuid, hotkey, class.terms.perpetual)
@@ -87,7 +88,7 @@ fn rolled(state: &dyn StateRead, class: &Class, now: u64) -> Lock {
 /// Applies the change of a rolled lock to its sum (rule 3).
 pub(super) fn follow(state: &mut Overlay<'_>, class: &Class, before: &Lock, after: &Lock) {
     let now = after.last_update;
-    // Unsigned: a gain counts as no loss.
+    // The difference saturates at zero, so a gain counts as no loss.
     let lost = difference(*before, after);
     let total = match is_empty(&lost) || class.netuid == ROOT || params::network(state).exact_lock_sums {
         true => rolled(state, class, now),
@@ -148,8 +149,8 @@ pub(crate) fn largest_on_root(state: &dyn StateRead, most: usize, now: u64) -> B
     largest
 }
 
-/// Moves the sums when `new` becomes the owner's hotkey instead of `old`: the sums of the role become the old
-/// hotkey's own, and those of the new hotkey become the role's. The locks follow when they are next rolled.
+/// Moves the sums when `new` becomes the owner's hotkey instead of `old`: the sums of the role become the old hotkey's
+/// own, and those of the new hotkey become the role's. Each single lock gets its new terms when it is next rolled.
 pub(crate) fn swap_roles(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     if netuid == ROOT {
         return;
