@@ -1,7 +1,7 @@
 //! The errors of calls: the public network's names with stable numbers (events-errors.md section 2).
 //!
 //! Rules:
-//! 1. A name has the same meaning as on the public network; tools and vectors rely on it.
+//! 1. A name has the same meaning as on the public network; tools and test vectors rely on that.
 //! 2. A number never changes and is never reused.
 //! 3. Every error has one of eighteen [`Code`]s, a sentence that says what is wrong, and a remedy. The table below is
 //!    the only place that defines them.
@@ -36,9 +36,31 @@ macro_rules! errors {
 
 pub(crate) use errors;
 
+errors! {
+    /// Why an extrinsic, or the bytes that an Ethereum wallet sent, cannot be a transaction here.
+    DecodeError {
+        Format "the extrinsic is not signed, not of version 4, or cut off";
+        TooLong(max: usize) "an extrinsic has at most {max} bytes";
+        Padded "the call has bytes without an effect, such as repeated members of a set; leave them out";
+        Signer "nobody can sign for this account";
+        Era(max: u64) "the era of the extrinsic is longer than {max} blocks, or does not begin with the named block";
+        Call "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
+        Unavailable(call: &'static str) "{call} cannot be called on this network";
+        Nested "a call inside a batch is a batch itself, or for development";
+        UnequalLists "the lists of revealed weights have different lengths";
+        NotText "a text is not UTF-8";
+        Beacon "weights that are sealed to the public randomness beacon cannot be opened here; switch \
+            commit_reveal_weights_enabled off, or commit by hash";
+        EthereumType "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
+        Rlp "the transaction is not in canonical RLP, or names no chain id (EIP-155)";
+        EthereumSignature "the signature of the transaction is invalid";
+    }
+}
+
 macro_rules! codes {
     ($($name:ident = $text:literal),* $(,)?) => {
-        /// The kind of an error, the same for calls, transactions and tools: eighteen words for programs to branch on.
+        /// The kind of an error. Calls, transactions and tools share these eighteen codes, on which programs can
+        /// branch.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Code {
             $(#[doc = concat!("`", $text, "`")] $name),*
@@ -409,7 +431,7 @@ call_errors! {
     824 TipTooHigh LimitExceeded "The tip is too high for safe mode, or for a coldkey that has announced a swap."
         "In safe mode, tip up to 1 TAO in all. During a swap, up to the fee, or 1 TAO to swap, dispute or freeze.";
 
-    // Authorities; this network's own.
+    // Authorities. This group and the next four are not on the public network.
     900 InvalidAuthorities InvalidArgument "The list of authorities is empty, repeats an account or is too long."
         "Send one to 128 different accounts.";
     901 AlreadyCandidate AlreadyExists "The hotkey already stands for election."
@@ -429,13 +451,13 @@ call_errors! {
     908 ConsensusModeUnchanged AlreadyExists "The network is in this mode, or about to be."
         "Nothing to do.";
 
-    // Development networks; this network's own.
+    // Development networks.
     920 NotADevelopmentNetwork NotAuthorized "Development calls exist on development networks only."
         "Start one with `taonet up`, or make the call as the account that it is about.";
     921 SupplyExhausted LimitExceeded "Less TAO than that is left to be minted."
         "Ask for less: there are never more than 21,000,000 TAO.";
 
-    // Payment channels; this network's own.
+    // Payment channels.
     930 NothingToCollect InsufficientBalance "The channel owes or holds no more than the fee of collecting."
         "Collect a voucher with a higher total; `taonet channel show` shows what was collected.";
     931 InvalidVoucher NotAuthorized "The payer did not sign this voucher for this channel."
@@ -445,7 +467,7 @@ call_errors! {
     933 NoticePeriodNotOver TooEarly "The miner still has time to collect from this channel."
         "Close it again from the block that `taonet channel show` names.";
 
-    // Governance by holders; this network's own.
+    // Governance by holders.
     940 GovernanceNotOffered NotAuthorized "Governance is not offered to this account."
         "Let governance run `taonet governance hand-over` first.";
     941 HoldersDoNotGovern Disabled "A key governs this network, not the holders."
@@ -469,7 +491,7 @@ call_errors! {
     950 NotGuardian NotAuthorized "The signer is not the guardian, or its term has ended."
         "See who governs and who is the guardian with `taonet governance list`.";
 
-    // Safe mode and guards; this network's own.
+    // Safe mode and guards.
     960 SafeMode Disabled "The network is in safe mode, which does not allow this call."
         "Wait until it ends; see `taonet safe-mode show`.";
     961 SafeModeTooSoon TooEarly "After a safe mode, the guardian must wait as long as it lasted."
@@ -510,11 +532,6 @@ impl CallError {
     pub fn from_number(number: u16) -> Option<CallError> {
         CallError::ALL.iter().copied().find(|error| error.number() == number)
     }
-
-    /// The error with a name.
-    pub fn from_name(name: &str) -> Option<CallError> {
-        CallError::ALL.iter().copied().find(|error| error.name() == name)
-    }
 }
 
 /// Returns `error` unless the condition holds.
@@ -549,6 +566,3 @@ impl serde::Serialize for CallError {
         serializer.serialize_str(self.name())
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,16 +1,18 @@
-//! Secret URIs: keys from words and paths (keys-and-axons.md section 1).
+//! Secret URIs: how keys are derived from a phrase and a path (keys-and-axons.md section 1).
 //!
 //! Rules:
 //! 1. A URI is `PHRASE//junction//junction…`; an empty phrase means the well-known development phrase.
 //! 2. Each junction is hard: seed' = blake2b-256(SCALE("Ed25519HDKD") ‖ seed ‖ chain code).
 //!    An sr25519 key derives from the same seeds by the rule of schnorrkel.
-//! 3. The chain code of a decimal number is its `u64`, little endian; of any other text its SCALE string, hashed with
-//!    blake2b-256 when longer than 32 bytes; both zero-padded to 32 bytes.
+//! 3. The chain code of a decimal number is the number as a little-endian `u64`. The chain code of any other text is
+//!    its SCALE encoding, hashed with blake2b-256 if it is longer than 32 bytes. Both are padded with zeros to 32
+//!    bytes.
 //!
 //! Here a phrase is the root seed itself, as 64 hex digits. The wallet derives a root seed from mnemonic words.
 
 use crate::crypto::{AccountId, Domain, KeyError, Keypair, Signature, Sr25519Keypair};
 use blake2::{Blake2b, Digest, digest::consts::U32};
+use parity_scale_codec::Encode;
 
 /// The root seed of the well-known development phrase. It is public: never use it for anything of value.
 pub const DEV_SEED: [u8; 32] = [
@@ -38,7 +40,7 @@ impl Keypair {
     }
 }
 
-/// A key of the development phrase. Its secret is public, so its signatures need not hide it.
+/// A key of the development phrase. Its secret is public, so it can use a faster way of signing that leaks the secret.
 #[derive(Clone, Debug)]
 pub struct DevKey(Keypair);
 
@@ -112,22 +114,10 @@ fn junctions(path: &str) -> Result<Vec<&str>, KeyError> {
         .collect()
 }
 
-/// The SCALE form of a string: its compact length, then its bytes.
-fn scale_string(text: &str) -> Vec<u8> {
-    let length = text.len();
-    let mut out = match length {
-        0..64 => vec![(length as u8) << 2],
-        64..16_384 => (((length as u16) << 2) | 1).to_le_bytes().to_vec(),
-        _ => (((length as u32) << 2) | 2).to_le_bytes().to_vec(),
-    };
-    out.extend(text.as_bytes());
-    out
-}
-
 fn chain_code(junction: &str) -> [u8; 32] {
     let bytes = match junction.parse::<u64>() {
         Ok(number) => number.to_le_bytes().to_vec(),
-        Err(_) => scale_string(junction),
+        Err(_) => junction.encode(),
     };
     if bytes.len() > 32 {
         return Blake2b::<U32>::digest(&bytes).into();
@@ -139,7 +129,7 @@ fn chain_code(junction: &str) -> [u8; 32] {
 
 fn derive(seed: &[u8; 32], chain_code: &[u8; 32]) -> [u8; 32] {
     Blake2b::<U32>::new()
-        .chain_update(scale_string("Ed25519HDKD"))
+        .chain_update("Ed25519HDKD".encode())
         .chain_update(seed)
         .chain_update(chain_code)
         .finalize()

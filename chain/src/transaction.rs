@@ -4,27 +4,28 @@
 //! 1. The signer signs the whole [`Body`]: nonce, network, window of heights, tip and call.
 //! 2. A transaction is executed at most once: its nonce must be the next one of its signer.
 //! 3. It is valid on one network (the genesis hash) and in a window of heights, both ends included.
-//! 4. The tools of the public network sign an [`Extrinsic`] instead. Its bytes are kept, and its body follows from
-//!    them. Nobody can sign for the account of 32 zero bytes, so this signer marks an extrinsic.
-//! 5. If the call is an Ethereum transaction, the signature is Ethereum's, and the body follows from its message.
+//! 4. The tools of the public network sign an [`Extrinsic`] instead. The transaction keeps the extrinsic's bytes, and
+//!    the body is decoded from them. An encoded transaction that begins with 32 zero bytes is an extrinsic: these bytes
+//!    would be the burn account, which cannot be a signer.
+//! 5. If the call is an Ethereum transaction, the signature is Ethereum's, and the body is derived from the message.
 //! 6. Otherwise the signature is ed25519 or, from a wallet of the public network, sr25519.
 
 use crate::{
     call::Call,
     crypto::{AccountId, Domain, Hash, Keypair, Signature, WalletKey},
-    ethereum::{Message, envelope},
-    extrinsic::{Extrinsic, ExtrinsicError},
+    error::DecodeError,
+    ethereum::{self, Message},
+    extrinsic::{Extrinsic, Parts},
     ledger::accounts::{BURN_ACCOUNT, is_keyless},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 use taonet_subnets::amount::Tao;
 
-/// The maximum number of bytes of an encoded transaction. Twice the longest valid call: a weights row for 4,096 UIDs.
-pub const MAX_TRANSACTION_BYTES: usize = 32 * 1024;
+pub use crate::call::MAX_TRANSACTION_BYTES;
 
-/// This many bytes cost as much as a microsecond of work, so that a block that is full by bytes costs as much as one
-/// that is full by work.
+/// The number of bytes that cost as much as one microsecond of work. With this rate, a block that reaches its byte
+/// limit pays about the same fees as a block that reaches its cost limit.
 pub(crate) const BYTES_PER_COST: u64 = 4;
 
 /// Everything a signer signs.
@@ -53,11 +54,32 @@ impl Body {
         Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip, call }
     }
 
-    /// The share of a block that the transaction takes, in units of cost: the work of its call or, if that is more, its
-    /// bytes.
+    /// The share of a block that the transaction takes, in units of cost: the work of its call or the cost of its
+    /// bytes, whichever is higher.
     pub fn cost(&self) -> u64 {
         let bytes = borsh::object_length(self).unwrap_or(usize::MAX) as u64;
         self.call.cost().max(bytes / BYTES_PER_COST)
+    }
+}
+
+impl Extrinsic {
+    /// The body of the transaction that the extrinsic stands for.
+    ///
+    /// # Errors
+    /// The first part of the extrinsic that is invalid.
+    pub fn decode(&self) -> Result<Body, DecodeError> {
+        let parts = Parts::read(&self.bytes)?;
+        let body = Body {
+            signer: parts.signer,
+            nonce: parts.nonce.into(),
+            genesis: self.genesis,
+            valid_from: self.birth,
+            valid_until: self.valid_until(parts.era)?,
+            tip: Tao::new(parts.tip),
+            call: parts.decode_call()?,
+        };
+        let is_paid = parts.call.len() as u64 / BYTES_PER_COST <= body.cost();
+        if is_paid { Ok(body) } else { Err(DecodeError::Padded) }
     }
 }
 
@@ -75,7 +97,7 @@ pub struct Transaction {
 pub enum Proof {
     /// The signature of the body.
     Signature(Signature),
-    /// The extrinsic from which the body follows.
+    /// The extrinsic from which the body was decoded.
     Extrinsic(Box<Extrinsic>),
 }
 
@@ -125,7 +147,7 @@ impl Transaction {
     ///
     /// # Errors
     /// Why the extrinsic cannot be a transaction.
-    pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, ExtrinsicError> {
+    pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, DecodeError> {
         Ok(Transaction { body: extrinsic.decode()?, proof: Proof::Extrinsic(Box::new(extrinsic)) })
     }
 
@@ -155,7 +177,7 @@ impl Transaction {
         if let Some((message, signature)) = self.ethereum() {
             let Body { genesis, nonce, tip, .. } = self.body;
             return self.body == Body::ethereum(genesis, nonce, tip, message.clone())
-                && envelope::verify(nonce, message, signature);
+                && ethereum::verify(nonce, message, signature);
         }
         match &self.proof {
             Proof::Signature(signature) if signature.is_sr25519() => {

@@ -5,8 +5,8 @@
 //! 2. The alpha of one subnet is a different token from the alpha of another. The types separate TAO from alpha; the
 //!    code that stores amounts separates the subnets.
 //! 3. At most 21 million whole units of either exist ([`MAX_SUPPLY`]).
-//! 4. There are no operators that could overflow: sums and differences are checked or saturating, and the name says
-//!    which.
+//! 4. There are no operators that could overflow: sums and differences are checked or saturating, as the name of each
+//!    method says.
 //! 5. Text shows whole units with nine decimals: `1.500000000`. JSON contains base units as an integer. Whole units as
 //!    text (`"1.5"`) can be read as well, because people write genesis files.
 
@@ -134,18 +134,15 @@ fn deserialize_units<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, 
 fn parse_decimal(text: &str) -> Result<u64, ParseError> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
+    let error = |text: &str| ParseError(text.into());
     if !digits(whole) || !digits(fraction) || (whole.is_empty() && fraction.is_empty()) {
-        return Err(ParseError(
-            "not an amount; write digits with at most one decimal point, such as 1.5".into(),
-        ));
+        return Err(error("not an amount; write digits with at most one decimal point, such as 1.5"));
     }
     if fraction.len() > DECIMAL_PLACES {
-        return Err(ParseError("too many decimals; the smallest unit is 0.000000001".into()));
+        return Err(error("too many decimals; the smallest unit is 0.000000001"));
     }
     let all = format!("{whole}{fraction:0<DECIMAL_PLACES$}");
-    all.parse().map_err(|_| {
-        ParseError("the amount is too large; at most 18446744073.709551615 can be written".into())
-    })
+    all.parse().map_err(|_| error("the amount is too large; at most 18446744073.709551615 can be written"))
 }
 
 #[cfg(test)]

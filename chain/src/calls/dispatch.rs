@@ -1,7 +1,9 @@
 //! The table of contents of the chain: the function of each call.
 
 use super::{
-    channels, count_entries, create, dissolve, governance, keys, locking, owner,
+    channels, count_entries, create, dissolve,
+    governance::{self, Setter},
+    keys, locking, owner,
     prelude::*,
     proposals, protection, register, serve,
     stake::{self, Limit},
@@ -38,8 +40,8 @@ pub(crate) fn check_development(state: &dyn StateRead, call: &Call) -> Result<()
     ensure(is_allowed, CallError::NotADevelopmentNetwork)
 }
 
-/// Checks whether a call would succeed now, by executing it without keeping its changes. For an announced swap, which
-/// is much work, only the cheap checks are made.
+/// Checks whether a call would succeed now, by executing it without keeping its changes. An announced coldkey swap is
+/// too expensive to execute here, so only its checks run.
 pub(crate) fn try_call(
     state: &dyn StateRead,
     block: &BlockContext,
@@ -74,7 +76,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         }
         Call::Batch { calls, mode } => batch(state, block, origin, calls, *mode),
         Call::Remark { .. } => Ok(Vec::new()),
-        // Blocks give signed ones to `contracts`. Inside another call, nothing proves the sender.
+        // A block passes signed Ethereum transactions directly to `contracts`. So this message is nested in another
+        // call, where no signature proves its sender.
         Call::Ethereum { .. } => Err(CallError::BadOrigin),
 
         Call::AddStake { hotkey, netuid, amount } => {
@@ -111,14 +114,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         } => {
             let (from, to) =
                 (position(origin_hotkey, origin_netuid), position(destination_hotkey, destination_netuid));
-            let request = Move {
-                kind: Kind::Move,
-                from,
-                to,
-                amount: *amount,
-                limit: None,
-                min_received: *min_received,
-            };
+            let kind = Kind::Move;
+            let request = Move { kind, from, to, amount: *amount, limit: None, min_received: *min_received };
             stake_moves::move_stake(state, block, &request)
         }
         Call::TransferStake {
@@ -278,13 +275,9 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
             channels::close(state, now, Channel { payer: *origin, payee: *payee, netuid: *netuid })
         }
 
-        Call::SetParam { netuid, param, value } => governance::set_param(
-            state,
-            block,
-            governance::Setter::Account(origin),
-            *netuid,
-            (*param, *value),
-        ),
+        Call::SetParam { netuid, param, value } => {
+            governance::set_param(state, block, Setter::Account(origin), *netuid, (*param, *value))
+        }
         Call::SetAlphaValues { netuid, low, high } => {
             governance::set_alpha_values(state, now, origin, *netuid, (*low, *high))
         }
@@ -312,7 +305,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
 
         Call::DevFund { account, amount } => fund(state, account, *amount),
         Call::DevSetParam { netuid, param, value } => {
-            governance::set_param(state, block, governance::Setter::Developer, *netuid, (*param, *value))
+            governance::set_param(state, block, Setter::Developer, *netuid, (*param, *value))
         }
         Call::DevImpersonate { account, call } => {
             ensure(!accounts::is_keyless(account), CallError::CannotUseSystemAccount)?;
@@ -337,8 +330,8 @@ fn transfer(state: &mut Overlay<'_>, origin: &AccountId, to: &AccountId, amount:
     Ok(vec![Event::Transfer { from: *origin, to: *to, amount }])
 }
 
-/// Makes the calls of a batch. One that would cost extra for the entries of others fails, because the signer has not
-/// paid for them.
+/// Makes the calls of a batch. A call fails if it has entries that cost extra, because the signer has not paid for
+/// them.
 fn batch(
     state: &mut Overlay<'_>,
     block: &BlockContext,

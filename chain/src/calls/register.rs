@@ -4,13 +4,13 @@
 //! Rules:
 //! 1. The price buys alpha from the subnet's pool, and that alpha is destroyed. The pool's fee stays in the subnet's
 //!    account (matches subtensor).
-//! 2. Under the earlier rule (`registration_rule` is `interval`) a registration does not raise the price at once.
-//!    Instead the number of registrations per block and per interval is limited.
-//! 3. Root accepts anybody while it has room, and then only hotkeys with more root stake than its weakest member. A
-//!    hotkey that another account registered there does not lend to new subnets until its owner agrees.
+//! 2. If `registration_rule` is `interval`, the public network's earlier rule, a registration does not raise the price
+//!    at once. Instead the number of registrations per block and per interval is limited.
+//! 3. Root accepts anybody while it has room, and then only hotkeys with more root stake than its weakest member. If an
+//!    account other than the hotkey or its owner registers it, the hotkey does not lend its stake weight to new subnets
+//!    until its owner opts in.
 //! 4. Proof of work needs the network's option `pow_registration` and a subnet with the interval rule, which adjusts
-//!    the difficulty. The hotkey signs and names its owner. The call is free of fee, because the hotkey may have no
-//!    TAO.
+//!    the difficulty. The hotkey signs and names its owner. The call has no fee, because the hotkey may have no TAO.
 
 use super::prelude::*;
 use crate::{
@@ -22,7 +22,7 @@ use taonet_subnets::registration::historic;
 /// A proof of work.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Work {
-    /// The block on which it was done.
+    /// The number of the block whose hash the work is based on.
     pub(super) number: u64,
     /// The nonce that was found.
     pub(super) nonce: u64,
@@ -39,8 +39,8 @@ pub(super) fn burned_register(
     hotkey: &AccountId,
     limit: Tao,
 ) -> CallResult {
-    let is_too_dear = subnets::state_of(state, netuid).is_some_and(|subnet| subnet.burn > limit);
-    ensure(!is_too_dear, CallError::RegistrationPriceLimitExceeded)?;
+    let is_too_expensive = subnets::state_of(state, netuid).is_some_and(|subnet| subnet.burn > limit);
+    ensure(!is_too_expensive, CallError::RegistrationPriceLimitExceeded)?;
     let (subnet, rules) = open_subnet(state, netuid)?;
     ensure(rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
     if rules.uses_intervals() {
@@ -51,13 +51,13 @@ pub(super) fn burned_register(
     ensure(accounts::balance(state, origin) >= burn, CallError::NotEnoughBalanceToStake)?;
     check_hotkey(hotkey)?;
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
-    let place = choose_slot(state, netuid, now)?;
+    let slot = choose_slot(state, netuid, now)?;
     stakes::own(state, hotkey, origin);
     let paid = burn.min(accounts::spendable(state, origin));
     ensure(!paid.is_zero(), CallError::InsufficientBalance)?;
     accounts::transfer(state, origin, &accounts::subnet_account(netuid), paid)?;
     let trade = pools::buy(state, netuid, paid, DEFAULT_BUY_LIMIT, rules.fee_rate)?;
-    let mut events = take_slot(state, netuid, hotkey, place, now);
+    let mut events = take_slot(state, netuid, hotkey, slot, now);
     subnets::update(state, netuid, |subnet| {
         subnet.recycle(trade.paid_out);
         let counts = &mut subnet.registrations;
@@ -90,8 +90,8 @@ pub(super) fn register_by_work(
     coldkey: &AccountId,
 ) -> CallResult {
     let (subnet, rules) = open_subnet(state, netuid)?;
-    let pays = params::network(state).pow_registration && rules.uses_intervals();
-    ensure(pays && rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
+    let accepts_work = params::network(state).pow_registration && rules.uses_intervals();
+    ensure(accepts_work && rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
     check_counts(&subnet.registrations, &rules)?;
     ensure(neurons::uid(state, netuid, origin).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
     let hash = registration::workable(state, work.number, now).ok_or(CallError::InvalidWorkBlock)?;
@@ -110,7 +110,7 @@ pub(super) fn register_by_work(
     Ok(events)
 }
 
-/// Makes a hotkey a member of root. Any account can do it; a hotkey without owner becomes the caller's.
+/// Makes a hotkey a member of root. Any account can do it; the caller becomes the owner of a hotkey that has none.
 pub(super) fn root_register(
     state: &mut Overlay<'_>,
     now: u64,
@@ -122,19 +122,20 @@ pub(super) fn root_register(
     check_counts(&root.registrations, &limits)?;
     ensure(neurons::uid(state, ROOT, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
     check_hotkey(hotkey)?;
-    let place = place_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?;
+    let slot = slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?;
     if !stakes::is_new_or_owned(state, hotkey, origin) && origin != hotkey {
         children::set_lends_to_new_subnets(state, hotkey, false);
     }
     stakes::own(state, hotkey, origin);
-    let events = take_slot(state, ROOT, hotkey, place, now);
+    let events = take_slot(state, ROOT, hotkey, slot, now);
     stakes::become_delegate(state, hotkey);
     subnets::update(state, ROOT, |root| root.registrations.count());
     Ok(events)
 }
 
-/// A free slot on root, or that of the member with the least root stake, if the newcomer has more.
-fn place_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
+/// A free slot on root. If root is full, the slot of the member with the least root stake, provided that `hotkey` has
+/// more.
+fn slot_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
     let all = neurons::neurons(state, ROOT);
     if all.len() < max {
         return Ok(SlotChoice::Free);

@@ -8,7 +8,6 @@ use super::{
     Scope, Unit,
     Who::{self, Constant, Fixed, Owner, Root},
     Window::{self, Frozen, FrozenOwner, Open},
-    value::Stored,
 };
 use crate::error::CallError;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -353,13 +352,14 @@ params! {
 }
 
 impl NetworkParams {
-    /// What a nomination must be worth, in RAO.
+    /// The minimum value of a nomination, in RAO.
     pub fn min_nomination(&self) -> u64 {
         let product = u128::from(self.min_stake) * u128::from(self.nominator_min_required_stake);
         u64::try_from(product / 1_000_000).unwrap_or(u64::MAX)
     }
 
-    /// Whether `payout_rule` is `fair`: it closes known ways to lose a claim or to take it from others.
+    /// Whether `payout_rule` is `fair`: that rule fixes the known ways in which stakers lose dividends or take them
+    /// from others.
     pub const fn pays_fairly(&self) -> bool {
         self.payout_rule == 1
     }
@@ -379,4 +379,38 @@ impl SubnetParams {
         target_registrations: 1,
         ..SubnetParams::DEFAULT
     };
+}
+
+/// Converts between the stored type of a parameter and the `i128` that calls and tools use.
+trait Stored: Sized {
+    fn to_common(self) -> i128;
+    /// The value; `None` if it does not fit the type.
+    fn from_common(value: i128) -> Option<Self>;
+}
+
+macro_rules! stored {
+    ($($integer:ty),*) => {$(
+        impl Stored for $integer {
+            fn to_common(self) -> i128 {
+                i128::try_from(self).unwrap_or(i128::MAX)
+            }
+            fn from_common(value: i128) -> Option<Self> {
+                value.try_into().ok()
+            }
+        }
+    )*};
+}
+stored!(u8, u16, u32, u64, u128, i16, i128);
+
+impl Stored for bool {
+    fn to_common(self) -> i128 {
+        i128::from(self)
+    }
+    fn from_common(value: i128) -> Option<bool> {
+        match value {
+            0 => Some(false),
+            1 => Some(true),
+            _ => None,
+        }
+    }
 }
