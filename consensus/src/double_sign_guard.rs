@@ -5,17 +5,17 @@
 //!
 //! Rules:
 //! 1. A node at block 0 with an empty log observes: it follows the chain and signs nothing.
-//! 2. It waits until *other* authorities with more than two thirds of the power have reported their heights, and none
-//!    of them is ahead. At least one honest authority among them took part in the last decision before the loss. So the
-//!    node votes again two heights after the highest reported one, when that height and the next one were decided
-//!    without it.
-//! 3. It counts the authorities of its own height. While it is behind, these may be former authorities whose reports
-//!    mean nothing; so it catches up first.
-//! 4. A key that has never signed anything votes at once ([`Config::trust_empty`](crate::Config)). The operator sets
-//!    this for a new node. This is also how a network starts.
-//! 5. A single authority with a quorum votes at once: no other authority knows what it signed.
-//! 6. Observing is recorded in the log ([`LogEntry::Observing`](crate::store::LogEntry)), so that it survives a
-//!    restart.
+//! 2. The node waits until *other* authorities with more than two thirds of the power have reported their heights, and
+//!    none of them is ahead of the node. At least one honest authority among them took part in the last decision before
+//!    the data was lost. So the node may vote again at the highest reported height plus two: by then, the two heights
+//!    at which it may have voted are decided.
+//! 3. The node counts only the reports of the authorities of its own height. While the node is behind, these may be
+//!    former authorities whose reports mean nothing, so the node catches up first.
+//! 4. A node whose key has never signed anything votes at once ([`Config::trust_empty`](crate::Config)). The operator
+//!    sets this for a new node. This is also how a network starts.
+//! 5. An authority that is a quorum by itself votes at once, because it cannot learn from the others what it signed.
+//! 6. The log records that the node observes ([`LogEntry::Observing`](crate::store::LogEntry)), so that the node still
+//!    observes after a restart.
 //!
 //! If a third or more of the authorities lose their data at once, the chain stops until an operator confirms that the
 //! nodes have not voted ([`Config::trust_empty`](crate::Config)). A Byzantine authority can delay a node that lost its
@@ -27,11 +27,11 @@ use taonet_chain::AuthoritySet;
 /// Whether a node may vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DoubleSignGuard {
-    /// It may vote.
+    /// The node may vote.
     MayVote,
-    /// It observes, and does not know the heights of the others yet.
+    /// The node observes, and does not know the heights of the others yet.
     Observing,
-    /// It observes below this height.
+    /// The node observes until it reaches this height.
     ObservingBelow(u64),
 }
 

@@ -1,10 +1,10 @@
 //! The inputs and outputs of a replica.
 //!
 //! Rules for the code that drives a replica:
-//! 1. Call [`Replica::step`](crate::Replica::step) with one [`Incoming`] at a time, and carry out all outputs in order,
-//!    before or after the next step.
-//! 2. Deliver every [`Outgoing::WakeAt`] as [`Incoming::Wake`] at its time or soon after. A timer that fires early is
-//!    requested again. Timers of past heights may be delivered or dropped.
+//! 1. Call [`Replica::step`](crate::Replica::step) with one [`Incoming`] at a time, and carry out all outputs in order.
+//!    The next step does not have to wait for this.
+//! 2. Deliver every [`Outgoing::WakeAt`] as [`Incoming::Wake`] at its time or soon after. If a timer fires early, the
+//!    replica requests it again. Timers of past heights may be delivered or dropped.
 //! 3. Each [`Incoming::Received`] yields exactly one [`Outgoing::Acceptance`], which tells gossip whether to forward
 //!    the message. A rejection counts against the peer, as does an [`Outgoing::Penalty`].
 //! 4. Messages may be lost, repeated and reordered. The replica repairs this itself.
@@ -32,10 +32,10 @@ pub struct Config {
     pub key: Keypair,
     /// Whether a node without any data may vote at once (see [`crate::double_sign_guard`]).
     pub trust_empty: bool,
-    /// The height and id of a block that the operator trusts. Only snapshots of a chain with this block are accepted,
-    /// even if the authorities before it signed another one.
+    /// The height and id of a block that the operator trusts. The node accepts only snapshots of a chain that contains
+    /// this block, even if earlier authorities signed a different block at that height.
     pub trust: Option<(u64, BlockId)>,
-    /// The longest chunk of a snapshot that the node accepts at first.
+    /// The initial limit for the length of a snapshot chunk (see rule 6 of [`crate::snapshot`]).
     pub chunk_bytes: usize,
 }
 
@@ -53,7 +53,7 @@ pub enum Incoming {
     Connected(NodeId),
     /// A peer disconnected.
     Disconnected(NodeId),
-    /// A developer changed when heights start. Ignored outside development networks.
+    /// A developer changed the mode of block production. Ignored outside development networks.
     Produce(Production),
 }
 
@@ -67,9 +67,9 @@ pub enum Timer {
     Start { height: u64 },
     /// The timeout of a step expires.
     Timeout { height: u64, round: u32, step: Step },
-    /// The next status is due.
+    /// It is time to send the next status to the peers.
     Heartbeat,
-    /// The rate limit of a peer allows the response to its postponed request.
+    /// The rate limit of a peer now allows the replica to answer the request that it postponed.
     Response { peer: NodeId },
 }
 
@@ -81,33 +81,33 @@ pub enum Outgoing {
     Broadcast(Message),
     /// Send a message to one peer.
     Send { to: NodeId, message: Message },
-    /// Wake the replica at this time, or after other waiting inputs if it has passed.
+    /// Wake the replica at this time, or, if that time has passed, after the inputs that are already waiting.
     WakeAt { at: Time, timer: Timer },
     /// A block was decided and stored.
     Committed(Arc<Committed>),
     /// The state was replaced by a snapshot with this head. The blocks up to it are not stored.
     Restored(Head),
-    /// A submitted transaction was rejected. An accepted one is broadcast instead.
+    /// A submitted transaction was rejected. (For an accepted transaction, the output is a broadcast.)
     Refused { transaction: Hash, reason: MempoolError },
     /// A proposed block is invalid, and this node votes against it.
     InvalidProposal { proposer: AuthorityId, reason: BlockError },
-    /// The authorities decided a block that is invalid at this node: its state or its rules differ from theirs. The
+    /// The authorities decided a block that is invalid at this node: this node's state or rules differ from theirs. The
     /// node must be stopped.
     Halted { height: u64, reason: BlockError },
     /// The verdict about the message that was just received.
     Acceptance { from: NodeId, verdict: Acceptance },
-    /// A peer misbehaved some time ago.
+    /// A peer misbehaved in an earlier message, which already has its verdict.
     Penalty { peer: NodeId, misbehavior: Misbehavior },
 }
 
 /// Whether a received message is accepted, ignored or rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Acceptance {
-    /// Valid: forward it.
+    /// The message is valid, and gossip forwards it.
     Accept,
-    /// Useless here, but the sender is not at fault: do not forward it.
+    /// The message is useless to this node, but the sender is not at fault. Gossip does not forward it.
     Ignore,
-    /// No honest node would have sent or forwarded it: drop it and penalize the sender.
+    /// No honest node would have sent or forwarded the message. Gossip drops it and penalizes the sender.
     Reject(Misbehavior),
 }
 
@@ -126,9 +126,9 @@ pub enum Misbehavior {
     Proposal,
     /// It sent a transaction that can never be valid.
     Transaction,
-    /// It sent a block without a valid certificate, or not the requested one.
+    /// It sent a block without a valid certificate, or a block that was not requested.
     Block,
-    /// It sent a snapshot, or a part of one, that no certified header commits to.
+    /// It sent a snapshot, or a chunk that does not match a certified header.
     Snapshot,
 }
 
@@ -161,31 +161,3 @@ pub struct Committed {
     /// The authorities of the next height.
     pub authorities: AuthoritySet,
 }
-
-/// Why a store cannot be opened.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(missing_docs)]
-pub enum OpenError {
-    /// The state does not have the root in the head of the chain.
-    StateRoot { expected: Hash, found: Hash },
-    /// An entry of the log, counted from 0, does not belong to the height in progress or has an invalid signature. So
-    /// it is unknown what this node signed before.
-    Log { height: u64, record: usize },
-}
-
-impl fmt::Display for OpenError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            OpenError::StateRoot { expected, found } => {
-                write!(f, "the store is damaged: its state has root {found} instead of {expected}")
-            }
-            OpenError::Log { height, record } => write!(
-                f,
-                "the log is damaged: entry {record} does not belong to height {height}, and the node must not vote \
-                 without it; remove its data and let it catch up"
-            ),
-        }
-    }
-}
-
-impl std::error::Error for OpenError {}

@@ -1,19 +1,19 @@
 //! How authorities agree on the next block, and how a node synchronizes: one deterministic replica.
 //!
 //! **One height.** A height starts one slot after the last block ([`timing`]). Its proposer builds a block from the
-//! [`mempool`], signs it and sends it to all nodes. The others execute it and *prevote* it if they get the same result.
-//! If it gets more than two thirds of the prevotes, the authorities lock it and send a *precommit*. More than two
-//! thirds of the precommits decide it. A decision is final, so there are no forks. If the proposer is silent or
-//! messages are late, the authorities vote *nil* after a timeout, and the next round has another proposer.
-//! [`tendermint`] implements this and follows the clauses of the paper.
+//! [`mempool`], signs it and sends it to all nodes. The other authorities execute the block and *prevote* it if they
+//! get the same result. If the block gets more than two thirds of the prevotes, the authorities lock it and send a
+//! *precommit*. More than two thirds of the precommits decide it. A decision is final, so there are no forks. If the
+//! proposer is silent or messages are late, the authorities vote *nil* after a timeout, and the next round has another
+//! proposer. [`tendermint`] implements this and follows the clauses of the paper.
 //!
 //! **Synchronization.** Gossip delivers a message at most once. So peers report their progress to each other, and send
 //! each other what is missing: votes and the proposal of the height, or decided blocks with their certificates. A node
 //! that is too far behind for that gets a [`snapshot`] of the state, verified against a certified header.
 //!
 //! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled, and the log is durable
-//! before any signed message leaves ([`store`]). A restarted node replays its log and repeats its messages. A node that
-//! lost its log does not know what it signed, and does not vote for a while ([`double_sign_guard`]).
+//! before the node sends any signed message ([`store`]). A restarted node replays its log and repeats its messages. A
+//! node that lost its log does not know what it signed, and does not vote for a while ([`double_sign_guard`]).
 //!
 //! **Development networks.** Heights can wait for a command or for transactions, a node can mine blocks at full speed,
 //! and the clock follows them ([`control`]).
@@ -56,9 +56,9 @@ pub mod tendermint;
 pub mod timing;
 
 pub use double_sign_guard::DoubleSignGuard;
-pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, OpenError, Outgoing, Timer};
+pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, Outgoing, Timer};
 pub use mempool::{Mempool, MempoolError};
-pub use message::{DecodeError, Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
+pub use message::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
 pub use replica::{
     Replica,
     control::{self, MiningError},
@@ -67,3 +67,43 @@ pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
 pub use store::{LogEntry, MemoryStore, Store};
 pub use tendermint::{Agreement, Step};
 pub use timing::{Control, Production, Time};
+
+use std::fmt;
+use taonet_chain::Hash;
+
+/// Why a message cannot be decoded, or a store cannot be opened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[allow(missing_docs)]
+pub enum Error {
+    /// A message has more than [`MAX_MESSAGE_BYTES`].
+    TooLong(usize),
+    /// The bytes do not encode a message.
+    Malformed,
+    /// A list in a message exceeds its limit.
+    TooMany,
+    /// The root of the stored state differs from the root in the head of the chain.
+    StateRoot { expected: Hash, found: Hash },
+    /// An entry of the log, counted from 0, does not belong to the height in progress or has an invalid signature. So
+    /// the node does not know what it signed before.
+    Log { height: u64, record: usize },
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Error::TooLong(bytes) => write!(f, "a message of {bytes} bytes exceeds {MAX_MESSAGE_BYTES}"),
+            Error::Malformed => f.write_str("malformed message"),
+            Error::TooMany => f.write_str("a list in the message exceeds its limit"),
+            Error::StateRoot { expected, found } => {
+                write!(f, "the store is damaged: its state has root {found} instead of {expected}")
+            }
+            Error::Log { height, record } => write!(
+                f,
+                "the log is damaged: entry {record} does not belong to height {height}, and the node must not vote \
+                 without it; remove its data and let it catch up"
+            ),
+        }
+    }
+}
+
+impl std::error::Error for Error {}

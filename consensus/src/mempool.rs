@@ -3,27 +3,31 @@
 //! Rules:
 //! 1. Every waiting transaction has passed [`taonet_chain::admit_verified`] and has a valid signature.
 //! 2. A block gets only the transactions that follow an account's next nonce without a gap, highest tip per byte first.
-//!    Among equal tips accounts take turns: the first transactions of all accounts go before the second ones, and
-//!    the account that has waited longest goes first.
+//!    Among equal tips, accounts take turns: the first transaction of every account goes before the second transaction
+//!    of any, and the account that has waited longest goes first.
 //! 3. The number of transactions, their bytes, and the number per account are limited. If the pool is full, the account
 //!    with the lowest [`Rank`] loses its last transaction, unless the account of the new transaction would then rank
-//!    lowest. So higher tips win, and one account with many transactions cannot keep out the first one of another.
+//!    lowest. So higher tips win, and one account with many transactions cannot keep out another account's first
+//!    transaction.
 //! 4. An account must have the TAO for all fees and tips of its waiting transactions together.
-//! 5. A transaction replaces the waiting one with the same nonce if its tip is at least a tenth higher.
-//! 6. A free call cannot be checked before its nonce is the next one. So the pool accepts a free call after a nonce gap
-//!    only if its signer is a neuron.
+//! 5. A transaction replaces the waiting transaction with the same nonce if its tip is at least a tenth higher.
+//! 6. A free call can be checked only when all earlier nonces of its account are used. So the pool accepts a free call
+//!    after a nonce gap only if its signer is a neuron.
 //! 7. A node that never proposes does not notice that a transaction became invalid, or that no proposer has it. So a
 //!    nearly full pool checks some accounts again after each block ([`Mempool::recheck`]).
-//! 8. Neurons cannot tip for their free calls, such as weights. So each neuron can have one small free call in a full
-//!    pool, whatever others tip. If two blocks have left it out, it goes before all tips, the longest waiting first.
-//! 9. A transaction that freezes its signer replaces all others of that account, and no other call replaces it.
-//!    So a thief cannot keep it out with transactions that wait. Another freeze replaces it only if that expires no
-//!    earlier. One that never expires replaces one that does even with the same tip.
-//! 10. A tip costs nothing if no block takes its transaction. So an account ranks below all tips if one of its
-//!     transactions needs more than a third of a block or of its execution gas, or expires soon after it arrives. One
-//!     that expires so soon replaces no other.
-//! 11. A call that can have entries is dropped if a block has room for it and refuses it. Otherwise an earlier
-//!     transaction could make it invalid in every block, and it would keep its place without paying.
+//! 8. Neurons cannot add a tip to their free calls, such as weights. So a full pool keeps one small free call of each
+//!    neuron, however high the tips of others are. After such a call has missed two blocks, it goes before all
+//!    transactions with tips; the call that has waited longest goes first.
+//! 9. A *freeze* is a transaction that freezes its signer. It replaces all waiting transactions of that account, so a
+//!    thief cannot block it by filling the account's queue. Only another freeze can replace it. The new freeze must not
+//!    expire earlier, and needs a higher tip (rule 5). The same tip is enough if the new freeze never expires and the
+//!    old one does.
+//! 10. A tip costs nothing if no block takes its transaction. So an account ranks below the other accounts, whatever it
+//!     tips, if one of its transactions needs more than a third of a block's cost limit or execution gas, or expires
+//!     soon after it arrives. A transaction that expires so soon cannot replace another transaction.
+//! 11. The cost of some calls depends on how many state entries they touch ([`can_have_entries`]). The pool drops such
+//!     a call if a block has room for it but refuses it. Otherwise an earlier transaction could make the call invalid
+//!     in every block, and the call would stay in the pool without paying.
 
 mod queue;
 
@@ -44,7 +48,7 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::Tao;
 
-/// The maximum number of waiting transactions: some seconds of full blocks.
+/// The maximum number of waiting transactions: enough to fill the blocks of a few seconds.
 pub const MAX_TRANSACTIONS: usize = 20_000;
 
 /// The maximum number of bytes of waiting transactions: sixteen full blocks.
@@ -53,13 +57,14 @@ pub const MAX_BYTES: usize = 16 * 1024 * 1024;
 /// The maximum number of waiting transactions of one account: enough for a burst.
 pub const MAX_PER_ACCOUNT: usize = 64;
 
-/// The maximum number of accounts that a nearly full mempool checks again after a block: more than can fill it.
+/// The maximum number of accounts that a nearly full mempool checks again after a block. This is more than the number
+/// of accounts that it takes to fill the mempool.
 const MAX_RECHECKED: usize = 320;
 
-/// The highest cost of a free call that tips cannot keep out: enough for the weights of a full subnet.
+/// The highest cost of a free call that a full mempool protects: enough for the weights of a full subnet.
 const MAX_PROTECTED_COST: u64 = 1_000;
 
-/// The most memory of such a call, so that a few hundred of them cannot fill the mempool.
+/// The maximum memory of a protected call, so that a few hundred of them cannot fill the mempool.
 const MAX_PROTECTED_BYTES: usize = 8 * 1024;
 
 /// For how many more blocks a transaction must be valid (rule 10), so that several proposers can take it.
@@ -68,11 +73,12 @@ const MIN_LIFETIME: u64 = 6;
 /// Why the mempool rejects a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MempoolError {
-    /// It is invalid.
+    /// The transaction is invalid.
     Invalid(InvalidTransaction),
-    /// It is already waiting.
+    /// The transaction is already waiting.
     Known,
-    /// Its account has [`MAX_PER_ACCOUNT`] waiting, or one with this nonce and nearly the same tip.
+    /// The account already has [`MAX_PER_ACCOUNT`] waiting transactions, or a transaction with this nonce and nearly
+    /// the same tip.
     AccountFull,
     /// The pool is full, and no waiting transaction ranks lower.
     Full,
@@ -124,7 +130,7 @@ pub struct Mempool {
     max_bytes: usize,
     accounts: BTreeMap<AccountId, Queue>,
     known: BTreeSet<Hash>,
-    /// One rank per account. The account with the lowest one loses a transaction first.
+    /// One rank per account. The account with the lowest rank loses a transaction first.
     ranks: BTreeSet<Rank>,
     bytes: usize,
     /// No waiting transaction expires before this height.
@@ -170,7 +176,8 @@ impl Mempool {
         self.accounts.get(account)?.entries.get(&nonce)
     }
 
-    /// The nonce that a client should use next: the first one that is neither in a block nor waiting.
+    /// The nonce that a client should use next: the first nonce that neither a block nor a waiting transaction has
+    /// used.
     pub fn next_nonce(&self, state: &dyn StateRead, account: &AccountId) -> u64 {
         let mut nonce = accounts::nonce(state, account);
         while self.get(account, nonce).is_some() {
@@ -187,8 +194,8 @@ impl Mempool {
             .any(|(account, queue)| queue.entries.get(&accounts::nonce(state, account)).is_some_and(is_valid))
     }
 
-    /// Adds a transaction for the block at `height` on top of `state`, or a later one. The signature is checked after
-    /// everything that is cheaper.
+    /// Adds a transaction for the block at `height` or a later block. `state` is the state before `height`. The
+    /// signature is checked after all cheaper checks.
     pub fn insert(
         &mut self,
         state: &dyn StateRead,
@@ -241,7 +248,7 @@ impl Mempool {
         if self.known.contains(&id) {
             return Ok(id);
         }
-        // Removing everything that ranks lower did not make enough room, so all of it is restored.
+        // Removing everything that ranks lower did not make enough room, so the removed transactions are put back.
         for entry in removed.into_iter().filter(|entry| entry.id != id) {
             self.put(state, entry);
         }
@@ -261,7 +268,7 @@ impl Mempool {
         let since = arrived.max(queue.settled);
         let overdue =
             if is_protected && position == 0 { height.saturating_sub(since).saturating_sub(1) } else { 0 };
-        // One block of waiting does not count: it depends on which node committed the last block first.
+        // The first block of waiting does not count, because it only shows which node committed the last block first.
         let waits_since = Reverse(since.min(height.saturating_sub(1)));
         Some(Next {
             overdue,
@@ -280,9 +287,9 @@ impl Mempool {
         }
     }
 
-    /// Removes the transactions that a block has settled, and those that are not valid at `height` any more.
+    /// Removes the transactions whose nonces a block has used, and those that are not valid at `height` any more.
     pub fn settle<'t>(&mut self, settled: impl IntoIterator<Item = &'t Transaction>, height: u64) {
-        // The nonces of an account ascend in a block, so the map keeps its last one.
+        // The nonces of an account ascend in a block, so the map keeps the highest nonce.
         let last: BTreeMap<_, _> = settled.into_iter().map(|one| (one.body.signer, one.body.nonce)).collect();
         for (account, nonce) in last {
             let used: Vec<_> = self.change(account, |queue| {
@@ -306,7 +313,8 @@ impl Mempool {
     }
 
     /// If the pool is nearly full, takes the least recently checked accounts and checks the first transaction of each.
-    /// Removes the invalid ones, so that their accounts rank lowest, and returns the others to be broadcast again.
+    /// Removes the invalid transactions, so that their accounts rank lowest. Returns the valid transactions, which the
+    /// replica broadcasts again.
     pub fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
         let mut valid = Vec::new();
         if self.len() < self.max_count - self.max_count / 8
@@ -327,7 +335,7 @@ impl Mempool {
         valid
     }
 
-    /// Rule 6.
+    /// Refuses a free call after a nonce gap, unless its signer is a neuron (rule 6).
     fn check_gap(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), MempoolError> {
         if entry.transaction.body.call.is_free() {
             let next = self.next_nonce(state, &entry.account());
@@ -338,7 +346,8 @@ impl Mempool {
         Ok(())
     }
 
-    /// Whether the account may have this transaction waiting, and has the TAO for it and all its others.
+    /// Whether the account may have this transaction waiting, and has the TAO for the fees of all its waiting
+    /// transactions.
     fn check_account(
         &self,
         state: &dyn StateRead,
@@ -370,7 +379,7 @@ impl Mempool {
         Ok(())
     }
 
-    /// Whether the pool has room, or an account that ranks lower.
+    /// Checks that the pool has room, or can make room by removing transactions of an account that ranks lower.
     fn check_room(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), MempoolError> {
         let replaced = self.get(&entry.account(), entry.nonce());
         let count = self.len() + usize::from(replaced.is_none());
@@ -428,9 +437,9 @@ fn freezes(state: &dyn StateRead, entry: &Entry) -> bool {
         && body.nonce == accounts::nonce(state, &body.signer)
 }
 
-/// The transactions for one block, best first. A block takes them until it is full, so that invalid ones take no room.
-/// If the block refuses a transaction, the selection skips the later ones of that account, because they need its nonce.
-/// So an account can waste the time of one attempt, however many of its transactions wait.
+/// The transactions for one block, best first. A block takes them until it is full, so invalid transactions take no
+/// room. If the block refuses a transaction, the selection skips the later ones of that account, because they need its
+/// nonce. So an account can waste at most one attempt per block, however many of its transactions wait.
 pub struct Selection<'a> {
     pool: &'a Mempool,
     state: &'a dyn StateRead,
@@ -439,7 +448,7 @@ pub struct Selection<'a> {
     next: BinaryHeap<Next>,
     /// The transaction that the block got last.
     last: Option<Next>,
-    /// Account and nonce of those that became invalid.
+    /// The account and nonce of each transaction that became invalid.
     stale: Vec<(AccountId, u64)>,
 }
 

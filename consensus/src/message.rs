@@ -1,32 +1,31 @@
 //! The messages between nodes, and their limits.
 //!
 //! Rules:
-//! 1. A message is its borsh encoding, with at most [`MAX_MESSAGE_BYTES`]. Any bytes decode to a message or an error.
-//!    Some calls need a hundred times their bytes in memory, which queues count ([`Message::extra_memory`]).
+//! 1. A message is its borsh encoding, with at most [`MAX_MESSAGE_BYTES`]. Decoding arbitrary bytes never panics. A
+//!    decoded call can take a hundred times more memory than its encoding, so queues also count
+//!    [`Message::extra_memory`].
 //! 2. Transactions, proposals and votes are for all nodes and travel by gossip. Everything else goes to one peer: a
-//!    status, a request, or the response to one of these.
+//!    status, a request, or a response.
 //! 3. Decoding verifies nothing: signatures, certificates and contents are checked by the replica.
 
 use crate::{
-    snapshot::{Chunk, MAX_KEY_BYTES, MAX_SET_CHANGES, Position, SnapshotManifest},
+    Error,
+    snapshot::{Chunk, MAX_KEY_BYTES, MAX_RESPONSE_BYTES, MAX_SET_CHANGES, Position, SnapshotManifest},
     tendermint::Step,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::fmt;
 use taonet_chain::{
     AccountId, AuthoritySetChange, Block, Certificate, CommittedBlock, Network, Proposal, Transaction, Vote,
     authority::MAX_AUTHORITIES, execute::MAX_EVIDENCE, state::chunks::CHUNKS,
 };
 
-/// A node on the network. Its ed25519 key is its transport identity, and also the account of an authority.
+/// A node on the network. Its ed25519 key is its transport identity. If the node is an authority, the key is also its
+/// account.
 pub type NodeId = AccountId;
 
 /// The longest message: a block with 1 MiB of transactions, its evidence, and the largest polka or certificate (128
 /// authorities with less than 200 bytes per vote), rounded up.
 pub const MAX_MESSAGE_BYTES: usize = 1024 * 1024 + 128 * 1024;
-
-/// The length at which a response stops growing, so that it fits into a message.
-pub const MAX_RESPONSE_BYTES: usize = 1024 * 1024;
 
 /// The maximum number of blocks in a response: a quarter of a second of work for the requesting node.
 pub const MAX_BLOCKS_PER_RESPONSE: usize = 512;
@@ -53,11 +52,11 @@ pub struct Status {
     pub round: u32,
     /// The step.
     pub step: Step,
-    /// Whether it has a proposal of that round.
+    /// Whether the node has a proposal of that round.
     pub proposal: bool,
-    /// The authorities whose prevotes of that round it has: bit `i` is authority `i`.
+    /// The prevotes of that round that the node has: bit `i` stands for authority `i`.
     pub prevotes: u128,
-    /// The authorities whose precommits of that round it has.
+    /// The precommits of that round that the node has, in the same form.
     pub precommits: u128,
 }
 
@@ -73,7 +72,7 @@ pub enum Message {
     Vote(Vote),
     /// The progress of the sender.
     Status(Status),
-    /// The response to a status: votes that its sender lacks.
+    /// The response to a status: the votes that the sender of the status lacks.
     Votes(Vec<Vote>),
     /// Requests decided blocks from this height on.
     Fetch(u64),
@@ -81,52 +80,27 @@ pub enum Message {
     Blocks(Vec<CommittedBlock>),
     /// The response of a node that no longer has these blocks: a snapshot of the state after a later block.
     Snapshot(Box<SnapshotManifest>),
-    /// Requests the header of this height, if it is still there, and all later changes of authorities.
+    /// Requests the header of this height, if the peer still has it, and all later changes of authorities.
     FetchAuthoritySetChanges(u64),
     /// The response, by ascending height.
     AuthoritySetChanges(Vec<AuthoritySetChange>),
-    /// Requests the chunks of the snapshot at this height: the first one from a position on, and all later ones.
+    /// Requests the chunks of the snapshot at `height`, beginning at the position `from` in the chunk `first`.
     FetchChunks { height: u64, first: u16, from: Position },
-    /// The response: as many of these chunks as fit, by ascending number and without empty ones. If it is `unfinished`,
-    /// it is a piece of a single chunk, and not the last one.
+    /// The response: as many of these chunks as fit, by ascending number and without empty ones. If `unfinished` is
+    /// set, the response holds a piece of a single chunk, and more pieces follow.
     Chunks { height: u64, from: Position, chunks: Vec<Chunk>, unfinished: bool },
 }
 
 /// The priority of a message. A full queue drops from the last lane first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Lane {
-    /// Agreement on the height in progress: small, and everyone waits for it.
+    /// Messages about the height in progress. They are small, and all nodes wait for them.
     Agreement,
     /// Synchronization.
     Sync,
     /// Transactions.
     Transactions,
 }
-
-/// Why bytes cannot be decoded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DecodeError {
-    /// There are more than [`MAX_MESSAGE_BYTES`].
-    TooLong(usize),
-    /// They do not encode a message.
-    Malformed,
-    /// A list exceeds its limit.
-    TooMany,
-}
-
-impl fmt::Display for DecodeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            DecodeError::TooLong(bytes) => {
-                write!(f, "a message of {bytes} bytes exceeds {MAX_MESSAGE_BYTES}")
-            }
-            DecodeError::Malformed => f.write_str("malformed message"),
-            DecodeError::TooMany => f.write_str("a list in the message exceeds its limit"),
-        }
-    }
-}
-
-impl std::error::Error for DecodeError {}
 
 impl Message {
     /// The encoded message.
@@ -136,12 +110,12 @@ impl Message {
     }
 
     /// Decodes a message and checks its limits.
-    pub fn decode(bytes: &[u8]) -> Result<Message, DecodeError> {
+    pub fn decode(bytes: &[u8]) -> Result<Message, Error> {
         if bytes.len() > MAX_MESSAGE_BYTES {
-            return Err(DecodeError::TooLong(bytes.len()));
+            return Err(Error::TooLong(bytes.len()));
         }
-        let message = Message::try_from_slice(bytes).map_err(|_| DecodeError::Malformed)?;
-        if message.within_limits() { Ok(message) } else { Err(DecodeError::TooMany) }
+        let message = Message::try_from_slice(bytes).map_err(|_| Error::Malformed)?;
+        if message.within_limits() { Ok(message) } else { Err(Error::TooMany) }
     }
 
     /// The memory that its calls need besides their encoded bytes.
@@ -202,6 +176,18 @@ impl Message {
             }
         }
     }
+}
+
+/// Takes as many blocks as fit into one response. The first block is always taken.
+pub(crate) fn fit_blocks(blocks: impl Iterator<Item = CommittedBlock>) -> Vec<CommittedBlock> {
+    let mut room = MAX_RESPONSE_BYTES;
+    let fits = |block: &CommittedBlock| {
+        let size = borsh::object_length(block).unwrap_or(usize::MAX);
+        let fits = size <= room || room == MAX_RESPONSE_BYTES;
+        room = room.saturating_sub(size);
+        fits
+    };
+    blocks.take(MAX_BLOCKS_PER_RESPONSE).take_while(fits).collect()
 }
 
 #[cfg(test)]
@@ -386,31 +372,31 @@ mod tests {
         ];
         for (name, most, more) in cases {
             assert_eq!(Message::decode(&most.encode()), Ok(most), "{name}");
-            assert_eq!(Message::decode(&more.encode()), Err(DecodeError::TooMany), "{name}");
+            assert_eq!(Message::decode(&more.encode()), Err(Error::TooMany), "{name}");
         }
     }
 
     #[test]
     fn a_full_answer_fits_into_a_message() {
         let many = std::iter::repeat_with(|| committed(MAX_AUTHORITIES, 0));
-        let blocks = crate::snapshot::fit_blocks(many.take(10 * MAX_BLOCKS_PER_RESPONSE));
+        let blocks = fit_blocks(many.take(10 * MAX_BLOCKS_PER_RESPONSE));
         assert!(blocks.len() > 50);
         assert!(Message::Blocks(blocks).encode().len() <= MAX_MESSAGE_BYTES);
     }
 
     #[test]
     fn nonsense_is_refused() {
-        assert_eq!(Message::decode(&[]), Err(DecodeError::Malformed));
-        assert_eq!(Message::decode(&[99]), Err(DecodeError::Malformed));
+        assert_eq!(Message::decode(&[]), Err(Error::Malformed));
+        assert_eq!(Message::decode(&[99]), Err(Error::Malformed));
         assert_eq!(
             Message::decode(&vec![0; MAX_MESSAGE_BYTES + 1]),
-            Err(DecodeError::TooLong(MAX_MESSAGE_BYTES + 1))
+            Err(Error::TooLong(MAX_MESSAGE_BYTES + 1))
         );
         let mut longer = Message::Fetch(1).encode();
         longer.push(0);
-        assert_eq!(Message::decode(&longer), Err(DecodeError::Malformed), "bytes left over");
+        assert_eq!(Message::decode(&longer), Err(Error::Malformed), "bytes left over");
         // A list that claims four thousand million votes and has none.
-        assert_eq!(Message::decode(&[4, 0xFF, 0xFF, 0xFF, 0xFF]), Err(DecodeError::Malformed));
+        assert_eq!(Message::decode(&[4, 0xFF, 0xFF, 0xFF, 0xFF]), Err(Error::Malformed));
     }
 
     proptest! {

@@ -1,30 +1,32 @@
-//! The connected peers: their status, whom to ask for what is missing, and how much each may ask for.
+//! The connected peers: their status, which peer to ask for missing blocks, and how much each peer may request.
 //!
 //! Rules:
 //! 1. Every node sends each peer its [`Status`] once per heartbeat and when they connect. Gossip never retransmits, so
-//!    this repairs losses: a peer responds directly with what the sender lacks.
-//! 2. A node that is behind requests blocks from *one* peer that is ahead, and from the next one if that fails. A peer
-//!    that is one height ahead is asked only after a heartbeat, because the node's own decision is probably on its way.
+//!    the status repairs losses: the peer responds with the messages that the sender lacks.
+//! 2. A node that is behind requests blocks from *one* peer that is ahead, and from another peer if that request fails.
+//!    A peer that is one height ahead is asked only after a heartbeat, because the node's own decision is probably on
+//!    its way.
 //! 3. Peers with the fewest failures are asked first. A failure is a timeout or a wrong response; a useful response
-//!    cancels one failure. So a peer that keeps failing costs [`MAX_RESPONSE_MS`] once, not every other time. But keys
-//!    are free, so a stranger can always reconnect as a peer that never failed. Therefore every second request goes to
-//!    an authority, if one is ahead.
+//!    cancels one failure. So a peer that keeps failing delays the node once by [`MAX_RESPONSE_MS`], and is then asked
+//!    last. But keys cost nothing, so a *stranger* (a peer that is not an authority) can always reconnect with a new
+//!    key and no failures. Therefore every second request goes to an authority, if one is ahead.
 //! 4. Peers that no longer have the blocks are asked after those that may have them. They respond with a snapshot of
 //!    the state ([`crate::snapshot`]).
 //! 5. Responses are limited to a number of bytes per second and peer ([`RateLimiter`]). A request above the limit is
-//!    answered later; only the last one of each peer is kept.
+//!    answered later; only the latest such request of each peer is kept.
 //!
 //! Statuses are sent directly, not by gossip, because only the transport proves who sent them.
 
 use crate::{
-    message::{MAX_RESPONSE_BYTES, Message, NodeId, Status},
+    message::{Message, NodeId, Status},
+    snapshot::MAX_RESPONSE_BYTES,
     timing::Time,
 };
 use std::collections::BTreeMap;
 use taonet_chain::AuthoritySet;
 
-/// The maximum number of peers that are kept. The transport allows no more: strangers, authorities, and configured
-/// peers.
+/// The maximum number of peers that are kept. The transport never has more strangers, authorities and configured peers
+/// together.
 pub(crate) const MAX_PEERS: usize = 512;
 
 /// How long a response may take: ten times what a full response needs on a slow link.
@@ -36,13 +38,15 @@ const MAX_BYTES_PER_MS: i64 = 8_192;
 /// Response bytes that a peer may request at once: a few full responses.
 const MAX_BURST_BYTES: i64 = 4 * MAX_RESPONSE_BYTES as i64;
 
-/// Response bytes for a peer that has just connected: one full response, since it can reconnect at any time.
+/// Response bytes for a peer that has just connected: only one full response, because the peer can reconnect at any
+/// time.
 const MAX_FIRST_BYTES: i64 = MAX_RESPONSE_BYTES as i64;
 
-/// The failures of an authority after which a node stops waiting for its blocks, and takes a stranger's snapshot.
+/// After this many failures of an authority, a node stops waiting for that authority's blocks and accepts a stranger's
+/// snapshot.
 const AUTHORITY_ATTEMPTS: u32 = 3;
 
-/// The cost of a request with an empty response.
+/// The bytes that the rate limit counts for a request, even if the response is empty.
 const REQUEST_BYTES: i64 = 1_024;
 
 /// Limits the bytes that one peer gets from this node.
@@ -68,7 +72,7 @@ impl RateLimiter {
         self.left = self.left.saturating_sub(bytes.max(REQUEST_BYTES));
     }
 
-    /// The time of the next response.
+    /// The earliest time at which the limit allows another response.
     fn next(&self) -> Time {
         let missing = REQUEST_BYTES.saturating_sub(self.left).max(0).unsigned_abs();
         self.updated.saturating_add(missing.div_ceil(MAX_BYTES_PER_MS.unsigned_abs()))
@@ -83,7 +87,7 @@ struct Peer {
     postponed: Option<Message>,
     /// Timeouts and wrong responses, minus useful responses.
     failures: u32,
-    /// The first block that it may still have.
+    /// The height of the oldest block that the peer may still have.
     oldest: u64,
 }
 
@@ -101,14 +105,14 @@ struct Request {
     until: Time,
 }
 
-/// The peers of a node, and its request to one of them.
+/// The peers of a node, and the one request that the node may have in progress.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Peers {
     all: BTreeMap<NodeId, Peer>,
     request: Option<Request>,
     /// The peer that was last asked for blocks, so that the next request goes to another.
     last_asked: Option<NodeId>,
-    /// Whether the last request for blocks could go to authorities only.
+    /// Whether the last request for blocks was restricted to authorities.
     asked_authority: bool,
 }
 
@@ -141,7 +145,7 @@ impl Peers {
         self.all.iter().filter_map(|(id, peer)| Some((*id, peer.status?.height)))
     }
 
-    /// Whether `peer` may get a response now. Each request costs something.
+    /// Whether `peer` may get a response now. If so, counts [`REQUEST_BYTES`] against its limit.
     pub(crate) fn allows(&mut self, peer: &NodeId, now: Time) -> bool {
         let Some(peer) = self.all.get_mut(peer) else { return false };
         let allowed = peer.limiter.allows(now);
@@ -158,8 +162,8 @@ impl Peers {
         }
     }
 
-    /// Keeps a request above the limit, in place of an earlier one. Returns the time to answer it, unless an earlier
-    /// request already waits for that time.
+    /// Keeps a request above the limit, and drops the request that was postponed before. Returns the time to answer it,
+    /// or `None` if a timer for the earlier request is already running.
     pub(crate) fn postpone(&mut self, peer: &NodeId, request: Message) -> Option<Time> {
         let peer = self.all.get_mut(peer)?;
         let earlier = peer.postponed.replace(request);
@@ -196,7 +200,7 @@ impl Peers {
         Some(next)
     }
 
-    /// Whether a response is awaited. A peer whose time is over has failed.
+    /// Whether the node waits for a response. A request that has timed out counts as a failure of its peer.
     pub(crate) fn is_waiting(&mut self, now: Time) -> bool {
         let expired =
             self.request.as_ref().filter(|request| now >= request.until).map(|request| request.peer);
@@ -224,7 +228,7 @@ impl Peers {
         self.all.iter().filter(move |(_, peer)| is_there(peer)).map(|(id, peer)| (*id, peer))
     }
 
-    /// `peer` no longer has the block at `height`.
+    /// Records that `peer` no longer has the block at `height`.
     pub(crate) fn lacks(&mut self, peer: &NodeId, height: u64) {
         if let Some(peer) = self.all.get_mut(peer) {
             peer.oldest = peer.oldest.max(height.saturating_add(1));
@@ -249,7 +253,7 @@ impl Peers {
         authorities.power(peer) == 0 && self.ahead(height.saturating_add(1)).any(may_send)
     }
 
-    /// `peer` did not respond in time, or responded with something useless.
+    /// Records that `peer` did not respond in time, or responded with something useless.
     pub(crate) fn failed(&mut self, peer: &NodeId) {
         self.request.take_if(|request| request.peer == *peer);
         if let Some(peer) = self.all.get_mut(peer) {
@@ -257,14 +261,14 @@ impl Peers {
         }
     }
 
-    /// `peer` sent a useful response.
+    /// Records that `peer` sent a useful response.
     pub(crate) fn helped(&mut self, peer: &NodeId) {
         if let Some(peer) = self.all.get_mut(peer) {
             peer.failures = peer.failures.saturating_sub(1);
         }
     }
 
-    /// `peer` misbehaved: its status is ignored until it sends a new one.
+    /// Records that `peer` misbehaved, and forgets its status until it sends a new status.
     pub(crate) fn distrust(&mut self, peer: &NodeId) {
         self.failed(peer);
         if let Some(peer) = self.all.get_mut(peer) {

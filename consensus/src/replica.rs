@@ -4,23 +4,23 @@
 //! 1. [`Replica::step`] is deterministic: the same store and the same inputs at the same times give the same outputs.
 //!    Effects that take time are returned as data ([`Outgoing`]). A call to the [`Store`] is complete when it returns.
 //! 2. *Durable before sent.* Every input of the height in progress is appended to the write-ahead log before it is
-//!    handled. A step releases its outputs at its end, after syncing the store if it signed anything. Opening a store
+//!    handled. A step returns its outputs at its end, after syncing the store if it signed anything. Opening a store
 //!    replays the log; by rule 1 this restores the state from before the crash and repeats the same signatures.
-//! 3. Only [`Agreement`] decides. Synchronization feeds it certificates, so every commit takes the same path.
+//! 3. Only [`Agreement`] decides. Synchronization feeds it certificates, so all blocks are committed by the same code.
 //! 4. A step executes at most one block, so that other inputs do not wait long. [`Timer::Work`] continues with the
-//!    rest. (A decided block whose outcome was lost in a crash is the exception.)
-//! 5. A signature is checked once: a vote that was counted before is recognized by its bytes.
+//!    rest. The exception: if a crash lost the outcome of a decided block, the step executes that block too.
+//! 5. A signature is checked once: a vote that equals an already counted vote is not verified again.
 
 mod agreement;
-mod chain;
 pub mod control;
 mod messages;
 mod restore;
 mod sync;
 
 use crate::{
+    Error,
     double_sign_guard::{DoubleSignGuard, other_authorities},
-    interface::{Config, Incoming, OpenError, Outgoing, Timer},
+    interface::{Config, Incoming, Outgoing, Timer},
     mempool::Mempool,
     message::NodeId,
     peers::Peers,
@@ -29,12 +29,11 @@ use crate::{
     timing::{self, Control, Time},
 };
 use agreement::CurrentHeight;
-use chain::Chain;
 use messages::NextHeight;
 use restore::Restore;
 use std::collections::BTreeSet;
 use sync::ReceivedBlocks;
-use taonet_chain::{BlockError, CertifiedHeader, Evidence, Head, state::tree::Tree};
+use taonet_chain::{AuthorityId, BlockError, CertifiedHeader, Evidence, Head, Network, state::tree::Tree};
 
 /// A node without a clock, a network or a disk of its own.
 #[derive(Debug)]
@@ -70,16 +69,11 @@ pub struct Replica<S> {
 impl<S: Store> Replica<S> {
     /// Opens a store, replays the log of the height in progress, and adds the first outputs to `out`. Messages that
     /// were signed before a crash are signed and sent again.
-    pub fn open(
-        config: Config,
-        store: S,
-        now: Time,
-        out: &mut Vec<Outgoing>,
-    ) -> Result<Replica<S>, OpenError> {
+    pub fn open(config: Config, store: S, now: Time, out: &mut Vec<Outgoing>) -> Result<Replica<S>, Error> {
         let chain = Chain::open(config.network, store)?;
         let (log, height) = (chain.store.log(), chain.next_height());
         if let Some(record) = log.iter().position(|entry| !entry.belongs_to(height, &config.network)) {
-            return Err(OpenError::Log { height, record });
+            return Err(Error::Log { height, record });
         }
         let observed = |entry: &LogEntry| matches!(entry, LogEntry::Observing | LogEntry::Joined);
         let may_vote = !chain.is_new() && !log.iter().any(observed);
@@ -171,7 +165,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Carries out what follows from this step: a commit, or building a block. The rest is left for the next step.
+    /// Commits a decided block or builds a new one, if this step requires it. Any other work waits for the next step.
     fn settle(&mut self) {
         self.start_if_ready();
         loop {
@@ -224,7 +218,7 @@ impl<S: Store> Replica<S> {
         timing::start(&self.config.timing, self.chain.head.timestamp_ms, self.current.entered)
     }
 
-    /// Starts the height once its slot has come. The first one also waits until a quorum is online.
+    /// Starts the height once its slot has come. The first height also waits until a quorum is online.
     fn start_if_ready(&mut self) {
         let is_waiting = self.current.is_due && self.current.agreement.step() == Step::Waiting;
         if is_waiting && self.may_start() && (!self.chain.is_new() || self.has_quorum_online()) {
@@ -233,7 +227,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Whether this node and its peers are a quorum.
+    /// Whether this node and its connected peers together have a quorum.
     fn has_quorum_online(&self) -> bool {
         let authorities = &self.chain.head.authorities;
         let (others, _) = other_authorities(authorities, &self.me, self.peers.heights());
@@ -250,7 +244,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// The guard of the height after `head`.
+    /// The double sign guard for the height after `head`.
     fn guard_after(&self, head: &Head) -> DoubleSignGuard {
         let height = head.height.saturating_add(1);
         self.guard.update(height, &head.authorities, &self.me, self.peers.heights())
@@ -303,6 +297,48 @@ impl<S: Store> Replica<S> {
     /// Returns the store.
     pub fn into_store(self) -> S {
         self.chain.store
+    }
+}
+
+/// The chain at this node.
+#[derive(Debug)]
+struct Chain<S> {
+    network: Network,
+    store: S,
+    head: Head,
+    /// The state tree after the head.
+    tree: Tree,
+}
+
+impl<S: Store> Chain<S> {
+    fn open(network: Network, store: S) -> Result<Chain<S>, Error> {
+        let (head, tree) = (store.head(), Tree::of(&store));
+        if tree.root() != head.state_root {
+            return Err(Error::StateRoot { expected: head.state_root, found: tree.root() });
+        }
+        Ok(Chain { network, store, head, tree })
+    }
+
+    /// Whether no block has been decided yet.
+    fn is_new(&self) -> bool {
+        self.head.id == self.network.genesis
+    }
+
+    fn next_height(&self) -> u64 {
+        self.head.height.saturating_add(1)
+    }
+
+    /// A new agreement on the next height.
+    fn agreement(&self, voter: Option<AuthorityId>) -> Agreement {
+        Agreement::new(voter, self.network.genesis, self.next_height(), self.head.authorities.clone())
+    }
+
+    /// The header of a block. After a snapshot the header is stored without its block.
+    fn certified_header(&self, height: u64) -> Option<CertifiedHeader> {
+        let block = self.store.block(height).map(|block| (&block).into());
+        let change =
+            || self.store.last_authority_set_change(height).filter(|change| change.height() == height);
+        block.or_else(|| change().map(|change| change.certified))
     }
 }
 

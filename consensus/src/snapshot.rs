@@ -3,41 +3,45 @@
 //! Rules:
 //! 1. A node that no longer has a requested block responds with a [`SnapshotManifest`]: the certified header of a later
 //!    block, the authorities after it, and the hashes of all chunks of the state after it.
-//! 2. A node uses it only if no better peer may have the block. It verifies the changes of authorities
-//!    ([`AuthoritySetChange`]) from its own head, or from the block that its operator trusts, to the offered header,
-//!    and that the chunk hashes lead to the state root of that header. Then it requests the chunks and verifies each
-//!    one alone.
-//! 3. Verified chunks are stored. They survive a restart and a change of the server: another manifest of the same
-//!    header needs only the missing ones.
+//! 2. A node uses the snapshot only if no more reliable peer may have the block. The node first verifies the changes of
+//!    authorities ([`AuthoritySetChange`]) up to the offered header. It starts at its own head, or at the block that
+//!    its operator trusts. It also checks that the chunk hashes give the state root of that header. Then it requests
+//!    the chunks and verifies each chunk against its hash.
+//! 3. Verified chunks are stored. They survive a restart and a change of the server: if another peer offers the same
+//!    snapshot, the node fetches only the missing chunks.
 //! 4. One atomic operation of the store replaces the state by the complete snapshot. The chain then begins at its
 //!    header.
 //! 5. A chunk that is too long for one response is sent alone, in pieces. A long value can be divided,
 //!    too. A piece cannot be verified before the chunk is complete, so the length of a chunk is limited.
-//! 6. Anybody can choose keys of one chunk until it exceeds that limit. So a node doubles its limit when authorities
-//!    with more than a third of the power have exceeded it: one of them is honest, so the chunk is really that long.
+//! 6. An attacker can create state keys that all fall into one chunk, until that chunk exceeds the limit. So a node
+//!    doubles its limit when authorities with more than a third of the power have sent it a longer chunk: at least one
+//!    of them is honest, so the chunk is really that long.
 //!
 //! A snapshot is taken on demand, at the last multiple of [`INTERVAL`], and served for [`LIFE`] blocks. So the state is
 //! copied at most once in that time, however many nodes join.
 
-use crate::message::{MAX_BLOCKS_PER_RESPONSE, MAX_RESPONSE_BYTES};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeSet;
 use taonet_chain::{
-    AuthoritySetChange, CommittedBlock, Hash, Head,
+    AuthoritySetChange, Hash, Head,
     state::chunks::{Entry, chunk_hash, root_of},
 };
 
-/// Snapshots are taken at multiples of this height, so that those of different nodes are the same.
+/// Snapshots are taken at multiples of this height, so that different nodes offer the same snapshot.
 pub const INTERVAL: u64 = 100;
 
 /// The number of blocks for which a snapshot is served before a new one is taken: far longer than fetching it takes.
 pub const LIFE: u64 = 500;
 
-/// The maximum number of changes of authorities in a response: with the largest sets they fill half a message.
+/// The length at which a response stops growing, so that it fits into a message.
+pub const MAX_RESPONSE_BYTES: usize = 1024 * 1024;
+
+/// The maximum number of changes of authorities in a response: with the largest authority sets, they fill half a
+/// message.
 pub const MAX_SET_CHANGES: usize = 32;
 
-/// The longest chunk that a node accepts at first. A malicious server can make it keep this much in memory before the
-/// chunk turns out to be wrong. It is enough for a state of 50 GB, unless somebody chose keys of one chunk.
+/// The initial limit for the length of a chunk. A malicious peer can make a node keep this much in memory before the
+/// chunk turns out to be wrong. The limit is enough for a state of 50 GB whose keys are spread evenly over the chunks.
 pub const MAX_CHUNK_BYTES: usize = 128 * 1024 * 1024;
 
 /// The longest key in a request, which the response repeats: many times the length of any key of the state.
@@ -128,8 +132,8 @@ pub(crate) struct Pieces {
 }
 
 impl Pieces {
-    /// Adds the next entries; the first one may continue the last value. Returns `false` if they do not follow, or if
-    /// the chunk becomes longer than `limit`.
+    /// Adds the next entries; the first entry may continue the value of the previous one. Returns `false` if the keys
+    /// do not ascend, or if the chunk becomes longer than `limit`.
     pub(crate) fn add(&mut self, entries: Vec<Entry>, limit: usize) -> bool {
         for (key, value) in entries {
             self.bytes = self.bytes.saturating_add(size(&key, &value) + ENTRY_MEMORY);
@@ -158,20 +162,8 @@ impl Pieces {
     }
 }
 
-/// As many blocks as fit into one response, at least one if there is any.
-pub(crate) fn fit_blocks(blocks: impl Iterator<Item = CommittedBlock>) -> Vec<CommittedBlock> {
-    let mut room = MAX_RESPONSE_BYTES;
-    let fits = |block: &CommittedBlock| {
-        let size = borsh::object_length(block).unwrap_or(usize::MAX);
-        let fits = size <= room || room == MAX_RESPONSE_BYTES;
-        room = room.saturating_sub(size);
-        fits
-    };
-    blocks.take(MAX_BLOCKS_PER_RESPONSE).take_while(fits).collect()
-}
-
-/// As many of the `wanted` chunks as fit into one response, or a piece of the first one if that is too long: then the
-/// second value is `true`. The first chunk begins at `from`. `entries` returns those of a chunk from a key on.
+/// Takes as many of the `wanted` chunks as fit into one response. If the first chunk is too long, returns a piece of it
+/// and `true`. The first chunk begins at `from`. `entries` returns the entries of a chunk from a key on.
 pub(crate) fn fit_chunks<I: Iterator<Item = Entry>>(
     wanted: impl Iterator<Item = u16>,
     mut from: Position,
@@ -190,8 +182,8 @@ pub(crate) fn fit_chunks<I: Iterator<Item = Entry>>(
     (chunks, false)
 }
 
-/// The entries after `from` that fit into `room` bytes, and how much room is left. If not all of them fit, there is
-/// none left, and the last value may be incomplete.
+/// The entries after `from` that fit into `room` bytes, and how much room is left. If not all entries fit, the room is
+/// `None`, and the last value may be incomplete.
 fn fit_entries(
     entries: impl Iterator<Item = Entry>,
     from: &Position,

@@ -1,20 +1,20 @@
-//! The persistent data of a replica.
+//! The persistent data of a replica: the trait [`Store`], and its implementation in memory.
 //!
 //! Rules:
 //! 1. Every method is synchronous: later calls see its effect. Only a snapshot may be taken in the background. A
 //!    store that fails ends the process.
 //! 2. Inputs of the height in progress are appended to the write-ahead log before they are handled, and the log is
-//!    synced before any signed message leaves. Replaying the log restores the state, so that a node repeats after a
-//!    crash exactly what it signed before.
+//!    synced before the node sends any signed message. Replaying the log restores the state, so that a node repeats
+//!    after a crash exactly what it signed before.
 //! 3. A commit is atomic: state, block, head and the new log change together.
-//! 4. Every change of authorities is kept forever ([`AuthoritySetChange`]): it leads new nodes from the genesis to the
-//!    present.
-//! 5. There is room for one snapshot beside the state, to serve or to receive ([`crate::snapshot`]).
-//! 6. A crash or a power failure may lose operations since the last [`Store::sync`], latest first.
+//! 4. Every change of authorities is kept forever ([`AuthoritySetChange`]), because new nodes follow these changes from
+//!    the genesis to verify a snapshot.
+//! 5. Besides the state, a store holds at most one snapshot, which the node either serves or receives
+//!    ([`crate::snapshot`]).
+//! 6. A crash or a power failure may lose operations since the last [`Store::sync`]. If an operation is lost, so are
+//!    all later ones.
 //! 7. A log with a damaged entry is rejected ([`LogEntry::belongs_to`]): a node that does not know what it signed must
 //!    not vote.
-
-mod memory;
 
 use crate::{
     snapshot::{Chunk, Snapshot, SnapshotManifest},
@@ -22,12 +22,14 @@ use crate::{
     timing::Control,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
+use std::collections::{BTreeMap, VecDeque};
 use taonet_chain::{
-    AuthoritySetChange, Block, CommittedBlock, Head, Header, Network, Outcome, Proposal, Vote,
-    state::{Changes, StateRead, chunks::Entry},
+    AuthoritySetChange, Block, CommittedBlock, Head, Header, Network, Outcome, Proposal, Vote, next_head,
+    state::{
+        Changes, MemoryState, StateRead,
+        chunks::{Entry, chunk_of},
+    },
 };
-
-pub use memory::{HISTORY, MemoryStore};
 
 /// An entry of the write-ahead log: an input of the height in progress.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -36,7 +38,7 @@ pub enum LogEntry {
     /// This node does not know what it signed before, and does not vote at this height (see
     /// [`crate::double_sign_guard`]).
     Observing,
-    /// From here on it votes.
+    /// From this entry on, the node votes.
     Joined,
     /// The height started.
     Start,
@@ -73,7 +75,7 @@ pub trait Store: StateRead {
     /// The block at a height, if it is still kept.
     fn block(&self, height: u64) -> Option<CommittedBlock>;
 
-    /// The consecutive blocks from a height on; none if the first one is not kept.
+    /// The consecutive blocks from a height on; empty if the block at that height is not kept.
     fn blocks_from(&self, first: u64) -> impl Iterator<Item = CommittedBlock> {
         (first..u64::MAX).map_while(|height| self.block(height))
     }
@@ -100,20 +102,20 @@ pub trait Store: StateRead {
     /// The changes that revert the block at a height, if they are still kept.
     fn undo(&self, height: u64) -> Option<Changes>;
 
-    /// At most `limit` changes of authorities from a height on. The header of the first block counts as one.
+    /// At most `limit` changes of authorities from a height on. The first block of the chain counts as a change.
     fn authority_set_changes(&self, from: u64, limit: usize) -> Vec<AuthoritySetChange>;
 
     /// The last change of authorities up to a height.
     fn last_authority_set_change(&self, height: u64) -> Option<AuthoritySetChange>;
 
-    /// The snapshot beside the state.
+    /// The stored snapshot, complete or not.
     fn snapshot(&self) -> Option<Snapshot>;
 
-    /// The entries of a chunk of the snapshot from a key on, in ascending order; none if it is missing.
+    /// The entries of a chunk of the snapshot from a key on, in ascending order; empty if the chunk is missing.
     fn chunk(&self, index: u16, from: &[u8]) -> Box<dyn Iterator<Item = Entry> + '_>;
 
-    /// Replaces the snapshot by a copy of the current state with `differences` on top, which `manifest` describes. This
-    /// may continue in the background; [`Store::snapshot`] returns the copy once it is complete.
+    /// Replaces the snapshot by a copy of the current state with `differences` applied. `manifest` describes the
+    /// result. This may continue in the background; [`Store::snapshot`] returns the copy once it is complete.
     fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes);
 
     /// Whether a snapshot is being taken.
@@ -126,7 +128,7 @@ pub trait Store: StateRead {
         true
     }
 
-    /// Replaces the snapshot by an empty one, to be received.
+    /// Replaces the snapshot by an empty one, whose chunks will come from a peer.
     fn begin_snapshot(&mut self, manifest: &SnapshotManifest);
 
     /// Adds a verified chunk to the snapshot.
@@ -146,4 +148,292 @@ pub fn changes_authorities(header: &Header) -> bool {
 /// continues another one.
 pub(crate) fn is_first(header: &Header) -> bool {
     header.parent == header.genesis
+}
+
+/// How many blocks are kept by default: enough for a node that was offline for minutes, and small enough for memory.
+pub const HISTORY: u64 = 1_000;
+
+/// A store in memory for tests, simulations and benchmarks. It can revert blocks and simulate power failures.
+#[derive(Clone, Debug)]
+pub struct MemoryStore {
+    state: MemoryState,
+    head: Head,
+    log: Vec<LogEntry>,
+    control: Control,
+    blocks: BTreeMap<u64, StoredBlock>,
+    history: u64,
+    set_changes: BTreeMap<u64, AuthoritySetChange>,
+    snapshot: Option<(SnapshotManifest, BTreeMap<u16, Vec<Entry>>)>,
+    /// The operations since the last sync, oldest first.
+    unsynced: VecDeque<Operation>,
+    #[cfg(test)]
+    pub(crate) set_change_reads: std::cell::Cell<usize>,
+}
+
+/// A block and the data to revert it.
+#[derive(Clone, Debug)]
+struct StoredBlock {
+    block: CommittedBlock,
+    undo: Changes,
+    head_before: Head,
+}
+
+/// An operation that a power failure reverts.
+#[derive(Clone, Debug)]
+enum Operation {
+    Append,
+    SetControl { before: Control },
+    Commit { log_before: Vec<LogEntry>, forgotten: Option<Box<StoredBlock>> },
+}
+
+impl MemoryStore {
+    /// A store at block 0 of a genesis that keeps the last `history` blocks, at least one.
+    pub fn new(head: Head, genesis: &Changes, history: u64) -> MemoryStore {
+        let mut state = MemoryState::default();
+        state.apply(genesis);
+        MemoryStore {
+            state,
+            head,
+            log: Vec::new(),
+            control: Control::default(),
+            blocks: BTreeMap::new(),
+            history: history.max(1),
+            set_changes: BTreeMap::new(),
+            snapshot: None,
+            unsynced: VecDeque::new(),
+            #[cfg(test)]
+            set_change_reads: 0.into(),
+        }
+    }
+
+    /// Reverts the last block. Returns `false` if it is not kept.
+    pub fn revert(&mut self) -> bool {
+        let Some(kept) = self.blocks.remove(&self.head.height) else { return false };
+        self.set_changes.remove(&self.head.height);
+        self.state.apply(&kept.undo);
+        self.head = kept.head_before;
+        self.log.clear();
+        true
+    }
+
+    /// How many operations a power failure could revert now.
+    pub fn at_risk(&self) -> usize {
+        self.unsynced.len()
+    }
+
+    /// Simulates a power failure: of the operations since the last sync, only the first `survive` remain.
+    pub fn lose_power(&mut self, survive: usize) {
+        while self.unsynced.len() > survive {
+            match self.unsynced.pop_back() {
+                Some(Operation::Append) => drop(self.log.pop()),
+                Some(Operation::SetControl { before }) => self.control = before,
+                Some(Operation::Commit { log_before, forgotten }) => {
+                    self.revert();
+                    self.log = log_before;
+                    if let Some(kept) = forgotten {
+                        self.blocks.insert(kept.block.block.header.height, *kept);
+                    }
+                }
+                None => {}
+            }
+        }
+        self.unsynced.clear();
+    }
+}
+
+impl StateRead for MemoryStore {
+    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.state.get(key)
+    }
+
+    fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
+        self.state.scan_from(prefix, from)
+    }
+}
+
+impl Store for MemoryStore {
+    fn head(&self) -> Head {
+        self.head.clone()
+    }
+
+    fn block(&self, height: u64) -> Option<CommittedBlock> {
+        self.blocks.get(&height).map(|kept| kept.block.clone())
+    }
+
+    fn log(&self) -> Vec<LogEntry> {
+        self.log.clone()
+    }
+
+    fn append(&mut self, record: &LogEntry) {
+        self.log.push(record.clone());
+        self.unsynced.push_back(Operation::Append);
+    }
+
+    fn control(&self) -> Control {
+        self.control
+    }
+
+    fn keep_control(&mut self, control: &Control) {
+        let before = std::mem::replace(&mut self.control, *control);
+        self.unsynced.push_back(Operation::SetControl { before });
+    }
+
+    fn sync(&mut self) {
+        self.unsynced.clear();
+    }
+
+    fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[LogEntry]) {
+        let undo = self.state.undo_of(&outcome.changes);
+        self.state.apply(&outcome.changes);
+        let head_before = std::mem::replace(&mut self.head, next_head(&block.block, outcome));
+        self.blocks.insert(self.head.height, StoredBlock { block: block.clone(), undo, head_before });
+        if changes_authorities(&block.block.header) {
+            let set_change =
+                AuthoritySetChange { certified: block.into(), authorities: outcome.authorities.clone() };
+            self.set_changes.insert(self.head.height, set_change);
+        }
+        let log_before = std::mem::replace(&mut self.log, log.to_vec());
+        let oldest = self.head.height.checked_sub(self.history);
+        let forgotten = oldest.and_then(|oldest| self.blocks.remove(&oldest)).map(Box::new);
+        self.unsynced.push_back(Operation::Commit { log_before, forgotten });
+    }
+
+    fn undo(&self, height: u64) -> Option<Changes> {
+        self.blocks.get(&height).map(|kept| kept.undo.clone())
+    }
+
+    fn authority_set_changes(&self, from: u64, limit: usize) -> Vec<AuthoritySetChange> {
+        #[cfg(test)]
+        self.set_change_reads.update(|reads| reads + 1);
+        self.set_changes.range(from..).take(limit).map(|(_, set_change)| set_change.clone()).collect()
+    }
+
+    fn last_authority_set_change(&self, height: u64) -> Option<AuthoritySetChange> {
+        self.set_changes.range(..=height).next_back().map(|(_, set_change)| set_change.clone())
+    }
+
+    fn snapshot(&self) -> Option<Snapshot> {
+        let (manifest, chunks) = self.snapshot.as_ref()?;
+        let missing = manifest.wanted().into_iter().filter(|index| !chunks.contains_key(index)).collect();
+        Some(Snapshot { manifest: manifest.clone(), missing })
+    }
+
+    fn chunk(&self, index: u16, from: &[u8]) -> Box<dyn Iterator<Item = Entry> + '_> {
+        let chunk = self.snapshot.as_ref().and_then(|(_, chunks)| chunks.get(&index));
+        let from = from.to_vec();
+        Box::new(chunk.into_iter().flatten().filter(move |(key, _)| *key >= from).cloned())
+    }
+
+    fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes) {
+        let mut state = self.state.clone();
+        state.apply(differences);
+        let mut chunks = BTreeMap::<u16, Vec<Entry>>::new();
+        for (key, value) in state.scan(&[]) {
+            chunks.entry(chunk_of(&key)).or_default().push((key, value));
+        }
+        self.snapshot = Some((manifest.clone(), chunks));
+    }
+
+    fn begin_snapshot(&mut self, manifest: &SnapshotManifest) {
+        self.snapshot = Some((manifest.clone(), BTreeMap::new()));
+    }
+
+    fn put_chunk(&mut self, chunk: &Chunk) {
+        if let Some((_, chunks)) = &mut self.snapshot {
+            chunks.insert(chunk.index, chunk.entries.clone());
+        }
+    }
+
+    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]) {
+        let Some((manifest, chunks)) = &self.snapshot else { return };
+        let entries = chunks.values().flatten().cloned();
+        self.state = MemoryState::default();
+        self.state.apply(&entries.map(|(key, value)| (key, Some(value))).collect());
+        self.head = manifest.head();
+        self.set_changes =
+            set_changes.iter().map(|set_change| (set_change.height(), set_change.clone())).collect();
+        self.blocks.clear();
+        self.log = log.to_vec();
+        self.unsynced.clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tendermint::Step;
+    use taonet_chain::{
+        AuthoritySet, Certificate, Draft, Hash, Network,
+        beacon::round_secret,
+        build,
+        genesis::{DevOptions, Genesis},
+        state::tree::Tree,
+    };
+
+    fn store(history: u64) -> (Network, MemoryStore) {
+        let genesis = Genesis::dev(DevOptions::default());
+        let (head, changes) = genesis.build().expect("a preset");
+        (Network { genesis: genesis.hash(), branch: 0 }, MemoryStore::new(head, &changes, history))
+    }
+
+    fn grow(network: &Network, store: &mut MemoryStore, log: &[LogEntry]) {
+        let head = store.head();
+        let proposer = head.authorities.iter().next().expect("there are authorities").id;
+        let beacon = round_secret(&network.genesis, head.height + 1);
+        let draft =
+            Draft { timestamp_ms: 0, proposer, evidence: Vec::new(), transactions: Vec::new(), beacon };
+        let (block, outcome) = build(network, &head, store, &Tree::of(store), draft);
+        let certificate =
+            Certificate { height: head.height + 1, round: 0, value: block.id(), signatures: Vec::new() };
+        store.commit(&CommittedBlock { block, certificate }, &outcome, log);
+    }
+
+    #[test]
+    fn what_was_not_synced_is_lost_from_the_end_backwards() {
+        let timeout = |round| LogEntry::Timeout { round, step: Step::Propose };
+        let (network, mut store) = store(2);
+        grow(&network, &mut store, &[]);
+        grow(&network, &mut store, &[]);
+        store.append(&timeout(0));
+        store.sync();
+        let synced = (store.head(), store.log(), Tree::of(&store).root());
+        store.append(&timeout(1));
+        grow(&network, &mut store, &[LogEntry::Observing]);
+        store.append(&timeout(2));
+        assert!(store.block(1).is_none(), "the oldest of three is forgotten");
+        assert_eq!(store.at_risk(), 3);
+        for survive in (0..=3).rev() {
+            let mut crashed = store.clone();
+            crashed.lose_power(survive);
+            let root = Tree::of(&crashed).root();
+            assert_eq!(root, crashed.head().state_root, "{survive} survive: state and tip agree");
+            match survive {
+                0 => assert_eq!((crashed.head(), crashed.log(), root), synced.clone()),
+                1 => assert_eq!(
+                    (crashed.head(), crashed.log()),
+                    (synced.0.clone(), vec![timeout(0), timeout(1)])
+                ),
+                2 => assert_eq!((crashed.head().height, crashed.log()), (3, vec![LogEntry::Observing])),
+                _ => assert_eq!((crashed.head().height, crashed.log().len()), (3, 2)),
+            }
+            assert_eq!(crashed.block(1).is_some(), survive < 2, "{survive} survive");
+        }
+    }
+
+    #[test]
+    fn blocks_are_taken_back_as_far_as_they_are_kept() {
+        let (network, mut store) = store(3);
+        let mut roots = vec![store.head().state_root];
+        for _ in 0..5 {
+            grow(&network, &mut store, &[]);
+            roots.push(store.head().state_root);
+        }
+        for height in (2..5).rev() {
+            assert!(store.revert());
+            assert_eq!((store.head().height, Tree::of(&store).root()), (height, roots[height as usize]));
+        }
+        assert!(!store.revert(), "three blocks are kept");
+        assert_ne!(store.head().authorities, AuthoritySet::default());
+        assert_ne!(roots[2], Hash::ZERO);
+    }
 }

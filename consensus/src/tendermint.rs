@@ -1,22 +1,25 @@
 //! Agreement on one height: Algorithm 1 of "The latest gossip on BFT consensus" (arXiv 1807.04938).
 //!
 //! Read this file beside page 6 of the paper. Each `upon` clause of the paper is a method in `rules.rs` and names its
-//! lines. Messages are kept as they are; after every input the clauses are tried in a fixed order until none applies.
+//! lines. A comment such as L55 refers to line 55. The state machine stores the messages; after every input the clauses
+//! are tried in a fixed order until none applies.
 //!
 //! There is no clock, key or network here. Requests to sign, send, build or wait are returned as [`Output`]. Everything
 //! that comes in is an [`Input`] whose signatures were checked, including the node's own proposals and votes.
 //!
 //! Deviations from the paper:
-//! 1. *A proposal contains its proof.* A value that is proposed again comes with the prevotes that justify it. They
-//!    count even if another vote of the same authority was seen first. The paper assumes that all correct processes see
-//!    the same messages. One double voter makes this false: a node can then hold a lock whose prevotes the others did
-//!    not count, and both sides would reject each other's proposals forever.
+//! 1. *A proposal contains its proof.* A value that is proposed again comes with its *polka*: the prevotes of more than
+//!    two thirds of the power. These prevotes count even if the node first saw a different vote of the same authority.
+//!    The paper assumes that all correct processes see the same messages, which is false if one authority votes twice.
+//!    A node could then be locked on a value whose prevotes the other nodes did not count, and both sides would reject
+//!    each other's proposals forever.
 //! 2. *Memory is bounded.* Messages are kept from [`ROUNDS_BEHIND`] rounds back to [`ROUNDS_AHEAD`] rounds ahead, with
-//!    two proposals per round; beyond that only the latest vote of each authority (for L55). Synchronization recovers
-//!    what this loses.
+//!    two proposals per round; of later rounds, only the latest vote of each authority is kept (for L55).
+//!    Synchronization recovers what this loses.
 //! 3. *A late timestamp does not make a block invalid.* A block stamped in the future is not prevoted (L22), but it can
 //!    be locked and decided if more than two thirds accepted it.
-//! 4. *A certificate counts as the precommits in it* (L49). Synchronization decides this way.
+//! 4. *A certificate counts as the precommits in it* (L49). This is how a node decides the blocks that it gets by
+//!    synchronization.
 //! 5. L55 counts votes, not proposals.
 
 mod rules;
@@ -32,7 +35,7 @@ use taonet_chain::{
 };
 use votes::Window;
 
-pub use votes::{ROUNDS_AHEAD, ROUNDS_BEHIND};
+pub use votes::{ROUNDS_AHEAD, ROUNDS_BEHIND, Validity};
 
 /// The step of a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -47,17 +50,6 @@ pub enum Step {
     Precommit,
 }
 
-/// The result of checking a proposed block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub enum Validity {
-    /// It may be prevoted and decided.
-    Valid,
-    /// It may be decided, but is stamped too far in the future to prevote it now.
-    Untimely,
-    /// It breaks a rule of the ledger.
-    Invalid,
-}
-
 /// An event for the state machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
@@ -70,7 +62,7 @@ pub enum Input {
     Proposal(Proposal, Validity),
     /// A signed vote.
     Vote(Vote),
-    /// The timeout for [`Output::Schedule`] expired.
+    /// The timeout that [`Output::Schedule`] requested expired.
     Timeout { round: u32, step: Step },
     /// A valid certificate of this round, for a block that the node has.
     Certified { round: u32, value: BlockId },
@@ -106,7 +98,7 @@ struct ValidValue {
 /// The state machine of one height at one authority or observer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Agreement {
-    /// This node, if it votes; `None` observes.
+    /// This node's id if it votes; `None` if it only observes.
     me: Option<AuthorityId>,
     genesis: Hash,
     height: u64,
@@ -175,7 +167,7 @@ impl Agreement {
         }
     }
 
-    /// Deviation 1: the prevotes in a proposal are a polka here, even if other votes were seen before.
+    /// Deviation 1: the prevotes in a proposal count as a polka, even if other votes were seen before.
     fn count_polka(&mut self, proposal: Proposal, out: &mut Vec<Output>) {
         let voters = proposal.polka.iter().map(|vote| &vote.voter);
         let is_polka = has_consistent_polka(&proposal) && self.authorities.is_quorum(self.power_of(voters));
@@ -246,7 +238,7 @@ impl Agreement {
         counts && news
     }
 
-    /// Whether all messages of `round` are kept. Of later rounds only the latest votes are.
+    /// Whether all messages of `round` are kept. Of later rounds, only the latest vote of each authority is kept.
     pub fn is_near(&self, round: u32) -> bool {
         Window::covers(self.round, round)
     }

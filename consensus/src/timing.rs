@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A height starts one slot after the timestamp of its parent, or at once if that time has passed. All nodes derive
 //!    the start from the same block, so local delays do not add up. A late block shifts the schedule permanently. If
-//!    the parent is stamped in the future, the node counts the slot from the later of two times: when it decided the
-//!    parent, and the parent's timestamp minus the allowed drift.
+//!    the parent is stamped in the future, the slot begins when the node decided the parent, but no earlier than the
+//!    parent's timestamp minus the allowed drift.
 //! 2. A proposer stamps its block with the start of the height, or with the current time if it is late by more than a
 //!    tenth of a slot. The tolerance keeps a timer that fires a millisecond late from moving the schedule. So the same
 //!    genesis and transactions give the same timestamps, and the same blocks, in simulations and real networks.
@@ -19,7 +19,7 @@ use taonet_chain::genesis::Timing;
 /// Milliseconds since the Unix epoch.
 pub type Time = u64;
 
-/// The tolerance of rule 2 is a slot divided by this.
+/// The tolerance of rule 2, as a divisor of the slot.
 const PUNCTUAL_PART: u64 = 10;
 
 /// When the next height starts. `parent` is the timestamp of the last block; this node decided it at `decided`.
@@ -55,7 +55,7 @@ pub fn heartbeat(timing: &Timing) -> Time {
     timing.vote_ms.saturating_mul(2).max(MIN_HEARTBEAT_MS)
 }
 
-/// The shortest heartbeat for any genesis: each one sends a message to every peer.
+/// The shortest heartbeat for any genesis, because each heartbeat sends a message to every peer.
 const MIN_HEARTBEAT_MS: Time = 50;
 
 fn slot_after(timing: &Timing, parent: Time) -> Time {
@@ -66,12 +66,12 @@ fn slot_after(timing: &Timing, parent: Time) -> Time {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[allow(missing_docs)]
 pub enum Production {
-    /// None: one block per slot.
+    /// There is no condition: each slot has a block.
     #[default]
     Interval,
-    /// A command: no height after the horizon may start.
+    /// No height after `horizon` may start. A developer's command raises the horizon.
     Manual { horizon: u64 },
-    /// A transaction that can be executed.
+    /// A height starts only when a valid transaction is waiting.
     Instant,
 }
 
@@ -80,17 +80,17 @@ pub enum Production {
 pub struct Control {
     /// The condition for the start of a height.
     pub production: Production,
-    /// The offset of the clock from the system time, in milliseconds. It is negative after a return to a checkpoint.
+    /// The offset of the clock from the system time, in milliseconds. It is negative after a revert to a checkpoint.
     pub offset_ms: i64,
 }
 
 impl Control {
-    /// The time of this clock at the system time `wall`.
+    /// The time that the node's clock shows at the system time `wall`.
     pub fn clock(&self, wall: Time) -> Time {
         wall.saturating_add_signed(self.offset_ms)
     }
 
-    /// The system time at the time `clock` of this clock.
+    /// The system time at which the node's clock shows `clock`.
     pub fn wall(&self, clock: Time) -> Time {
         clock.saturating_add_signed(self.offset_ms.saturating_neg())
     }

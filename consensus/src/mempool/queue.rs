@@ -8,14 +8,14 @@ use taonet_chain::{AccountId, Hash, Transaction};
 pub(super) struct Entry {
     pub(super) transaction: Transaction,
     pub(super) id: Hash,
-    /// Its bytes in memory.
+    /// The bytes that the transaction takes in memory.
     pub(super) size: usize,
     /// Tip in RAO per 1,024 bytes; 0 for free calls. Validators have no TAO for tips, so tips must not delay their
     /// calls.
     pub(super) tip_per_kib: u64,
     /// Whether it is a small free call of a neuron.
     pub(super) is_protected: bool,
-    /// Whether any block that is not busy would take it before it expires, so that its tip is really paid.
+    /// Whether a block with enough room would take the transaction before it expires, so that its tip is really paid.
     pub(super) will_pay: bool,
     /// The height at which it arrived.
     pub(super) arrived: u64,
@@ -37,7 +37,7 @@ impl Entry {
         self.transaction.body.nonce
     }
 
-    /// Whether this freeze replaces the freeze `old`: it is worse in neither tip nor expiry, and better in one.
+    /// Whether this freeze replaces the freeze `old` (rule 9 of the mempool).
     pub(super) fn is_better_freeze(&self, old: &Entry) -> bool {
         let (new, waiting) = (&self.transaction.body, &old.transaction.body);
         if new.valid_until == u64::MAX && waiting.valid_until < u64::MAX {
@@ -60,12 +60,12 @@ pub(super) struct Rank {
     is_gapless: bool,
     /// Whether its only transaction is a small free call of a neuron.
     is_protected: bool,
-    /// Whether [`Entry::will_pay`] holds for all of them.
+    /// Whether [`Entry::will_pay`] holds for all of the account's transactions.
     will_pay: bool,
     /// The lowest of their tips. A high tip on a later transaction does not count, because the earlier ones must enter
     /// a block first.
     tip_per_kib: u64,
-    /// Among equals the account with the most transactions ranks lowest.
+    /// If everything else is equal, the account with the most transactions ranks lowest.
     count: Reverse<usize>,
     pub(super) account: AccountId,
     pub(super) last_nonce: u64,
@@ -78,7 +78,7 @@ impl Rank {
         let tip_per_kib = waiting.clone().map(|entry| entry.tip_per_kib).min()?;
         let will_pay = waiting.clone().all(|entry| entry.will_pay);
         let (count, account, last_nonce) = (waiting.count(), last.account(), last.nonce());
-        // Used nonces do not wait, so counting is enough to find a gap.
+        // The queue has no used nonces, so counting is enough to find a gap.
         let is_gapless =
             last_nonce.checked_sub(next).is_some_and(|gap| gap.saturating_add(1) == count as u64);
         let is_protected = count == 1 && last.is_protected;
@@ -93,8 +93,9 @@ impl Rank {
         })
     }
 
-    /// Whether this account loses its last transaction to a new one whose account would get the rank `other`. Among
-    /// equal tips it does so only if it still has at least as many transactions afterwards.
+    /// Whether this account's last transaction is removed to make room for a new transaction, whose account would then
+    /// have the rank `other`. With equal tips, this happens only if this account keeps at least as many transactions as
+    /// the other account.
     pub(super) fn gives_way_to(&self, other: &Rank) -> bool {
         let value =
             |rank: &Rank| (rank.is_gapless, rank.is_protected, rank.will_pay, rank.tip_per_kib, rank.count);
@@ -110,7 +111,8 @@ pub(super) struct Next {
     pub(super) tip_per_kib: u64,
     /// How many transactions of its account come before it.
     pub(super) position: Reverse<u64>,
-    /// The height of its arrival, or the height after its account's last executed transaction if that is later.
+    /// The later of two heights: when the transaction arrived, and the height after its account's last executed
+    /// transaction.
     pub(super) waits_since: Reverse<u64>,
     pub(super) account: AccountId,
     pub(super) nonce: u64,
@@ -121,9 +123,9 @@ pub(super) struct Next {
 pub(super) struct Queue {
     /// By nonce.
     pub(super) entries: BTreeMap<u64, Entry>,
-    /// The account's next nonce, as far as is known.
+    /// The account's next nonce, as far as the pool knows.
     pub(super) next: u64,
-    /// The height at which its first transaction was last checked again; 0 for never.
+    /// The height at which the pool last rechecked the first transaction; 0 if it never did.
     pub(super) checked: u64,
     /// The height after the last block with a transaction of the account; 0 if unknown.
     pub(super) settled: u64,

@@ -1,6 +1,6 @@
 //! The height in progress: logs its inputs, carries out what [`Agreement`] requests, and commits the decided block.
 
-use super::{Replica, chain::Chain};
+use super::{Chain, Replica};
 use crate::{
     double_sign_guard::DoubleSignGuard,
     interface::{Committed, Outgoing, Timer},
@@ -30,12 +30,13 @@ pub(super) struct CurrentHeight {
     pub(super) blocks: BTreeMap<BlockId, Candidate>,
     /// Proposals that arrived before this height and are not handled yet.
     pub(super) early_proposals: VecDeque<ProposedBlock>,
-    /// The latest verified vote of each authority for a round far ahead. They are neither logged nor forwarded until a
-    /// blocking minority is in the same round: otherwise one authority could fill all disks with votes.
+    /// The latest verified vote of each authority for a round far ahead. These votes are neither logged nor forwarded
+    /// until authorities with more than a third of the power are in the same round: otherwise one authority could fill
+    /// all disks with votes.
     pub(super) future_votes: BTreeMap<AuthorityId, (Vote, Time)>,
     /// When the previous block was committed at this node.
     pub(super) entered: Time,
-    /// Whether the slot has come. The height may still wait for other conditions.
+    /// Whether the slot has come. Other conditions can still delay the start of the height.
     pub(super) is_due: bool,
     /// The certificate that came with a block from a peer.
     pub(super) certificate: Option<Certificate>,
@@ -68,7 +69,7 @@ impl CurrentHeight {
 #[derive(Debug)]
 pub(super) struct Candidate {
     block: Block,
-    /// `None`: not executed since the last crash.
+    /// `None` if the block has not been executed since the node started.
     result: Option<Result<Outcome, BlockError>>,
 }
 
@@ -84,7 +85,7 @@ impl<S: Store> Replica<S> {
         match entry {
             LogEntry::Observing => {}
             LogEntry::Joined => {
-                // `Config::trust_empty` only counts for an empty store, so this must be durable.
+                // This entry must be durable: after a restart, `Config::trust_empty` may no longer be set.
                 self.must_sync = true;
                 self.guard = DoubleSignGuard::MayVote;
                 self.current.agreement.join(self.me);
@@ -156,8 +157,8 @@ impl<S: Store> Replica<S> {
         self.outgoing.push(Outgoing::Broadcast(message));
     }
 
-    /// Keeps evidence for our next block. The latest piece against an authority is enough, because a punishment settles
-    /// everything before it. There is room for each member of the largest set.
+    /// Keeps evidence for our next block. The latest evidence against each authority is enough, because one punishment
+    /// covers all earlier misbehavior. The list has room for every member of the largest authority set.
     pub(super) fn add_evidence(&mut self, evidence: Evidence) {
         let (authority, height) = evidence.accused();
         self.evidence.retain(|known| known.accused().0 != authority || known.accused().1 >= height);
@@ -210,7 +211,7 @@ impl<S: Store> Replica<S> {
             self.outgoing.push(Outgoing::InvalidProposal { proposer: proposal.proposer, reason });
             Validity::Invalid
         } else if proposal.valid_round.is_none() && author != proposal.proposer {
-            // The block of another authority may only be proposed again, with its polka.
+            // A proposer may propose another authority's block only if that block had a polka in an earlier round.
             Validity::Invalid
         } else if timing::is_timely(&self.config.timing, timestamp, self.now) {
             Validity::Valid
@@ -258,7 +259,8 @@ impl<S: Store> Replica<S> {
         let (guard, log) = self.next_guard(&head);
         let block = CommittedBlock { block, certificate };
         self.chain.store.commit(&block, &outcome, &log);
-        // One sync at the end is enough for received and for mined blocks: they can be requested or mined again.
+        // A series of received or mined blocks is synced only once, at its end: after a crash they can be requested or
+        // mined again.
         self.must_sync |= self.received.is_none() && !self.mining;
         self.chain.tree.apply(outcome.delta);
         let committed = Arc::new(Committed {
@@ -278,7 +280,7 @@ impl<S: Store> Replica<S> {
         self.outgoing.push(Outgoing::Halted { height: self.height(), reason });
     }
 
-    /// The guard of the height after `head`, and the log that this height begins with.
+    /// The double sign guard for the height after `head`, and the log that this height begins with.
     pub(super) fn next_guard(&self, head: &Head) -> (DoubleSignGuard, Vec<LogEntry>) {
         let guard = self.guard_after(head);
         (guard, if guard.is_open() { Vec::new() } else { vec![LogEntry::Observing] })

@@ -1,19 +1,19 @@
 //! Development networks: when heights start, what time it is, and building blocks without waiting.
 //!
 //! Rules:
-//! 1. *Start.* A height starts when its slot has come and [`Production`] permits it. By default it always does. With
-//!    [`Production::Manual`] a command raises the last permitted height. With [`Production::Instant`] a height starts
-//!    as soon as there is a valid transaction, or another node has started. No timeout runs before the start, so a
-//!    network can wait for hours.
-//! 2. *Clock.* The time is the system time plus an offset. A block that was mined or received with its certificate may
-//!    have a later timestamp; then the clock is set forward to it. So one node can mine a day of blocks in seconds, and
-//!    the others follow as soon as they have the blocks. A block that was agreed on normally does not change the clock:
-//!    otherwise one proposer with a fast clock would make all clocks fast.
-//! 3. *Mining.* While no height may start, a node with the keys of a quorum can build block after block at full speed.
-//!    They are executed like all others, stamped one slot apart, and signed by a quorum, so that other nodes see no
-//!    difference. Only the last one is made durable. A node that is held as well, and gets these blocks from an
-//!    authority, checks only the last certificate of each response: that block commits to its ancestors by their
-//!    hashes. It still executes every block.
+//! 1. *Start.* A height starts when its slot has come and [`Production`] permits it. By default, every height is
+//!    permitted. With [`Production::Manual`] a command raises the last permitted height. With [`Production::Instant`] a
+//!    height starts as soon as there is a valid transaction, or another node has started that height. No timeout runs
+//!    before the start, so a network can wait for hours.
+//! 2. *Clock.* The time is the system time plus an offset. If a block was mined, or received with its certificate, and
+//!    has a later timestamp, the node sets its clock forward to that timestamp. So one node can mine a day of blocks in
+//!    seconds, and the others follow as soon as they have the blocks. A block that the node decided by voting does not
+//!    change the clock: otherwise one proposer with a fast clock would make all clocks fast.
+//! 3. *Mining.* A node is *held* while no height may start. A held node with the keys of a quorum can build block after
+//!    block at full speed. These blocks are executed like all others, stamped one slot apart, and signed by a quorum,
+//!    so other nodes see no difference. The store is synced only after the last block. If another held node gets these
+//!    blocks from an authority, it checks only the last certificate of each response, because the hash of the last
+//!    block covers the earlier blocks. That node still executes every block.
 //! 4. The settings are stored and survive a crash. Networks that are not marked as development networks in their
 //!    genesis ignore all of this, and use the system time.
 
@@ -57,7 +57,7 @@ impl<S: Store> Replica<S> {
         self.control
     }
 
-    /// The heights at which the peers last said they were.
+    /// The heights that the peers last reported.
     pub fn peer_heights(&self) -> impl Iterator<Item = (NodeId, u64)> {
         self.peers.heights()
     }
@@ -77,7 +77,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Whether the next height may not start before a command permits it.
+    /// Whether the next height must wait for a developer's command.
     pub(super) fn is_held(&self) -> bool {
         matches!(self.control.production, Production::Manual { horizon } if horizon < self.height())
     }

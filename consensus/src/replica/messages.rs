@@ -1,12 +1,12 @@
-//! Transactions, votes and proposals from clients and peers, until they are verified.
+//! Checks the transactions, votes and proposals that arrive from clients and peers.
 //!
 //! Rules:
 //! 1. Cheap checks come first and signatures last. Nothing is kept or logged before its signature is verified.
-//! 2. Messages for the next height are kept, but only for its rounds 0 and 1: a peer that is only a little faster is
-//!    not further ahead. They are not forwarded, because the authorities of that height are not known yet.
-//! 3. One vote per authority, kind and round is kept, and one proposal per authority and round. Until the next
-//!    authorities are known, the current ones are assumed. A proposal is dropped if its author turns out not to be the
-//!    proposer.
+//! 2. Messages for the next height are kept, but only for its rounds 0 and 1, which is enough for a peer that is a
+//!    little faster. These messages are not forwarded, because the authorities of that height are not known yet.
+//! 3. One vote per authority, kind and round is kept, and one proposal per authority and round. Until the authorities
+//!    of the next height are known, the replica assumes that they do not change. A proposal is dropped if its author
+//!    turns out not to be the proposer.
 
 use super::Replica;
 use crate::{
@@ -58,7 +58,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn add_to_mempool(&mut self, transaction: Transaction) -> Result<(), MempoolError> {
-        // No block would take it, so it could displace others with a tip that it never pays.
+        // No block would take this transaction, so it could displace others with a tip that it never pays.
         if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.contradicts(&self.chain.head)) {
             return Err(MempoolError::Invalid(InvalidTransaction::UnknownBlock));
         }
@@ -74,7 +74,7 @@ impl<S: Store> Replica<S> {
                 | InvalidTransaction::WrongNetwork
                 | InvalidTransaction::TooLarge,
             )) => Acceptance::Reject(Misbehavior::Transaction),
-            // It may be valid at another height.
+            // The transaction may be valid at another height.
             Err(_) => Acceptance::Ignore,
         }
     }
@@ -105,11 +105,11 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Keeps a vote for a round far ahead. Once a blocking minority is in the same round, at least one honest authority
-    /// is there, and the agreement gets their votes (L55).
+    /// Keeps a vote for a round far ahead. Once authorities with more than a third of the power are in the same round,
+    /// at least one of them is honest. Then the agreement gets their votes (line 55 of the Tendermint paper).
     fn on_future_vote(&mut self, vote: Vote) -> Acceptance {
         let round = vote.round;
-        // An authority could sign votes for any number of rounds, so one is verified per heartbeat.
+        // An authority could sign votes for any number of rounds, so only one of its votes is verified per heartbeat.
         let heartbeat = timing::heartbeat(&self.config.timing);
         let is_enough =
             |(known, at): &(Vote, Time)| known.round >= round || self.now < at.saturating_add(heartbeat);
@@ -143,7 +143,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// The response to our status: votes of our round, and of the sender's round if that is later.
+    /// Handles the response to our status: votes of our round, and of the sender's round if that is later.
     fn on_votes(&mut self, votes: Vec<Vote>) -> Acceptance {
         let rounds: BTreeSet<u32> = votes.iter().map(|vote| vote.round).collect();
         if rounds.len() > 2 {

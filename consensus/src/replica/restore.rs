@@ -1,19 +1,20 @@
 //! Replaces the state by a snapshot from a peer (see [`crate::snapshot`]).
 //!
 //! Rules:
-//! 1. There is one server and one request at a time. A server that misbehaves, does not respond, or is [too
-//!    slow](MIN_BYTES_PER_MS) is abandoned; only the verified chunks are kept. The next peer may have the blocks, or
-//!    offer the same snapshot.
-//! 2. Nothing of a snapshot is stored before its header is verified, and no chunk before its hash is.
-//! 3. Earlier votes of this node do not matter at the new height, because it has never been there.
-//! 4. A snapshot deletes all blocks. So an archive with blocks takes none, and a stranger's is abandoned as soon as an
-//!    authority may have the blocks.
+//! 1. The node fetches from one peer, the *server*, with one request at a time. A server that misbehaves, does not
+//!    respond, or is [too slow](MIN_BYTES_PER_MS) is abandoned; only the verified chunks are kept. The next peer may
+//!    have the blocks, or offer the same snapshot.
+//! 2. Nothing of a snapshot is stored before its header is verified, and no chunk is stored before its hash is
+//!    verified.
+//! 3. The node cannot double sign at the new height, because it has never been at that height.
+//! 4. Installing a snapshot deletes all blocks. So an archive node that has blocks accepts no snapshot. A node also
+//!    abandons the snapshot of a peer that is not an authority, as soon as an authority may have the blocks.
 
-use super::{Replica, chain::Chain, messages::NextHeight};
+use super::{Chain, Replica, messages::NextHeight};
 use crate::{
     interface::{Acceptance, Config, Misbehavior, Outgoing},
-    message::{MAX_RESPONSE_BYTES, Message, NodeId},
-    snapshot::{Chunk, Pieces, SnapshotManifest},
+    message::{Message, NodeId},
+    snapshot::{Chunk, MAX_RESPONSE_BYTES, Pieces, SnapshotManifest},
     store::{Store, changes_authorities},
     timing::Time,
 };
@@ -34,9 +35,11 @@ pub(super) struct Restore {
     since: Time,
     bytes: u64,
     manifest: Box<SnapshotManifest>,
-    /// The verified authorities on the way to the header; `None` until the trusted header has arrived.
+    /// The light client that follows the changes of authorities up to the snapshot's header; `None` until the trusted
+    /// header has arrived.
     light: Option<LightChain>,
-    /// The head of this node at the beginning; `None` if the verification starts at the trusted header instead.
+    /// The height of this node's head when the restore began; `None` if the verification starts at the trusted header
+    /// instead.
     start: Option<u64>,
     /// The verified changes of authorities since then.
     set_changes: Vec<AuthoritySetChange>,
@@ -52,7 +55,7 @@ pub(super) struct Restore {
 enum Next {
     Request(Message),
     Install,
-    /// The snapshot is useless, but correct.
+    /// The snapshot is of no use to this node, but the server is not at fault.
     Abandon,
     Reject,
 }
@@ -87,7 +90,7 @@ impl Restore {
         }
     }
 
-    /// The header is verified: makes room for the snapshot, unless a part of it is stored already.
+    /// Prepares the store for the snapshot after its header was verified. Chunks that are already stored are kept.
     fn begin(&mut self, store: &mut impl Store) {
         let id = |manifest: &SnapshotManifest| manifest.change.certified.header.id();
         let kept = store.snapshot().filter(|kept| id(&kept.manifest) == id(&self.manifest));
@@ -98,7 +101,8 @@ impl Restore {
         self.set_changes.push(self.manifest.change.clone());
     }
 
-    /// Verifies changes of authorities on the way to the header. Returns `false` if one is wrong or none is new.
+    /// Verifies changes of authorities up to the snapshot's header. Returns `false` if a change is invalid, or if all
+    /// changes were known.
     fn add_set_changes(&mut self, config: &Config, set_changes: Vec<AuthoritySetChange>) -> bool {
         let (end, known) = (self.manifest.height(), self.set_changes.len());
         for set_change in set_changes.into_iter().take_while(|set_change| set_change.height() < end) {
@@ -131,7 +135,7 @@ impl Restore {
             return chunks.into_iter().all(|chunk| self.add_chunk(store, chunk));
         }
         let Ok([piece]) = <[Chunk; 1]>::try_from(chunks) else { return false };
-        // An honest piece fills a response. Many small ones could delay this node.
+        // An honest server fills each response. A server that sent many small pieces could delay this node.
         let is_full = borsh::object_length(&piece).is_ok_and(|bytes| bytes > MAX_RESPONSE_BYTES / 8 * 7);
         is_full && self.pieces.add(piece.entries, self.chunk_bytes)
     }
@@ -161,7 +165,7 @@ impl<S: Store> Replica<S> {
         self.restore.is_some()
     }
 
-    /// The response of a peer that no longer has the block at `height`.
+    /// Handles the response of a peer that no longer has the block at `height`.
     pub(super) fn on_snapshot(
         &mut self,
         from: NodeId,
@@ -196,7 +200,7 @@ impl<S: Store> Replica<S> {
         self.continue_restore(from)
     }
 
-    /// The response of the server with changes of authorities or chunks.
+    /// Handles the server's response with changes of authorities or chunks.
     pub(super) fn on_restore_response(&mut self, from: NodeId, response: Message) -> Acceptance {
         let Some(restore) = &mut self.restore else { return Acceptance::Ignore };
         let bytes = borsh::object_length(&response).unwrap_or_default();
@@ -258,12 +262,13 @@ impl<S: Store> Replica<S> {
         Acceptance::Reject(Misbehavior::Snapshot)
     }
 
-    /// The snapshot is complete: the chain continues from its header.
+    /// Installs the complete snapshot. The chain continues from its header.
     fn install(&mut self) {
         let Some(Restore { manifest, start, set_changes, .. }) = self.restore.take() else { return };
         let head = manifest.head();
         let (guard, log) = self.next_guard(&head);
-        // The stored changes can be many, and anybody can send a manifest. So they are read only now.
+        // Reading all stored changes is expensive, and anybody can send a manifest. So they are read only after the
+        // snapshot is verified.
         let mut all = self.chain.store.authority_set_changes(0, usize::MAX);
         all.retain(|change| Some(change.height()) <= start);
         all.extend(set_changes);

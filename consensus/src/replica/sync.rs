@@ -1,17 +1,20 @@
-//! Synchronization with the peers (see [`crate::peers`]): statuses, requests, and blocks that others decided.
+//! Synchronization with the peers (see [`crate::peers`]): statuses, requests, responses, and received blocks.
 
-use super::Replica;
+use super::{Chain, Replica};
 use crate::{
     interface::{Acceptance, Misbehavior, Outgoing, Timer},
-    message::{Message, NodeId, ProposedBlock, Status},
-    store::Store,
+    message::{Message, NodeId, ProposedBlock, Status, fit_blocks},
+    snapshot::{INTERVAL, LIFE, MAX_SET_CHANGES, Position, SnapshotManifest, fit_chunks},
+    store::{Store, is_first},
     tendermint::{Agreement, Input},
     timing,
 };
 use std::{cmp::Ordering, vec};
-use taonet_chain::{AuthorityId, CommittedBlock, Network, Vote, VoteKind};
+use taonet_chain::{
+    AuthorityId, AuthoritySetChange, CommittedBlock, Network, Vote, VoteKind, state::Changes,
+};
 
-/// The cost of reading a block only for its header: a sixteenth of the longest block.
+/// The bytes that the rate limit counts when a block is read only for its header: a sixteenth of the longest block.
 const BLOCK_READ_BYTES: usize = 64 * 1024;
 
 /// Requested blocks that a peer sent. Each step executes one of them.
@@ -19,7 +22,7 @@ const BLOCK_READ_BYTES: usize = 64 * 1024;
 pub(super) struct ReceivedBlocks {
     from: NodeId,
     blocks: vec::IntoIter<CommittedBlock>,
-    /// Whether the certificate of the last block proves all of them.
+    /// Whether the certificate of the last block proves all blocks, so that the other certificates need no check.
     is_proven: bool,
 }
 
@@ -67,8 +70,8 @@ impl<S: Store> Replica<S> {
         self.respond(to, Message::Status(status));
     }
 
-    /// Sends a peer at our height the missing messages of its round, and the proposal of the next round if we have
-    /// reached it.
+    /// Sends a peer at our height the votes and the proposal that it lacks in its round. If we are one round ahead,
+    /// also sends the proposal of our round.
     fn repair(&mut self, to: NodeId, status: &Status) {
         let votes = missing_votes(&self.current.agreement, status);
         if !votes.is_empty() {
@@ -135,13 +138,13 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Requests blocks from a peer that is ahead, unless a response is awaited.
+    /// Requests blocks from a peer that is ahead, unless a request is in progress.
     pub(super) fn request_blocks(&mut self) {
         if self.received.is_some() || self.is_restoring() {
             return;
         }
         let (height, heartbeat) = (self.height(), timing::heartbeat(&self.config.timing));
-        // At first, our own decision is probably on its way.
+        // During the first heartbeat of a height, this node will probably decide the block without help.
         let is_early = self.now < self.current.entered.saturating_add(heartbeat);
         let lead = if is_early && !self.is_held() { 2 } else { 1 };
         if let Some(peer) = self.peers.request_blocks(height, lead, self.now, &self.chain.head.authorities) {
@@ -149,8 +152,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Consecutive blocks from the requested one on. A peer without them does not respond, so an empty response is
-    /// misbehavior.
+    /// Handles a response that must hold consecutive blocks from the height `first` on. A peer without these blocks
+    /// does not respond, so an empty response is misbehavior.
     fn on_blocks(&mut self, from: NodeId, first: u64, blocks: Vec<CommittedBlock>) -> Acceptance {
         let heights = blocks.iter().map(|next| next.block.header.height);
         if blocks.is_empty() || !heights.eq((first..).take(blocks.len())) {
@@ -158,14 +161,15 @@ impl<S: Store> Replica<S> {
             self.request_blocks();
             return Acceptance::Reject(Misbehavior::Block);
         }
-        // The other certificates would be stored unchecked, so this is only for mining on development networks.
+        // All certificates but the last are then stored unchecked, so this shortcut is only for blocks mined on
+        // development networks.
         let are_mined = self.is_held() && self.chain.head.authorities.power(&from) > 0;
         let is_proven = are_mined && self.last_proves_all(&blocks);
         self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven });
         Acceptance::Accept
     }
 
-    /// Whether the blocks are a chain under the current authorities, and these have decided the last one.
+    /// Whether the blocks form a chain without a change of authorities, and the last block has a valid certificate.
     fn last_proves_all(&self, blocks: &[CommittedBlock]) -> bool {
         let Some(CommittedBlock { block, certificate }) = blocks.last() else { return false };
         let authorities = &self.chain.head.authorities;
@@ -209,7 +213,7 @@ impl<S: Store> Replica<S> {
         is_proven: bool,
     ) -> bool {
         let id = block.id();
-        // An incomplete block must not replace a known one with the same id.
+        // An incomplete block must not replace a known block with the same id.
         let fits = (certificate.height, certificate.value) == (self.height(), id) && block.is_whole();
         let is_certified = || certificate.verify(&self.config.network, &self.chain.head.authorities).is_ok();
         if !fits || !(is_proven || is_certified()) {
@@ -219,7 +223,7 @@ impl<S: Store> Replica<S> {
             self.halt(reason);
             return true;
         }
-        // An authority that sent us another vote than the one in the certificate has double signed.
+        // An authority has double signed if its vote in the certificate differs from the vote that it sent us.
         let agreement = &self.current.agreement;
         let verified = certificate.votes().filter(|_| !is_proven);
         let evidence: Vec<_> = verified.filter_map(|vote| agreement.contradiction(&vote)).collect();
@@ -247,7 +251,7 @@ pub(super) fn status_of(network: Network, agreement: &Agreement) -> Status {
     }
 }
 
-/// The votes that a peer at our height lacks: of its round, and of ours if that is later.
+/// The votes that a peer at our height lacks: those of the peer's round, and those of our round if ours is later.
 pub(super) fn missing_votes(agreement: &Agreement, status: &Status) -> Vec<Vote> {
     let mut missing = Vec::new();
     for (kind, known) in [(VoteKind::Prevote, status.prevotes), (VoteKind::Precommit, status.precommits)] {
@@ -264,4 +268,97 @@ pub(super) fn missing_votes(agreement: &Agreement, status: &Status) -> Vec<Vote>
 fn position_bit(agreement: &Agreement, voter: &AuthorityId) -> u128 {
     let position = agreement.authorities().position(voter).and_then(|position| u32::try_from(position).ok());
     position.and_then(|position| 1u128.checked_shl(position)).unwrap_or(0)
+}
+
+impl<S: Store> Chain<S> {
+    /// The response to a peer's request; `None` if the data is not available. The store holds only one snapshot, so a
+    /// node that is receiving a snapshot cannot serve one.
+    fn respond(&mut self, request: Message, is_restoring: bool) -> Option<Message> {
+        match request {
+            Message::Fetch(height @ 1..) if height <= self.head.height => {
+                match fit_blocks(self.store.blocks_from(height)) {
+                    blocks if !blocks.is_empty() => Some(Message::Blocks(blocks)),
+                    _ if is_restoring => None,
+                    _ => self.snapshot_from(height).map(|manifest| Message::Snapshot(Box::new(manifest))),
+                }
+            }
+            Message::FetchAuthoritySetChanges(height) => {
+                self.changes_from(height).map(Message::AuthoritySetChanges)
+            }
+            Message::FetchChunks { height, first, from } if !is_restoring => self.chunks(height, first, from),
+            _ => None,
+        }
+    }
+
+    /// A snapshot at `height` or later. Uses the stored snapshot if it is recent enough, and takes a new one otherwise.
+    fn snapshot_from(&mut self, height: u64) -> Option<SnapshotManifest> {
+        let is_current = |kept: &SnapshotManifest| {
+            kept.height() >= height && kept.height().saturating_add(LIFE) > self.head.height
+        };
+        if let Some(manifest) = self.complete_snapshot().filter(is_current) {
+            return Some(manifest);
+        }
+        if self.store.is_taking_snapshot() {
+            return None;
+        }
+        let regular = self.head.height - self.head.height % INTERVAL;
+        let composed = if regular >= height { self.compose(regular) } else { None };
+        let (manifest, differences) = composed.or_else(|| self.compose(self.head.height))?;
+        self.store.take_snapshot(&manifest, &differences);
+        // A large snapshot is taken in the background. The peer gets no response now, and gets the snapshot when it
+        // asks again.
+        self.store.snapshot().map(|kept| kept.manifest)
+    }
+
+    fn complete_snapshot(&self) -> Option<SnapshotManifest> {
+        self.store.snapshot().filter(|kept| kept.missing.is_empty()).map(|kept| kept.manifest)
+    }
+
+    /// The snapshot after a block, and its differences from the current state. `None` if the block, or the undo record
+    /// of a later block, is not stored any more.
+    fn compose(&self, height: u64) -> Option<(SnapshotManifest, Changes)> {
+        let set_change = self.change_at(height)?;
+        let mut differences = Changes::new();
+        for later in height.saturating_add(1)..=self.head.height {
+            for (key, value) in self.store.undo(later)? {
+                // The earliest undo record of a key has the key's value after `height`.
+                differences.entry(key).or_insert(value);
+            }
+        }
+        let mut tree = self.tree.clone();
+        tree.apply(tree.preview(&differences));
+        let manifest = SnapshotManifest { change: set_change, chunks: tree.chunks() };
+        manifest.has_valid_hashes().then_some((manifest, differences))
+    }
+
+    /// The header of a stored block, with the authorities after it.
+    fn change_at(&self, height: u64) -> Option<AuthoritySetChange> {
+        let certified = (&self.store.block(height)?).into();
+        Some(AuthoritySetChange {
+            certified,
+            authorities: self.store.last_authority_set_change(height)?.authorities,
+        })
+    }
+
+    /// The header at `height`, if it is stored, and the changes of authorities after it. `None` if this node started
+    /// from a later snapshot and so does not know all these changes.
+    fn changes_from(&self, height: u64) -> Option<Vec<AuthoritySetChange>> {
+        let knows_all =
+            |first: &&AuthoritySetChange| first.height() <= height || is_first(&first.certified.header);
+        self.store.authority_set_changes(0, 1).first().filter(knows_all)?;
+        let mut set_changes = self.store.authority_set_changes(height, MAX_SET_CHANGES);
+        if set_changes.first().map(AuthoritySetChange::height) != Some(height) {
+            set_changes.splice(0..0, self.change_at(height));
+            set_changes.truncate(MAX_SET_CHANGES);
+        }
+        (!set_changes.is_empty()).then_some(set_changes)
+    }
+
+    fn chunks(&self, height: u64, first: u16, from: Position) -> Option<Message> {
+        let manifest = self.complete_snapshot().filter(|manifest| manifest.height() == height)?;
+        let wanted = manifest.wanted().into_iter().filter(|index| *index >= first);
+        let (chunks, unfinished) =
+            fit_chunks(wanted, from.clone(), |index, key| self.store.chunk(index, key));
+        (!chunks.is_empty()).then_some(Message::Chunks { height, from, chunks, unfinished })
+    }
 }

@@ -76,10 +76,8 @@ impl Agreement {
             }
             Some(_) => None,
         });
-        match votes {
-            Some(value) => self.prevote(value, out),
-            None => return false,
-        }
+        let Some(value) = votes else { return false };
+        self.prevote(value, out);
         true
     }
 

@@ -1,12 +1,12 @@
 //! The proposals and votes of one height, by round.
 //!
 //! Rules:
-//! 1. An authority counts once, with its first vote of a kind in a round.
+//! 1. Only the first prevote and the first precommit of an authority in a round are counted.
 //! 2. A second, different vote is not counted. It is returned once, as evidence of a double vote.
 //! 3. Messages are kept for the rounds from [`ROUNDS_BEHIND`] back to [`ROUNDS_AHEAD`] ahead, with at most one vote per
 //!    authority and kind and [`PROPOSALS_PER_ROUND`] proposals per round. This bounds the memory.
 
-use super::Validity;
+use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AuthorityId, AuthoritySet, BlockId, Evidence, Proposal, Vote, VoteKind};
 
@@ -20,6 +20,17 @@ pub const ROUNDS_AHEAD: u32 = 8;
 /// Two proposals of a round are kept: either may be decided, and together they are evidence. A third adds nothing.
 const PROPOSALS_PER_ROUND: usize = 2;
 
+/// The result of checking a proposed block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub enum Validity {
+    /// The block may be prevoted and decided.
+    Valid,
+    /// The block may be decided, but its timestamp is too far in the future for a prevote now.
+    Untimely,
+    /// The block breaks a rule of the ledger.
+    Invalid,
+}
+
 /// The votes of one kind in one round.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Tally {
@@ -29,8 +40,8 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    /// Counts a vote with the power of its voter. Returns the first vote of a voter that now voted differently, once
-    /// per voter.
+    /// Counts a vote with the power of its voter. If the voter has voted differently before, returns that earlier vote,
+    /// but only once per voter.
     pub(super) fn add(&mut self, vote: Vote, power: u64) -> Option<Vote> {
         let Some(first) = self.votes.get(&vote.voter) else {
             *self.powers.entry(vote.value).or_default() += u128::from(power);
@@ -76,11 +87,11 @@ pub(super) struct RoundMessages {
     pub(super) justified: BTreeSet<(u32, BlockId)>,
     /// By [`VoteKind`].
     tallies: [Tally; 2],
-    /// L34 applies once.
+    /// Whether the prevote timer has started (L34).
     pub(super) prevote_timer: bool,
-    /// L36 applies once.
+    /// Whether the polka of this round has been handled (L36).
     pub(super) polka_seen: bool,
-    /// L47 applies once.
+    /// Whether the precommit timer has started (L47).
     pub(super) precommit_timer: bool,
 }
 
@@ -106,7 +117,7 @@ impl RoundMessages {
         !is_known && self.proposals.len() < PROPOSALS_PER_ROUND
     }
 
-    /// Keeps a proposal. The second different one is evidence against its proposer.
+    /// Keeps a proposal. If the round already has a different proposal, returns both as evidence against the proposer.
     pub(super) fn add_proposal(&mut self, proposal: &Proposal, validity: Validity) -> Option<Evidence> {
         if !self.wants_proposal(proposal) {
             return None;

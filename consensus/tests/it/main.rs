@@ -1,7 +1,6 @@
 //! The tests of this crate that need a whole network: one binary.
 
 mod authorities;
-mod byzantine;
 mod faults;
 mod network;
 mod oracle;

@@ -375,7 +375,7 @@ fn a_damaged_state_is_not_opened() {
     let store = MemoryStore::new(head.clone(), &changes, 10);
     let config = node.replica.config.clone();
     let error = Replica::open(config, store, NOW, &mut Vec::new()).err();
-    assert!(matches!(error, Some(OpenError::StateRoot { expected, .. }) if expected == head.state_root));
+    assert!(matches!(error, Some(Error::StateRoot { expected, .. }) if expected == head.state_root));
 }
 
 #[test]
@@ -409,7 +409,7 @@ fn a_damaged_log_is_not_opened() {
         store.append(&record);
         let mut out = Vec::new();
         let error = Replica::open(node.replica.config.clone(), store, NOW, &mut out).err();
-        assert_eq!(error, Some(OpenError::Log { height: 1, record: length }), "{name}");
+        assert_eq!(error, Some(Error::Log { height: 1, record: length }), "{name}");
         assert!(out.is_empty(), "{name}: it says nothing");
     }
 }
