@@ -1,8 +1,8 @@
 //! The ids and addresses of nodes.
 //!
 //! Rules:
-//! 1. The id of a node is its ed25519 public key. The libp2p peer id of such a key *contains* the key, so that both
-//!    convert into each other without a table.
+//! 1. The id of a node is its ed25519 public key. The libp2p peer id of such a key *contains* the key, so each can be
+//!    converted into the other without a table.
 //! 2. `127.0.0.1:4000` and `/ip4/127.0.0.1/tcp/4000` are the same address. TCP is the only transport.
 //! 3. With the suffix `/p2p/PEER` an address is only valid for the node with that key.
 //! 4. A peer may have a host name: `/dns4/NAME/tcp/4000`. Every dial resolves it, because its address can change.
@@ -28,7 +28,7 @@ pub(crate) fn keypair(key: &taonet_chain::Keypair) -> Result<Keypair, Error> {
     Keypair::ed25519_from_bytes(key.seed()).map_err(|error| Error::Key(error.to_string()))
 }
 
-/// The peer id of a node; `None` if the id is not a point of the curve, so that nobody can have its key.
+/// The peer id of a node; `None` if the id is not a valid ed25519 public key.
 pub(crate) fn peer_id(node: &NodeId) -> Option<PeerId> {
     let key = ed25519::PublicKey::try_from_bytes(&node.0).ok()?;
     Some(PublicKey::from(key).to_peer_id())

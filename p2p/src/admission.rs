@@ -2,13 +2,14 @@
 //!
 //! Rules:
 //! 1. Authorities are always accepted, because the chain stops without them.
-//! 2. All others share [`Limits::connections`]. One IP address gets only a part of them ([`PART_PER_ADDRESS`]), except
-//!    loopback, where whole networks share one address. At the connection limit, a new connection replaces the newest
-//!    one of the address with the most connections. That address must have at least two more than the newcomer's
-//!    address. Otherwise a few computers could keep out all new nodes.
-//! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted.
-//!    At one and a half times that limit, the connections of all others are closed. This frees the buffers of libp2p,
-//!    whose sum has no limit of its own.
+//! 2. All other peers, called *strangers*, share [`Limits::connections`]. One IP address gets only a part of these
+//!    connections ([`PART_PER_ADDRESS`]). Loopback is exempt, because whole test networks use that address. At the
+//!    connection limit, a new connection replaces the newest connection of the address that has the most, if that
+//!    address has at least two more than the newcomer's address. Otherwise a few computers could keep out all new
+//!    nodes.
+//! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted. At one and a
+//!    half times that limit, the connections of all strangers are closed. This frees the buffers of libp2p, which does
+//!    not limit their total size.
 //! 4. Outgoing connections are not limited here: they lead to configured peers.
 
 use crate::{config::*, transport::origin};
@@ -35,7 +36,7 @@ pub(crate) struct Admission {
     memory_bytes: usize,
     next_check: Instant,
     pub(crate) authorities: HashSet<PeerId>,
-    /// The incoming connections, with the address that each counts for.
+    /// The incoming connections, each with the IP address whose limit it uses.
     incoming: HashMap<ConnectionId, (PeerId, Option<IpAddr>)>,
     /// Connections to be closed.
     displaced: VecDeque<(PeerId, ConnectionId)>,
@@ -66,7 +67,7 @@ impl Admission {
         }
     }
 
-    /// Closes the connections of strangers if the process is far too large (rule 3).
+    /// Closes the connections of strangers if the process uses far too much memory (rule 3).
     pub(crate) fn check_memory(&mut self, now: Instant) {
         if now < self.next_check {
             return;
@@ -84,7 +85,7 @@ impl Admission {
         }
     }
 
-    /// Accepts or refuses a connection. Another one may be closed to make room for it.
+    /// Accepts or refuses a connection. Another connection may be closed to make room for it.
     fn admit(&mut self, peer: &PeerId, address: Option<IpAddr>) -> Result<(), Full> {
         let full = self.check(peer, address);
         if full != Err(Full::Connections) {
@@ -96,8 +97,8 @@ impl Admission {
         Ok(())
     }
 
-    /// Finds the address with the most connections and returns its newest one. That address must have at least two more
-    /// connections than `address`.
+    /// Finds the address with the most connections and returns its newest connection. That address must have at least
+    /// two more connections than `address`.
     fn replaceable(&self, address: Option<IpAddr>) -> Option<(ConnectionId, PeerId)> {
         let mut counts = HashMap::<_, usize>::new();
         let others = || self.incoming.iter().filter(|(_, (peer, _))| !self.authorities.contains(peer));

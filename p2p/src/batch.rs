@@ -1,12 +1,14 @@
 //! Several transactions in one gossip message, because a gossip message costs more than the check of a signature.
 //!
 //! Rules:
-//! 1. The node gets the transactions one by one, and each verdict counts for the peer like that of a single message.
+//! 1. The node gets the transactions one by one, and each verdict affects the peer's record as if the transaction had
+//!    come alone.
 //! 2. Gossip forwards a batch only if all its transactions were accepted. Otherwise this node publishes the accepted
-//!    ones itself. So a valid transaction cannot carry others through the network.
-//! 3. Gossip does not recognize a transaction in another batch, so a stranger can make honest peers send duplicates.
-//!    That must never separate authorities: their transactions never count as useless, in a batch or alone.
-//!    An authority that floods gets only its share of the [queue](crate::queue).
+//!    ones itself. So invalid transactions cannot spread by sharing a batch with a valid one.
+//! 3. Gossip does not recognize a duplicate transaction in a different batch, so an attacker can make honest peers send
+//!    duplicates. This must never make authorities ban each other, so the transactions that an authority sends never
+//!    count as useless, whether in a batch or alone. An authority that floods this node still gets only its share of
+//!    the [queue](crate::queue).
 
 use crate::{
     codec,
@@ -21,7 +23,8 @@ use libp2p::{
 use std::{collections::VecDeque, mem};
 use taonet_consensus::Lane;
 
-/// A received batch that waits for verdicts. Its transactions also wait in the event queue, which limits them.
+/// A received batch that waits for verdicts. Its transactions also wait in the event queue, whose limits therefore
+/// bound the batches.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
     /// Encoded messages, in the order in which the node gets them.
@@ -75,12 +78,12 @@ impl SwarmLoop {
         }
     }
 
-    /// Whether the peer is charged if the node ignores its gossip message (rule 3).
+    /// Whether a gossip message that the node ignores counts against the peer (rule 3).
     pub(crate) fn counts_as_useless(&self, peer: &PeerId, lane: Lane) -> bool {
         lane != Lane::Transactions || !self.swarm.behaviour().admission.authorities.contains(peer)
     }
 
-    /// Takes the verdict on the next transaction of a batch. Returns `false` if `id` is not that of a batch.
+    /// Takes the verdict on the next transaction of a batch. Returns `false` if `id` does not belong to a batch.
     pub(crate) fn judge_batch(&mut self, peer: &PeerId, id: &MessageId, is_accepted: bool) -> bool {
         let Some(batch) = self.batches.get_mut(id) else { return false };
         batch.accepted.extend(batch.waiting.pop_front().filter(|_| is_accepted));

@@ -1,19 +1,30 @@
-//! The encoding of gossip payloads, and of direct requests and responses.
+//! The wire format: the names of protocols and topics, gossip payloads, and direct requests and responses.
 //!
 //! Rules:
-//! 1. A gossip payload is a tag and a message, the announcement of one that is too long for gossip, or a batch.
+//! 1. A gossip payload begins with a tag. The rest is a message, a batch of transactions, or the announcement of a
+//!    message that is too long for gossip.
 //! 2. A direct frame is its length (`u32`, little endian) and its borsh bytes. A length above the limit is rejected
 //!    before the content is read, and memory grows with the received bytes, not with the claimed length.
 //! 3. Bytes that cannot be decoded are errors of kind `InvalidData`: the sender is at fault, not the connection. libp2p
-//!    reports such a response, but not such a request; so it becomes [`Malformed`] in place of a request.
+//!    reports a malformed response, but not a malformed request. So the codec returns [`Malformed`] as if it were a
+//!    request.
+//! 4. Every protocol and topic name contains the genesis hash and the branch, so that nodes of different networks have
+//!    no protocol in common.
 
-use crate::config::{BATCH_TRANSACTIONS, DIRECT_FRAME_BYTES, GOSSIP_BYTES};
+use crate::{
+    Error,
+    config::{BATCH_TRANSACTIONS, DIRECT_FRAME_BYTES, GOSSIP_BYTES},
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use libp2p::{StreamProtocol, request_response};
+use libp2p::{
+    StreamProtocol,
+    gossipsub::{IdentTopic, TopicHash},
+    request_response,
+};
 use std::io;
 use taonet_chain::{Domain, Hash};
-use taonet_consensus::{MAX_MESSAGE_BYTES, Message};
+use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, Message};
 
 /// The tag of a payload with a message.
 const INLINE: u8 = 0;
@@ -21,6 +32,43 @@ const INLINE: u8 = 0;
 const ANNOUNCED: u8 = 1;
 /// The tag of a payload with several transactions.
 const BATCH: u8 = 2;
+
+/// The names of protocols and topics on one network.
+#[derive(Clone, Debug)]
+pub(crate) struct Names {
+    /// The name that `identify` reports. Peers that report another name are refused.
+    pub(crate) network: String,
+    /// The gossip protocol, without its version.
+    pub(crate) gossip: String,
+    /// The protocol of direct messages.
+    pub(crate) direct: StreamProtocol,
+    /// The topic of votes and proposals.
+    pub(crate) agreement: IdentTopic,
+    /// The topic of transactions; it is separate, so that they never delay a vote.
+    pub(crate) transactions: IdentTopic,
+}
+
+impl Names {
+    /// The names of `network`. The leading number is the version of the wire format.
+    pub(crate) fn of(network: &taonet_chain::Network) -> Result<Names, Error> {
+        let base = format!("/taonet/3/{}/{}", network.genesis, network.branch);
+        let direct = StreamProtocol::try_from_owned(format!("{base}/direct"))
+            .map_err(|error| Error::Setup(error.to_string()))?;
+        Ok(Names {
+            gossip: format!("{base}/gossip"),
+            direct,
+            agreement: IdentTopic::new(format!("{base}/agreement")),
+            transactions: IdentTopic::new(format!("{base}/transactions")),
+            network: base,
+        })
+    }
+
+    /// The topic of a message; `None` if it is for one peer.
+    pub(crate) fn topic(&self, message: &Message) -> Option<TopicHash> {
+        let topic = if message.lane() == Lane::Transactions { &self.transactions } else { &self.agreement };
+        message.is_gossip().then(|| topic.hash())
+    }
+}
 
 /// The hash and length of a long message, which is fetched from the peer that announces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -216,6 +264,7 @@ mod tests {
         tests::{blocks, transaction, vote},
     };
     use futures::{executor::block_on, io::Cursor};
+    use taonet_chain::Network;
 
     fn frame(value: &(impl BorshSerialize + Sync)) -> Vec<u8> {
         let mut io = Cursor::new(Vec::new());
@@ -348,5 +397,19 @@ mod tests {
                 assert_eq!(address.to_string().parse::<crate::Address>().ok(), Some(address), "{text}");
             }
         });
+    }
+
+    #[test]
+    fn networks_and_branches_share_no_name() {
+        let base = Network { genesis: Hash::ZERO, branch: 0 };
+        let others = [Network { branch: 1, ..base }, Network { genesis: Hash([1; 32]), branch: 0 }];
+        for other in others {
+            let (a, b) = (Names::of(&base).unwrap(), Names::of(&other).unwrap());
+            assert_ne!(a.network, b.network);
+            assert_ne!(a.gossip, b.gossip);
+            assert_ne!(a.direct, b.direct);
+            assert_ne!(a.agreement.hash(), b.agreement.hash());
+            assert_ne!(a.transactions.hash(), b.transactions.hash());
+        }
     }
 }

@@ -1,44 +1,26 @@
-//! The configuration of a network, and all its limits.
+//! All limits of a network.
 //!
 //! Rules:
-//! 1. Everything that an outsider can fill has a named limit here, with its reason.
-//! 2. Times and sizes are chosen for 2 to 32 nodes on one computer. They are local, so nodes may differ in them.
+//! 1. Every queue, list and buffer that a peer can fill has a named limit here, with its reason.
+//! 2. Times and sizes are chosen for 2 to 32 nodes on one computer. They are not part of consensus, so nodes may use
+//!    different values.
 
-use crate::{Address, NodeFaults};
 use std::time::Duration;
-use taonet_chain::Keypair;
 use taonet_consensus::MAX_MESSAGE_BYTES;
-
-/// The configuration for [`spawn`](crate::spawn).
-#[derive(Clone, Debug)]
-pub struct Config {
-    /// The key of this node. Its account is the id of the node on the network.
-    pub key: Keypair,
-    /// The network of this node. Peers of other networks are refused.
-    pub network: taonet_chain::Network,
-    /// The addresses to listen on, usually one. Port 0 takes any free port.
-    pub listen: Vec<Address>,
-    /// Peers to stay connected to. They are dialed again, with growing pauses, whenever they disconnect.
-    pub peers: Vec<Address>,
-    /// The limits for peers.
-    pub limits: Limits,
-    /// Link faults from the first connection on; none by default.
-    pub link_faults: NodeFaults,
-}
 
 /// The resources that peers may use.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Incoming connections. Those of authorities are always accepted, and not counted.
+    /// Incoming connections. Connections of authorities are always accepted and do not count.
     pub connections: u32,
     /// Resident memory of this process in bytes, above which only authorities are accepted.
     pub memory_bytes: usize,
-    /// What is read from all incoming connections together, except those of authorities.
+    /// The total rate at which the node reads from incoming connections. Connections of authorities do not count.
     pub bytes_per_second: u32,
-    /// How long a peer may take to read one message. Then its connection is closed.
+    /// How long a peer may take to read one message. After this time its connection is closed.
     pub unread_time: Duration,
     /// Valid but useless messages that one peer may send at once. A quarter of this number is forgiven per second.
-    /// Exceeding it is a violation.
+    /// Exceeding the limit is a violation.
     pub useless: u32,
 }
 
@@ -57,10 +39,11 @@ impl Default for Limits {
 /// The default of [`Limits::bytes_per_second`]: twice the rate at which a peer serves blocks.
 const STRANGER_BYTES: u32 = 16 << 20;
 
-/// What is read from a stranger before the others get their turn: some hundred votes or transactions.
+/// The bytes that are read from one stranger (a peer that dialed this node and is not an authority) before the other
+/// strangers get their turn: a few hundred votes or transactions.
 pub(crate) const TURN_BYTES: usize = 64 * 1024;
 
-/// Strangers may send the bytes of this time at once: a few of the longest messages.
+/// Strangers may send a burst of as many bytes as their rate allows in this time: a few of the longest messages.
 pub(crate) const BURST_TIME: Duration = Duration::from_millis(250);
 
 /// How often the memory of the process is measured while strangers are connected.
@@ -72,15 +55,16 @@ pub(crate) const CLOSE_TIME: Duration = Duration::from_millis(500);
 /// Commands that wait for the swarm loop. The sender waits while the queue is full.
 pub(crate) const COMMAND_QUEUE: usize = 1024;
 
-/// The longest message inside gossip. A longer one is announced and fetched, because gossip copies its bytes for every
-/// peer.
+/// The longest message inside gossip. A longer message is announced and fetched, because gossip copies its bytes for
+/// every peer.
 pub(crate) const GOSSIP_BYTES: usize = 256 * 1024;
 
-/// The most transactions in one gossip message. None is forwarded before all are checked, which takes a few
-/// milliseconds.
+/// The most transactions in one gossip message. No transaction of a batch is forwarded before all are checked, which
+/// takes a few milliseconds.
 pub(crate) const BATCH_TRANSACTIONS: usize = 64;
 
-/// The length at which a batch stops growing. With one more transaction it is still far below [`GOSSIP_BYTES`].
+/// The length at which a batch stops growing. Even with one more transaction, the batch is still far below
+/// [`GOSSIP_BYTES`].
 pub(crate) const BATCH_BYTES: usize = 16 * 1024;
 
 /// The longest gossip frame: the longest message with its envelope. Gossip applies this limit to its read buffer, which
@@ -90,11 +74,12 @@ pub(crate) const GOSSIP_FRAME_BYTES: usize = GOSSIP_BYTES + 16 * 1024;
 /// The longest gossip frame without a message: the subscriptions to both topics.
 pub(crate) const GOSSIP_CONTROL_BYTES: usize = 256;
 
-/// Gossip frames without a message, and messages of identify, on one connection in a [`CONTROL_PERIOD`]. An honest peer
-/// sends about ten when it connects, and then a few in a minute.
+/// The maximum number of control frames on one connection in a [`CONTROL_PERIOD`]. Control frames are gossip frames
+/// without a message, and messages of the identify protocol. An honest peer sends about ten when it connects, and then
+/// a few in a minute.
 pub(crate) const CONTROL_FRAMES: u32 = 24;
 
-/// The time after which these frames are counted from zero again.
+/// The time after which control frames are counted from zero again.
 pub(crate) const CONTROL_PERIOD: Duration = Duration::from_secs(10);
 
 /// The longest frame of a direct request or response: the longest message and its tag.
@@ -112,9 +97,8 @@ pub(crate) const DIRECT_WAITING: usize = 256;
 /// Bytes of direct messages that wait for one peer.
 pub(crate) const DIRECT_WAITING_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 
-/// Announced bodies that are being fetched from all peers except authorities: each may be as long as a message. Some
-/// fetches are reserved for authorities, so that peers cannot block their proposals by announcing bodies and not
-/// sending them.
+/// The maximum number of announced messages that are fetched at once from all peers that are not authorities. Fetches
+/// from authorities do not count, so other peers cannot block proposals by announcing messages and never sending them.
 pub(crate) const FETCHES: usize = 16;
 
 /// Concurrent fetches of announced bodies from one peer, so that it cannot use up the total.
@@ -123,10 +107,10 @@ pub(crate) const FETCHES_PER_PEER: usize = 4;
 /// Bytes of announced bodies that are kept for other peers; the oldest are dropped first.
 pub(crate) const BODY_CACHE_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 
-/// The timeout of a handshake. After it, a peer has the same time to prove that it belongs to this network.
+/// The timeout of a handshake. After the handshake, a peer has the same time to prove that it belongs to this network.
 pub(crate) const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
 
-/// How long a refused peer stays connected, so that it learns the reason as well.
+/// How long a refused peer stays connected, so that the peer can also find out that the networks differ.
 pub(crate) const REFUSAL_GRACE: Duration = Duration::from_millis(200);
 
 /// The number of violations that ends the connection and starts a ban.
@@ -137,13 +121,13 @@ pub(crate) const VIOLATIONS: u32 = 8;
 /// second is about as many transactions as a network on two cores sustains.
 pub(crate) const USELESS_MESSAGES: u32 = 16_384;
 
-/// An announcement whose body is gone counts as this many useless messages. A busy peer may have dropped the body
-/// before it was fetched; but announcing a body that never existed is cheap, and makes other nodes request it for
-/// nothing.
+/// If a peer announces a message and then does not have it, this counts as this many useless messages. It is not a
+/// violation, because a busy peer may have dropped the message before it was fetched. But it must count, because false
+/// announcements are cheap and make other nodes send requests in vain.
 pub(crate) const MISSING_BODY_COST: u32 = 64;
 
-/// The time without a violation after which one is forgiven. It is longer than [`DIRECT_TIMEOUT`]; otherwise a peer
-/// could let every fetch time out.
+/// One violation is forgiven after this time without a new violation. The time is longer than [`DIRECT_TIMEOUT`];
+/// otherwise a peer could let every fetch time out.
 pub(crate) const FORGIVE_AFTER: Duration = Duration::from_secs(60);
 
 /// Disconnected peers whose violations are remembered; the oldest are dropped first.
@@ -152,7 +136,7 @@ pub(crate) const FORMER_PEERS: usize = 1024;
 /// The duration of a ban.
 pub(crate) const BAN_TIME: Duration = Duration::from_secs(60);
 
-/// Bans that are remembered; the oldest are dropped first. New keys are free, so this list must not grow.
+/// Bans that are remembered; the oldest are dropped first. New keys cost nothing, so this list needs a limit.
 pub(crate) const BANS: usize = 256;
 
 /// Addresses that are kept connected, from the configuration and from commands together.
@@ -170,7 +154,7 @@ pub(crate) const REFUSED_RETRY: Duration = Duration::from_secs(30);
 /// Connections to one peer: both sides may dial at once, at more than one address.
 pub(crate) const CONNECTIONS_PER_PEER: usize = 4;
 
-/// The limit for one IP address is that of all incoming connections divided by this.
+/// One IP address may use the limit of incoming connections divided by this number.
 pub(crate) const PART_PER_ADDRESS: usize = 4;
 
 /// Incoming connections whose handshake is in progress: each costs a signature and some memory.
@@ -194,12 +178,12 @@ pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 /// The first heartbeat of gossip, so that a new node finds its peers soon.
 pub(crate) const FIRST_HEARTBEAT: Duration = Duration::from_millis(100);
 
-/// Heartbeats for which gossip keeps a message. A later verdict forwards nothing.
+/// Heartbeats for which gossip keeps a message. If the verdict comes later, the message is not forwarded.
 pub(crate) const HISTORY: usize = 10;
 
 /// How long gossip recognizes a duplicate. This is longer than a message can travel: it is kept for [`HISTORY`]
 /// heartbeats and waits [`GOSSIP_WAIT`] in a queue, ten seconds together; a direct fetch takes [`DIRECT_TIMEOUT`].
-/// Under load each additional second keeps thousands of ids; the default of the library is a minute.
+/// Under load, each additional second means thousands more ids in memory; the default of the library is a minute.
 pub(crate) const DUPLICATES: Duration = Duration::from_secs(15);
 
 /// Connections are never closed for being idle.

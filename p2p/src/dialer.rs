@@ -1,9 +1,10 @@
 //! Keeps the connections to the configured peers.
 //!
 //! Rules:
-//! 1. A target is an address that should always be connected. It waits, is being dialed, or is connected.
-//! 2. After each failure the pause doubles, from [`FIRST_RETRY`] to [`LAST_RETRY`]. The pause is reset when the peer
-//!    admits this node, and it is [`REFUSED_RETRY`] after a refusal.
+//! 1. A target is an address that should always be connected. A target is waiting for its next dial, being dialed, or
+//!    connected.
+//! 2. After each failure the pause doubles, from [`FIRST_RETRY`] to [`LAST_RETRY`]. The pause is reset when this node
+//!    admits the peer. After this node refuses or bans the peer, the pause is [`REFUSED_RETRY`].
 //! 3. The address of a known node is not dialed while that node is connected at any address.
 
 use crate::{Address, address::peer_id, config::*};
@@ -27,7 +28,7 @@ enum State {
 #[derive(Debug)]
 struct Target {
     address: Address,
-    /// The expected peer, or the last one at this address.
+    /// The expected peer, or the peer that was last found at this address.
     peer: Option<PeerId>,
     state: State,
     pause: Duration,
@@ -88,7 +89,7 @@ impl Dialer {
         None
     }
 
-    /// A connection was established, by either side.
+    /// Records that either side established a connection.
     pub(crate) fn connected(&mut self, connection: ConnectionId, peer: PeerId) {
         for target in &mut self.targets {
             if target.state == State::Dialing(connection) {
@@ -98,21 +99,21 @@ impl Dialer {
         }
     }
 
-    /// Sets the pause before the next dial of a peer: short if it admitted this node, long if it refused it.
+    /// Sets the pause before the next dial of a peer(rule 2).
     pub(crate) fn set_pause(&mut self, peer: PeerId, pause: Duration) {
         for target in self.targets.iter_mut().filter(|target| target.peer == Some(peer)) {
             target.pause = pause;
         }
     }
 
-    /// A dial failed. Returns the address for the log.
+    /// Records that a dial failed. Returns the address for the log.
     pub(crate) fn failed(&mut self, connection: ConnectionId, now: Instant) -> Option<&Address> {
         let target = self.targets.iter_mut().find(|target| target.state == State::Dialing(connection))?;
         target.wait(now);
         Some(&target.address)
     }
 
-    /// The last connection to a peer was closed.
+    /// Records that the last connection to a peer was closed.
     pub(crate) fn disconnected(&mut self, peer: PeerId, now: Instant) {
         for target in &mut self.targets {
             if target.state == State::Connected(peer) {
@@ -121,7 +122,7 @@ impl Dialer {
         }
     }
 
-    /// Removes the target that was dialed: it is this node itself.
+    /// Removes the target of a dial that reached this node itself.
     pub(crate) fn forget(&mut self, connection: ConnectionId) {
         self.targets.retain(|target| target.state != State::Dialing(connection));
     }

@@ -1,16 +1,16 @@
 //! Link faults, which can be changed while the node runs.
 //!
 //! Rules:
-//! 1. A [`LinkFaults`] describes the faults that this node applies to one peer. Both ends of a connection have one, and
-//!    `taonet net` sets both.
+//! 1. A [`LinkFaults`] describes the faults that this node applies to one peer. Each end of a connection has its own
+//!    faults, and `taonet net` sets both.
 //! 2. **Cut**: connections to the peer are closed at once, and neither side can open a new one. Nothing is transmitted.
-//! 3. **Mute**: a one-way cut, as far as a stream permits it. The bytes of the peer still arrive. Ours wait until the
-//!    link is open again. A connection that stays mute is closed when its pings time out, half a minute later, and the
-//!    waiting bytes are lost. A new connection is impossible, because a handshake needs both directions.
+//! 3. **Mute**: a one-way cut. The bytes of the peer still arrive, but this node's bytes wait until the link is open
+//!    again. A connection that stays mute is closed when its pings time out, half a minute later, and the waiting bytes
+//!    are lost. A new connection is impossible, because a handshake needs both directions.
 //! 4. **Latency** and **jitter** delay outgoing bytes. A **lost** packet is sent again, so it arrives later by the time
 //!    of a retransmission. The order of the bytes does not change, as with TCP.
-//! 5. The random numbers follow from the seed and the peer. How many are drawn depends on the transmitted bytes, so
-//!    runs of real processes are not exactly repeatable.
+//! 5. The seed and the peer determine the random numbers. But how many numbers are drawn depends on the transmitted
+//!    bytes, so runs of real processes are not exactly repeatable.
 //! 6. [`shaped_stream`](crate::shaped_stream) limits the delayed bytes; writers above the limit wait.
 
 use crate::{Error, config::DIAL_TARGETS};
@@ -27,19 +27,19 @@ pub const MAX_LOSS_PPM: u32 = 500_000;
 /// Whether a link transmits bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LinkStatus {
-    /// In both directions.
+    /// The link transmits in both directions.
     #[default]
     Open,
-    /// Only from the peer to this node.
+    /// The link transmits only from the peer to this node.
     Mute,
-    /// In no direction.
+    /// The link transmits nothing.
     Cut,
 }
 
 /// The faults of the link to one peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkFaults {
-    /// Whether it transmits bytes.
+    /// Whether the link transmits bytes.
     pub status: LinkStatus,
     /// The delay of outgoing bytes.
     pub latency: Duration,
@@ -104,7 +104,8 @@ impl FaultControl {
         Ok(FaultControl(Arc::new(watch::channel(link_faults).0)))
     }
 
-    /// Replaces all link faults, or none on an error. When this returns, no link that is cut transmits a byte.
+    /// Replaces all link faults; on an error nothing changes. When this returns, the links that are cut have stopped
+    /// transmitting.
     pub fn set(&self, link_faults: NodeFaults) -> Result<(), Error> {
         link_faults.check()?;
         self.0.send_replace(link_faults);
@@ -127,7 +128,7 @@ const PACKET_BYTES: usize = 1_400;
 /// The time after which a lost packet is sent again, as Linux does it on a short link.
 const RETRANSMISSION: Duration = Duration::from_millis(200);
 
-/// How often a packet can be lost; the last one arrives three seconds late.
+/// How often a packet can be lost. After that many losses it arrives three seconds late.
 const RETRIES: u32 = 4;
 
 /// The unit of probabilities.
@@ -136,10 +137,10 @@ const MILLION: u64 = 1_000_000;
 /// Computes when the bytes of one connection leave.
 ///
 /// Rules:
-/// 1. A write is as many packets as its length needs, and the latest of them counts.
-/// 2. Each packet takes the latency plus or minus the jitter. A lost one is sent again after [`RETRANSMISSION`], and
-///    after twice the last time if it is lost again, at most [`RETRIES`] times.
-/// 3. A write never leaves before an earlier one of the same connection.
+/// 1. A write is divided into packets, and is delayed as long as its slowest packet.
+/// 2. Each packet takes the latency plus or minus the jitter. A lost packet is sent again after [`RETRANSMISSION`].
+///    This time doubles with each further loss, up to [`RETRIES`] losses.
+/// 3. A write never leaves before an earlier write of the same connection.
 #[derive(Debug)]
 pub(crate) struct Delays {
     /// The state of SplitMix64.

@@ -2,11 +2,11 @@
 //!
 //! Rules:
 //! 1. Gossip is anonymous and identifies a message by the hash of its topic and bytes. So a vote that arrives on many
-//!    paths is one message; messages have their own signatures. The topic is part of the hash, so that nobody can
-//!    suppress a message by sending its bytes on the wrong topic first.
+//!    paths counts as one message. Gossip needs no signatures, because the messages carry their own. The topic is part
+//!    of the hash, so that nobody can suppress a message by sending its bytes on the wrong topic first.
 //! 2. Nothing is forwarded before the verdict of the replica.
 //! 3. A node sends its own messages to all subscribed peers at once, so that a vote needs one hop. Other messages are
-//!    forwarded along a mesh of four.
+//!    forwarded to the four peers of the node's mesh.
 //! 4. A frame contains one message, one control message, or subscriptions. Any other frame is refused, and frames
 //!    without a message are counted ([`CONTROL_FRAMES`]). The library does not limit their cost: for each id of
 //!    IDONTWANT it searches all messages that wait for the peer.
@@ -17,7 +17,7 @@
 //! - IHAVE is neither sent nor answered, because without scores the library never forgets the ids that it has asked
 //!   for. `Status` messages repair lost votes.
 
-use crate::{Error, behaviour::Names, config::*, metrics::Violation};
+use crate::{Error, codec::Names, config::*, metrics::Violation};
 use libp2p::{
     Multiaddr, PeerId,
     core::{Endpoint, transport::PortUse},
@@ -37,7 +37,7 @@ use std::{
 use taonet_chain::{Domain, Hash};
 use tokio::time::Instant;
 
-/// The library's behaviour with our two topics only, so that peers cannot fill memory with others.
+/// The library's behaviour with our two topics only, so that peers cannot fill memory with other topics.
 type Gossipsub = gossipsub::Behaviour<IdentityTransform, WhitelistSubscriptionFilter>;
 
 /// The library does not export this type.
@@ -57,7 +57,7 @@ pub(crate) struct Gossip {
     /// The frames without a message since the start of the current [`CONTROL_PERIOD`].
     control_frames: HashMap<ConnectionId, u32>,
     period_start: Instant,
-    /// At most one, because the swarm takes it before it passes the next frame.
+    /// Holds at most one violation, because the swarm takes it before it passes the next frame.
     violations: VecDeque<(PeerId, Violation)>,
 }
 
@@ -77,7 +77,7 @@ impl Gossip {
         Ok(Gossip { inner, topics, control_frames, period_start: Instant::now(), violations })
     }
 
-    /// Rule 4.
+    /// Checks a frame against rule 4.
     fn check(&mut self, connection: ConnectionId, event: &HandlerEvent) -> Result<(), Violation> {
         let HandlerEvent::Message { rpc, invalid_messages } = event else { return Ok(()) };
         // The library adds an entry for extensions to every frame.

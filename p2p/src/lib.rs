@@ -14,24 +14,23 @@
 //! 1. **One network.** Genesis hash and branch are part of every protocol name. A peer of another network is refused
 //!    with a reason. There is no local discovery (mDNS), because two networks on one computer must never connect.
 //! 2. **Broadcasts** travel by anonymous gossip. Nothing is forwarded before the verdict of the replica. A message
-//!    above 256 KiB is only announced. Each peer fetches it from the peer that announced it, and announces it again
-//!    after it was accepted. So a body crosses each connection once.
+//!    above 256 KiB is only announced. Each node fetches the message (the *body*) from the peer that announced it, and
+//!    forwards the announcement after its replica has accepted the message. So a body crosses each connection once.
 //! 3. **Direct messages** are requests with an empty response.
 //! 4. Gossip and direct messages can be lost. The `Status` messages of the replica repair this.
 //! 5. **Votes before transactions.** They have separate topics, and separate lanes in the event queue ([`Events`]).
 //! 6. **Peers are not trusted.** All frames, queues and lists have the limits of `config.rs`. Only `codec.rs` decodes
-//!    bytes. Violations are counted and lead to a ban. Everything that waits for a peer has a timeout, and authorities
-//!    have reserved places.
-//! 7. **Link faults** work below all of this: a link can be cut, mute, slow or lossy while the node runs
-//!    ([`FaultControl`]).
+//!    bytes. Violations are counted and lead to a ban. Everything that waits for a peer has a timeout, and the limits
+//!    for other peers cannot keep out authorities.
+//! 7. **Link faults** apply in the transport, below these protocols: a link can be cut, mute, slow or lossy while the
+//!    node runs ([`FaultControl`]).
 //!
-//! Reading order: `network.rs` (the interface), `swarm_loop.rs` (the loop, commands and connections),
+//! Reading order: `network.rs` (the start), `swarm_loop.rs` (the loop, commands and connections),
 //! `messages.rs`, and then the parts that these use.
 
 mod address;
 mod admission;
 mod batch;
-mod behaviour;
 mod codec;
 mod config;
 mod dialer;
@@ -44,14 +43,38 @@ mod peers;
 mod queue;
 mod shaped_stream;
 mod swarm_loop;
-mod throttle;
 mod transport;
 
 pub use address::Address;
-pub use config::{Config, Limits};
+pub use config::Limits;
 pub use faults::{FaultControl, LinkFaults, LinkStatus, MAX_DELAY, MAX_LOSS_PPM, NodeFaults};
-pub use network::{Command, Error, Event, GossipId, Network, spawn};
-pub use queue::Events;
+pub use network::{Config, Network, spawn};
+pub use queue::{Event, Events, GossipId};
+pub use swarm_loop::Command;
+
+/// Why a network cannot start, or an address is invalid.
+#[derive(Debug, thiserror::Error)]
+#[allow(missing_docs)]
+pub enum Error {
+    /// Another process listens on the address.
+    #[error("{address} is taken by another process; stop that process or choose another port")]
+    PortTaken { address: String },
+    /// Listening failed for another reason.
+    #[error("cannot listen on {address}: {reason}")]
+    Listen { address: String, reason: String },
+    /// An invalid address.
+    #[error("invalid address {text:?} ({reason}); write 127.0.0.1:4000 or /ip4/127.0.0.1/tcp/4000")]
+    Address { text: String, reason: String },
+    /// The key of the node is unusable.
+    #[error("the node key is not an ed25519 key: {0}")]
+    Key(String),
+    /// A link fault exceeds its limit.
+    #[error("invalid link: {0}")]
+    LinkFaults(String),
+    /// The libp2p protocols cannot be set up.
+    #[error("the network cannot be set up: {0}")]
+    Setup(String),
+}
 
 #[cfg(test)]
 #[path = "../../chain/tests/fuzz/engine.rs"]

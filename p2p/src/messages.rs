@@ -1,4 +1,4 @@
-//! Messages from the peers, and the bodies of long messages.
+//! Receives messages from peers. A message that is too long for gossip is announced, and its *body* is fetched.
 //!
 //! Rules:
 //! 1. Malformed messages, messages on the wrong topic and false announcements are violations of the peer that sent
@@ -44,7 +44,8 @@ pub(crate) struct BodyCache {
     /// Oldest first, at most [`BODY_CACHE_BYTES`].
     bodies: VecDeque<Body>,
     bytes: usize,
-    /// Bodies without a verdict of the replica so far. They also wait in its queue, which limits them.
+    /// Bodies that wait for the replica's verdict. Their messages also wait in the event queue, whose limits therefore
+    /// bound this map.
     unjudged: HashMap<MessageId, (Hash, Vec<u8>)>,
 }
 
@@ -81,7 +82,7 @@ impl BodyCache {
         body.sent_to.insert(peer).then_some(body.bytes.as_slice())
     }
 
-    /// A disconnected peer may get all bodies again.
+    /// Forgets what was sent to a disconnected peer, so that the peer may fetch all bodies again.
     pub(crate) fn forget_peer(&mut self, peer: &PeerId) {
         for body in &mut self.bodies {
             body.sent_to.remove(peer);
@@ -217,7 +218,8 @@ impl SwarmLoop {
             },
             Request::Message(bytes) => {
                 match codec::read_message(&bytes) {
-                    // It would not be forwarded, and could fill one mempool without ever reaching a proposer.
+                    // A direct transaction would not be forwarded, and could fill one mempool without ever reaching a
+                    // proposer.
                     Ok(Message::Transaction(_)) => self.add_violation(peer, Violation::WrongTopic),
                     Ok(message) => drop(self.deliver(peer, message, bytes.len(), None)),
                     Err(_) => self.add_violation(peer, Violation::BadBytes),

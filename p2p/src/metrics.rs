@@ -1,8 +1,8 @@
 //! The Prometheus metrics of the network.
 //!
 //! libp2p counts its connections, gossip and pings under `libp2p_*`. The decisions of this crate are counted under
-//! `taonet_p2p_*`. Each label has a fixed set of values: nothing that a peer sends becomes a label. That is why the
-//! metrics of identify and gossip's metrics by topic are not used.
+//! `taonet_p2p_*`. Each label has a fixed set of values: nothing that a peer sends becomes a label. For this reason,
+//! the metrics of identify and the per-topic metrics of gossip are not used.
 
 use libp2p::metrics as libp2p_metrics;
 use prometheus_client::{
@@ -42,7 +42,7 @@ pub(crate) enum Violation {
     WrongTopic,
     /// A message that the replica rejected.
     Rejected,
-    /// An announced body that was not sent, or not the announced one.
+    /// The peer did not send an announced body, or sent a different body.
     FalseAnnouncement,
     /// Too many useless messages.
     Useless,

@@ -1,28 +1,44 @@
-//! The interface of the network: commands in, events out, and its start.
+//! Starts a network from its configuration, and returns the channels for its commands and events.
 
 use crate::{
-    Address, Config, Events, FaultControl,
+    Address, Error, Events, FaultControl, Limits, NodeFaults,
     address::keypair,
-    behaviour::{Behaviour, Names},
+    codec::Names,
     config::{COMMAND_QUEUE, IDLE_TIME},
     dialer::Dialer,
     messages::BodyCache,
     metrics::Metrics,
     peers::Peers,
     queue::event_queue,
-    swarm_loop::SwarmLoop,
-    throttle::Throttle,
-    transport,
+    swarm_loop::{Behaviour, Command, SwarmLoop},
+    transport::{self, Throttle},
 };
-use libp2p::{Swarm, gossipsub::MessageId, swarm};
+use libp2p::{Swarm, swarm};
 use prometheus_client::registry::Registry;
 use std::{collections::HashMap, sync::Arc};
-use taonet_chain::Transaction;
-use taonet_consensus::{Acceptance, Lane, Message, Misbehavior, NodeId};
+use taonet_chain::Keypair;
+use taonet_consensus::NodeId;
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,
 };
+
+/// The configuration for [`spawn`].
+#[derive(Clone, Debug)]
+pub struct Config {
+    /// The key of this node. Its account is the id of the node on the network.
+    pub key: Keypair,
+    /// The network of this node. Peers of other networks are refused.
+    pub network: taonet_chain::Network,
+    /// The addresses to listen on, usually one. Port 0 takes any free port.
+    pub listen: Vec<Address>,
+    /// Peers to stay connected to. They are dialed again, with growing pauses, whenever they disconnect.
+    pub peers: Vec<Address>,
+    /// The limits for peers.
+    pub limits: Limits,
+    /// Link faults from the first connection on; none by default.
+    pub link_faults: NodeFaults,
+}
 
 /// A running network. It ends when `events` or all senders of `commands` are dropped.
 pub struct Network {
@@ -36,7 +52,7 @@ pub struct Network {
     pub listening: Vec<Address>,
     /// The link faults, which can be changed at any time.
     pub links: FaultControl,
-    /// Ends when the network has ended and its ports are free.
+    /// The task of the swarm loop. It ends when the network has stopped and its ports are free.
     pub task: JoinHandle<()>,
 }
 
@@ -48,72 +64,6 @@ impl Network {
         // If the task panicked, the panic is already in the log.
         let _ = self.task.await;
     }
-}
-
-/// A command of the node. There is no reply: a failure is counted, and the `Status` messages of the replica repair it.
-#[derive(Clone, Debug)]
-#[allow(missing_docs)]
-pub enum Command {
-    /// Send a transaction, proposal or vote to all nodes. Repeating it within a few seconds has no effect.
-    Broadcast(Message),
-    /// Send new transactions to all nodes in as few messages as possible, and give verdicts on received
-    /// messages. Every message that was received with an `id` needs one within five seconds; gossip forwards nothing
-    /// before it. A rejection counts as a violation of the peer.
-    Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)> },
-    /// Send a message to one connected node.
-    Send { to: NodeId, message: Message },
-    /// A peer misbehaved some time ago.
-    Penalty { peer: NodeId, misbehavior: Misbehavior },
-    /// Set the authorities. Their connections do not count against the limits.
-    Authorities(Vec<NodeId>),
-    /// Keep a connection to this address from now on.
-    Dial(Address),
-    /// Close all connections to a node. A configured peer is dialed again.
-    Disconnect(NodeId),
-}
-
-/// An event for the node.
-#[derive(Clone, Debug)]
-#[allow(missing_docs)]
-#[allow(clippy::large_enum_variant, reason = "nearly every event is a message")]
-pub enum Event {
-    /// A node of this network is connected and can receive broadcasts and direct messages.
-    Connected(NodeId),
-    /// A node disconnected.
-    Disconnected(NodeId),
-    /// A message arrived from a peer, which for gossip is not necessarily its author. It is decoded, but not verified.
-    /// Its id is for the verdict, if it came by gossip.
-    Received { from: NodeId, message: Message, id: Option<GossipId> },
-    /// A peer of another network was refused. The name of that network is printable and has a limited length.
-    Refused { node: NodeId, network: String },
-}
-
-/// The id of a message that came by gossip. The transactions of a batch share one, and need their verdicts in order.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct GossipId(pub(crate) MessageId, pub(crate) Lane);
-
-/// Why a network cannot start, or an address is invalid.
-#[derive(Debug, thiserror::Error)]
-#[allow(missing_docs)]
-pub enum Error {
-    /// Another process listens there.
-    #[error("{address} is taken by another process; stop that process or choose another port")]
-    PortTaken { address: String },
-    /// Listening failed for another reason.
-    #[error("cannot listen on {address}: {reason}")]
-    Listen { address: String, reason: String },
-    /// An invalid address.
-    #[error("invalid address {text:?} ({reason}); write 127.0.0.1:4000 or /ip4/127.0.0.1/tcp/4000")]
-    Address { text: String, reason: String },
-    /// The key of the node is unusable.
-    #[error("the node key is not an ed25519 key: {0}")]
-    Key(String),
-    /// A link fault exceeds its limit.
-    #[error("invalid link: {0}")]
-    LinkFaults(String),
-    /// The libp2p protocols cannot be set up.
-    #[error("the network cannot be set up: {0}")]
-    Setup(String),
 }
 
 /// Starts a network: listens on the addresses of `config` and begins to dial its peers. Peers that cannot be reached

@@ -4,10 +4,10 @@
 //! 1. A peer is *admitted* once it uses one of our protocols, whose names only nodes of this network know. From then on
 //!    it counts as connected. A peer that does not do this within [`HANDSHAKE_TIME`] is refused.
 //! 2. Violations are counted, and one is forgiven per [`FORGIVE_AFTER`]. A peer with [`VIOLATIONS`] of them is banned
-//!    for [`BAN_TIME`]. Reconnecting does not reset the [`Record`], and messages still get a verdict after a
-//!    disconnection.
-//! 3. A single useless message is not a violation, but too many at once are one ([`Limits::useless`]).
-//! 4. Direct messages that wait for a peer are counted, so that one that does not read them cannot fill memory.
+//!    for [`BAN_TIME`]. Reconnecting does not reset the peer's [`Record`], and a verdict that comes after the peer
+//!    disconnected still counts.
+//! 3. A single useless message is not a violation, but too many at once count as one violation ([`Limits::useless`]).
+//! 4. Direct messages that wait for a peer are counted, so that a peer that does not read them cannot fill memory.
 
 use crate::config::*;
 use libp2p::{PeerId, gossipsub::TopicHash};
@@ -20,7 +20,7 @@ struct Peer {
     node: NodeId,
     admitted: bool,
     topics: HashSet<TopicHash>,
-    /// When it is disconnected, unless it is admitted before.
+    /// The time at which the peer is disconnected, unless it is admitted before then.
     deadline: Option<Instant>,
     refused: bool,
     record: Record,
@@ -94,7 +94,7 @@ impl Peers {
         }
     }
 
-    /// Admits a peer that used one of our protocols. Returns the node if it is new.
+    /// Admits a peer that used one of our protocols. Returns its node id the first time.
     pub(crate) fn admit(&mut self, id: &PeerId) -> Option<NodeId> {
         let peer = self.connected.get_mut(id).filter(|peer| !peer.admitted && !peer.refused)?;
         peer.admitted = true;
@@ -109,7 +109,7 @@ impl Peers {
         peer.topics.len() == 2
     }
 
-    /// Marks a peer of another network, to be disconnected after [`REFUSAL_GRACE`]. Returns the node if it is new.
+    /// Marks a peer of another network, to be disconnected after [`REFUSAL_GRACE`]. Returns its node id the first time.
     pub(crate) fn refuse(&mut self, id: &PeerId, now: Instant) -> Option<NodeId> {
         let peer = self.connected.get_mut(id).filter(|peer| !peer.refused)?;
         peer.refused = true;
@@ -145,7 +145,7 @@ impl Peers {
         too_many
     }
 
-    /// Bans a peer and clears its record. Returns the peer whose ban is dropped if the list is full.
+    /// Bans a peer and clears its record. If the list is full, drops the oldest ban and returns its peer.
     pub(crate) fn ban(&mut self, id: PeerId, now: Instant) -> Option<PeerId> {
         if let Some(record) = self.record(&id) {
             *record = Record::clean(now);
@@ -191,7 +191,7 @@ impl Peers {
         fits
     }
 
-    /// Counts a direct message that no longer waits. After a reconnection the count starts from zero.
+    /// Stops counting a direct message that no longer waits. After a reconnection the count starts from zero.
     pub(crate) fn release(&mut self, id: &PeerId, bytes: usize) {
         if let Some(peer) = self.connected.get_mut(id) {
             peer.waiting = peer.waiting.saturating_sub(1);

@@ -1,26 +1,49 @@
 //! The event queue from the swarm loop to the node: three lanes by priority, each with limits for events and bytes.
 //!
 //! Rules:
-//! 1. Votes, proposals and news about peers come first, then synchronization, then transactions. But after each sync
-//!    message up to [`TRANSACTIONS_PER_SYNC`] waiting transactions go first: otherwise a peer that requests blocks all
-//!    the time could keep every transaction out of the chain.
+//! 1. Votes, proposals and events about connections come first, then synchronization, then transactions. But after each
+//!    sync message up to [`TRANSACTIONS_PER_SYNC`] waiting transactions go first: otherwise a peer that requests blocks
+//!    all the time could keep every transaction out of the chain.
 //! 2. The agreement lane drops nothing. While it is full the loop does not poll the network, so that the senders wait.
 //! 3. The other lanes drop what does not fit, and the loop counts it. Blocks are requested again, and the sender of a
 //!    transaction can repeat it.
-//! 4. A full lane still takes the messages of a peer that stays within its share: the limits divided by the number of
-//!    peers with waiting messages. So a flood loses only its own messages. The shares add up to 1/2 + 1/3 + … of the
-//!    limits, which is less than nine times.
-//! 5. For each sync request of this node, a full lane also takes one message of the peer that was asked.
+//! 4. A full lane still takes the messages of a peer that stays within its share. A share is the lane's limits divided
+//!    by the number of peers with waiting messages. So a peer that floods the lane loses only its own messages. In the
+//!    worst case the shares add up to 1/2 + 1/3 + … of the limits, which is less than nine times the limits.
+//! 5. After this node sends a sync request to a peer, the sync lane takes one message of that peer even if the lane is
+//!    full.
 //!
-//! Both limits are needed because one message can be a thousand times as long as another.
+//! A lane limits both events and bytes, because one message can be a thousand times as long as another.
 
-use crate::Event;
+use crate::shaped_stream::lock;
+use libp2p::gossipsub::MessageId;
 use std::{
     collections::{HashMap, VecDeque, hash_map::Entry},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard},
 };
-use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, NodeId};
+use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, Message, NodeId};
 use tokio::sync::Notify;
+
+/// An event for the node.
+#[derive(Clone, Debug)]
+#[allow(missing_docs)]
+#[allow(clippy::large_enum_variant, reason = "nearly every event is a message")]
+pub enum Event {
+    /// A node of this network is connected and can receive broadcasts and direct messages.
+    Connected(NodeId),
+    /// A node disconnected.
+    Disconnected(NodeId),
+    /// A message arrived from a peer, which for gossip is not necessarily its author. It is decoded, but not verified.
+    /// If it came by gossip, it has an `id`, which the node must return with its verdict.
+    Received { from: NodeId, message: Message, id: Option<GossipId> },
+    /// A peer of another network was refused. `network` is the name that the peer reported, escaped and shortened.
+    Refused { node: NodeId, network: String },
+}
+
+/// The id of a message that came by gossip. The transactions of a batch share one id, and need their verdicts in the
+/// order of arrival.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GossipId(pub(crate) MessageId, pub(crate) Lane);
 
 /// The events and bytes in each lane. A lane is full when it reaches either limit.
 const LIMITS: [(usize, usize); 3] = [
@@ -39,11 +62,11 @@ const TRANSACTIONS_PER_SYNC: usize = 64;
 struct Queue {
     lanes: [VecDeque<(Event, usize)>; 3],
     bytes: [usize; 3],
-    /// The events and bytes of each peer that has some in a lane.
+    /// The events and bytes of each peer with waiting messages, by lane.
     senders: [HashMap<NodeId, (usize, usize)>; 3],
     /// How many transactions go before the next sync message.
     transactions_first: usize,
-    /// The peer of rule 5.
+    /// The peer that has not answered this node's last sync request yet (rule 5).
     asked: Option<NodeId>,
     closed: bool,
 }
@@ -98,8 +121,7 @@ struct Shared {
 
 impl Shared {
     fn queue(&self) -> MutexGuard<'_, Queue> {
-        // The queue is consistent after every statement, so a panic cannot have damaged it.
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.queue)
     }
 
     fn close(&self) {
@@ -153,7 +175,7 @@ impl Drop for Events {
 pub(crate) struct EventSender(Arc<Shared>);
 
 impl EventSender {
-    /// Adds an event of `bytes` in memory. Returns `false` if the lane is full and the event is dropped. The
+    /// Adds an event that takes `bytes` of memory. Returns `false` if the lane is full and the event is dropped. The
     /// agreement lane always takes it; the loop checks [`EventSender::has_room`] before it polls the network.
     pub(crate) fn push(&self, lane: Lane, event: Event, bytes: usize) -> bool {
         let mut queue = self.0.queue();

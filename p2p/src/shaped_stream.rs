@@ -1,15 +1,16 @@
-//! Applies the link faults to every byte of every connection, and ends connections that are not read.
+//! Applies the link faults to every byte of every connection, and closes connections whose peer does not read.
 //!
 //! Rules:
 //! 1. A connection is established only over an open link, and closed as soon as its link is cut. At the same moment its
 //!    streams reject all reads and writes.
 //! 2. Without faults, bytes go straight to the stream. Otherwise they wait in its [`Pipe`] until [`Delays`] releases
-//!    them. The task of the connection sends them, because libp2p polls it even if nobody polls the streams.
+//!    them. The task of the connection sends them, because libp2p polls the connection even if nobody polls the
+//!    streams.
 //! 3. A pipe holds at most [`PIPE_BYTES`]; then the writer waits. As with a socket, a flush succeeds while bytes are
 //!    still delayed, and closing waits until they have left. Bytes of a dropped stream are still sent.
 //! 4. A mute link sends nothing, and the delayed bytes of dropped streams are lost.
 //! 5. Without faults, a connection fails if a stream waits longer than [`Limits::unread_time`](crate::Limits) between
-//!    two flushes. Gossip flushes after each message, and would wait for ever with a full queue.
+//!    two flushes. Gossip flushes after each message, and would otherwise wait forever with a full queue.
 //! 6. Closing a connection takes at most [`CLOSE_TIME`].
 
 use crate::{
@@ -32,7 +33,7 @@ use std::{
         Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
     time::Duration,
 };
 use taonet_consensus::NodeId;
@@ -45,7 +46,7 @@ use tokio::{
 /// 64 streams, and an honest peer uses only three of them for longer than one message.
 const PIPE_BYTES: usize = 256 * 1024;
 
-/// The longest part of a write that gets one delay.
+/// A longer write is divided into pieces of this length, each with its own delay.
 const PIECE_BYTES: usize = 32 * 1024;
 
 struct Piece {
@@ -91,7 +92,8 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         self.failed.map_or(Ok(()), |kind| Err(kind.into()))
     }
 
-    /// Delays the beginning of `bytes`. `due` returns the time at which a number of bytes leaves.
+    /// Adds as much of `bytes` to the pipe as fits into one piece. `due` returns the time at which a number of bytes
+    /// leaves.
     fn delay(
         &mut self,
         bytes: &[u8],
@@ -125,8 +127,8 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         self.stream().poll_close(cx)
     }
 
-    /// Sends all bytes that are due, and closes a dropped stream after its last byte. Returns the time of the next
-    /// bytes, or `Pending` if the stream takes no more now.
+    /// Sends all bytes that are due, and closes a dropped stream after its last byte. Returns when the next bytes are
+    /// due, or `Pending` if the stream takes no more now.
     fn pump(&mut self, now: Instant, cx: &mut Context<'_>) -> Poll<Option<Instant>> {
         let next = self.send_due(now, cx);
         if let Poll::Ready(Err(error)) = &next {
@@ -143,22 +145,19 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         }
     }
 
-    /// Returns the time of the next delayed bytes.
+    /// Sends the bytes that are due, and returns when the next bytes are due.
     fn send_due(&mut self, now: Instant, cx: &mut Context<'_>) -> Poll<io::Result<Option<Instant>>> {
         while let Some(piece) = self.pieces.front_mut() {
             if piece.due > now {
                 let next = piece.due;
                 return self.stream().poll_flush(cx).map_ok(|()| Some(next));
             }
-            match Pin::new(&mut self.stream).poll_write(cx, &piece.bytes[piece.sent..]) {
-                Poll::Pending => return Poll::Pending,
-                Poll::Ready(Ok(0)) => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
-                Poll::Ready(Ok(sent)) => {
-                    piece.sent += sent;
-                    self.bytes -= sent;
-                }
-                Poll::Ready(Err(error)) => return Poll::Ready(Err(error)),
+            let sent = ready!(Pin::new(&mut self.stream).poll_write(cx, &piece.bytes[piece.sent..]))?;
+            if sent == 0 {
+                return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
             }
+            piece.sent += sent;
+            self.bytes -= sent;
             if piece.sent == piece.bytes.len() {
                 self.pieces.pop_front();
             }
@@ -242,13 +241,13 @@ impl LinkState {
         self.link_faults.borrow().link(&self.node)
     }
 
-    /// Adds a pipe that has delayed bytes from now on.
+    /// Registers a pipe that has just received its first delayed bytes.
     fn pump_later(&self, pipe: &SharedPipe) {
         lock(&self.pipes).push(Arc::clone(pipe));
         self.task.wake();
     }
 
-    /// Sends all bytes that are due. Returns the time of the next ones.
+    /// Sends all bytes that are due. Returns when the next bytes are due.
     fn pump(&self, cx: &mut Context<'_>) -> Option<Instant> {
         self.task.register(cx.waker());
         let mut pipes = lock(&self.pipes);
@@ -345,7 +344,7 @@ impl ShapedStream {
         result
     }
 
-    /// The link, unless it is cut.
+    /// The faults of the link, or an error if the link is cut.
     fn link(&self) -> io::Result<LinkFaults> {
         let link = self.state.link();
         if link.status == LinkStatus::Cut { Err(cut()) } else { Ok(link) }

@@ -2,7 +2,8 @@
 //!
 //! Rules:
 //! 1. Commands are always taken, so that the node and the network never wait for each other.
-//! 2. The swarm is polled only while the agreement lane has room, so that the senders wait.
+//! 2. The swarm is polled only while the agreement lane has room. A full lane therefore slows down the peers instead of
+//!    dropping votes.
 //! 3. There is no reply to a command. A message that cannot be sent now is dropped and counted, because it would be
 //!    outdated later.
 //! 4. A broadcast above [`GOSSIP_BYTES`] is kept in the [`BodyCache`], and only its announcement is sent to all nodes.
@@ -10,36 +11,105 @@
 //! 6. A connection without replies to pings is closed, and the dialer opens a new one.
 
 use crate::{
-    Address, Command, Error, Event, GossipId, NodeFaults,
+    Address, Error, Limits, NodeFaults,
     address::{node_id, peer_id},
+    admission::Admission,
     batch::Batch,
-    behaviour::{Behaviour, BehaviourEvent, Names},
-    codec::{self, Announcement, Request},
-    config::{FIRST_RETRY, GOSSIP_BYTES, REFUSED_RETRY},
+    codec::{self, Announcement, Frames, Names, Request},
+    config::{DIRECT_STREAMS, DIRECT_TIMEOUT, FIRST_RETRY, GOSSIP_BYTES, REFUSED_RETRY},
     dialer::Dialer,
-    gossip::GossipEvent,
+    gossip::{self, Gossip, GossipEvent},
     messages::{BodyCache, Fetch},
     metrics::{DropReason, Metrics, RefusalReason, Violation},
     peers::Peers,
-    queue::EventSender,
-    throttle::Throttle,
+    queue::{Event, EventSender, GossipId},
+    transport::Throttle,
 };
 use futures::StreamExt;
 use libp2p::{
     PeerId, Swarm, TransportError,
+    allow_block_list::{self, BlockedPeers},
     gossipsub::{MessageAcceptance, MessageId, PublishError, TopicHash},
     identify,
+    identity::Keypair,
     metrics::Recorder,
     ping,
-    request_response::OutboundRequestId,
-    swarm::{ConnectionError, DialError, SwarmEvent},
+    request_response::{self, OutboundRequestId},
+    swarm::{ConnectionError, DialError, NetworkBehaviour, SwarmEvent},
 };
 use std::{collections::HashMap, io, net::TcpListener, sync::Arc};
-use taonet_consensus::{Acceptance, Lane, MAX_MESSAGE_BYTES, Message, NodeId};
+use taonet_chain::Transaction;
+use taonet_consensus::{Acceptance, Lane, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId};
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep_until},
 };
+
+/// A command of the node. There is no reply: a failure is counted, and the `Status` messages of the replica repair it.
+#[derive(Clone, Debug)]
+#[allow(missing_docs)]
+pub enum Command {
+    /// Send a transaction, proposal or vote to all nodes. Repeating it within a few seconds has no effect.
+    Broadcast(Message),
+    /// Send new transactions to all nodes in as few messages as possible, and give verdicts on received messages. Every
+    /// message that was received with an `id` needs a verdict within five seconds; gossip does not forward the message
+    /// before its verdict. A rejection counts as a violation of the peer.
+    Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)> },
+    /// Send a message to one connected node.
+    Send { to: NodeId, message: Message },
+    /// Count a violation for an earlier message of a peer, which already has its verdict.
+    Penalty { peer: NodeId, misbehavior: Misbehavior },
+    /// Set the authorities. Their connections do not count against the limits.
+    Authorities(Vec<NodeId>),
+    /// Keep a connection to this address from now on.
+    Dial(Address),
+    /// Close all connections to a node. A configured peer is dialed again.
+    Disconnect(NodeId),
+}
+
+/// All protocols of a node.
+#[derive(NetworkBehaviour)]
+pub(crate) struct Behaviour {
+    /// Refuses banned peers.
+    pub(crate) banned: allow_block_list::Behaviour<BlockedPeers>,
+    /// Limits incoming connections.
+    pub(crate) admission: Admission,
+    /// Finds out the network of a peer.
+    pub(crate) identify: identify::Behaviour,
+    /// Finds dead connections.
+    pub(crate) ping: ping::Behaviour,
+    /// Messages to all nodes.
+    pub(crate) gossip: Gossip,
+    /// Messages to one peer.
+    pub(crate) direct: request_response::Behaviour<Frames>,
+}
+
+impl Behaviour {
+    /// The protocols of the node with `key` on the network of `names`.
+    pub(crate) fn new(key: &Keypair, names: &Names, limits: &Limits) -> Result<Behaviour, Error> {
+        let identify = identify::Config::new(names.network.clone(), key.public())
+            .with_agent_version(concat!("taonet/", env!("CARGO_PKG_VERSION")).to_owned())
+            .with_hide_listen_addrs(true)
+            .with_cache_size(0);
+        Ok(Behaviour {
+            banned: allow_block_list::Behaviour::default(),
+            admission: Admission::new(limits),
+            identify: identify::Behaviour::new(identify),
+            ping: ping::Behaviour::default(),
+            gossip: Gossip::new(names, &gossip::config(names))?,
+            direct: direct(names, Frames::default()),
+        })
+    }
+}
+
+/// The direct protocol with frames of the given limit.
+pub(crate) fn direct(names: &Names, frames: Frames) -> request_response::Behaviour<Frames> {
+    let config = request_response::Config::default()
+        .with_request_timeout(DIRECT_TIMEOUT)
+        .with_max_concurrent_streams(DIRECT_STREAMS);
+    let protocol = [(names.direct.clone(), request_response::ProtocolSupport::Full)];
+    request_response::Behaviour::with_codec(frames, protocol, config)
+}
 
 /// A direct request without a response so far.
 #[derive(Debug)]
@@ -206,7 +276,7 @@ impl SwarmLoop {
     }
 
     fn on_verdicts(&mut self, verdicts: &[(NodeId, Option<GossipId>, Acceptance)]) {
-        // A peer id takes a tenth of a signature check to compute.
+        // Computing a peer id costs a tenth of a signature check, so it is done once per run of verdicts.
         for of_node in verdicts.chunk_by(|a, b| a.0 == b.0) {
             let Some(peer) = peer_id(&of_node[0].0) else { continue };
             of_node.iter().for_each(|(_, id, verdict)| self.on_verdict(peer, id.as_ref(), *verdict));
@@ -239,7 +309,8 @@ impl SwarmLoop {
     }
 }
 
-/// Finds out why this node cannot listen. The error of libp2p hides the cause, so the port is tried again.
+/// Finds out why this node cannot listen. The error of libp2p hides the cause, so this function tries to bind the port
+/// itself.
 fn listen_error(address: &Address, error: TransportError<io::Error>) -> Error {
     let retry = TcpListener::bind(address.socket());
     if retry.is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse) {
@@ -248,7 +319,7 @@ fn listen_error(address: &Address, error: TransportError<io::Error>) -> Error {
     Error::Listen { address: address.to_string(), reason: error.to_string() }
 }
 
-/// The longest shown part of another network's name.
+/// The name of another network is cut to this many characters in logs and events.
 const SHOWN_NAME: usize = 120;
 
 impl SwarmLoop {
@@ -330,7 +401,8 @@ impl SwarmLoop {
         }
     }
 
-    /// A peer can ask for our identity, or push its own, as often as it likes. So these count as control frames.
+    /// A peer can ask for our identity, or push its own, as often as it likes. So identify messages count as control
+    /// frames.
     fn on_identify_event(&mut self, event: &identify::Event) {
         use identify::Event::{Error, Pushed, Received, Sent};
         let (Received { peer_id, .. }

@@ -1,22 +1,30 @@
-//! The transport: TCP, encrypted with noise, multiplexed with yamux, with link faults and limited handshakes.
+//! The transport: TCP, encrypted with noise, multiplexed with yamux, with link faults and rate limits.
 //!
 //! The TCP transport of libp2p is not used. It also watches the network interfaces, which adds ten dependencies, and it
 //! dials from the listening port, which lets two processes share a port.
 //!
 //! Rules for handshakes:
 //! 1. A handshake that takes longer than [`HANDSHAKE_TIME`] fails.
-//! 2. At most [`HANDSHAKES`] incoming ones are in progress. Another one ends the oldest one of the IP address that has
-//!    the most. So connections that send nothing displace each other, and an honest handshake is complete long before
-//!    it is the oldest.
+//! 2. At most [`HANDSHAKES`] incoming handshakes are in progress. At that limit, a new handshake ends the oldest
+//!    handshake of the IP address that has the most. So connections that send nothing displace each other, and an
+//!    honest handshake finishes long before it becomes the oldest.
+//!
+//! Rules for the [`Throttle`], which limits how fast a node reads from *strangers* (peers that dialed this node and are
+//! not authorities):
+//! 1. All strangers share [`Limits::bytes_per_second`]. An unfinished frame is dropped after
+//!    [`DIRECT_TIMEOUT`](crate::config::DIRECT_TIMEOUT), so the rate also limits the memory of all such frames.
+//! 2. Connections take turns: each reads [`TURN_BYTES`] and then waits behind the other connections that have used
+//!    their turn. So all connections get an equal share, and a silent connection takes nothing from the others. A pause
+//!    never exceeds the time of one turn for every allowed connection, even if new connections keep arriving.
+//! 3. The limit applies below yamux, which would otherwise buffer what its streams do not read.
 
 use crate::{
-    Address, Error, FaultControl,
-    config::{ACCEPT_PAUSE, HANDSHAKE_TIME, HANDSHAKES, STREAMS},
-    shaped_stream,
-    throttle::{Throttle, ThrottledYamux},
+    Address, Error, FaultControl, Limits,
+    config::{ACCEPT_PAUSE, BURST_TIME, HANDSHAKE_TIME, HANDSHAKES, STREAMS, TURN_BYTES},
+    shaped_stream::{self, lock},
 };
 use futures::{
-    FutureExt, Stream, StreamExt,
+    AsyncRead, AsyncWrite, FutureExt, Stream, StreamExt,
     future::BoxFuture,
     stream::{self, BoxStream, SelectAll},
 };
@@ -25,27 +33,27 @@ use libp2p::{
     core::{
         muxing::StreamMuxerBox,
         transport::{Boxed, DialOpts, ListenerId, TransportError, TransportEvent},
-        upgrade,
+        upgrade::{self, InboundConnectionUpgrade, OutboundConnectionUpgrade, UpgradeInfo},
     },
     identity::Keypair,
     multiaddr::Protocol,
     noise, yamux,
 };
 use std::{
-    collections::VecDeque,
+    collections::{HashSet, VecDeque},
     convert::Infallible,
     future::{Ready, ready},
     io,
     net::{IpAddr, Ipv6Addr, SocketAddr},
     pin::Pin,
-    sync::Arc,
+    sync::{Arc, Mutex},
     task::{Context, Poll},
     time::Duration,
 };
 use tokio::{
     net::{TcpListener, TcpSocket, TcpStream},
     sync::oneshot,
-    time::{sleep, timeout},
+    time::{Instant, Sleep, sleep, timeout},
 };
 use tokio_util::compat::{Compat, TokioAsyncReadCompatExt};
 
@@ -153,7 +161,7 @@ fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     socket.listen(BACKLOG)
 }
 
-/// Disables batching: votes are small and urgent.
+/// Disables Nagle's algorithm, because votes are small and urgent.
 fn prepared(stream: TcpStream) -> io::Result<Compat<TcpStream>> {
     stream.set_nodelay(true)?;
     Ok(stream.compat())
@@ -213,7 +221,7 @@ impl Transport for Handshakes {
     }
 }
 
-/// Rule 1.
+/// Fails a handshake that takes longer than [`HANDSHAKE_TIME`].
 async fn in_time<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Result<T> {
     timeout(HANDSHAKE_TIME, handshake).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
@@ -230,7 +238,8 @@ async fn unless<T>(
     }
 }
 
-/// The address that a connection counts for. With IPv6 this is the network, because one host has all its addresses.
+/// The IP address whose limits a connection uses. With IPv6 this is the /64 prefix, because one host usually owns all
+/// addresses in it.
 pub(crate) fn origin(address: &Multiaddr) -> Option<IpAddr> {
     match address.iter().next()? {
         Protocol::Ip4(ip) => Some(ip.into()),
@@ -261,9 +270,129 @@ impl Incoming {
     }
 }
 
+/// The rate that strangers share.
+pub(crate) struct Throttle {
+    turn_time: Duration,
+    longest_pause: Duration,
+    /// The time at which all turns so far would end if they were read at exactly the allowed rate.
+    busy_until: Mutex<Instant>,
+    authorities: Mutex<HashSet<PeerId>>,
+}
+
+impl Throttle {
+    pub(crate) fn new(limits: &Limits) -> Arc<Throttle> {
+        let turn_time = Duration::from_secs(TURN_BYTES as u64) / limits.bytes_per_second.max(1);
+        Arc::new(Throttle {
+            turn_time,
+            longest_pause: turn_time * limits.connections,
+            busy_until: Mutex::new(Instant::now()),
+            authorities: Mutex::default(),
+        })
+    }
+
+    pub(crate) fn set_authorities(&self, authorities: &HashSet<PeerId>) {
+        lock(&self.authorities).clone_from(authorities);
+    }
+
+    /// Counts a turn of `peer`, and returns the pause before its next turn.
+    fn end_turn(&self, peer: &PeerId, now: Instant) -> Option<Duration> {
+        if lock(&self.authorities).contains(peer) {
+            return None;
+        }
+        let mut busy_until = lock(&self.busy_until);
+        *busy_until = (now.max(*busy_until) + self.turn_time).min(now + BURST_TIME + self.longest_pause);
+        busy_until.checked_duration_since(now + BURST_TIME)
+    }
+}
+
+/// Starts yamux on a connection to `peer`, which is throttled if it is incoming.
+#[derive(Clone)]
+struct ThrottledYamux {
+    yamux: yamux::Config,
+    throttle: Arc<Throttle>,
+    peer: PeerId,
+}
+
+impl UpgradeInfo for ThrottledYamux {
+    type Info = &'static str;
+    type InfoIter = <yamux::Config as UpgradeInfo>::InfoIter;
+
+    fn protocol_info(&self) -> Self::InfoIter {
+        self.yamux.protocol_info()
+    }
+}
+
+impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> InboundConnectionUpgrade<C> for ThrottledYamux {
+    type Output = yamux::Muxer<Throttled<C>>;
+    type Error = io::Error;
+    type Future = futures::future::Ready<io::Result<Self::Output>>;
+
+    fn upgrade_inbound(self, socket: C, info: Self::Info) -> Self::Future {
+        self.yamux.upgrade_inbound(Throttled::new(socket, Some((self.throttle, self.peer))), info)
+    }
+}
+
+impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> OutboundConnectionUpgrade<C> for ThrottledYamux {
+    type Output = yamux::Muxer<Throttled<C>>;
+    type Error = io::Error;
+    type Future = futures::future::Ready<io::Result<Self::Output>>;
+
+    fn upgrade_outbound(self, socket: C, info: Self::Info) -> Self::Future {
+        self.yamux.upgrade_outbound(Throttled::new(socket, None), info)
+    }
+}
+
+/// A connection that is read in turns.
+struct Throttled<C> {
+    socket: C,
+    limit: Option<(Arc<Throttle>, PeerId)>,
+    /// The bytes that are left of this turn; never 0.
+    left: usize,
+    pause: Option<Pin<Box<Sleep>>>,
+}
+
+impl<C> Throttled<C> {
+    fn new(socket: C, limit: Option<(Arc<Throttle>, PeerId)>) -> Throttled<C> {
+        Throttled { socket, limit, left: TURN_BYTES, pause: None }
+    }
+}
+
+impl<C: AsyncRead + Unpin> AsyncRead for Throttled<C> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut [u8]) -> Poll<io::Result<usize>> {
+        if let Some(pause) = &mut self.pause {
+            std::task::ready!(pause.as_mut().poll(cx));
+            self.pause = None;
+        }
+        let most = buf.len().min(self.left);
+        let read = std::task::ready!(Pin::new(&mut self.socket).poll_read(cx, &mut buf[..most]))?;
+        self.left -= read;
+        if self.left == 0 {
+            let pause =
+                self.limit.as_ref().and_then(|(throttle, peer)| throttle.end_turn(peer, Instant::now()));
+            (self.left, self.pause) = (TURN_BYTES, pause.map(|time| Box::pin(sleep(time))));
+        }
+        Poll::Ready(Ok(read))
+    }
+}
+
+impl<C: AsyncWrite + Unpin> AsyncWrite for Throttled<C> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.socket).poll_write(cx, buf)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.socket).poll_flush(cx)
+    }
+
+    fn poll_close(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.socket).poll_close(cx)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::DIRECT_TIMEOUT;
     use std::future;
 
     fn ip(last: u8) -> Option<IpAddr> {
@@ -303,5 +432,29 @@ mod tests {
         assert_ne!(of("/ip6/2001:db8::1/tcp/1"), of("/ip6/2001:db8:0:1::1/tcp/1"));
         assert_eq!(of("/ip6/::ffff:192.0.2.1/tcp/1"), of("/ip4/192.0.2.1/tcp/1"));
         assert_ne!(of("/ip4/192.0.2.1/tcp/1"), of("/ip4/192.0.2.2/tcp/1"));
+    }
+
+    #[test]
+    fn strangers_share_the_rate_equally_and_cannot_save_it_up() {
+        let limits = Limits::default();
+        let throttle = Throttle::new(&limits);
+        let start = Instant::now() + Duration::from_secs(3_600);
+        // The time of each connection's next turn, and the bytes that it has sent.
+        let (mut all, peer) = (vec![(start, 0); limits.connections as usize], PeerId::random());
+        while let Some((now, sent)) = all.iter_mut().min().filter(|next| next.0 < start + DIRECT_TIMEOUT) {
+            *sent += TURN_BYTES;
+            *now += throttle.end_turn(&peer, *now).unwrap_or_default();
+            assert!(*sent < 2 << 20, "more than its share");
+        }
+        assert!(all.iter().all(|(_, sent)| *sent > 1 << 20));
+        assert!(all.iter().map(|(_, sent)| sent).sum::<usize>() < 180 << 20);
+    }
+
+    #[test]
+    fn connections_that_leave_after_one_turn_do_not_lengthen_the_pause_of_others() {
+        let (limits, now, peer) = (Limits::default(), Instant::now(), PeerId::random());
+        let throttle = Throttle::new(&limits);
+        let longest = (0..100_000).filter_map(|_| throttle.end_turn(&peer, now)).max();
+        assert_eq!(longest, Some(throttle.turn_time * limits.connections));
     }
 }

@@ -4,12 +4,11 @@ use super::*;
 use crate::{
     Event as NodeEvent, FaultControl,
     address::{keypair, peer_id},
-    behaviour::{Behaviour, BehaviourEvent, Names, direct},
-    codec::{Announcement, Frames, Request, Response, inline},
+    codec::{Announcement, Frames, Names, Request, Response, inline},
     config::{CONTROL_FRAMES, FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, HANDSHAKES, TURN_BYTES, VIOLATIONS},
     gossip::{self, Gossip, GossipEvent},
-    throttle::Throttle,
-    transport,
+    swarm_loop::{Behaviour, BehaviourEvent, direct},
+    transport::{self, Throttle},
 };
 use futures::StreamExt;
 use libp2p::{
