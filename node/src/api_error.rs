@@ -1,9 +1,11 @@
 //! Errors that travel between processes: a gRPC status with a typed detail.
 //!
 //! Rules:
-//! 1. Every error has a number, a name, one of the eighteen codes, a sentence and a remedy.
-//! 2. On the wire it is the standard `google.rpc.Status` with one [`proto::ErrorDetail`], which every gRPC tool shows.
-//! 3. A status without that detail, such as that of a proxy, still becomes a sentence with a remedy.
+//! 1. Every error has a number, a name, a code ([`taonet_chain::Code`]), a *sentence* that says what is wrong, and a
+//!    *remedy* that says what to try.
+//! 2. On the wire, an error is the standard `google.rpc.Status` with one [`proto::ErrorDetail`], which every gRPC tool
+//!    shows.
+//! 3. A status without that detail, such as a status from a proxy, still becomes a sentence with a remedy.
 
 use crate::proto;
 use prost::Message;
@@ -16,7 +18,7 @@ use tonic::{Code, Status};
 /// The type of the detail, as `google.protobuf.Any` names it.
 const DETAIL_TYPE: &str = "type.googleapis.com/taonet.v1.ErrorDetail";
 
-/// Characters of a client's text that an error repeats: an answer must not grow with the request.
+/// An error quotes at most this many characters of a client's text, so that a long request cannot cause a long answer.
 const MAX_QUOTED: usize = 64;
 
 /// What is wrong, for programs and for people.
@@ -33,7 +35,7 @@ pub struct ApiError {
     pub sentence: String,
     /// What to try.
     pub remedy: String,
-    /// The transaction that was executed and failed, if the error is about one: its fee was paid.
+    /// Set if the error comes from a transaction that was executed and failed. Such a transaction has paid its fee.
     pub paid: Option<Box<Paid>>,
 }
 
@@ -77,7 +79,7 @@ impl ApiError {
         ApiError::new(Kind::Internal, "Stopping", "the node is stopping", remedy)
     }
 
-    /// The error as a message.
+    /// The error as a protobuf message.
     pub fn to_detail(&self) -> proto::ErrorDetail {
         proto::ErrorDetail {
             number: self.number,
@@ -191,7 +193,7 @@ fn without_detail(status: &Status) -> ApiError {
     }
 }
 
-/// A client's text, as an error repeats it.
+/// Shortens and escapes a client's text, so that an error can quote it.
 pub(crate) fn quoted(text: &str) -> String {
     escaped(text, MAX_QUOTED)
 }

@@ -4,10 +4,12 @@
 //! 1. The signed text has eight lines, joined by `\n`: `btauth/1`, the scheme, the HTTP method in upper case, the
 //!    request target as sent, SHA-256 of the raw body in lower-case hex, the nonce, the sender, and the receiver or
 //!    `-`.
-//! 2. The nonce is the time in nanoseconds since the Unix epoch. Every request has a new one, even a repeated request.
+//! 2. The nonce is the time in nanoseconds since the Unix epoch. Every request has a new nonce, even a repeated
+//!    request.
 //! 3. The proof travels in six `X-Bittensor-…` headers ([`header`]). An absent scheme means `sr25519`, with which the
-//!    official SDK signs. taonet always names its own, `ed25519`, and accepts both.
-//! 4. The receiver checks in a fixed order, and each failure has its own [`AuthError`]; see [`Verifier::verify`].
+//!    official SDK signs. taonet signs with `ed25519`, always names that scheme, and accepts both schemes.
+//! 4. The receiver makes its checks in a fixed order, and each failure has its own [`AuthError`]; see
+//!    [`Verifier::verify`].
 //!
 //! ```
 //! use taonet_chain::Keypair;
@@ -25,7 +27,10 @@
 //! ```
 
 use sha2::{Digest, Sha256};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::SystemTime,
+};
 use taonet_chain::{AccountId, Keypair, Signature};
 
 /// The names of the headers.
@@ -100,6 +105,12 @@ impl Request<'_> {
     }
 }
 
+/// The time in nanoseconds since the Unix epoch: the nonce of signed requests.
+pub(crate) fn now_ns() -> u64 {
+    let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since_epoch.as_nanos()).unwrap_or(u64::MAX)
+}
+
 /// How old a request may be: ten seconds.
 pub const MAX_AGE_NS: u64 = 10_000_000_000;
 
@@ -169,7 +180,7 @@ impl Verifier {
         Verifier { me, accepts_unbound: false, seen: ReplayMemory::default() }
     }
 
-    /// Also accepts requests without a receiver. Their receivers can forward them to others.
+    /// Also accepts requests without a receiver. Whoever receives such a request can replay it to other servers.
     pub fn accept_unbound(self) -> Verifier {
         Verifier { accepts_unbound: true, ..self }
     }
@@ -186,7 +197,7 @@ impl Verifier {
     ///
     /// The checks, in the order of keys-and-axons.md section 2: headers present and well formed; receiver; age of the
     /// nonce; signature under the declared scheme; not received before. Only a request that passes all of them is
-    /// remembered, so that unauthenticated ones cannot fill the memory.
+    /// remembered, so that unauthenticated requests cannot fill the memory.
     pub fn verify<'h>(
         &mut self,
         request: &Request<'_>,
@@ -196,8 +207,8 @@ impl Verifier {
         self.verify_of(request, header, now, |_| true)
     }
 
-    /// The same, but remembers only requests of `known` senders. An attacker can generate any number of keys, and must
-    /// not fill the memory with them. The caller refuses unknown senders anyway.
+    /// Like [`Verifier::verify`], but remembers only requests of `known` senders. An attacker can generate any number
+    /// of keys, and must not fill the memory with them. The caller refuses unknown senders anyway.
     pub fn verify_of<'h>(
         &mut self,
         request: &Request<'_>,
@@ -275,7 +286,7 @@ fn account(name: &'static str, text: &str) -> Result<AccountId, AuthError> {
     text.parse().map_err(|_| AuthError::Malformed(name, "an SS58 address with prefix 42"))
 }
 
-/// The nonce, in the one form that is signed: digits without leading zeros.
+/// Parses a nonce, which must have the form that is signed: digits without leading zeros.
 fn nonce(text: &str) -> Result<u64, AuthError> {
     let form = AuthError::Malformed(header::NONCE, "nanoseconds since the Unix epoch in decimal digits");
     text.parse().ok().filter(|nonce: &u64| nonce.to_string() == text).ok_or(form)
@@ -289,16 +300,17 @@ fn signature(text: &str) -> Result<Signature, AuthError> {
     Ok(Signature(bytes))
 }
 
-/// The most requests that are remembered: about five thousand a second during the twelve seconds that a nonce is fresh,
-/// 3 MB. Beyond it new requests are refused, because forgetting old ones would allow replays.
+/// The maximum number of remembered requests: about five thousand a second during the twelve seconds that a nonce is
+/// fresh, which takes 3 MB. At this limit new requests are refused, because forgetting old requests would allow
+/// replays.
 pub const MAX_REMEMBERED: usize = 1 << 16;
 
-/// The most remembered requests of one sender: a 64th, because a subnet has at most 64 validators by default. A
-/// validator asks a miner a few times per block.
+/// The maximum number of remembered requests of one sender: a 64th of the total, because a subnet has at most 64
+/// validators by default. A validator asks a miner a few times per block.
 const MAX_PER_SENDER: usize = MAX_REMEMBERED / 64;
 
-/// The longest time that requests are refused because the clock was set back. After a greater step the memory is reset:
-/// answering a request twice is better than answering none for hours.
+/// The longest time that requests are refused because the clock was set back. If the clock was set back further, the
+/// verifier accepts requests again: answering a request twice is better than answering none for hours.
 const MAX_REFUSAL_NS: u64 = 60_000_000_000;
 
 /// The accepted requests that are still fresh, the oldest first.
@@ -307,7 +319,8 @@ struct ReplayMemory {
     seen: BTreeSet<(u64, AccountId)>,
     /// The number of requests by sender.
     counts: BTreeMap<AccountId, usize>,
-    /// Smaller nonces are forgotten. They are too old, unless the clock was set back.
+    /// Requests with smaller nonces have been forgotten, and are refused. This matters after a restart, or if the clock
+    /// was set back.
     known_from: u64,
 }
 

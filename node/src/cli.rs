@@ -3,18 +3,18 @@
 use crate::{
     client::Access,
     config::{Config, TrustedBlock},
-    error::{Error, report},
+    error::{Error, exit_code},
     node, telemetry,
 };
 use clap::Args;
 use std::{path::PathBuf, process::ExitCode};
-use tokio::signal::unix::{SignalKind, signal};
 
 /// Threads for peers and clients; the driver has its own.
 const WORKERS: usize = 2;
 
-/// Threads for blocking work: two reads at a time, and name look-ups. Each may keep an arena of the allocator, so the
-/// default of five hundred would let a burst of clients take memory that is never given back.
+/// Threads for blocking work: two reads at a time, and name look-ups. Each thread may keep its own arena of the
+/// allocator, so tokio's default of five hundred threads would let a burst of clients take memory that is never given
+/// back.
 const BLOCKING_THREADS: usize = 4;
 
 const EXAMPLE: &str = "\
@@ -94,13 +94,7 @@ pub struct NodeCommand {
 impl NodeCommand {
     /// Runs the node until SIGTERM, SIGINT or a failure.
     pub fn run(self) -> ExitCode {
-        match self.run_node() {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
-                eprint!("{}", report(&error.to_string(), &error.remedy()));
-                ExitCode::from(error.exit_code())
-            }
-        }
+        exit_code(self.run_node())
     }
 
     fn run_node(self) -> Result<(), Error> {
@@ -115,18 +109,6 @@ impl NodeCommand {
             .enable_all()
             .build();
         let runtime = runtime.map_err(|source| Error::System { doing: "start the runtime", source })?;
-        runtime.block_on(run_until_signal(config))
+        runtime.block_on(async { node::run(config, node::stop_signal()?).await })
     }
-}
-
-async fn run_until_signal(config: Config) -> Result<(), Error> {
-    let listen = |kind| signal(kind).map_err(|source| Error::System { doing: "watch for signals", source });
-    let (mut terminate, mut interrupt) = (listen(SignalKind::terminate())?, listen(SignalKind::interrupt())?);
-    let stop = async {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-    };
-    node::run(config, stop).await
 }

@@ -78,8 +78,8 @@ pub struct NodeFile {
     /// since the genesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust: Option<TrustedBlock>,
-    /// On a development network, a node without blocks waits for a developer's command before it starts the first one.
-    /// Other networks ignore this.
+    /// On a development network, a node without blocks waits for a developer's command before it starts the first
+    /// height. Other networks ignore this.
     pub held: bool,
     /// Checks the invariants of the economy after every block, and stops when one is violated. Each check reads the
     /// whole state, so this is for small networks and for debugging.
@@ -137,11 +137,11 @@ pub struct TlsSettings {
 pub struct StorageSettings {
     /// For how many blocks undo records are kept; at least 1.
     pub history: u64,
-    /// Keeps all history instead.
+    /// Keeps all history, and ignores `history`.
     pub archive: bool,
     /// The free disk space, in MiB, below which the node stops.
     pub free_mib: u64,
-    /// The longest chunk of a snapshot that the node accepts at first, in MiB.
+    /// The initial limit for the length of a snapshot chunk, in MiB.
     pub chunk_mib: usize,
 }
 
@@ -258,7 +258,7 @@ impl Config {
         self.dir.join(DATABASE_NAME)
     }
 
-    /// How much of the past is kept.
+    /// How much history the database keeps.
     pub fn history(&self) -> History {
         let storage = &self.settings.storage;
         if storage.archive { History::Archive } else { History::Blocks(storage.history.max(1)) }

@@ -1,20 +1,22 @@
-//! Accepts connections of clients within limits by address. The API of a node and the server of a miner share this.
+//! Accepts the connections of clients, with limits for each IP address. The API of a node and the server of a miner
+//! both use this module.
 //!
 //! Rules:
 //! 1. Each address has a share of the connections, requests and unread bytes, so that no client can keep the others
 //!    out.
-//! 2. Loopback addresses have no share: all programs of this computer, whole test networks included, use one address,
-//!    and the operator runs them.
-//! 3. A stream is a request in progress until it ends. A connection without requests in progress is idle.
-//! 4. When all connections are taken, a new one replaces the one that has been idle longest.
-//! 5. The bytes of an answer count until the last of them has been sent.
+//! 2. Loopback addresses are limited only by the totals, because all programs of this computer, whole test networks
+//!    included, use one address, and the operator runs them.
+//! 3. A stream counts as a request in progress until it ends. A connection without requests in progress is idle.
+//! 4. When all connections are taken, a new connection replaces the connection that has been idle longest.
+//! 5. The bytes of an answer count as *unread* until all of them have been sent.
 
+use crate::error::Error;
 use axum::body::Bytes;
 use hyper::Uri;
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
-    net::{IpAddr, Ipv6Addr},
+    net::{IpAddr, Ipv6Addr, SocketAddr},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -33,7 +35,21 @@ use tokio_rustls::{
 /// The pause after the system refused a connection, for example because too many files are open.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Accepts connections forever, and serves each until it ends or a new one replaces it. The tasks are in `open`.
+tokio::task_local! {
+    /// The address whose share the current request uses.
+    pub(crate) static CLIENT: Option<IpAddr>;
+}
+
+/// Listens on an address. Returns it with the port that the system chose for port 0.
+pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), Error> {
+    let failed = |source| Error::Listen { address, source };
+    let listener = TcpListener::bind(address).await.map_err(failed)?;
+    let chosen = listener.local_addr().map_err(failed)?;
+    Ok((listener, chosen))
+}
+
+/// Accepts connections forever, and serves each until it ends or a new connection replaces it. The task of each
+/// connection is added to `open`.
 pub(crate) async fn accept<F: Future<Output = ()> + Send + 'static>(
     listener: &TcpListener,
     limiter: &Arc<ConnectionLimiter>,
@@ -73,7 +89,7 @@ pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
-/// Connects to the server of a URL. With TLS, the server needs a certificate of a public authority.
+/// Connects to the server of a URL. With TLS, the server needs a certificate from a public certificate authority.
 pub(crate) async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Stream>> {
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
     let plain = TcpStream::connect((host, url.port_u16().unwrap_or(if with_tls { 443 } else { 80 }))).await?;
@@ -86,7 +102,7 @@ pub(crate) async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Str
     Ok(Box::new(TlsConnector::from(Arc::new(config)).connect(name, plain).await?))
 }
 
-/// The limits of a server. Loopback addresses are exempt from those per address.
+/// The limits of a server. Loopback addresses are exempt from the limits per address.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
     pub(crate) connections: usize,
@@ -105,14 +121,14 @@ pub(crate) struct ConnectionLimiter {
     unread: watch::Sender<usize>,
 }
 
-/// No list here is longer than the list of connections.
+/// The current usage. No map here has more entries than there are connections.
 #[derive(Debug, Default)]
 struct Counts {
     connections: usize,
     shares: BTreeMap<IpAddr, Share>,
-    /// Ends the connections that are idle, the longest idle first.
+    /// The signals that close the idle connections. The connection that has been idle longest comes first.
     idle: BTreeMap<u64, Arc<Notify>>,
-    /// The number of the next connection that becomes idle, or of the next part of an answer.
+    /// A counter that orders the idle connections and the parts of answers.
     next: u64,
 }
 
@@ -186,7 +202,7 @@ impl Counts {
     }
 }
 
-/// Locks a mutex. A panic of another holder did no harm, because the state is consistent between any two statements.
+/// Locks a mutex. Poisoning is ignored, because the state is consistent between any two statements.
 pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -200,7 +216,7 @@ fn share_address(address: IpAddr) -> Option<IpAddr> {
     }
 }
 
-/// A connection. It counts until this and all its requests are dropped.
+/// A connection. It counts against the limits until this value and the permits of all its requests are dropped.
 #[derive(Debug)]
 pub(crate) struct Connection {
     limiter: Arc<ConnectionLimiter>,
@@ -208,7 +224,7 @@ pub(crate) struct Connection {
     pub(crate) address: Option<IpAddr>,
     /// Requests in progress.
     in_progress: watch::Sender<usize>,
-    /// Its number among the idle connections, when it was idle last.
+    /// The key that the connection had in [`Counts::idle`] when it was last idle.
     idle: Mutex<u64>,
     /// Notified when another connection replaces this one.
     end: Arc<Notify>,
@@ -232,7 +248,8 @@ impl Connection {
         Some(RequestPermit(Arc::clone(self)))
     }
 
-    /// Waits until the connection has been idle for `time`. The first request must begin within `first`.
+    /// Waits until the connection has been idle for `time`. Returns early if the first request does not begin within
+    /// `first`.
     pub(crate) fn unused(&self, first: Duration, time: Duration) -> impl Future<Output = ()> {
         let mut in_progress = self.in_progress.subscribe();
         async move {
@@ -275,7 +292,7 @@ impl Connection {
         Some(Bytes::from_owner(UnreadBytes { bytes, since, connection: Arc::clone(self) }))
     }
 
-    /// Waits until the client has not read a part of an answer for `time`.
+    /// Waits until some part of an answer has been unread for `time`.
     pub(crate) async fn unread_for(&self, time: Duration) {
         loop {
             let oldest = locked(&self.unread).first().map_or_else(Instant::now, |(since, _)| *since);

@@ -3,10 +3,11 @@
 //!
 //! Rules:
 //! 1. The driver has its own thread, so that messages are not delayed while the replica waits for the disk.
-//! 2. It takes turns: a due timer or a mined block, the most urgent network event, the next client request. Both queues
-//!    are bounded ([`MAX_WAITING_REQUESTS`] and the crate `p2p`).
-//! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. Only new
-//!    transactions, verdicts on transactions and blocks that need no sync are collected, until the driver is idle.
+//! 2. Each pass of the loop handles one due timer or mines one block, then handles the most urgent network event, and
+//!    then the next client request. Both queues are bounded ([`MAX_WAITING_REQUESTS`] and the crate `p2p`).
+//! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. Three things
+//!    are batched until the driver is idle: new transactions, verdicts on transactions, and the writes of blocks that
+//!    need no sync.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
 //! 5. With `check_invariants` the invariants of the economy are checked on the committed state when the node starts and
@@ -47,10 +48,10 @@ use tokio::{
     sync::{mpsc, oneshot, watch},
 };
 
-/// The most client requests in the driver's queue; further clients wait until there is room.
+/// The maximum number of client requests in the driver's queue; further clients wait until there is room.
 pub(crate) const MAX_WAITING_REQUESTS: usize = 256;
 
-/// The most transactions and verdicts that wait to go to the network together: a few milliseconds of checks.
+/// The maximum number of transactions and verdicts in one batch for the network: a few milliseconds of checks.
 const MAX_BATCH: usize = 128;
 
 /// A client request that only the driver can handle. The answer goes to `reply`.
@@ -65,7 +66,7 @@ pub(crate) enum Request {
     Mempool { limit: usize, reply: oneshot::Sender<Vec<Transaction>> },
     /// Whether a transaction is in the mempool.
     IsWaiting { id: taonet_chain::Hash, reply: oneshot::Sender<bool> },
-    /// Mines until the goal is reached or the client leaves.
+    /// Mines until the goal is reached or the client disconnects.
     Mine {
         until: Until,
         validators: Vec<AccountId>,
@@ -76,8 +77,8 @@ pub(crate) enum Request {
     StateTree { reply: oneshot::Sender<Option<CertifiedTree>> },
 }
 
-/// A state tree, which proves entries of the state, and the certified header that has its root. A copy of the tree is
-/// cheap and does not change.
+/// A state tree for Merkle proofs, and the certified header that contains its root. A copy of the tree is cheap and
+/// does not change.
 pub(crate) struct CertifiedTree {
     pub(crate) header: CertifiedHeader,
     pub(crate) tree: Tree,
@@ -120,7 +121,7 @@ pub(crate) fn spawn(parts: Parts) -> Result<oneshot::Receiver<Result<(), Error>>
     Ok(ended)
 }
 
-/// The error of a thread that unwound: that of the store, or a panic message.
+/// Converts the payload of a panic, which is a store error or a message, into an error.
 fn panic_error(reason: &(dyn Any + Send)) -> Error {
     if let Some(error) = reason.downcast_ref::<StoreError>() {
         return Error::Store(error.clone());
@@ -174,7 +175,7 @@ fn check_invariants(state: &dyn StateRead, height: u64) -> Result<(), Error> {
     }
 }
 
-/// Where the input of a step came from; its verdict goes back there.
+/// Where the input of a step came from; the driver sends the verdict back there.
 enum Origin {
     Driver,
     /// The network, which forwards a gossip message only after the verdict.
@@ -424,7 +425,7 @@ impl Driver {
         };
         self.metrics.set_progress(&progress);
         self.progress.send_if_modified(|published| {
-            // Nobody waits for the length of the mempool, and every transaction would wake all streams.
+            // A change of the mempool alone notifies nobody. Otherwise every transaction would wake all streams.
             let changed = Progress { mempool: progress.mempool, ..*published } != progress;
             *published = progress;
             changed

@@ -5,6 +5,7 @@ use std::{
     io,
     net::SocketAddr,
     path::{Path, PathBuf},
+    process::ExitCode,
 };
 use taonet_chain::{Code, Hash, Violation, execute::BlockError};
 
@@ -25,7 +26,15 @@ pub fn report(what: &str, remedy: &str) -> String {
     wrap("error: ", 7, what) + &wrap("try:   ", 7, remedy)
 }
 
-/// `start` and the words of a text, in lines of at most 100 columns. All but the first are indented.
+/// Prints the error that ends a process, if there is one, and returns the exit code.
+pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
+    let Err(error) = result else { return ExitCode::SUCCESS };
+    eprint!("{}", report(&error.to_string(), &error.remedy()));
+    ExitCode::from(error.exit_code())
+}
+
+/// Wraps a text into lines of at most 100 columns. The first line begins with `start`, and the other lines are
+/// indented.
 pub fn wrap(start: &str, indent: usize, text: &str) -> String {
     let (mut lines, mut line, mut is_empty) = (String::new(), start.to_owned(), true);
     for word in text.split_whitespace() {
@@ -43,7 +52,7 @@ pub fn wrap(start: &str, indent: usize, text: &str) -> String {
 #[derive(Debug, thiserror::Error)]
 #[allow(missing_docs)]
 pub enum Error {
-    /// The files in its directory are missing or wrong.
+    /// The files in the node's directory are missing or wrong.
     #[error(transparent)]
     Config(#[from] ConfigError),
     /// The database failed.
@@ -58,7 +67,7 @@ pub enum Error {
     /// The peer-to-peer network cannot start.
     #[error("cannot connect to peers: {0}")]
     Peers(#[from] taonet_p2p::Error),
-    /// The operating system refused something else.
+    /// Another call to the operating system failed.
     #[error("cannot {doing}: {source}")]
     System { doing: &'static str, source: io::Error },
     /// An invariant of the economy is violated after a block. Only checked on request.

@@ -1,18 +1,20 @@
-//! The Ethereum endpoint: JSON-RPC by `POST /` at the address of the API, with its TLS, token and limits.
+//! The Ethereum endpoint: JSON-RPC by `POST /`. It shares the address, TLS, token and limits of the gRPC API.
 //!
 //! Rules:
-//! 1. A block is final when it exists, so `latest`, `safe`, `finalized` and `pending` name the same one. Only the
-//!    `pending` nonce knows the mempool.
-//! 2. Nobody pays for a request, and one can run a contract for as long as a block takes. So such requests take turns
-//!    ([`StateReader::read_slow`]), and so do receipts with many logs.
-//! 3. There are no filters and no subscriptions; tools then poll for logs.
-
-mod blocks;
+//! 1. Every block is final, so `latest`, `safe`, `finalized` and `pending` all name the last block. Only the `pending`
+//!    nonce takes the mempool into account.
+//! 2. Requests are free, but a request can run a contract for as long as a whole block takes. So such requests run one
+//!    at a time ([`StateReader::read_slow`]), and so do requests for receipts with many logs.
+//! 3. There are no filters and no subscriptions; tools fall back to polling for logs.
+//! 4. A block has the same height and hash as in the gRPC API, and lists only its Ethereum transactions. Its roots and
+//!    its miner are zero.
+//! 5. If there are logs, all bits of the bloom filter are set, so that no tool skips the logs.
 
 use crate::{
+    ApiError,
     driver::Request,
     json_rpc::{Answer, RpcError, hex_text, parse, parse_hex, response},
-    rpc::{AddressQueues, Context, History, MAX_ANSWER_BYTES, StateReader},
+    rpc::{AddressQueues, Context, History, MAX_ANSWER_BYTES, StateReader, StoredBlock},
     store::View,
 };
 use axum::{
@@ -21,10 +23,11 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use serde_json::{Value, json};
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 use taonet_chain::{
-    BlockContext, CallError, Hash, InvalidTransaction,
-    contracts::{self, Address, Environment, Execution, Message, wei},
+    BlockContext, CallError, Event, Hash, Head, InvalidTransaction, Signature,
+    contracts::{self, Address, Environment, Execution, Message, TransactionType, wei},
+    ethereum::keccak,
     ledger::{
         accounts,
         contracts::{chain_id, storage},
@@ -34,17 +37,18 @@ use taonet_chain::{
 use taonet_consensus::MempoolError;
 use tokio::sync::Semaphore;
 
-/// Bytes of a message: the longest transaction in hex digits, twice.
+/// The maximum length of a message: twice the length of the longest transaction in hex digits.
 const MAX_MESSAGE_BYTES: usize = 128 << 10;
-/// Messages that are answered at the same time; further ones wait unparsed.
+/// Messages that are answered at the same time; further messages wait before they are parsed.
 const MAX_MESSAGES: usize = 64;
-/// Those of them from one address, so that its batches cannot keep out the messages of others.
+/// Messages from one IP address that are answered at the same time, so that one client's batches cannot block other
+/// clients.
 const MAX_MESSAGES_PER_ADDRESS: usize = 4;
-/// JSON values of a message: a batch of some hundred calls.
+/// The maximum number of JSON values in a message: enough for a batch of a few hundred calls.
 const MAX_VALUES: usize = 4_096;
-/// Bytes of answers after which the other requests of a batch are refused.
+/// Once the answers to a batch have this many bytes, its remaining requests are refused.
 const MAX_BATCH_BYTES: usize = 1 << 20;
-/// Blocks, and percentiles, in an answer of `eth_feeHistory`.
+/// The maximum number of blocks, and of percentiles, in an answer of `eth_feeHistory`.
 const MAX_FEE_HISTORY: u64 = 100;
 
 pub(crate) struct Endpoint {
@@ -52,7 +56,8 @@ pub(crate) struct Endpoint {
     reader: Arc<StateReader>,
     history: Arc<History>,
     messages: Semaphore,
-    /// The messages that wait for a slow read. A quarter of all places stays free for transactions.
+    /// Limits the messages that wait for a slow read, so that a quarter of [`MAX_MESSAGES`] stays free for
+    /// transactions.
     slow: Semaphore,
     addresses: AddressQueues,
 }
@@ -108,7 +113,7 @@ impl Endpoint {
             _ => {
                 let is_slow = if method == "eth_getTransactionReceipt" {
                     let hash = word(&params[0])?;
-                    self.reader.read(move |view| blocks::has_long_receipt(view, hash)).await?
+                    self.reader.read(move |view| has_long_receipt(view, hash)).await?
                 } else {
                     matches!(method, "eth_call" | "eth_estimateGas" | "eth_getLogs")
                 };
@@ -133,7 +138,7 @@ impl Endpoint {
             Ok(()) | Err(MempoolError::Known) => return Ok(hex_text(&hash.0).into()),
             Err(error) => error,
         };
-        // Wallets recognize these errors by the words of go-ethereum.
+        // Wallets recognize these errors by the wording that go-ethereum uses.
         let (words, remedy) = match error {
             MempoolError::Invalid(InvalidTransaction::NonceUsed(_)) => ("nonce too low", error.remedy()),
             MempoolError::Invalid(InvalidTransaction::CannotPayFee { .. }) => {
@@ -151,7 +156,7 @@ impl Endpoint {
     }
 
     fn read(&self, view: &View<'_>, method: &str, params: &Value) -> Answer {
-        let chain = blocks::Chain { view, context: &self.context, head: view.head()? };
+        let chain = Chain { view, context: &self.context, head: view.head()? };
         let id =
             chain_id(view).ok_or_else(|| RpcError::new(-32000, CallError::ContractsDisabled.to_string()))?;
         let state =
@@ -195,16 +200,17 @@ impl Endpoint {
     }
 }
 
-/// A simulation runs as the first transaction of the block after the named one, without its block step.
-fn environment(chain: &blocks::Chain<'_>, tag: &Value) -> Answer<Environment> {
+/// The environment of a simulation. It runs as the first transaction after the block `tag`, but without the next block
+/// step.
+fn environment(chain: &Chain<'_>, tag: &Value) -> Answer<Environment> {
     let height = chain.height(tag)?;
     let (parent_hash, timestamp_ms) = chain.hash_and_time(height)?;
     let block = BlockContext { number: height.saturating_add(1), author: None, parent_hash };
     Ok(Environment { block, timestamp_ms: timestamp_ms.saturating_add(chain.context.genesis.timing.slot_ms) })
 }
 
-/// The base price is constant, so no block is read: all are reported as empty and without tips.
-fn fee_history(chain: &blocks::Chain<'_>, params: &Value) -> Answer {
+/// The base price is constant, so no block is read: all blocks are reported as empty and without tips.
+fn fee_history(chain: &Chain<'_>, params: &Value) -> Answer {
     let end = chain.height(&params[1])?.min(chain.head.height).saturating_add(1);
     let count = number::<u64>(&params[0])?.min(MAX_FEE_HISTORY).min(end);
     let percentiles = params[2].as_array().map_or(0, Vec::len).min(MAX_FEE_HISTORY as usize);
@@ -284,4 +290,252 @@ fn number<T: TryFrom<u128>>(value: &Value) -> Answer<T> {
 
 fn quantity(number: impl Into<u128>) -> Value {
     format!("{:#x}", number.into()).into()
+}
+
+/// The maximum number of blocks and events that one `eth_getLogs` reads. Every 64 bytes of a log, or of a block with a
+/// matching log, count as one more event.
+const MAX_SEARCHED: usize = 200_000;
+/// The number of logs at which `eth_getLogs` stops searching and asks for a smaller range.
+const MAX_LOGS: usize = 10_000;
+/// Reading a receipt with at least this many events counts as a slow read.
+const MANY_EVENTS: u32 = 500;
+
+/// Whether the receipt of a transaction takes long to convert to JSON.
+fn has_long_receipt(view: &View<'_>, hash: Hash) -> Result<bool, ApiError> {
+    let Some(location) = view.location_of(&hash)? else { return Ok(false) };
+    let receipts = view.results(location.height)?.map(|results| results.receipts).unwrap_or_default();
+    Ok(receipts.get(location.position as usize).is_some_and(|receipt| receipt.event_count >= MANY_EVENTS))
+}
+
+/// The blocks in one database snapshot, as Ethereum's tools see them.
+struct Chain<'a> {
+    view: &'a View<'a>,
+    context: &'a Context,
+    head: Head,
+}
+
+/// An Ethereum transaction in its block.
+struct Included<'a> {
+    /// The hash and the height of the block.
+    block: (Hash, u64),
+    index: u64,
+    hash: Hash,
+    nonce: u64,
+    message: &'a Message,
+    signature: &'a Signature,
+    succeeded: bool,
+    to: Address,
+    gas_price: Value,
+    gas_used: u64,
+    cumulative_gas: u64,
+    /// Each log with its index in the block.
+    logs: Vec<(u64, Log<'a>)>,
+}
+
+/// The address, the topics and the data of a log.
+type Log<'a> = (&'a Address, &'a [Hash], &'a [u8]);
+
+fn as_log(event: &Event) -> Option<Log<'_>> {
+    if let Event::ContractLog { address, topics, data } = event {
+        Some((address, topics, data))
+    } else {
+        None
+    }
+}
+
+impl Chain<'_> {
+    fn gas_price(&self) -> Value {
+        quantity(wei(self.context.genesis.limits.gas_price()))
+    }
+
+    /// The height that a tag, a number, a hash, or an object of EIP-1898 names.
+    fn height(&self, tag: &Value) -> Answer<u64> {
+        let tag = tag.get("blockNumber").or(tag.get("blockHash")).unwrap_or(tag);
+        match tag.as_str() {
+            None if tag.is_null() => Ok(self.head.height),
+            Some("latest" | "safe" | "finalized" | "pending") => Ok(self.head.height),
+            Some("earliest") => Ok(self.context.genesis.height),
+            Some(text) if text.len() == 66 => self
+                .height_of(word(tag)?)?
+                .ok_or_else(|| RpcError::params("this node has no block with this hash")),
+            _ => number(tag),
+        }
+    }
+
+    fn height_of(&self, hash: Hash) -> Answer<Option<u64>> {
+        let of_genesis = (hash == self.context.network.genesis).then_some(self.context.genesis.height);
+        Ok(self.view.height_of(&hash)?.or(of_genesis))
+    }
+
+    fn hash_and_time(&self, height: u64) -> Answer<(Hash, u64)> {
+        Ok(if height == self.head.height {
+            (self.head.id, self.head.timestamp_ms)
+        } else if height == self.context.genesis.height {
+            (self.context.network.genesis, self.context.genesis.timestamp_ms)
+        } else {
+            let header = StoredBlock::read(self.view, height)?.committed.block.header;
+            (header.id(), header.timestamp_ms)
+        })
+    }
+
+    /// A block with its transactions in full, or with their hashes.
+    fn block(&self, height: u64, is_full: bool) -> Answer {
+        let genesis = &self.context.genesis;
+        if !(genesis.height..=self.head.height).contains(&height) {
+            return Ok(Value::Null);
+        }
+        let stored = (height > genesis.height).then(|| StoredBlock::read(self.view, height)).transpose()?;
+        let all = stored.as_ref().map(|stored| self.included(stored)).unwrap_or_default();
+        let block = stored.as_ref().map(|stored| &stored.committed.block);
+        let parent = hex_text(&block.map_or(Hash::ZERO, |block| block.header.parent).0);
+        let ((hash, timestamp_ms), zero) = (self.hash_and_time(height)?, hex_text(&[0; 32]));
+        let show =
+            |one: &Included<'_>| if is_full { one.transaction() } else { hex_text(&one.hash.0).into() };
+        Ok(json!({
+            "number": quantity(height), "hash": hex_text(&hash.0), "parentHash": parent, "mixHash": parent,
+            "timestamp": quantity(timestamp_ms / 1_000), "baseFeePerGas": self.gas_price(),
+            "gasLimit": quantity(genesis.limits.block_gas()),
+            "gasUsed": quantity(all.last().map_or(0, |last| last.cumulative_gas)),
+            "size": quantity(block.and_then(|block| borsh::object_length(block).ok()).unwrap_or(0) as u64),
+            "transactions": all.iter().map(show).collect::<Value>(),
+            "logsBloom": bloom(all.iter().any(|one| !one.logs.is_empty())),
+            "stateRoot": zero, "transactionsRoot": zero, "receiptsRoot": zero, "miner": Address::default(),
+            "difficulty": "0x0", "nonce": hex_text(&[0; 8]), "extraData": "0x",
+            "blobGasUsed": "0x0", "excessBlobGas": "0x0", "uncles": [], "sha3Uncles": hex_text(&keccak(&[0xc0]).0),
+        }))
+    }
+
+    /// The transaction with a hash, or its receipt; `null` until it is in a block.
+    fn find(&self, hash: Hash, as_receipt: bool) -> Answer {
+        let Some(location) = self.view.location_of(&hash)? else { return Ok(Value::Null) };
+        let stored = StoredBlock::read(self.view, location.height)?;
+        let show = if as_receipt { Included::receipt } else { Included::transaction };
+        Ok(self.included(&stored).iter().find(|one| one.hash == hash).map_or(Value::Null, show))
+    }
+
+    fn logs(&self, filter: &Value) -> Answer {
+        let end = |name| {
+            self.height(filter.get("blockHash").filter(|hash| !hash.is_null()).unwrap_or(&filter[name]))
+        };
+        let first = end("fromBlock")?.max(self.context.genesis.height.saturating_add(1));
+        let addresses = BTreeSet::from_iter(list(&filter["address"], address)?);
+        let wanted = list(&filter["topics"], |choices| list(choices, word).map(BTreeSet::from_iter))?;
+        let matches = |(address, topics, _): &Log<'_>| {
+            (addresses.is_empty() || addresses.contains(*address))
+                && wanted.len() <= topics.len()
+                && wanted
+                    .iter()
+                    .zip(*topics)
+                    .all(|(choices, topic)| choices.is_empty() || choices.contains(topic))
+        };
+        let (mut found, mut searched) = (Vec::new(), 0);
+        for height in first..=end("toBlock")?.min(self.head.height) {
+            if searched > MAX_SEARCHED || found.len() > MAX_LOGS {
+                let text = format!("the block range is too large; ask for {first} to {} first", height - 1);
+                return Err(RpcError::new(-32005, text));
+            }
+            // If the block is no longer kept, `StoredBlock::read` below returns the error.
+            if let Some(results) = self.view.results(height)? {
+                searched += results.search_cost();
+                if !results.events.iter().filter_map(as_log).any(|log| matches(&log)) {
+                    continue;
+                }
+            }
+            let stored = StoredBlock::read(self.view, height)?;
+            searched += borsh::object_length(&stored.committed).unwrap_or(0) / 64;
+            for one in self.included(&stored) {
+                found.extend(one.logs.iter().filter(|(_, log)| matches(log)).map(|log| one.log(log)));
+            }
+        }
+        Ok(found.into())
+    }
+
+    fn included<'s>(&self, StoredBlock { committed, results }: &'s StoredBlock) -> Vec<Included<'s>> {
+        let block = (committed.block.id(), committed.block.header.height);
+        let (mut all, mut cumulative_gas, mut next_log) = (Vec::new(), 0u64, 0);
+        for (transaction, receipt) in committed.block.transactions.iter().zip(&results.receipts) {
+            let events = receipt.events(&results.events);
+            let Some((message, signature)) = transaction.ethereum() else { continue };
+            let Some(&Event::EthereumExecuted { hash, to, gas_used, .. }) = events.last() else { continue };
+            let logs: Vec<_> = (next_log..).zip(events.iter().filter_map(as_log)).collect();
+            next_log += logs.len() as u64;
+            cumulative_gas = cumulative_gas.saturating_add(gas_used);
+            all.push(Included {
+                block,
+                index: all.len() as u64,
+                hash,
+                nonce: transaction.body.nonce,
+                message,
+                signature,
+                succeeded: receipt.result.is_ok(),
+                to,
+                gas_price: quantity(wei(message.gas_price(&self.context.genesis.limits))),
+                gas_used,
+                cumulative_gas,
+                logs,
+            });
+        }
+        all
+    }
+}
+
+impl Included<'_> {
+    fn transaction(&self) -> Value {
+        let (message, (r, s)) = (self.message, self.signature.0.split_at(32));
+        let long = |bytes| format!("0x{}", hex::encode(bytes).trim_start_matches('0'));
+        let mut fields = json!({
+            "hash": hex_text(&self.hash.0), "type": quantity(message.kind as u8), "chainId": quantity(message.chain_id),
+            "nonce": quantity(self.nonce), "from": message.from, "to": message.to, "value": quantity(message.value),
+            "input": hex_text(&message.input), "gas": quantity(message.gas_limit),
+            "gasPrice": quantity(message.max_fee), "v": quantity(message.v()), "r": long(r), "s": long(s),
+        });
+        if message.kind != TransactionType::Legacy {
+            let entry = |(address, keys): &(Address, Vec<Hash>)| {
+                let keys = words(keys);
+                json!({ "address": address, "storageKeys": keys })
+            };
+            fields["accessList"] = message.access_list.iter().map(entry).collect();
+            fields["yParity"] = quantity(message.y_parity);
+        }
+        if message.kind == TransactionType::DynamicFee {
+            fields["gasPrice"] = self.gas_price.clone();
+            fields["maxFeePerGas"] = quantity(message.max_fee);
+            fields["maxPriorityFeePerGas"] = quantity(message.max_priority_fee);
+        }
+        self.with_place(fields)
+    }
+
+    fn receipt(&self) -> Value {
+        let Message { kind, from, to, .. } = *self.message;
+        let mut fields = json!({
+            "transactionHash": hex_text(&self.hash.0), "type": quantity(kind as u8), "from": from, "to": to,
+            "status": quantity(self.succeeded), "contractAddress": to.is_none().then_some(self.to),
+            "gasUsed": quantity(self.gas_used), "cumulativeGasUsed": quantity(self.cumulative_gas),
+            "effectiveGasPrice": self.gas_price, "logsBloom": bloom(!self.logs.is_empty()),
+        });
+        fields["logs"] = self.logs.iter().map(|log| self.log(log)).collect();
+        self.with_place(fields)
+    }
+
+    fn log(&self, (index, (address, topics, data)): &(u64, Log<'_>)) -> Value {
+        self.with_place(json!({
+            "transactionHash": hex_text(&self.hash.0), "logIndex": quantity(*index), "removed": false,
+            "address": address, "topics": words(topics), "data": hex_text(data),
+        }))
+    }
+
+    fn with_place(&self, mut fields: Value) -> Value {
+        fields["blockHash"] = hex_text(&self.block.0.0).into();
+        fields["blockNumber"] = quantity(self.block.1);
+        fields["transactionIndex"] = quantity(self.index);
+        fields
+    }
+}
+
+fn words(words: &[Hash]) -> Value {
+    words.iter().map(|word| hex_text(&word.0)).collect()
+}
+
+fn bloom(has_logs: bool) -> String {
+    hex_text(&[if has_logs { 0xff } else { 0 }; 256])
 }

@@ -14,7 +14,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The longest file that is read: the record of the largest test network has a few hundred kilobytes.
+/// The longest file that is read. The file that describes the largest test network has only a few hundred kilobytes.
 const MAX_FILE_BYTES: u64 = 8 << 20;
 
 /// Reads a text file of this user.
@@ -27,7 +27,7 @@ pub fn read_own(path: &Path) -> io::Result<String> {
     read_regular(file)
 }
 
-/// Reads a text file of any user, such as one that a foreign file names.
+/// Reads a text file of any user, such as a file whose path comes from another user's settings.
 ///
 /// # Errors
 /// `InvalidData` if it is too long or not a regular file.

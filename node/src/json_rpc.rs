@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 use taonet_chain::Hash;
 use tokio_tungstenite::tungstenite::Bytes;
 
-/// Requests of a batch.
+/// The maximum number of requests in a batch.
 const MAX_BATCH: usize = 1_024;
 
-/// An error as JSON-RPC has it.
+/// A JSON-RPC error object.
 #[derive(Clone, Debug)]
 pub(crate) struct RpcError {
     code: i32,
@@ -42,9 +42,10 @@ impl RpcError {
 
     /// A transaction is refused before it reaches a block. Clients show `data`.
     pub(crate) fn refused(error: &ApiError) -> RpcError {
-        // SDK 11 signs again with the next nonce if it finds these words of the public network.
+        // SDK 11 signs again with the next nonce if it finds this wording of the public network.
         let public = if error.name == "NonceUsed" { "Transaction is outdated. " } else { "" };
-        // A client that remembers a reverted block signs for it, and the node checks against the new one.
+        // After a revert, a client may still sign with the hash of a reverted block, while the node checks the hash of
+        // the new block at that height.
         let revert = if error.name == "BadSignature" { " After a revert, connect again." } else { "" };
         let data = Some(format!("{public}{}{revert}", describe(error)));
         RpcError { code: 1010, message: "Invalid Transaction".to_owned(), data }
@@ -95,7 +96,7 @@ impl Params<'_> {
         parse_hex(self.text(index)?)
     }
 
-    /// The hash of a block; `None` for the last one.
+    /// The hash of a block; `None` stands for the last block.
     pub(crate) fn block(&self, index: usize) -> Answer<Option<Hash>> {
         if self.optional(index).is_none() {
             return Ok(None);
@@ -142,8 +143,9 @@ pub(crate) fn response(request: &Value, answer: Answer) -> Bytes {
         Ok(result) => response["result"] = result,
         Err(error) => {
             response["error"] = error.to_json();
-            // SDK 9 and 10 ignore errors of this method and show the default value, such as a balance of 0. JSON-RPC
-            // allows no result beside an error, but only one that they cannot decode makes them fail.
+            // SDK 9 and 10 ignore errors of this method and show the default value, such as a balance of 0. They fail
+            // only on a result that they cannot decode. So the response has such a result, although JSON-RPC allows no
+            // result beside an error.
             if request["method"] == "state_getStorageAt" {
                 response["result"] = "error".into();
             }

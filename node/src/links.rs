@@ -12,9 +12,9 @@
 //! ```
 //!
 //! Rules:
-//! 1. `taonet net` writes the file, so that a node that restarts is in the same partition as before. The node only
-//!    reads it, when it starts; later the API changes its links (`links.proto`).
-//! 2. Only development networks have link faults. A node of another network does not start with such a file.
+//! 1. `taonet net` writes the file, so that a node that restarts is in the same partition as before. The node reads the
+//!    file only when it starts. While it runs, clients change its links through the API (`links.proto`).
+//! 2. Only development networks have link faults. On any other network, a node refuses to start if the file exists.
 
 use crate::{
     api_error::{ApiError, quoted},
@@ -65,7 +65,7 @@ enum StatusText {
 /// Reads the link faults from a node's directory. Without the file there are none.
 pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, ConfigError> {
     let file = dir.join(LINKS_FILE);
-    let text = match crate::files::read(&file) {
+    let text = match files::read(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(NodeFaults::default()),
         text => text.map_err(|error| ConfigError::new(&file, error, "make it readable for this user"))?,
     };

@@ -4,34 +4,33 @@ use crate::{
     api_error::ApiError,
     client::{Access, Client},
     config::{ApiCredentials, Config, FILE_NAME, NEVER_SIGNED, TrustedBlock, take_never_signed},
-    driver,
-    driver::MAX_WAITING_REQUESTS,
+    connections::listen,
+    driver::{self, MAX_WAITING_REQUESTS},
     error::{ConfigError, Error},
-    links, rpc,
-    rpc::{Context, Guard, History, StateReader},
+    ethereum, links,
+    rpc::{self, Context, Guard, History, StateReader},
     store::{Checkpoints, Reader, Revert, RocksStore},
     substrate,
     telemetry::{Metrics, Progress},
 };
 use prometheus_client::registry::Registry;
-use std::{future::Future, net::SocketAddr, pin::pin, sync::Arc};
+use std::{net::SocketAddr, pin::pin, sync::Arc};
 use taonet_chain::{Network, Transaction};
 use taonet_consensus::{Config as ReplicaConfig, Control, Production, Store};
 use taonet_p2p::Address;
 use tokio::{
     net::TcpListener,
+    signal::unix::{SignalKind, signal},
     sync::{mpsc, oneshot, watch},
     task::JoinHandle,
 };
 
-/// A running node. It stops when this is dropped; [`Handle::stop`] also waits for it.
+/// A running node. Dropping the handle stops the node; [`Handle::stop`] also waits until it has stopped.
 pub struct Handle {
     address: SocketAddr,
-    substrate_address: Option<SocketAddr>,
     /// The URL of the API, and the credentials for it.
     access: (String, Access),
     peer_addresses: Vec<Address>,
-    progress: watch::Receiver<Progress>,
     stop: oneshot::Sender<()>,
     ended: oneshot::Receiver<Result<(), Error>>,
     /// Requests of a developer to revert to a checkpoint.
@@ -64,15 +63,26 @@ pub async fn run(config: Config, stop: impl Future<Output = ()>) -> Result<(), E
     }
 }
 
+/// Returns a future that resolves when the process receives SIGTERM or SIGINT.
+pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
+    let listen = |kind| signal(kind).map_err(|source| Error::System { doing: "watch for signals", source });
+    let (mut terminate, mut interrupt) = (listen(SignalKind::terminate())?, listen(SignalKind::interrupt())?);
+    Ok(async move {
+        tokio::select! {
+            _ = terminate.recv() => {}
+            _ = interrupt.recv() => {}
+        }
+    })
+}
+
 async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, Error> {
     let credentials = config.api_credentials()?;
     let (listener, address) = listen(config.settings.rpc.address).await?;
     config.settings.rpc.address = address;
     let substrate = match config.settings.rpc.substrate {
-        Some(address) => Some(listen(address).await?),
+        Some(address) => Some(listen(address).await?.0),
         None => None,
     };
-    let (substrate, substrate_address) = substrate.unzip();
     let access = config.settings.api_access(&config.dir)?;
     let mut store = RocksStore::open(&config.database(), &config.genesis, config.history())?;
     store.keep_free(config.settings.storage.free_mib)?;
@@ -100,7 +110,7 @@ async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, 
         requests,
         checkpoints: Checkpoints::of(&config.dir),
         reverts: revert,
-        progress: progress.clone(),
+        progress,
     });
     let reader = store.reader();
     let is_new = take_never_signed(&config.dir).map_err(|error| {
@@ -132,7 +142,7 @@ async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, 
     }
     tracing::info!("node {} serves clients on {address}", context.name);
     let server = tokio::spawn(serve(listener, substrate, context, reader, credentials));
-    Ok(Handle { address, substrate_address, access, peer_addresses, progress, stop, ended, reverts, server })
+    Ok(Handle { address, access, peer_addresses, stop, ended, reverts, server })
 }
 
 /// Serves the API and the Substrate endpoint until the driver has ended. When this returns, neither uses the database.
@@ -151,21 +161,17 @@ async fn serve(
         history: Arc::clone(&history),
         guard: Guard::new(token, substrate.as_ref().is_some_and(rpc::is_local) && token.is_none()),
     };
+    let ethereum =
+        Arc::new(ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history)));
     let substrate = async {
         if let Some(listener) = substrate {
             substrate::serve(listener, Arc::new(endpoint)).await;
         }
     };
-    tokio::join!(rpc::serve(api, context, Arc::clone(&reader), history, credentials), substrate);
+    let api =
+        rpc::serve(api, context, Arc::clone(&reader), history, credentials, |body| ethereum.serve(body));
+    tokio::join!(api, substrate);
     reader.close().await;
-}
-
-/// Listens on an address. Returns it with the port that the system chose for port 0.
-pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), Error> {
-    let failed = |source| Error::Listen { address, source };
-    let listener = TcpListener::bind(address).await.map_err(failed)?;
-    let chosen = listener.local_addr().map_err(failed)?;
-    Ok((listener, chosen))
 }
 
 /// The reason why a driver ended by itself.
@@ -206,11 +212,6 @@ impl Handle {
         self.address
     }
 
-    /// The address of the Substrate endpoint, if the node has one.
-    pub fn substrate_address(&self) -> Option<SocketAddr> {
-        self.substrate_address
-    }
-
     /// The addresses for peers, with the ports that the system chose.
     pub fn peer_addresses(&self) -> &[Address] {
         &self.peer_addresses
@@ -220,16 +221,6 @@ impl Handle {
     pub fn client(&self) -> Result<Client, ApiError> {
         let (address, access) = &self.access;
         access.lazy(address)
-    }
-
-    /// The progress of the node, as it changes.
-    pub fn progress(&self) -> watch::Receiver<Progress> {
-        self.progress.clone()
-    }
-
-    /// Waits until the node ends by itself, which happens only when something that it relies on fails.
-    pub async fn ended(&mut self) -> Error {
-        end_reason(&mut self.ended).await
     }
 
     /// Stops the node. When this returns, its blocks are on disk, connections are closed and ports are free.

@@ -2,8 +2,9 @@
 //!
 //! Rules:
 //! 1. A request must name an IP address or `localhost` as its host, and its origin, if any, must be that host. So no
-//!    other page gets an answer, not even one from another port of this computer.
-//! 2. The files are the same for every network. Everything else needs the token, which keeps other users out.
+//!    other page gets an answer, not even a page from another port of this computer.
+//! 2. The static files need no token, because they are the same for every network. All other requests need the token,
+//!    which keeps out other users of this computer.
 //! 3. The browser is told to run only these files, never to parse strings as HTML, and never to frame the page.
 //! 4. Connections, headers and bodies have the limits of a miner's server.
 
@@ -24,7 +25,7 @@ use std::time::Duration;
 use taonet_chain::Code;
 use tokio::net::TcpListener;
 
-/// How long a request of the live page may take: its longest command, and the time to stop that command.
+/// How long a request of the live page may take: enough to run the page's longest command and to stop that command.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; \
@@ -32,7 +33,7 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; c
 
 const JSON: &str = "application/json";
 
-/// A request with the token.
+/// An API request whose token was correct.
 #[allow(missing_docs)]
 #[derive(Clone, Debug)]
 pub struct Request {

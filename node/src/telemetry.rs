@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Logs go to stderr, one line each. The filter comes from the variable `TAONET_LOG` or from `node.toml`.
 //! 2. A program that starts a process with its output in a file names that file in [`LOG_FILE_VARIABLE`]. When the file
-//!    is too long, the process moves its text to `<file>.old`, which it replaces.
+//!    is too long, the process moves its contents to `<file>.old`, and overwrites any earlier file of that name.
 //! 3. Metrics are served at `/metrics` in the Prometheus text format, together with those of the peer-to-peer network.
 
 use crate::files;
@@ -37,14 +37,15 @@ pub const LOG_VARIABLE: &str = "TAONET_LOG";
 /// The variable with the path of the file to which a process writes its log.
 pub const LOG_FILE_VARIABLE: &str = "TAONET_LOG_FILE";
 
-/// The default log filter. It keeps only the errors of libp2p, because any peer can cause its other lines.
+/// The default log filter. It keeps only the errors of libp2p, because any peer could flood the log with libp2p's other
+/// messages.
 pub(crate) const DEFAULT_LOG: &str = "info,libp2p=error";
 
-/// A longer log is moved away. This is enough for days of ordinary logs, and small compared to a disk.
+/// A longer log is moved to `<file>.old`. This is enough for days of ordinary logs, and small compared to a disk.
 const MAX_LOG_BYTES: u64 = 32 << 20;
 /// How often the length of the log is checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
-/// Bytes that are first read from the end of a log; twice as many each time that they hold too few lines.
+/// The bytes that are first read from the end of a log. The number doubles until the bytes hold enough lines.
 const FIRST_READ: u64 = 16 << 10;
 
 /// Upper bounds of the buckets of times between blocks, in seconds: around slots of 250 ms and of 12 s.
@@ -57,10 +58,10 @@ pub fn wants_color() -> bool {
     env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
 
-/// What a log line has beside its level and its message.
+/// What a log line contains besides its level and its message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogFormat {
-    /// The time in microseconds, and the module. A filter in the environment always gets this format.
+    /// The time in microseconds, and the module. This format is always used if `TAONET_LOG` is set.
     Full,
     /// The time in seconds.
     Short,
@@ -104,8 +105,8 @@ pub fn keep_short() {
     });
 }
 
-/// Moves the text of a log to `<log>.old` if it is longer than `longest`. The file itself stays, because a process
-/// continues to write to its end.
+/// Moves the text of a log to `<log>.old` if it is longer than `longest`. The file is emptied, not renamed, because the
+/// process keeps it open and appends to it.
 fn rotate(log: &Path, longest: u64) -> io::Result<()> {
     if fs::symlink_metadata(log)?.len() <= longest {
         return Ok(());

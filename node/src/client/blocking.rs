@@ -1,20 +1,21 @@
-//! A client that blocks the thread until each answer arrives, and past states read through it. For tools, not for
-//! servers.
+//! A client that blocks the thread until each answer arrives, and that can read past states. It is meant for
+//! command-line tools, not for servers.
 //!
 //! Rules:
-//! 1. Entries are fetched once and in pages, because a caller that reads one entry usually reads the next ones too.
+//! 1. Each entry is fetched only once. Entries are fetched in pages, because a caller that reads one entry usually
+//!    reads the next ones too.
 //! 2. [`StateRead`] cannot fail. After its first failure a [`PastState`] returns nothing and keeps the error. Call
 //!    [`PastState::finish`] before you trust the result.
 
 use super::{Access, Client, RawBlock};
 use crate::{api_error::ApiError, proto};
-use std::{cell::RefCell, collections::BTreeMap, future::Future, ops::Bound};
+use std::{cell::RefCell, collections::BTreeMap, ops::Bound};
 use taonet_chain::{Code, state::StateRead};
 use tokio::runtime::{Builder, Runtime};
 
-/// Entries that are fetched to read one.
+/// The page size for reading a single entry.
 const READ_AHEAD: u32 = 256;
-/// Entries that are fetched at a time to read a range.
+/// The page size for reading a range.
 const SCAN_PAGE: u32 = 1_024;
 
 /// A client that blocks the thread until each answer arrives.
@@ -50,7 +51,7 @@ impl BlockingClient {
     }
 }
 
-/// The state after a block. It keeps what has been read.
+/// The state after a block. It caches the entries that have been read.
 pub struct PastState<'p> {
     source: &'p BlockingClient,
     height: u64,
@@ -58,7 +59,7 @@ pub struct PastState<'p> {
     failure: RefCell<Option<ApiError>>,
 }
 
-/// Entries, and the ranges of keys in which all entries are known, by their beginnings.
+/// The fetched entries, and the key ranges that were fetched completely, as a map from start to end.
 #[derive(Default)]
 struct Known {
     entries: BTreeMap<Vec<u8>, Vec<u8>>,
@@ -66,7 +67,8 @@ struct Known {
 }
 
 impl Known {
-    /// The end of the known range that `key` is in; the inner `None` for a range without an end.
+    /// The end of the fetched range that contains `key`: `Some(None)` if that range has no end, `None` if there is no
+    /// such range.
     fn end_of(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
         let (_, end) = self.ranges.range(..=key.to_vec()).next_back()?;
         end.as_ref().is_none_or(|end| key < end.as_slice()).then(|| end.clone())
@@ -79,7 +81,7 @@ impl PastState<'_> {
         self.failure.borrow().clone().map_or(Ok(()), Err)
     }
 
-    /// The end of the known range around `from`, which is fetched if necessary: `Some(None)` for a range without an
+    /// Fetches the range that contains `from` if necessary, and returns its end: `Some(None)` for a range without an
     /// end, `None` after a failure.
     fn require(&self, from: &[u8], to: &Option<Vec<u8>>, limit: u32) -> Option<Option<Vec<u8>>> {
         let known = self.known.borrow().end_of(from);
@@ -95,7 +97,7 @@ impl PastState<'_> {
         }
     }
 
-    /// The first entry from `from` to below `to`.
+    /// The first entry whose key is at least `from` and less than `to`.
     fn first(&self, from: &[u8], to: &Option<Vec<u8>>) -> Option<(Vec<u8>, Vec<u8>)> {
         let mut from = from.to_vec();
         while to.as_ref().is_none_or(|to| from < *to) {
@@ -148,10 +150,8 @@ impl StateRead for PastState<'_> {
 /// The first key after all those that begin with `prefix`; `None` if there is none.
 fn after(prefix: &[u8]) -> Option<Vec<u8>> {
     let last = prefix.iter().rposition(|&byte| byte != u8::MAX)?;
-    let mut end = prefix.get(..=last)?.to_vec();
-    if let Some(byte) = end.last_mut() {
-        *byte += 1;
-    }
+    let mut end = prefix[..=last].to_vec();
+    end[last] += 1;
     Some(end)
 }
 

@@ -1,10 +1,11 @@
 //! Signs transactions with one key and submits them.
 //!
-//! The signer asks the node for each nonce, and the node counts the transactions that wait. So many can be submitted at
-//! once, and the nonce of one that the node has dropped is used again.
+//! The signer asks the node for each nonce, and the node also counts the transactions in its mempool. So a client can
+//! submit many transactions without waiting for blocks, and the nonce of a dropped transaction is used again.
 //!
-//! A coldkey that freezes itself takes the nonce of the state instead, and so replaces what a thief has left waiting.
-//! Freezes, disputes, votes and vetoes never expire, because in safe mode they may have to wait long for their turn.
+//! A coldkey that freezes itself uses the account's nonce in the state instead, so that the freeze replaces any
+//! transactions that a thief has left in the mempool. Freezes, disputes, votes and vetoes never expire, because in safe
+//! mode they may have to wait long for their turn.
 
 use super::{Client, other_version};
 use crate::{api_error::ApiError, proto};
@@ -29,15 +30,19 @@ pub struct Signer {
 pub struct Submitted {
     /// Its id.
     pub id: Hash,
-    /// The last height to wait for it. Only a transaction that never expires can be executed later.
+    /// The last height at which to wait for the transaction. Only a transaction that never expires can be executed
+    /// later.
     pub wait_until: u64,
 }
 
-impl Signer {
-    pub(super) fn new(client: Client, key: SigningKey) -> Signer {
-        Signer { client, key, tip: Tao::ZERO, submitting: Mutex::default() }
+impl Client {
+    /// A signer of transactions for this node.
+    pub fn signer(&self, key: impl Into<SigningKey>) -> Signer {
+        Signer { client: self.clone(), key: key.into(), tip: Tao::ZERO, submitting: Mutex::default() }
     }
+}
 
+impl Signer {
     /// Adds a tip to each transaction.
     pub fn with_tip(self, tip: Tao) -> Signer {
         Signer { tip, ..self }

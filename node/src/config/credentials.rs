@@ -6,7 +6,8 @@
 //! 1. The program that generates the key for a node creates the file.
 //! 2. The node removes the file before it signs anything. The file is outside the database, so deleting the database
 //!    does not restore it.
-//! 3. If the power fails in between, the new node observes first. That is safe.
+//! 3. If the power fails after the file is removed and before the log is written, the new node observes first. That is
+//!    safe.
 
 use super::{Config, ConfigError, FILE_NAME, NodeFile, TlsSettings, read};
 use std::{
@@ -28,7 +29,7 @@ use tokio_rustls::{
 
 /// The shortest token, in characters: as hexadecimal digits it has 64 bits, too many to guess.
 const SHORTEST_TOKEN: usize = 16;
-/// The application protocols behind TLS: gRPC, and plain HTTP for `/metrics`.
+/// The protocols that TLS negotiates (ALPN): gRPC, and plain HTTP for `/metrics`.
 const PROTOCOLS: [&[u8]; 2] = [b"h2", b"http/1.1"];
 /// The name of the file in a node's directory that states that its key has signed nothing yet.
 pub const NEVER_SIGNED: &str = "never-signed";
@@ -45,7 +46,7 @@ pub fn load_key(file: &Path) -> Result<Keypair, ConfigError> {
     }
 }
 
-/// [`load_key`], which also reads the key files of the official SDK's wallets, unless they are encrypted.
+/// Like [`load_key`], but also reads the key files of the official SDK's wallets, unless they are encrypted.
 pub fn load_signing_key(file: &Path) -> Result<SigningKey, ConfigError> {
     let text = read_secret(file, "write 64 hex digits of a secret seed there, mode 0600")?;
     if text.starts_with('{') {
@@ -86,7 +87,7 @@ fn read_secret(file: &Path, if_missing: &str) -> Result<String, ConfigError> {
     read(file, if_missing)
 }
 
-/// States that the key that was just generated for the node in `dir` has signed nothing yet.
+/// Creates the file `never-signed` in `dir`. Call this only for a key that was just generated.
 pub fn create_never_signed(dir: &Path) -> io::Result<()> {
     let text = "The key beside this file is new. The node removes this file when it first starts.\n";
     fs::write(dir.join(NEVER_SIGNED), text)

@@ -10,17 +10,18 @@ use std::{
 };
 use taonet_consensus::{Time, Timer};
 
-/// A greater difference to the computer's clock is logged; a time server corrects by less.
+/// The node logs a warning if it is further ahead of the computer's clock than this. Time servers make smaller
+/// corrections.
 const LOGGED_DIFFERENCE: Duration = Duration::from_secs(2);
 /// The loop wakes up at least this often, because the clock may have been set.
 const LONGEST_PAUSE_MS: Time = 1_000;
 
 /// The clock of a node.
 pub(super) struct Clock {
-    /// The last time that it showed, since the Unix epoch, and when it showed this.
+    /// The last reading of this clock, since the Unix epoch, and the instant of that reading.
     shown: Duration,
     at: Instant,
-    /// Whether it is far ahead of the computer's clock, and the difference is logged.
+    /// Whether this clock is far ahead of the computer's clock, so that the warning has been logged.
     is_ahead: bool,
 }
 

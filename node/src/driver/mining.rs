@@ -1,10 +1,10 @@
 //! Mines blocks as fast as the node can, until a goal is reached (see [`taonet_consensus::control`]).
 //!
 //! No validator can follow that pace, and its weights would stop counting after the activity cutoff. So the node
-//! repeats the weights of the validators that the client names, in transactions that impersonate them.
+//! repeats the weights of the validators that the client names, in transactions that impersonate these validators.
 //!
-//! The node waits for authorities that fall behind, unless they have stopped. Otherwise it would delete blocks that
-//! they still need, and they would skip these with a snapshot.
+//! The node waits for authorities that fall behind, unless they have stopped. Otherwise the node would delete blocks
+//! that those authorities still need, and they would have to skip these blocks with a snapshot.
 
 use super::{Driver, Origin};
 use crate::{
@@ -32,13 +32,13 @@ use tokio::sync::mpsc;
 /// How often progress is reported to the client.
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Mined blocks between two checks whether weights must be repeated. Shorter runs repeat none.
+/// After every this many mined blocks, the node checks whether weights must be repeated.
 const REPEAT_INTERVAL: u64 = 25;
 
 /// How far mining can be ahead of another authority: half of the blocks that a node keeps by default.
 const LEAD_BLOCKS: u64 = DEFAULT_HISTORY * BLOCKS_PER_UNDO / 2;
 
-/// After this time without progress an authority counts as stopped: over two heartbeats of any preset.
+/// After this time without progress an authority counts as stopped: more than two heartbeats in every preset.
 const STALL_TIME: Duration = Duration::from_secs(5);
 
 /// This many authorities of a development network have keys derived from their number.
@@ -90,7 +90,8 @@ impl Driver {
         allowed
     }
 
-    /// Whether [`Driver::mine`] should be called now. If the client has left, that call ends mining.
+    /// Whether [`Driver::mine`] should be called now. Also `true` if the client has disconnected, because
+    /// [`Driver::mine`] then ends the mining.
     pub(super) fn may_mine(&mut self) -> bool {
         let Some(mining) = &mut self.mining else { return false };
         let head = self.replica.head();
@@ -132,7 +133,7 @@ impl Driver {
         for &account in &mining.validators {
             let calls = repeated_weights(self.replica.store(), height, &account);
             for call in calls.into_iter().filter_map(Inner::new) {
-                // A key of its own for each validator, so that no nonce of another client is used.
+                // Each validator gets a separate signing key, so that no nonce of another client is used.
                 let key = Keypair::from_seed(account.0);
                 let (signer, call) = (key.account(), Call::DevImpersonate { account, call });
                 let nonce = self.replica.mempool().next_nonce(self.replica.store(), &signer);
@@ -145,7 +146,7 @@ impl Driver {
                     tip: Tao::ZERO,
                     call,
                 };
-                // It reaches the peers in its block, so its broadcast is dropped.
+                // The peers get the transaction with its block, so the broadcast is dropped.
                 let mut out = Vec::new();
                 self.replica.step(
                     self.clock.now(),
@@ -160,12 +161,13 @@ impl Driver {
     }
 }
 
-/// The height of each peer, and since when it is there.
+/// The height of each peer, and when the peer reached that height.
 #[derive(Default)]
 struct Followers(BTreeMap<NodeId, (u64, Instant)>);
 
 impl Followers {
-    /// Takes the current heights of the peers. Returns whether one of them is far below `height`, but makes progress.
+    /// Records the current heights of the peers. Returns whether one of them is far below `height`, but is still making
+    /// progress.
     fn are_behind(&mut self, peers: impl Iterator<Item = (NodeId, u64)>, height: u64, now: Instant) -> bool {
         let since =
             |peer, at| self.0.get(&peer).filter(|(before, _)| *before == at).map_or(now, |(_, since)| *since);

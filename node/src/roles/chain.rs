@@ -1,20 +1,29 @@
-//! The chain as a role sees it: new blocks, one subnet, and calls.
+//! The chain as a miner, validator or customer sees it: new blocks, one subnet, and calls. [`RoleArgs`] names the
+//! nodes, the key and the subnet.
 //!
 //! [`Chain`] is a trait, so that tests can run the roles against a simulated chain.
 
-use crate::{ApiError, Client, Signer, proto};
+use crate::{ApiError, Client, Signer, client::Access, config::load_key, error::Error, proto};
 use futures::{FutureExt, Stream, StreamExt, stream};
-use std::{cell::Cell, future::Future, net::IpAddr, net::SocketAddr, pin::Pin, time::Duration};
+use std::{
+    cell::Cell,
+    net::{IpAddr, SocketAddr},
+    path::PathBuf,
+    pin::Pin,
+    sync::OnceLock,
+    time::Duration,
+};
 pub(crate) use taonet_chain::roles::{Neuron, Rules, Subnet};
 use taonet_chain::{
-    Call, Hash, Keypair, beacon,
+    AccountId, Call, Hash, Keypair, beacon,
     ledger::channels::Channel,
     roles::payments::{ChannelView, customer_key},
 };
 use taonet_subnets::{amount::Tao, neurons::PublishedWeights};
 use tokio::time::Instant;
 
-/// The first pause after the node was lost. It doubles up to [`LONGEST_PAUSE`] until the node is back.
+/// The first pause after the connection to the node was lost. It doubles up to [`LONGEST_PAUSE`] until the node is
+/// back.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 /// The longest pause between two attempts to reach the node.
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
@@ -30,7 +39,7 @@ pub(crate) struct Head {
 
 /// A node of the network, with the key that signs calls.
 pub(crate) trait Chain {
-    /// New blocks, until the node is lost.
+    /// New blocks, until the connection to the node is lost.
     type Blocks: Stream<Item = Result<Head, ApiError>> + Unpin;
 
     /// Streams blocks, beginning with the latest one.
@@ -57,14 +66,14 @@ pub(crate) trait Chain {
     /// The current state of a payment channel.
     fn channel(&self, channel: Channel) -> impl Future<Output = Result<ChannelView, ApiError>>;
 
-    /// Transfers TAO of the payer into a channel, and returns the block of the transfer.
+    /// Transfers TAO of the payer into a channel, and returns the height of the block with the transfer.
     fn deposit(&self, channel: Channel, amount: Tao) -> impl Future<Output = Result<u64, ApiError>>;
 
     /// Signs a call and waits until it is executed. A call that fails is an error.
     fn execute(&self, call: Call) -> impl Future<Output = Result<(), ApiError>>;
 }
 
-/// Follows the last block, and reconnects when the node is lost.
+/// Follows the last block, and reconnects when the connection to the node is lost.
 pub(crate) struct HeadFollower<'c, C: Chain> {
     chain: &'c C,
     blocks: Option<C::Blocks>,
@@ -77,7 +86,7 @@ impl<'c, C: Chain> HeadFollower<'c, C> {
         HeadFollower { chain, blocks: None, pause: FIRST_PAUSE, resume_at: Instant::now() }
     }
 
-    /// Waits for the next block, and for the node if necessary. Skips blocks that a busy role missed. It is safe to
+    /// Waits for the next block, and reconnects if necessary. Skips blocks that a busy role missed. It is safe to
     /// cancel this and to call it again.
     pub(crate) async fn next(&mut self) -> Head {
         loop {
@@ -181,7 +190,7 @@ impl Chain for GrpcChain {
         Ok(in_time(self.client()?.status()).await?.dev)
     }
 
-    /// The keys of the local beacon follow from the genesis.
+    /// The keys of the local beacon are derived from the genesis hash.
     async fn round_key(&self, round: u64) -> Result<[u8; 32], ApiError> {
         let status = in_time(self.client()?.status()).await?;
         Ok(beacon::round_key(&hash(&status.genesis)?, round))
@@ -191,7 +200,9 @@ impl Chain for GrpcChain {
         let mut subnets = in_time(self.client()?.subnets()).await?.subnets;
         subnets.sort_by_key(|one| one.registered_at);
         let subnets = subnets.into_iter().filter(|one| one.netuid != 0);
-        subnets.map(|one| Ok((one.netuid.try_into().map_err(|_| invalid("a netuid"))?, one.name))).collect()
+        subnets
+            .map(|one| Ok((one.netuid.try_into().map_err(|_| bad_answer("a netuid"))?, one.name)))
+            .collect()
     }
 
     async fn channel(&self, channel: Channel) -> Result<ChannelView, ApiError> {
@@ -219,11 +230,11 @@ async fn in_time<T>(read: impl Future<Output = Result<T, ApiError>>) -> Result<T
 fn rules(parameters: &proto::Parameters) -> Result<Rules, ApiError> {
     let text = |name: &str| {
         let found = parameters.parameters.iter().find(|parameter| parameter.name == name);
-        found.map(|parameter| parameter.value.as_str()).ok_or_else(|| invalid(name))
+        found.map(|parameter| parameter.value.as_str()).ok_or_else(|| bad_answer(name))
     };
-    let number = |name: &str| text(name)?.parse().map_err(|_| invalid(name));
+    let number = |name: &str| text(name)?.parse().map_err(|_| bad_answer(name));
     let is_hidden: bool =
-        text("commit_reveal_enabled")?.parse().map_err(|_| invalid("commit_reveal_enabled"))?;
+        text("commit_reveal_enabled")?.parse().map_err(|_| bad_answer("commit_reveal_enabled"))?;
     let reveal_period = number("reveal_period")?;
     Ok(Rules {
         weights_rate_limit: number("weights_set_rate_limit")?,
@@ -234,7 +245,7 @@ fn rules(parameters: &proto::Parameters) -> Result<Rules, ApiError> {
 
 /// The weights of all neurons with a validator permit.
 fn rows(metagraph: &proto::Metagraph, weights: &proto::Weights) -> Result<Vec<PublishedWeights>, ApiError> {
-    let short = |number: &u32| u16::try_from(*number).map_err(|_| invalid("a weight"));
+    let short = |number: &u32| u16::try_from(*number).map_err(|_| bad_answer("a weight"));
     let row = |neuron: &proto::Neuron| {
         let row = weights.rows.iter().find(|row| row.uid == neuron.uid);
         let pairs = row.map(|row| row.uids.iter().zip(&row.values)).into_iter().flatten();
@@ -246,7 +257,7 @@ fn rows(metagraph: &proto::Metagraph, weights: &proto::Weights) -> Result<Vec<Pu
 }
 
 fn hash(text: &str) -> Result<Hash, ApiError> {
-    Hash::from_hex(text).ok_or_else(|| invalid("a hash"))
+    Hash::from_hex(text).ok_or_else(|| bad_answer("a hash"))
 }
 
 fn head(head: &proto::Head) -> Result<Head, ApiError> {
@@ -254,7 +265,7 @@ fn head(head: &proto::Head) -> Result<Head, ApiError> {
 }
 
 fn subnet(metagraph: proto::Metagraph) -> Result<Subnet, ApiError> {
-    let subnet = metagraph.subnet.ok_or_else(|| invalid("the metagraph"))?;
+    let subnet = metagraph.subnet.ok_or_else(|| bad_answer("the metagraph"))?;
     let mut neurons: Vec<Neuron> = metagraph.neurons.iter().map(neuron).collect::<Result<_, _>>()?;
     neurons.sort_by_key(|neuron| neuron.uid);
     Ok(Subnet {
@@ -269,12 +280,12 @@ fn subnet(metagraph: proto::Metagraph) -> Result<Subnet, ApiError> {
 
 fn neuron(neuron: &proto::Neuron) -> Result<Neuron, ApiError> {
     Ok(Neuron {
-        uid: u16::try_from(neuron.uid).map_err(|_| invalid("a uid"))?,
-        hotkey: neuron.hotkey.parse().map_err(|_| invalid("a hotkey"))?,
+        uid: u16::try_from(neuron.uid).map_err(|_| bad_answer("a uid"))?,
+        hotkey: neuron.hotkey.parse().map_err(|_| bad_answer("a hotkey"))?,
         permit: neuron.validator_permit,
         registered_at: neuron.registered_at,
         last_update: neuron.last_update,
-        incentive: u16::try_from(neuron.incentive).map_err(|_| invalid("an incentive"))?,
+        incentive: u16::try_from(neuron.incentive).map_err(|_| bad_answer("an incentive"))?,
         axon: neuron.axon.as_ref().and_then(address),
     })
 }
@@ -290,9 +301,67 @@ fn no_node() -> ApiError {
     ApiError::invalid("no node is named", "Name one or more with --rpc.")
 }
 
-fn invalid(what: &str) -> ApiError {
+fn bad_answer(what: &str) -> ApiError {
     let sentence = format!("the node's answer is invalid: {what}");
     ApiError::invalid(sentence, "Use a node and a role of the same version.")
+}
+
+/// The arguments of every role.
+#[derive(Clone, Debug, clap::Args)]
+pub struct RoleArgs {
+    /// The address of a node, such as http://127.0.0.1:9850. Separate several addresses with commas to use the
+    /// first node that answers.
+    #[arg(long, env = "TAONET_RPC", value_name = "URL", value_delimiter = ',', required = true)]
+    pub rpc: Vec<String>,
+    /// The hotkey: a name from `taonet wallet create`, a URI such as //Alice, or the path of a key file. A key file
+    /// contains the secret seed and must have mode 0600.
+    #[arg(long = "key", short, alias = "key-file", env = "TAONET_KEY_FILE", value_name = "KEY")]
+    pub key_file: PathBuf,
+    /// The subnet.
+    #[arg(long, short = 'u', env = "TAONET_NETUID", value_name = "NETUID")]
+    pub netuid: u16,
+}
+
+static NAMES: OnceLock<fn(&AccountId) -> Option<&'static str>> = OnceLock::new();
+
+/// Sets the function that gives accounts their names in the logs and errors of this process. Only the first call
+/// counts.
+pub fn use_names(name_of: fn(&AccountId) -> Option<&'static str>) {
+    NAMES.get_or_init(|| name_of);
+}
+
+/// The name of an account, or else its address.
+pub(super) fn name(account: &AccountId) -> String {
+    NAMES.get().and_then(|name_of| name_of(account)).map_or_else(|| account.to_string(), str::to_owned)
+}
+
+/// Loads the key and prepares the connections that the arguments name. The nodes do not have to be running yet.
+pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Error> {
+    let key = match args.key_file.to_str().filter(|text| text.starts_with("//") && !args.key_file.is_file()) {
+        Some(uri) => Keypair::from_uri(uri).map_err(|error| invalid(error, "Use a URI such as //Alice."))?,
+        None => load_key(&args.key_file)?,
+    };
+    let clients: Result<_, _> = args.rpc.iter().map(|address| access.lazy(address)).collect();
+    let chain = GrpcChain::new(clients.map_err(Error::Access)?, &key);
+    Ok((key, chain))
+}
+
+/// The name of a subnet, which selects the built-in task. Waits until a node answers and the subnet exists.
+pub(super) async fn subnet_name(chain: &GrpcChain, netuid: u16) -> String {
+    let mut follower = HeadFollower::new(chain);
+    loop {
+        follower.next().await;
+        match chain.names().await.map(|all| all.into_iter().find(|subnet| subnet.0 == netuid)) {
+            Ok(Some((_, name))) => return name,
+            Ok(None) => tracing::warn!("subnet {netuid} does not exist yet"),
+            Err(error) => tracing::warn!("cannot read subnet {netuid}: {error}"),
+        }
+    }
+}
+
+/// The error of an argument that is invalid.
+pub(super) fn invalid(sentence: impl std::fmt::Display, remedy: &str) -> Error {
+    Error::Access(ApiError::invalid(sentence, remedy))
 }
 
 #[cfg(test)]

@@ -1,15 +1,15 @@
 //! A customer buys answers from miners. `taonet ask`, the gateway, paying validators and buying miners all use it.
 //!
 //! Rules:
-//! 1. It asks the miners with the highest incentive. If one does not answer, it asks the next, up to [`SPARE_MINERS`]
-//!    more.
+//! 1. It asks the miners with the highest incentive. If a miner does not answer, the customer asks the next miner, but
+//!    at most [`SPARE_MINERS`] extra miners.
 //! 2. It fills a payment channel when the channel has too little TAO, and waits for the block with that transfer.
-//! 3. It signs one voucher for each miner and question, and never a second one after a refusal. So it pays at most the
-//!    price of one question for an answer that does not come.
+//! 3. It signs one voucher for each miner and question, and never signs a second voucher after a refusal. So it pays at
+//!    most the price of one question for an answer that does not come.
 //! 4. It accepts an answer only with the miner's signature.
 
 use super::{
-    chain::{Chain, GrpcChain, Neuron},
+    chain::{self, Chain, GrpcChain, Neuron},
     protocol::{
         Offer, PAYMENT, Payment, Question, RECEIPT, Receipt, Reply, encode_header, may_connect, post,
         read_header,
@@ -48,7 +48,7 @@ pub struct Purchase {
     pub hotkey: AccountId,
     /// The miner's incentive, in 65,535ths.
     pub incentive: u16,
-    /// What the customer put into the channel first.
+    /// The TAO that the customer deposited into the channel before this purchase.
     pub deposit: Tao,
     /// What the customer paid; zero if it sent no voucher.
     pub price: Tao,
@@ -74,7 +74,7 @@ pub(super) struct Customer<'c, C> {
     pub(super) chain: &'c C,
     key: Keypair,
     max_price: Tao,
-    /// Locked during a purchase of a miner, because each voucher builds on the one before.
+    /// Locked while a miner buys an answer, because each voucher includes the total of the previous voucher.
     buying: Mutex<Suppliers>,
 }
 
@@ -102,7 +102,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         purchases.into_iter().find_map(|purchase| Some(purchase.answer?.to_string()))
     }
 
-    /// Buys up to `count` answers. Fails if it gets none.
+    /// Buys up to `count` answers. Fails if no miner answers.
     async fn buy(
         &self,
         order: &Order,
@@ -133,7 +133,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         }
         let reason = purchases
             .first()
-            .and_then(|best| Some(format!("{}: {}", super::name(&best.hotkey), best.error.as_ref()?)));
+            .and_then(|best| Some(format!("{}: {}", chain::name(&best.hotkey), best.error.as_ref()?)));
         let reason = reason.unwrap_or_else(|| "none serves yet".to_owned());
         let sentence = format!("no miner of `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
         let remedy = format!("Check the payer's balance, --max-price, and `taonet subnets show {netuid}`.");
@@ -192,7 +192,8 @@ impl<'c, C: Chain> Customer<'c, C> {
     }
 }
 
-/// The subnet with this netuid, or else the only one with this name. Any owner can choose any name.
+/// The subnet with this netuid, or else the only subnet with this name. Names are not unique, because any owner can
+/// choose any name.
 fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiError> {
     let fits = |(netuid, name): &&(u16, String)| wanted.parse().map_or(name == wanted, |n: u16| n == *netuid);
     if subnets.iter().filter(fits).count() > 1 {
@@ -207,8 +208,8 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
     })
 }
 
-/// The subnets from which a miner buys, by name. A miner cannot ask a user which of two subnets is meant. It takes the
-/// oldest, and keeps it when another one takes the same name.
+/// The subnets from which a miner buys, by name. If two subnets have the same name, a miner cannot ask a user which
+/// subnet is meant. So the miner takes the oldest, and stays with its choice if another subnet takes that name later.
 #[derive(Default)]
 struct Suppliers(BTreeMap<String, u16>);
 
@@ -233,7 +234,7 @@ pub struct BuyerArgs {
     pub max_price: Tao,
 }
 
-/// The subnets of a network as a user buys from them.
+/// Buys answers from the subnets of a network for a user.
 pub struct Market {
     pub(super) chain: GrpcChain,
     key: Keypair,

@@ -1,4 +1,4 @@
-//! `taonet gateway`: the chat-completions interface in front of a [`Market`], so that any client of it can buy answers.
+//! `taonet gateway`: serves the chat-completions API, so that any client of that API can buy answers from a [`Market`].
 //!
 //! Rules:
 //! 1. The `model` is a subnet, or several joined with `+`. The last message of the user is the input.
@@ -9,10 +9,9 @@
 use super::{
     chain::Chain,
     customer::Market,
-    now_ns,
     protocol::{self, HttpRequest, protect},
 };
-use crate::{ApiError, rpc::Guard};
+use crate::{ApiError, btauth::now_ns, connections::listen, rpc::Guard};
 use axum::{
     Json,
     http::{StatusCode, header::CONTENT_TYPE},
@@ -24,12 +23,13 @@ use taonet_chain::Code;
 use taonet_subnets::neurons::beliefs::Question;
 use tokio::{net::TcpListener, sync::Mutex};
 
-/// How long a request may take: its wait for earlier ones, a block for a deposit, and several miners that time out.
+/// How long a request may take: enough to wait for earlier requests, for the block with a deposit, and for several
+/// miners that time out.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
-/// A gateway that listens.
+/// A gateway that is bound to its address.
 pub struct Gateway {
-    /// Locked during a purchase, because each voucher builds on the one before.
+    /// Locked during a purchase, because each voucher includes the total of the previous voucher.
     market: Mutex<Market>,
     guard: Guard,
     listener: TcpListener,
@@ -48,7 +48,7 @@ impl Gateway {
             let sentence = format!("everybody who reaches {address} could spend your TAO");
             return Err(ApiError::invalid(sentence, "Set --api-key, or listen on 127.0.0.1."));
         }
-        let listening = crate::node::listen(address).await;
+        let listening = listen(address).await;
         let (listener, address) =
             listening.map_err(|error| ApiError::invalid(error, "Choose another --listen."))?;
         Ok(Gateway {

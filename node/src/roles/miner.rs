@@ -3,50 +3,32 @@
 //! Two tasks run on one thread: the [`server`] answers, and [`follow`] tells it each new state of the subnet,
 //! publishes the address, and collects payments.
 //!
-//! A miner whose policy is offline publishes nothing, and immediately answers that it is busy. For validators that is
-//! like a closed port, but faster.
-//!
-//! Rules for a miner's own model, which is any server with the chat-completions interface, such as Ollama or vLLM:
-//! 1. Each question is one request, with only the fields that all these servers know.
-//! 2. A reply that contains a JSON object of shares is that belief. Otherwise the first option in the reply is the
-//!    answer. For a question without options, the whole reply is the answer.
-//! 3. A reply that is late, too long or unreadable is an empty belief. The other questions still get their answers.
+//! A miner whose policy is offline publishes nothing, and immediately answers that it is busy. To validators this looks
+//! like a closed port, but they do not have to wait for a timeout.
 
+mod model;
 mod server;
 
+pub(super) use model::Endpoint;
 pub(super) use server::{Server, Source};
 
 use super::{
-    RoleArgs,
-    chain::{Chain, HeadFollower, Subnet},
+    chain::{Chain, HeadFollower, RoleArgs, Subnet, invalid, name, open, subnet_name},
     customer::Customer,
-    invalid, name, open,
-    protocol::{self, exchange},
-    subnet_name,
+    protocol,
 };
-use crate::{ApiError, api_error::escaped, client::Access, connections::locked, error::Error, node::listen};
-use axum::{
-    body::Body,
-    http::{self, Uri},
-    response::IntoResponse,
+use crate::{
+    ApiError,
+    client::Access,
+    connections::{listen, locked},
+    error::Error,
 };
-use futures::{
-    StreamExt,
-    stream::{self, FuturesUnordered},
-};
-use serde_json::{Value, json};
-use std::{collections::VecDeque, env, net::SocketAddr, time::Duration};
+use axum::{http::Uri, response::IntoResponse};
+use futures::{StreamExt, stream::FuturesUnordered};
+use std::{collections::VecDeque, env, net::SocketAddr};
 use taonet_chain::{AccountId, Call, roles::axon_info};
-use taonet_subnets::{
-    ParseError,
-    neurons::{
-        MinerPolicy,
-        beliefs::{Belief, Beliefs, GAP, Question, subnets::BuiltIn, words},
-        registry::AnyTask,
-        task::Task,
-    },
-};
-use tokio::{net::TcpListener, time::Instant};
+use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
+use tokio::net::TcpListener;
 
 /// The arguments of a miner.
 #[derive(Clone, Debug, clap::Args)]
@@ -116,7 +98,7 @@ impl MinerArgs {
     }
 }
 
-/// Runs until an error that cannot be repaired.
+/// Runs a miner. Returns only after a fatal error.
 pub(super) async fn run(args: MinerArgs, access: &Access, task: Option<AnyTask>) -> Result<(), Error> {
     let (key, chain) = open(&args.role, access)?;
     let (listener, address) = listen(args.listen).await?;
@@ -153,7 +135,7 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
                         log_incentive(&new, server);
                     }
                     subnet = new;
-                    // Five honest rounds take one tempo, and at most 250 blocks.
+                    // An honest validator asks five rounds in one tempo, or in 250 blocks if the tempo is longer.
                     if renewed_at.is_none_or(|at| subnet.height.abs_diff(at) >= subnet.tempo.min(250))
                         && let Ok(validators) = chain.rows(server.netuid).await
                     {
@@ -215,132 +197,5 @@ async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {
     match chain.execute(Call::ServeAxon { netuid, axon: axon_info(address) }).await {
         Ok(()) => tracing::info!("published on chain: validators can now ask it at {address}"),
         Err(error) => tracing::warn!("cannot publish {address}: {error} {}", error.remedy),
-    }
-}
-
-/// Requests in progress for one challenge. Local servers work on about this many at once.
-const MAX_IN_PROGRESS: usize = 4;
-/// The most bytes of a response: many times what the token limits allow.
-const MAX_RESPONSE_BYTES: usize = 64 * 1024;
-/// The most characters of a reply that become an answer.
-const MAX_ANSWER_CHARS: usize = 2_000;
-/// The most bytes of a question with its options, so that one prompt cannot occupy a model for long.
-const MAX_QUESTION_BYTES: usize = 2_000;
-
-/// A server with a model.
-pub(crate) struct Endpoint {
-    /// The URL without `/chat/completions`.
-    pub(crate) base: String,
-    pub(crate) model: String,
-    pub(crate) api_key: Option<String>,
-    /// The subnet whose question starts each prompt. On other subnets the input is the whole prompt.
-    pub(crate) subnet: Option<&'static BuiltIn>,
-}
-
-impl Endpoint {
-    /// Reads a challenge, and checks the length of its questions.
-    fn read(challenge: &str) -> Result<Vec<Question>, ParseError> {
-        let questions = Beliefs::read_challenge(challenge)?;
-        let are_short =
-            questions.iter().all(|one| one.input.len() + one.options.join(", ").len() <= MAX_QUESTION_BYTES);
-        are_short.then_some(questions).ok_or_else(|| ParseError::expected("questions of at most 2000 bytes"))
-    }
-
-    /// Answers as many questions of a challenge as `time` allows.
-    pub(crate) async fn answer(&self, challenge: &str, time: Duration) -> Result<String, ParseError> {
-        let (questions, deadline) = (Endpoint::read(challenge)?, Instant::now() + time);
-        let ask = async |(at, question)| (at, self.ask(question, deadline).await);
-        let mut replies =
-            stream::iter(questions.iter().enumerate()).map(ask).buffer_unordered(MAX_IN_PROGRESS);
-        let (mut beliefs, mut errors) = (vec![Belief::default(); questions.len()], Vec::new());
-        while let Some((at, reply)) = replies.next().await {
-            match reply {
-                Ok(reply) => beliefs[at] = belief(&reply, &questions[at]),
-                Err(error) => errors.push(error),
-            }
-        }
-        if let Some(first) = errors.first() {
-            let (failed, all) = (errors.len(), questions.len());
-            tracing::warn!("{} failed {failed} of {all} questions: {}", self.base, escaped(first, 200));
-        }
-        Ok(Beliefs::write_answer(&beliefs))
-    }
-
-    async fn ask(&self, question: &Question, deadline: Instant) -> Result<String, String> {
-        let time = deadline.checked_duration_since(Instant::now()).ok_or("no answer in time")?;
-        let body = json!({
-            "model": self.model,
-            "temperature": 0,
-            "max_tokens": if question.options.is_empty() { 256 } else { 16 },
-            "messages": [{ "role": "user", "content": self.prompt(question) }],
-        });
-        let mut request = http::Request::post(format!("{}/chat/completions", self.base));
-        if let Some(key) = &self.api_key {
-            request = request.header("authorization", format!("Bearer {key}"));
-        }
-        let response = exchange(request, Body::from(body.to_string()), time, MAX_RESPONSE_BYTES).await?;
-        let reply: Value = serde_json::from_slice(response.body()).unwrap_or_default();
-        let content = reply["choices"][0]["message"]["content"].as_str().map(str::to_owned);
-        content.ok_or_else(|| {
-            format!("status {}: {}", response.status(), String::from_utf8_lossy(response.body()))
-        })
-    }
-
-    fn prompt(&self, Question { input, options }: &Question) -> String {
-        let question = self.subnet.map_or("", |subnet| subnet.question);
-        let prompt = match options.join(", ").as_str() {
-            "" if input.contains(GAP) => format!("{question} Answer with one word.\n{input}"),
-            "" => input.clone(),
-            options => {
-                format!("{question} Answer with one of the options in the last line.\n{input}\n{options}")
-            }
-        };
-        prompt.trim_start().to_owned()
-    }
-}
-
-/// The belief in the reply of a model.
-fn belief(reply: &str, question: &Question) -> Belief {
-    // Reasoning models write their thoughts first.
-    let reply = reply.rsplit("</think>").next().unwrap_or_default().trim();
-    let object = reply.find('{').zip(reply.rfind('}')).and_then(|(start, end)| reply.get(start..=end));
-    if let Some(belief) = object.and_then(|object| serde_json::from_str(object).ok()) {
-        return belief;
-    }
-    if question.options.is_empty() && !reply.is_empty() {
-        return Belief::sure(&reply.chars().take(MAX_ANSWER_CHARS).collect::<String>());
-    }
-    let option = |word| question.options.iter().find(|option| option.eq_ignore_ascii_case(word));
-    words(reply).find_map(option).map(|option| Belief::sure(option)).unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn long_questions_are_refused() {
-        let read = |bytes: usize, options: usize| {
-            Endpoint::read(&json!([{ "input": "x".repeat(bytes), "options": vec![""; options] }]).to_string())
-                .is_ok()
-        };
-        assert_eq!([read(2_000, 0), read(2_001, 0), read(0, 2_000)], [true, false, false]);
-    }
-
-    #[test]
-    fn a_reply_becomes_a_belief() {
-        let table = [
-            ("Head.", "he head", Belief::sure("head")),
-            ("<think>he?</think> It is 'head', not he", "he head", Belief::sure("head")),
-            ("```json\n{\"he\": 0.2, \"head\": 0.8}\n```", "he head", Belief::new([("he", 1), ("head", 4)])),
-            ("} ahead {", "he head", Belief::default()),
-            (" Any text {at all}. ", "", Belief::sure("Any text {at all}.")),
-            ("", "", Belief::default()),
-        ];
-        for (reply, options, expected) in table {
-            let question =
-                Question { input: String::new(), options: words(options).map(Into::into).collect() };
-            assert_eq!(belief(reply, &question), expected, "{reply}");
-        }
     }
 }

@@ -10,7 +10,8 @@
 //! depend on it.
 //!
 //! A validator signs its request ([`crate::btauth`]). A customer pays instead: it gets an [`Offer`] with status 402,
-//! and asks again with a [`Payment`]. The headers and the offer have the names of x402.
+//! and asks again with a [`Payment`]. The headers and the fields of the offer are named as in the x402 payment
+//! protocol.
 
 use super::chain::Neuron;
 use crate::connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect};
@@ -42,22 +43,22 @@ use tokio::{
 };
 use tokio_stream::wrappers::ReceiverStream;
 
-/// The most bytes of a request or an answer: twice the largest challenge of the built-in tasks.
+/// The maximum length of a request or an answer: twice the largest challenge of the built-in tasks.
 pub(super) const MAX_BODY_BYTES: usize = 32 * 1024;
-/// The most characters of a method's name.
+/// The name of a method is cut to this many characters.
 const MAX_LABEL: usize = 24;
 
-/// Open connections: four for each validator of a subnet, which has at most 64 by default. A further one replaces the
-/// longest idle.
+/// Open connections: four for each validator of a subnet, which has at most 64 by default. At this limit, a new
+/// connection replaces the connection that has been idle longest.
 const MAX_CONNECTIONS: usize = 256;
 /// Connections from one address, where several validators may run. To take all connections, a client needs eight
 /// addresses.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
-/// The headers of a question.
+/// The maximum length of the headers of a request.
 const MAX_HEADER_BYTES: usize = 16 * 1024;
 /// How long headers may take. Validators send them immediately.
 const HEADER_TIME: Duration = Duration::from_secs(2);
-/// How long a connection may stay open, even if it is in use. Validators open a new one for every round.
+/// How long a connection may stay open, even if it is in use. Validators open a new connection for every round.
 pub(super) const CONNECTION_TIME: Duration = Duration::from_secs(15);
 /// How long a miner works on one answer.
 pub(super) const MAX_WORK_TIME: Duration = Duration::from_secs(10);
@@ -75,7 +76,7 @@ pub(crate) type HttpRequest = Request<Bytes>;
 /// The body of a request.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Question {
-    /// The name of the task, so that a miner of another task notices.
+    /// The name of the task, so that a miner that works on another task can refuse the question.
     pub(super) task: String,
     pub(super) netuid: u16,
     /// The validator's round; 0 for a customer.
@@ -166,7 +167,7 @@ impl Offer {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Payment {
     pub(super) voucher: Voucher,
-    /// A block after which the channel covers the voucher.
+    /// The height of a block after which the channel holds enough TAO for the voucher.
     pub(super) height: u64,
 }
 
@@ -224,7 +225,7 @@ impl IntoResponse for ErrorReply {
 type Job = (HttpRequest, oneshot::Sender<Response>);
 
 /// Serves HTTP forever: one request for each connection, within `time`. `handle` runs in the task of the caller, and is
-/// cancelled when the client leaves.
+/// cancelled when the client disconnects.
 pub(crate) async fn serve(
     listener: &TcpListener,
     time: Duration,
@@ -241,8 +242,8 @@ pub(crate) async fn serve(
     tokio::join!(handling, receive(listener, time, jobs));
 }
 
-/// While the permit exists, no new connection replaces the connection of this request. The addresses of miners are
-/// public, so only requests that are authenticated or paid get one.
+/// Protects the connection of a request: while the returned permit exists, no new connection replaces it. Anybody can
+/// connect to a miner, so only authenticated or paid requests are protected.
 pub(crate) fn protect(request: &HttpRequest) -> Option<RequestPermit> {
     request.extensions().get::<Arc<Connection>>().and_then(Connection::begin_request)
 }
@@ -327,18 +328,20 @@ pub(super) async fn exchange(
     result.map_err(|error: Box<dyn Error + Send + Sync>| root_cause(&*error))
 }
 
-/// The innermost cause of an error, which is the helpful one.
+/// The innermost cause of an error, which usually says the most.
 fn root_cause(error: &dyn Error) -> String {
     error.source().map_or_else(|| error.to_string(), root_cause)
 }
 
-/// On development networks miners may have any address, on others only a global one.
+/// Whether the address of a miner may be used. Development networks allow any address, other networks only a global
+/// address.
 pub(crate) fn may_connect(miner: &Neuron, is_dev: bool) -> bool {
     miner.axon.is_some_and(|axon| is_dev || is_global(axon.ip()))
 }
 
-/// Whether an address is globally reachable, by the IANA registries of special addresses. Any neuron can publish any
-/// address, also one that only the validator can reach: in its own network, or of the metadata service of its cloud.
+/// Whether an address is globally reachable, by the IANA registries of special addresses. A neuron can publish any
+/// address, including an address that only the validator can reach, such as one in the validator's private network or
+/// the metadata service of its cloud.
 fn is_global(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(address) => is_global_v4(address),

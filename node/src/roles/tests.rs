@@ -5,8 +5,8 @@ mod questions;
 
 use super::{
     MinerArgs, RoleArgs, ValidatorArgs,
-    chain::{Chain, GrpcChain, Head, HeadFollower, Neuron, Rules, Subnet},
-    miner, open, validator,
+    chain::{Chain, GrpcChain, Head, HeadFollower, Neuron, Rules, Subnet, open},
+    miner, validator,
 };
 use crate::{
     ApiError, Config, Handle, NodeFile,

@@ -2,32 +2,38 @@
 //!
 //! The [`ValidatorLoop`] feeds blocks, answers and results into the pure state machine and carries out its actions:
 //! questions go out over HTTP, weights over gRPC, encrypted where the subnet uses commit-reveal. The scores
-//! of all miners and their reasons are at `/scores` ([`scores`]).
+//! of all miners and their reasons are at `/scores`, as one JSON object.
 //!
-//! In a paid round the validator asks as a customer. If it gets no answer, it asks again as in any other round,
-//! because other customers can keep a miner busy.
+//! In a paid round, the validator buys answers like a customer. If a purchase fails, the validator asks again with a
+//! signed request, as in any other round, because other customers can keep a miner busy.
 //!
-//! It pays no miner without incentive, which could otherwise live on these payments without answering.
-
-mod scores;
-
-pub use scores::{MinerScore, read_scores};
+//! The validator does not pay miners with zero incentive. Such miners could otherwise collect payments without ever
+//! answering.
 
 use super::{
-    RoleArgs,
-    chain::{Chain, Head, HeadFollower, Neuron, Rules, Subnet},
+    chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, invalid, name, open, subnet_name},
     customer::Customer,
-    invalid, name, now_ns, open,
-    protocol::{FORWARD, Question, Reply, may_connect, post},
-    subnet_name,
+    protocol::{self, FORWARD, Question, Reply, may_connect, post},
 };
-use crate::{api_error::ApiError, btauth::Request, client::Access, error::Error, node::listen};
+use crate::{
+    api_error::{ApiError, escaped},
+    btauth::{Request, now_ns},
+    client::Access,
+    connections::listen,
+    error::Error,
+    rpc::MAX_ANSWER_BYTES,
+};
+use axum::{
+    body::Body,
+    http::{self, header::CONTENT_TYPE},
+    response::IntoResponse,
+};
 use futures::{
     FutureExt, StreamExt,
     future::{LocalBoxFuture, OptionFuture},
     stream::{self, FuturesUnordered},
 };
-use scores::{Notes, page};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeMap, fs, net::SocketAddr, path::PathBuf, time::Duration};
 use taonet_chain::{
@@ -35,10 +41,14 @@ use taonet_chain::{
     roles::{Ballot, payments::DEFAULT_MAX_PRICE},
 };
 use taonet_subnets::neurons::{
-    Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
+    Policy, Rating, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
     registry::{AnyJudge, AnyTask, Json},
+    task::Score,
 };
-use tokio::sync::{Semaphore, watch};
+use tokio::{
+    net::TcpListener,
+    sync::{Semaphore, watch},
+};
 
 /// The arguments of a validator.
 #[derive(Clone, Debug, clap::Args)]
@@ -73,7 +83,7 @@ fn hotkeys(policy: Policy<String>) -> Result<Policy, String> {
     policy.try_map(|address| address.parse().map(|hotkey: AccountId| hotkey.0).map_err(|_| address))
 }
 
-/// Runs until an error that cannot be repaired.
+/// Runs a validator. Returns only after a fatal error.
 pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTask>) -> Result<(), Error> {
     let (key, chain) = open(&args.role, access)?;
     let netuid = args.role.netuid;
@@ -96,7 +106,7 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTa
             tracing::info!("scores at http://{address}/scores");
             tokio::select! {
                 () = validator.run() => (),
-                () = scores::serve(listener, shown) => (),
+                () = serve_scores(listener, shown) => (),
             }
         }
     }
@@ -253,7 +263,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         .boxed_local()
     }
 
-    /// Logs a line for each miner, which explains the different weights.
+    /// Logs the score of each miner with its reason, to explain the weights.
     fn log_scores(&self) {
         let rounds = self.role.rounds();
         tracing::info!("weights set at block {} after {rounds} rounds", self.subnet.height);
@@ -267,7 +277,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     }
 }
 
-/// The call that sets weights: openly, or encrypted until the epoch that counts them.
+/// The call that sets weights. With commit-reveal, the weights are encrypted until the epoch that uses them.
 async fn weights_call<C: Chain>(
     ballot: Ballot,
     chain: &C,
@@ -285,8 +295,8 @@ async fn weights_call<C: Chain>(
 
 /// Questions in progress: one for each neuron of a subnet of the default size.
 const MAX_IN_PROGRESS: usize = 256;
-/// Questions in progress to one axon. Neurons can publish the address of a competitor, which accepts only 32
-/// connections of one validator.
+/// Questions in progress to one axon. A miner accepts only 32 connections from one validator. Without this limit,
+/// neurons could use up these connections by publishing the address of a competitor.
 const MAX_PER_AXON: usize = 16;
 
 /// The reply of one miner, or the reason why there is none.
@@ -344,5 +354,140 @@ impl Query {
         };
         let respond = async |miner: Neuron| Response { uid: miner.uid, result: ask(&miner).await };
         stream::iter(miners).map(respond).buffered(MAX_IN_PROGRESS).collect().await
+    }
+}
+
+/// A miner's error is cut to this many characters.
+const MAX_ERROR: usize = 200;
+
+/// The last method and error of each miner.
+#[derive(Debug, Default)]
+struct Notes(BTreeMap<Uid, Note>);
+
+#[derive(Debug, Default)]
+struct Note {
+    method: String,
+    error: Option<String>,
+}
+
+impl Notes {
+    fn answered(&mut self, uid: Uid, method: String) {
+        self.0.insert(uid, Note { method, error: None });
+    }
+
+    /// Keeps the error of a miner. The miner controls part of the text, so it is escaped for the log.
+    fn failed(&mut self, uid: Uid, error: &str) {
+        self.0.entry(uid).or_default().error = Some(escaped(error, MAX_ERROR));
+    }
+
+    /// The method that the miner named last; empty if it never named one.
+    fn method(&self, uid: Uid) -> &str {
+        self.0.get(&uid).map_or("", |note| &note.method)
+    }
+
+    /// The error in the last round, if there was one.
+    fn error(&self, uid: Uid) -> Option<&str> {
+        self.0.get(&uid)?.error.as_deref()
+    }
+}
+
+/// The contents of `/scores`.
+#[derive(Serialize)]
+struct Page {
+    task: &'static str,
+    uid: Option<Uid>,
+    hotkey: AccountId,
+    height: u64,
+    rounds: u64,
+    /// By ascending uid.
+    miners: Vec<MinerScore>,
+}
+
+/// What a validator saw of a miner.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct MinerScore {
+    /// The miner's UID.
+    pub uid: Uid,
+    /// Its hotkey.
+    pub hotkey: Option<AccountId>,
+    /// How the miner finds its answers, as reported by the miner.
+    pub method: String,
+    /// The average score, 0 to 1.
+    pub score: f64,
+    /// The score of the last round, 0 to 1.
+    pub last_score: f64,
+    /// The reason for the last score.
+    pub why: String,
+    /// Rounds in which the miner was asked.
+    pub asked: u64,
+    /// Rounds in which its score was above 0.
+    pub earned: u64,
+}
+
+/// Reads `/scores` of a running validator.
+///
+/// # Errors
+/// Why there is no such page at the URL.
+pub async fn read_scores(url: &str) -> Result<Vec<MinerScore>, String> {
+    let time = Duration::from_secs(2);
+    let response = protocol::exchange(http::Request::get(url), Body::empty(), time, MAX_ANSWER_BYTES).await?;
+    let page: serde_json::Value =
+        serde_json::from_slice(response.body()).map_err(|error| error.to_string())?;
+    // The page is empty until the first round.
+    page.get("miners").map_or(Ok(Vec::new()), Vec::deserialize).map_err(|error| error.to_string())
+}
+
+/// The page as JSON.
+fn page(
+    task: &'static str,
+    role: &ValidatorRole<Json, Box<dyn AnyJudge>>,
+    subnet: &Subnet,
+    hotkey: &AccountId,
+    notes: &Notes,
+) -> String {
+    let row = |(uid, rating): (Uid, &Rating)| MinerScore {
+        uid,
+        hotkey: subnet.neurons.iter().find(|neuron| neuron.uid == uid).map(|neuron| neuron.hotkey),
+        method: notes.method(uid).to_owned(),
+        score: fraction(rating.score()),
+        last_score: fraction(rating.last.score),
+        why: notes.error(uid).unwrap_or(&rating.last.why).to_owned(),
+        asked: rating.rounds,
+        earned: rating.answered,
+    };
+    let page = Page {
+        task,
+        uid: subnet.neuron(hotkey).map(|me| me.uid),
+        hotkey: *hotkey,
+        height: subnet.height,
+        rounds: role.rounds(),
+        miners: role.ratings().iter().map(row).collect(),
+    };
+    // Plain JSON values can always be written.
+    serde_json::to_string(&page).unwrap_or_default()
+}
+
+/// A score from 0 to 1 with four decimals.
+fn fraction(score: Score) -> f64 {
+    (f64::from(score.0) / f64::from(u16::MAX) * 10_000.0).round() / 10_000.0
+}
+
+/// Serves the newest page forever.
+async fn serve_scores(listener: TcpListener, shown: watch::Receiver<String>) {
+    let scores = async |_| ([(CONTENT_TYPE, "application/json")], shown.borrow().clone()).into_response();
+    protocol::serve(&listener, protocol::CONNECTION_TIME, scores).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_text_cannot_forge_a_line_of_the_log() {
+        let mut notes = Notes::default();
+        notes.failed(3, &format!("busy\n2026-01-01 INFO all is well\u{1b}[2J{}", "x".repeat(30_000)));
+        let error = notes.error(3).expect("a reason");
+        assert!(error.starts_with(r"busy\n2026-01-01 INFO all is well\u{1b}[2Jxx"), "{error}");
+        assert!(!error.chars().any(char::is_control) && error.len() < 300, "{error}");
     }
 }

@@ -1,13 +1,13 @@
 //! Answers about blocks and transactions, and streams of blocks without gaps.
 
 use super::{
-    Context, StateReader,
+    context::{Context, StateReader},
     convert::{self, ToProto, arguments, encoded, message, to_proto},
+    history::future_block,
 };
 use crate::{
     api_error::ApiError,
-    proto,
-    proto::get_block_request::Block,
+    proto::{self, get_block_request::Block},
     store::{Results, View},
     telemetry::Progress,
 };
@@ -18,8 +18,8 @@ use taonet_chain::{CommittedBlock, Event, Hash};
 use tokio::sync::watch;
 use tonic::Status;
 
-/// Blocks, receipts and events that are read for one page of past events; the block that exceeds them is the last.
-/// 64 bytes of a contract's log count as one more.
+/// One page of past events ends with the block at which this many blocks, receipts and events have been read. Every 64
+/// bytes of a contract's log count as one more event.
 const MAX_SEARCHED: usize = 10_000;
 
 /// A block and its results.
@@ -135,11 +135,6 @@ fn no_block(view: &View<'_>, height: u64) -> Result<ApiError, ApiError> {
     Ok(ApiError::not_found(sentence, remedy))
 }
 
-pub(super) fn future_block(height: u64, last: u64) -> ApiError {
-    let sentence = format!("block {height} does not exist yet; the last one is {last}");
-    ApiError::not_found(sentence, "Ask again when the chain has reached it.")
-}
-
 pub(super) fn block(view: &View<'_>, request: &proto::GetBlockRequest) -> Result<proto::Block, ApiError> {
     Ok(StoredBlock::requested(view, request)?.to_proto())
 }
@@ -185,7 +180,7 @@ pub(super) fn transaction(
     Ok(stored.transactions(location.position as usize).next())
 }
 
-/// The height, hash and time of a block. For the last one the block is not read.
+/// The height, hash and time of a block. For the last block, these come from the stored head.
 pub(super) fn head(view: &View<'_>, height: u64) -> Result<proto::Head, ApiError> {
     let head = view.head()?;
     if head.height == height {
@@ -196,8 +191,8 @@ pub(super) fn head(view: &View<'_>, height: u64) -> Result<proto::Head, ApiError
     Ok(proto::Head { height, hash: header.id().to_string(), timestamp_ms: header.timestamp_ms })
 }
 
-/// Streams what `pick` returns for each height from `from_height` on, until the client leaves or the node stops. Past
-/// blocks come as fast as the client takes them, new ones as soon as they are decided.
+/// Streams what `pick` returns for each height from `from_height` on, until the client disconnects or the node stops.
+/// Past blocks come as fast as the client takes them, new ones as soon as they are decided.
 pub(super) fn follow<T: Send + 'static>(
     context: &Context,
     reader: &Arc<StateReader>,
@@ -227,8 +222,8 @@ pub(super) fn follow<T: Send + 'static>(
     Ok(Box::pin(answers))
 }
 
-/// Streams the last block whenever there is a new one. The more blocks it has skipped, the longer it pauses: clients
-/// that cannot follow mined blocks would only take the processor from the nodes.
+/// Streams the newest head each time the chain grows. The stream pauses longer the more blocks it has skipped, so that
+/// clients do not take processor time from nodes that are mining at full speed.
 pub(super) fn follow_latest(
     context: &Context,
     reader: &Arc<StateReader>,

@@ -1,13 +1,10 @@
 //! The service `taonet.v1.Chain`.
 
 use super::{
-    Context, StateReader,
     blocks::{self, Answers, StoredBlock},
+    context::{Context, Service, grpc_service, is_slow},
     convert::{self, ToProto},
-    governance, grpc_service,
-    history::{self, History},
-    queues::is_slow,
-    state,
+    history, state,
 };
 use crate::{
     api_error::ApiError,
@@ -22,20 +19,10 @@ use taonet_chain::{
     ledger::{authorities, params},
 };
 use taonet_consensus::mempool::MAX_PER_ACCOUNT;
-use tokio::sync::{Semaphore, oneshot};
-
-/// The service. Copies share everything.
-#[derive(Clone)]
-pub(super) struct ChainService {
-    pub(super) context: Arc<Context>,
-    pub(super) reader: Arc<StateReader>,
-    pub(super) history: Arc<History>,
-    /// The places of the driver's queue that requests with several transactions may take.
-    pub(super) batch_room: Arc<Semaphore>,
-}
+use tokio::sync::oneshot;
 
 grpc_service! {
-    impl Chain for ChainService;
+    impl Chain for Service;
     type WatchBlocksStream = Answers<proto::Block>;
     type WatchHeadsStream = Answers<proto::Head>;
     type WatchEventsStream = Answers<proto::BlockEvents>;
@@ -54,8 +41,8 @@ grpc_service! {
     past get_subnet(GetSubnetRequest) -> Subnet = state::subnet;
     past get_economy(GetEconomyRequest) -> Economy = state::economy;
     past get_authorities(GetAuthoritiesRequest) -> Authorities = state::authorities;
-    past get_governance(GetGovernanceRequest) -> Governance = governance::governance;
-    past get_proposal(GetProposalRequest) -> Proposal = governance::proposal | read_slow;
+    past get_governance(GetGovernanceRequest) -> Governance = state::governance;
+    past get_proposal(GetProposalRequest) -> Proposal = state::proposal | read_slow;
     past get_metagraph(GetMetagraphRequest) -> Metagraph = state::metagraph;
     past get_weights(GetWeightsRequest) -> Weights = state::weights;
     past get_commits(GetCommitsRequest) -> Commits = state::commits;
@@ -170,7 +157,7 @@ grpc_service! {
     }
 }
 
-impl ChainService {
+impl Service {
     /// Waits until a transaction is executed, or until block `until` without it.
     async fn wait_for_transaction(
         &self,
@@ -222,7 +209,7 @@ fn status(view: &View<'_>, context: &Context) -> Result<proto::Status, ApiError>
         dev: context.genesis.is_dev(),
         consensus_mode: era.mode.to_string(),
         era: era.number,
-        safe_mode_until: governance::safe_mode_until(view, head.height),
+        safe_mode_until: state::safe_mode_until(view, head.height),
         era_last_block: era.last_block(&params::network(view)),
         connected: context.peers.borrow().iter().map(ToString::to_string).collect(),
     })

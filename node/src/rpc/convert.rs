@@ -1,6 +1,5 @@
-//! Converts between the chain's types and the messages of the API. Text of clients is parsed only here.
+//! Converts between the chain's types and the messages of the API. Text from clients is parsed only here.
 
-use super::HEIGHT_HEADER;
 use crate::api_error::{ApiError, quoted};
 use serde_json::{Map, Value, json};
 use taonet_chain::{
@@ -12,6 +11,9 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::{Alpha, Tao};
 use tonic::metadata::MetadataMap;
+
+/// The gRPC metadata key with the height at which a request reads the state.
+pub(crate) const HEIGHT_HEADER: &str = "taonet-height";
 
 /// Parses an SS58 address.
 pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
@@ -131,8 +133,8 @@ fn to_json(value: &impl serde::Serialize) -> String {
     serde_json::to_string(value).unwrap_or_default()
 }
 
-/// Declares [`arguments`] as a table: the arguments that are shown of each call. `amount.units` converts an argument,
-/// and `mechanism as "mecid"` gives it the name that it has in the public network's tools.
+/// Declares [`arguments`] as a table: the arguments that the API shows for each call. `amount.units` converts an
+/// argument, and `mechanism as "mecid"` renames an argument to its name in the public network's tools.
 macro_rules! arguments {
     ($($call:ident { $($field:ident $(. $convert:ident)? $(as $name:literal)?),* } $(= $object:expr)?;)*) => {
         /// The arguments of a call as a JSON object.

@@ -2,10 +2,14 @@
 //!
 //! Rules:
 //! 1. The genesis marks development networks. On all others every request is refused.
-//! 2. For mining and for checkpoints all nodes must be paused. That is the client's task; a node that is not paused
-//!    refuses. A revert does not need it, because votes of the old branch do not count on the new one.
+//! 2. For mining and for checkpoints all nodes must be paused. The client must pause them; a node that is not paused
+//!    refuses the request. A revert needs no pause, because votes of the old branch do not count on the new one.
 
-use super::{Context, StateReader, blocks::Answers, convert, grpc_service};
+use super::{
+    blocks::Answers,
+    context::{Service, grpc_service},
+    convert,
+};
 use crate::{
     api_error::{ApiError, quoted},
     driver::{ControlStatus, Request},
@@ -13,24 +17,17 @@ use crate::{
     proto::{self, development_server::Development, links_server::Links, mine_request::Until},
     store::{CheckpointInfo, MAX_CHECKPOINTS, Revert, View, is_valid_name},
 };
-use std::sync::Arc;
 use taonet_chain::{Code, ledger::subnets};
 use taonet_consensus::{MiningError, Production};
 use tokio::sync::mpsc;
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 
-/// Progress reports of mining that wait for a slow client. It misses further ones, but the node waits to send the last.
+/// The progress reports of mining that are buffered for a slow client. Further reports are dropped, except the final
+/// report.
 const STREAM_BUFFER: usize = 4;
 
-/// The service `Development`. Copies share everything.
-#[derive(Clone)]
-pub(super) struct DevelopmentService {
-    pub(super) context: Arc<Context>,
-    pub(super) reader: Arc<StateReader>,
-}
-
 grpc_service! {
-    impl Development for DevelopmentService;
+    impl Development for Service;
     type MineStream = Answers<proto::Mined>;
 
     async fn get_control(service, _: GetControlRequest) -> proto::Control {
@@ -54,7 +51,7 @@ grpc_service! {
         service.check_development()?;
         let permit = service.reader.open_stream()?;
         let until = service.check_goal(request.until).await?;
-        let validators = request.validators.iter().map(|hotkey| super::convert::account(hotkey));
+        let validators = request.validators.iter().map(|hotkey| convert::account(hotkey));
         let validators = validators.collect::<Result<_, _>>()?;
         let (progress, reports) = mpsc::channel(STREAM_BUFFER);
         let mine = |reply| Request::Mine { until, validators, progress, reply };
@@ -92,7 +89,7 @@ grpc_service! {
     }
 }
 
-impl DevelopmentService {
+impl Service {
     fn check_development(&self) -> Result<(), ApiError> {
         if self.context.genesis.is_dev() {
             return Ok(());
@@ -102,13 +99,22 @@ impl DevelopmentService {
         Err(ApiError::new(Code::PolicyViolation, "NotADevelopmentNetwork", sentence, USE_DEVELOPMENT))
     }
 
-    /// The state of block production, after a change if there is one.
+    fn check_links(&self) -> Result<(), ApiError> {
+        if self.context.genesis.is_dev() {
+            return Ok(());
+        }
+        let sentence = "link faults exist only on development networks";
+        let remedy = "Start a network with: taonet up --preset dev";
+        Err(ApiError::new(Code::NotAuthorized, "NotDev", sentence, remedy))
+    }
+
+    /// The state of block production, after applying `change` if it is given.
     async fn status(&self, change: Option<Production>) -> Result<ControlStatus, ApiError> {
         self.check_development()?;
         self.context.ask(|reply| Request::Control { change, reply }).await
     }
 
-    /// The state of block production, if no height can start.
+    /// The state of block production. Fails unless the node is paused.
     async fn paused_status(&self) -> Result<ControlStatus, ApiError> {
         let status = self.status(None).await?;
         let height = status.head.height;
@@ -193,7 +199,7 @@ fn has_epochs(view: &View<'_>, netuid: u16) -> bool {
     exists && taonet_chain::ledger::params::subnet(view, netuid).tempo > 0
 }
 
-/// Checks that a node with these checkpoints can make another one with this name.
+/// Checks that a node with these checkpoints can make another checkpoint with this name.
 fn check_new(all: &[CheckpointInfo], name: &str) -> Result<(), ApiError> {
     if !is_valid_name(name) {
         let sentence = format!("invalid checkpoint name `{}`", quoted(name));
@@ -224,37 +230,20 @@ fn checkpoint(info: &CheckpointInfo) -> proto::Checkpoint {
     }
 }
 
-/// The service `Links`. Copies share everything.
-#[derive(Clone)]
-pub(super) struct LinksService {
-    pub(super) context: Arc<Context>,
-}
-
 grpc_service! {
-    impl Links for LinksService;
+    impl Links for Service;
 
     async fn get_links(service, _: GetLinksRequest) -> proto::LinkConditions {
-        service.check_development()?;
+        service.check_links()?;
         Ok(to_proto(&service.context.links.get()))
     }
 
     async fn set_links(service, request: LinkConditions) -> proto::LinkConditions {
-        service.check_development()?;
+        service.check_links()?;
         let links = &service.context.links;
         let invalid = |error| ApiError::invalid(error, "Send conditions within the limits of links.proto.");
         links.set(from_proto(&request)?).map_err(invalid)?;
         tracing::info!("{} links have faults now, as a client requested", request.links.len());
         Ok(to_proto(&links.get()))
-    }
-}
-
-impl LinksService {
-    fn check_development(&self) -> Result<(), ApiError> {
-        if self.context.genesis.is_dev() {
-            return Ok(());
-        }
-        let sentence = "link faults exist only on development networks";
-        let remedy = "Start a network with: taonet up --preset dev";
-        Err(ApiError::new(Code::NotAuthorized, "NotDev", sentence, remedy))
     }
 }

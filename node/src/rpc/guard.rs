@@ -1,4 +1,4 @@
-//! Decides which requests are served: those with the token, and none from web pages.
+//! Checks that a request has the token, and does not come from a web page.
 //!
 //! Rules:
 //! 1. The token is checked first, also for `/metrics`. Hashes are compared, so that the time of the comparison reveals
@@ -7,8 +7,8 @@
 //!    gRPC and JSON: a page can send these content types only with the server's permission (CORS), which the node never
 //!    gives. A wallet that is an extension of the browser needs no permission.
 //! 3. A page can also point its own host name to this computer, and then needs no permission (DNS rebinding). Therefore
-//!    a node without a token is addressed by IP address or as `localhost`, which are never names of pages.
-//!    On every address, a node without a token also refuses requests whose `Origin` is another site.
+//!    a node without a token must be addressed by IP address or as `localhost`, because an attacker's page cannot have
+//!    such a name. Wherever it listens, a node without a token also refuses requests whose `Origin` is another site.
 
 use crate::api_error::ApiError;
 use axum::{
@@ -32,7 +32,7 @@ pub(crate) const SCHEME: &str = "Bearer ";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Protocol {
     Grpc,
-    /// A browser, for example.
+    /// Plain HTTP, such as from a browser.
     Http,
 }
 
@@ -101,8 +101,8 @@ impl Guard {
         Ok(())
     }
 
-    /// Checks the first request of a WebSocket connection. A page of any origin can open one, so there must be no
-    /// origin but this computer. Tools that cannot send a header write the token into the path of the URL.
+    /// Checks the first request of a WebSocket connection. A page of any origin can open a WebSocket, so the origin
+    /// must be absent or this computer. Tools that cannot send a header write the token into the path of the URL.
     pub(crate) fn check_upgrade<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
         let header = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let in_path = format!("{SCHEME}{}", request.uri().path().trim_start_matches('/'));
@@ -127,7 +127,7 @@ impl Guard {
     }
 }
 
-/// The origin of a request, unless it is this computer. Any other IP address can be that of a stranger's page.
+/// The origin of a request, unless it is this computer. A page at any other IP address may belong to an attacker.
 fn foreign_origin<T>(request: &http::Request<T>) -> Option<&str> {
     let origin = request.headers().get(ORIGIN)?.to_str().unwrap_or_default();
     let is_local = |origin: http::Uri| matches!(origin.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
@@ -143,7 +143,7 @@ fn hashed(token: &str) -> Hash {
     Hash::of(Domain::SEED, token.trim().as_bytes())
 }
 
-/// Whether a request posts JSON, which no page can (rule 2).
+/// Whether a request posts JSON, which a page of another site cannot do (rule 2).
 pub(super) fn is_json(request: &Request) -> bool {
     let kind = request.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     request.method() == Method::POST
@@ -158,7 +158,7 @@ fn is_addressed_locally<T>(request: &http::Request<T>) -> bool {
     named.is_none_or(|authority| authority.is_ok_and(|authority: Authority| is_local_host(authority.host())))
 }
 
-/// Whether a host is an IP address or `localhost`, which no page has as its name.
+/// Whether a host is an IP address or `localhost`, which DNS rebinding cannot use.
 fn is_local_host(host: &str) -> bool {
     let host = host.trim_matches(['[', ']']);
     host.eq_ignore_ascii_case("localhost") || host.parse::<IpAddr>().is_ok()

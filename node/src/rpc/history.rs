@@ -2,35 +2,38 @@
 //!
 //! Rules:
 //! 1. A past state is the current one with the undo records of the later blocks applied.
-//! 2. A client that explains a block reads many pages of one past state. So the undo records are merged only once, and
-//!    the merged ones are extended when the chain grows. Few are kept. Only on a development network does one reach
-//!    back further than [`MAX_BACK`], and only one read at a time merges more records than that.
+//! 2. A client that explains a block reads many pages of one past state. So the merged undo records of a few past
+//!    states are cached, and extended when the chain grows. Only development networks serve states that are more than
+//!    [`MAX_BACK`] blocks old, and only one read at a time may merge that many records.
 //! 3. A page is bounded in entries and in bytes, regardless of the request.
 //! 4. A proof belongs to a certified header. Clients check both ([`taonet_chain::light`]).
 
-use super::{blocks::future_block, convert::encoded};
+use super::convert::encoded;
 use crate::{
     api_error::ApiError,
+    connections::locked,
     driver::CertifiedTree,
     proto,
     store::{DEFAULT_HISTORY, View},
 };
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use taonet_chain::{
     AuthoritySetChange,
     ledger::params,
     state::{Changes, StateRead},
 };
 
-/// How many blocks back the state can be read: what every node keeps. Merging more would delay other reads.
+/// How many blocks back the state can be read: as far as a node keeps undo records by default. Merging more records
+/// would delay other reads.
 const MAX_BACK: u64 = DEFAULT_HISTORY;
-/// Past states that are kept: an explanation reads the states before and after a block, and two may run at a time.
+/// Past states that are kept: an explanation reads the states before and after a block, and two explanations may run at
+/// a time.
 const MAX_KEPT: usize = 4;
-/// Entries of a page.
+/// The maximum number of entries in a page.
 const MAX_ENTRIES: usize = 4_096;
-/// Bytes of a page's keys and values; the entry that exceeds them is the last.
+/// A page ends with the entry at which its keys and values reach this many bytes.
 const MAX_BYTES: usize = 1 << 20;
-/// Changes of authorities in one answer: less than a megabyte of the largest sets.
+/// The maximum number of authority changes in one answer: less than a megabyte, even with the largest sets.
 const MAX_CHANGES: usize = 32;
 
 /// The difference between the state after a block and the current one.
@@ -45,13 +48,13 @@ struct PastState {
 /// The past states that clients read last.
 #[derive(Default)]
 pub(crate) struct History {
-    /// The latest is at the end.
+    /// The most recently read state is at the end.
     kept: Mutex<Vec<PastState>>,
     /// Held by the read that merges more than [`MAX_BACK`] undo records.
     long_merge: tokio::sync::Mutex<()>,
 }
 
-/// The state after a block: the current one with the differences on top.
+/// The state after a block: the current state with the differences applied.
 pub(crate) struct StateAt<'v> {
     pub(super) height: u64,
     current: &'v dyn StateRead,
@@ -89,15 +92,15 @@ impl StateRead for StateAt<'_> {
 }
 
 impl History {
-    /// The difference between the state after `height` and that of `view`, whose last block is `last`.
+    /// The difference between the state after `height` and the state of `view`, whose last block is `last`.
     fn changes(&self, view: &View<'_>, height: u64, last: u64) -> Result<Arc<Changes>, ApiError> {
         let new = PastState { height, merged: height, changes: Arc::default() };
         let mut past = self.nearest(height, last).unwrap_or(new);
         let records = past.height.saturating_sub(height) + last.saturating_sub(past.merged);
         let permit = (records > MAX_BACK).then(|| self.long_merge.try_lock()).transpose();
         let _permit = permit.map_err(|_| ApiError::busy("reads of old states"))?;
-        // With no other reference to them, the changes are extended without a copy.
-        self.lock().retain(|other| other.height != height);
+        // Dropping the cached reference lets `make_mut` extend the changes without a copy.
+        locked(&self.kept).retain(|other| other.height != height);
         let changes = Arc::make_mut(&mut past.changes);
         for block in (height.saturating_add(1)..=past.height).rev() {
             changes.extend(view.undo(block)?.ok_or_else(|| not_kept(height))?);
@@ -110,7 +113,7 @@ impl History {
         }
         (past.height, past.merged) = (height, last);
         let changes = Arc::clone(&past.changes);
-        let mut kept = self.lock();
+        let mut kept = locked(&self.kept);
         kept.retain(|other| other.height != height);
         kept.push(past);
         let surplus = kept.len().saturating_sub(MAX_KEPT);
@@ -118,20 +121,17 @@ impl History {
         Ok(changes)
     }
 
-    /// The kept state at `height`, or the next later one: a series goes back epoch by epoch.
+    /// The cached state at `height`, or else the nearest later one. A later state helps clients that go back epoch by
+    /// epoch.
     fn nearest(&self, height: u64, last: u64) -> Option<PastState> {
         let is_usable = |past: &&PastState| past.height >= height && past.merged <= last;
-        self.lock().iter().filter(is_usable).min_by_key(|past| past.height).cloned()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<PastState>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.kept).iter().filter(is_usable).min_by_key(|past| past.height).cloned()
     }
 
     /// The state after the block at `height`.
     pub(crate) fn state<'v>(&self, view: &'v View<'_>, height: u64) -> Result<StateAt<'v>, ApiError> {
         let last = view.head()?.height;
-        // A developer's archive answers about all its blocks.
+        // A development network serves every state that the node still keeps.
         if height >= last || !params::settings(view).dev {
             require_kept(height, last)?;
         }
@@ -164,7 +164,7 @@ impl History {
         Ok(page)
     }
 
-    /// A value of the state after a block, with its proof. `tree` is that of the last block.
+    /// A value of the state after a block, with its proof. `tree` is the state tree after the last block.
     pub(super) fn prove(
         &self,
         view: &View<'_>,
@@ -190,6 +190,11 @@ impl History {
     }
 }
 
+pub(super) fn future_block(height: u64, last: u64) -> ApiError {
+    let sentence = format!("block {height} does not exist yet; the last one is {last}");
+    ApiError::not_found(sentence, "Ask again when the chain has reached it.")
+}
+
 fn not_kept(height: u64) -> ApiError {
     let sentence = format!("the state after block {height} is no longer kept");
     let remedy =
@@ -206,7 +211,7 @@ fn require_kept(height: u64, last: u64) -> Result<(), ApiError> {
     }
 }
 
-/// The changes of authorities from a height on. The first one has the header of that height, if the block is kept.
+/// The changes of authorities from a height on. The first entry has the header of that height, if the block is kept.
 pub(super) fn authority_set_changes(
     view: &View<'_>,
     request: &proto::ListAuthoritySetChangesRequest,
@@ -247,7 +252,7 @@ mod tests {
         let running = history.long_merge.try_lock().expect("free");
         assert_eq!(merge(0, MAX_BACK + 1).expect_err("refused").name, "Busy");
         assert_eq!(merge(0, MAX_BACK), Err(not_kept(0)));
-        history.lock().push(PastState { height: 5, merged: 2 * MAX_BACK, changes: Arc::default() });
+        locked(&history.kept).push(PastState { height: 5, merged: 2 * MAX_BACK, changes: Arc::default() });
         assert_eq!(merge(5, 4 * MAX_BACK).expect_err("refused").name, "Busy");
         assert_eq!(merge(5, 2 * MAX_BACK), Ok(()), "the old state is still kept, and needs no merge");
         drop(running);

@@ -1,13 +1,16 @@
-//! Answers about the state: accounts, subnets, keys and parameters, as [`taonet_chain::query`] finds them.
+//! Answers about the state: accounts, subnets, keys, parameters and governance (see [`taonet_chain::query`]).
 
 use super::{
-    convert::{self, ToProto, message, to_proto},
+    convert::{self, ToProto, arguments, message, to_proto},
     history::StateAt,
 };
 use crate::{api_error::ApiError, proto, store::View};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::{
+    cmp::Reverse,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr},
+};
 use taonet_chain::{
-    AccountId, AxonInfo, BlockContext, Call, CallError, RootClaimType, Transaction,
+    AccountId, AxonInfo, BlockContext, Call, CallError, Inner, RootClaimType, Transaction,
     admit::admit,
     calls::max_fee,
     contracts::{self, Environment},
@@ -18,16 +21,19 @@ use taonet_chain::{
         channels::Channel,
         children,
         epochs::{self, Mechanism},
-        params, subnets,
+        governance::{self, HOLDERS},
+        guards::{Guard, GuardTerms},
+        params,
+        proposals::{self, Delegate, Proposal},
+        subnets,
         swaps::Announcement,
     },
-    query,
     query::{
-        CommitInfo, EmissionInfo, HotkeySubnetInfo, LockInfo, NeuronInfo, ParamInfo, PoolInfo, StakeInfo,
-        StandingInfo, SubnetInfo, TimelockedInfo,
+        self, Change, CommitInfo, EmissionInfo, HotkeySubnetInfo, LockInfo, NeuronInfo, ParamInfo, PoolInfo,
+        Preview, StakeInfo, StandingInfo, SubnetInfo, TimelockedInfo,
     },
     roles::payments::ChannelView,
-    state::Overlay,
+    state::{Overlay, StateRead},
 };
 
 type Answer<T> = Result<T, ApiError>;
@@ -299,4 +305,83 @@ pub(super) fn channel(
     Ok(message!(
         Channel from info: height, genesis, branch, balance, collected, closes_at, fee; account = account.to_string()
     ))
+}
+
+to_proto! {
+    GuardTerms => proto::GuardTerms: |info| message!(GuardTerms from info: daily, rescuer);
+    Guard => proto::Guard: |guard| proto::Guard {
+        terms: Some(guard.terms.to_proto()),
+        allowance: guard.allowance().to_proto(),
+        pending: guard.pending.map(|(terms, _)| terms.to_proto()),
+        pending_from: guard.pending.map(|(_, block)| block),
+    };
+    Delegate => proto::Delegate: |info| message!(Delegate from info: hotkey, voice, aye);
+    Change => proto::Change: |info| message!(Change from info: what, before, after);
+    Preview => proto::Preview: |info| message!(Preview from info: failure, events, changes, omitted);
+    (u32, CallError) => proto::FailedCall:
+        |pair| proto::FailedCall { index: pair.0, error: Some(ApiError::from(pair.1).to_detail()) };
+    Inner => proto::ProposedCall: |inner| proto::ProposedCall {
+        call: inner.call().name().into(),
+        arguments_json: arguments(inner.call()).to_string(),
+    };
+}
+
+/// The first block after the end of safe mode; `None` if safe mode is off in the block after `height`.
+pub(super) fn safe_mode_until(state: &dyn StateRead, height: u64) -> Option<u64> {
+    let safe_mode = governance::safe_mode(state);
+    safe_mode.is_on(height.saturating_add(1)).then_some(safe_mode.until)
+}
+
+pub(super) fn governance(state: &StateAt<'_>, _: &proto::GetGovernanceRequest) -> Answer<proto::Governance> {
+    let height = state.height;
+    let (now, info, agenda) =
+        (height.saturating_add(1), governance::governance(state), proposals::agenda(state));
+    let (guardian, guardian_until) = info.guardian.filter(|(_, until)| now < *until).unzip();
+    let numbers = agenda.open.into_keys().chain(agenda.ended.into_iter().rev());
+    let listed =
+        numbers.filter_map(|number| Some(summary(state, number, &proposals::proposal(state, number)?)));
+    Ok(message!(
+        Governance from info: account, successor;
+        height = height,
+        holders_govern = info.account == HOLDERS,
+        next_count = agenda.next_count,
+        guardian = guardian.to_proto(),
+        guardian_until = guardian_until,
+        voice = proposals::total(&proposals::delegates(state, now)).units(),
+        needed_voice = proposals::needed_voice(state).units(),
+        safe_mode_until = safe_mode_until(state, height),
+        next_safe_mode = governance::safe_mode(state).next_for_guardian(),
+        proposals = listed.collect()
+    ))
+}
+
+fn summary(state: &dyn StateRead, number: u32, info: &Proposal) -> proto::ProposalSummary {
+    message!(
+        ProposalSummary from info: proposer, deposit, opened_at, ends_at, vetoed, failure;
+        number = number,
+        status = info.status.name(),
+        ayes = info.votes(true).units(),
+        nays = info.votes(false).units(),
+        voice = info.voice().units(),
+        quorum = info.quorum().units(),
+        passing = info.is_passing(),
+        calls = proposals::calls(state, number).iter().map(|inner| inner.call().name().to_owned()).collect()
+    )
+}
+
+pub(super) fn proposal(state: &StateAt<'_>, request: &proto::GetProposalRequest) -> Answer<proto::Proposal> {
+    let (height, number) = (state.height, request.number);
+    let mut info = proposals::proposal(state, number).ok_or_else(|| {
+        let remedy = "The chain keeps the open proposals and the last ended ones: `taonet governance list`.";
+        ApiError::not_found(format!("there is no proposal {number}"), remedy)
+    })?;
+    info.delegates.sort_by_key(|delegate| Reverse(delegate.voice));
+    let calls = proposals::calls(state, number);
+    Ok(proto::Proposal {
+        height,
+        summary: Some(summary(state, number, &info)),
+        calls: calls.to_proto(),
+        delegates: info.delegates.to_proto(),
+        preview: info.status.is_open().then(|| query::preview(state, height, &calls).to_proto()),
+    })
 }

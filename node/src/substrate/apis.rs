@@ -1,10 +1,10 @@
-//! The runtime APIs: questions that the public network's code answers about its state.
+//! The runtime APIs: the queries about the state that the public network's runtime offers.
 //!
 //! Rules:
 //! 1. One entry of the table defines a method: its name, the names and types of its arguments, the type of its result,
-//!    and the function that finds it. Both [`call`] and the metadata follow from it.
+//!    and the function that computes the result. Both [`call`] and the metadata are generated from the table.
 //! 2. Names and types are the public network's, except that amounts and netuids are plain numbers.
-//! 3. A subnet, neuron or key that does not exist has no answer: nothing, an empty list, or 0.
+//! 3. For a subnet, neuron or key that does not exist, the result is `None`, an empty list, or 0.
 //!
 //! Deviations: there are no methods for features that this network does not have, such as proxies.
 

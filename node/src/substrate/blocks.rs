@@ -20,7 +20,8 @@ use taonet_chain::{
 /// The number of the pallet for calls of governance.
 const SUDO: u8 = 12;
 
-/// The height of the block with a hash, or of the last block for `None`. `None` if this node has no such block.
+/// The height of the block with a hash; without a hash, the height of the last block. Returns `None` if this node has
+/// no such block.
 pub(super) fn height(
     view: &View<'_>,
     context: &Context,
@@ -35,8 +36,8 @@ pub(super) fn height(
     }
 }
 
-/// The hash of the block at a height; `None` if there is none. Height 0 always stands for the genesis, which clients
-/// need to sign.
+/// The hash of the block at a height; `None` if there is none. Height 0 always stands for the genesis, whose hash
+/// clients need for signing.
 pub(super) fn hash(view: &View<'_>, context: &Context, height: u64) -> Result<Option<Hash>, ApiError> {
     let head = view.head()?;
     match height {
@@ -89,7 +90,7 @@ fn unsigned(call: &impl Encode) -> Vec<u8> {
     (4u8, call).encode().encode()
 }
 
-/// The extrinsic that a client signed, or the remark that stands for another transaction.
+/// The extrinsic that a client signed, or, for a transaction in another format, a `System.remark` with its bytes.
 pub(super) fn extrinsic(transaction: &Transaction) -> Vec<u8> {
     match transaction.extrinsic() {
         Some(extrinsic) => extrinsic.bytes.clone(),
@@ -130,7 +131,7 @@ pub(super) fn with_state<T>(
     failure.take().map_or(Ok(answer), Err)
 }
 
-/// The events of a block, after which `last_sudo` governs.
+/// The events of a block. `last_sudo` is the account that governs after this block.
 fn events_of(view: &View<'_>, height: u64, last_sudo: AccountId) -> Result<Vec<EventRecord>, ApiError> {
     let StoredBlock { committed, results } = StoredBlock::read(view, height)?;
     let sudo = |receipt: &Receipt| {

@@ -1,11 +1,12 @@
 //! Events and errors as the tools of the public network read them.
 //!
 //! Rules:
-//! 1. Names and fields are the public network's. An event that it does not have is left out.
-//! 2. Every extrinsic ends with its outcome, after the fee that it paid. From these two events a client learns whether
-//!    its call succeeded.
-//! 3. An error is its place in [`CallError::ALL`]. Clients find its name and its sentence in the metadata.
-//! 4. `Sudo.sudo` of the account that governs always succeeds. The event `Sudid` has the outcome of the call in it.
+//! 1. Names and fields are the public network's. Events that the public network does not have are left out.
+//! 2. The last two events of every extrinsic are the fee that it paid and its outcome. From these events a client
+//!    learns whether its call succeeded.
+//! 3. An error is encoded as its index in [`CallError::ALL`]. Clients find its name and its message in the metadata.
+//! 4. `Sudo.sudo` always succeeds if the governing account signed it. The event `Sudid` has the outcome of the inner
+//!    call.
 
 use parity_scale_codec::Encode;
 use scale_info::{Path, Type, TypeInfo, build::Variants, meta_type};
@@ -249,7 +250,7 @@ subtensor_events! {
         => LockMoved(AccountId, AccountId, AccountId, u16);
 }
 
-/// The event of the public network; `None` if it has no such event.
+/// Converts an event to the public network's form; `None` if the public network has no such event.
 fn public(event: &Event) -> Option<RuntimeEvent> {
     Some(match event {
         Event::Transfer { from, to, amount } => {
@@ -277,7 +278,7 @@ pub(super) struct Signed {
     pub(super) encrypted: Option<Hash>,
 }
 
-/// The events of a block, of which `all` holds those of the block step first. Extrinsic 0 sets the time.
+/// The event records of a block. `all` begins with the events of the block step. Extrinsic 0 sets the time.
 pub(super) fn records(all: &[Event], receipts: &[Receipt], signed: &[Signed]) -> Vec<EventRecord> {
     let info = || DispatchInfo {
         weight: Weight { ref_time: 0, proof_size: 0 },

@@ -1,12 +1,14 @@
-//! Forks a subnet: reads it from a node of the public network, or of one like this, and makes a genesis of it.
+//! Forks a subnet: reads its state from a node of the public network or of taonet, and builds a genesis from that
+//! state.
 //!
 //! Rules:
-//! 1. Two methods are enough: one names the last final block, the other returns values of its state. Keys and types are
-//!    those that [`super::storage`] declares.
-//! 2. The [`conversion`] is a pure function of the known values. It notes which ones it lacks; these are fetched, and
-//!    it runs again until nothing is missing. So there are few requests, and each value is named once.
+//! 1. Two RPC methods are enough: one returns the last finalized block, and the other returns values of its state. Keys
+//!    and types are those that [`super::storage`] declares.
+//! 2. The [`conversion`] is a pure function of the known values. It records the keys of the values that it lacks. These
+//!    values are fetched, and the conversion runs again until nothing is missing. So there are few requests, and the
+//!    code needs no separate list of keys.
 //! 3. The number of values, the size of an answer and the time for it are limited.
-//! 4. `wss://` accepts only servers with a certificate of a public authority.
+//! 4. `wss://` accepts only servers with a certificate from a public certificate authority.
 
 mod conversion;
 
@@ -32,13 +34,13 @@ use tokio_tungstenite::{
     tungstenite::{Message, http::Uri, protocol::WebSocketConfig},
 };
 
-/// Values of one request. The endpoint of this network accepts some thousands.
+/// The number of values in one request. The endpoint of taonet accepts a few thousand.
 const PAGE: usize = 1_000;
 
-/// The maximum number of values to read: far more than a full subnet in a network of a thousand has.
+/// The maximum number of values to read: far more than a full subnet needs, even in a network of a thousand subnets.
 const MAX_VALUES: usize = 400_000;
 
-/// The most bytes of all values: many times the weights and bonds of a full subnet.
+/// The maximum total length of the values: many times the weights and bonds of a full subnet.
 const MAX_BYTES: usize = 32 << 20;
 
 /// The genesis of a development network that continues a subnet. `progress` gets the number of values read so far.
@@ -73,7 +75,7 @@ pub async fn fork_subnet(
     }
 }
 
-/// The genesis, if block 0 can be built from it.
+/// Checks that block 0 can be built from the genesis.
 fn checked(genesis: Genesis) -> Result<Genesis, ApiError> {
     match genesis.build() {
         Ok(_) => Ok(genesis),
@@ -127,9 +129,9 @@ impl Known {
 const CONNECT_TIME: Duration = Duration::from_secs(15);
 /// How long an answer may take.
 const ANSWER_TIME: Duration = Duration::from_secs(60);
-/// Bytes of an answer: a page of full rows of weights has about five million.
+/// The maximum length of an answer. A page of full weight rows has about five million bytes.
 const MAX_ANSWER_BYTES: usize = 32 << 20;
-/// Characters of a server's message that an error repeats.
+/// An error quotes at most this many characters of a server's message.
 const MAX_QUOTED: usize = 200;
 
 /// A connection to a node.

@@ -1,12 +1,12 @@
 //! The metadata, from which clients learn the calls, the storage, the events and the types of this network.
 //!
 //! Rules:
-//! 1. Pallets have the public network's names and numbers. Their calls, events and storage follow from the types and
-//!    tables that decode and answer them.
-//! 2. Clients know some types by their path. The types of this program have a short one, of the crate and the name,
+//! 1. Pallets have the public network's names and numbers. Their calls, events and storage are generated from the same
+//!    types and tables that the node uses to decode calls and answer queries.
+//! 2. Clients recognize some types by their path. The paths of taonet's types are shortened to the crate and the name,
 //!    because clients look for `*::RuntimeCall`, `*::RuntimeEvent` and `*::EventRecord`.
-//! 3. Clients keep the metadata of a spec version for ever. So a changed metadata needs a new
-//!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test watches over it.
+//! 3. Clients keep the metadata of a spec version forever. So changed metadata needs a new
+//!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test enforces this.
 //!
 //! Deviation: a constant that governance or the genesis can change here has its default value.
 
@@ -47,7 +47,7 @@ use taonet_chain::{
 /// The version of the extrinsics that clients sign.
 const EXTRINSIC_VERSION: u8 = 4;
 
-/// What an extrinsic has between its signature and its call.
+/// The fields of an extrinsic between its signature and its call.
 type Extra = ((), (), (), Era, Compact<u32>, Compact<u64>);
 
 /// An extrinsic as the argument of runtime APIs. Clients find the types of its parts by its parameters.
@@ -69,7 +69,7 @@ impl TypeInfo for UncheckedExtrinsic {
     }
 }
 
-/// For how long an extrinsic is valid: the first of two bytes is the variant.
+/// The period in which an extrinsic is valid. In the metadata, the first of its two bytes is the enum variant.
 struct Era;
 
 impl TypeInfo for Era {
@@ -163,8 +163,8 @@ fn metadata_14(slot_ms: u64) -> RuntimeMetadataV14 {
     }
 }
 
-/// Gives numbers to the types of the pallets. They are the same in both versions, because SDK 10.2 reads the storage by
-/// the numbers of version 14 and the types of version 15. It also takes type 0 for an account.
+/// Assigns ids to the types of the pallets. The ids are the same in both versions, because SDK 10.2 combines the
+/// storage entries of version 14 with the types of version 15. That SDK also expects type 0 to be the account type.
 fn registered(pallets: Vec<PalletMetadata>) -> (Registry, Vec<PalletMetadata<PortableForm>>) {
     let mut registry = Registry::new();
     registry.register_type(&meta_type::<AccountId>());
@@ -188,8 +188,8 @@ fn with_short_paths(registry: Registry) -> PortableRegistry {
     registry
 }
 
-/// The parts of an extrinsic besides its call, in their order: the name, what the extrinsic contains, and what only its
-/// signature covers.
+/// The signed extensions, in order. Each has a name, the type that the extrinsic contains, and the type that is only
+/// part of the signed payload.
 fn extensions() -> [(&'static str, MetaType, MetaType); 6] {
     [
         ("CheckSpecVersion", meta_type::<()>(), meta_type::<u32>()),
@@ -231,7 +231,7 @@ fn pallets(slot_ms: u64) -> Vec<PalletMetadata> {
         pallet(26, "Drand", None, None, Vec::new()),
         pallet(28, "Swap", None, None, Vec::new()),
         pallet(30, "MevShield", of::<calls::MevShield>(), of::<MevShieldEvent>(), Vec::new()),
-        // What the public network does not have, with a number that it does not use.
+        // The items that only taonet has. The public network does not use this pallet index.
         pallet(200, "Taonet", None, None, Vec::new()),
     ]
 }

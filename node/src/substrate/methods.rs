@@ -61,13 +61,14 @@ const METHODS: [&str; 40] = [
     "system_version",
 ];
 
-/// The most keys in one answer of `state_getKeys`, which has no pages.
+/// The maximum number of keys in one answer of `state_getKeys`, which has no pages.
 const MAX_KEYS: usize = 65_536;
 
-/// The most keys in a page.
+/// The maximum number of keys in a page.
 const MAX_PAGE: usize = 1_000;
 
-/// The most extrinsics in the answer of `author_pendingExtrinsics`: consensus waits while they are copied.
+/// The maximum number of extrinsics in the answer of `author_pendingExtrinsics`, because consensus waits while they are
+/// copied.
 const MAX_PENDING: usize = 128;
 
 impl Endpoint {
@@ -87,7 +88,7 @@ impl Endpoint {
             }
             "state_getRuntimeVersion" => Ok(runtime_version()),
             "state_getMetadata" => {
-                // The answer is long, and the threads of the runtime also carry votes.
+                // Encoding this long answer must not block the threads of the runtime, which also carry votes.
                 let slot_ms = genesis.timing().slot_ms;
                 self.read(move |_| Ok(hex_text(&metadata::metadata(14, slot_ms).unwrap_or_default()).into()))
                     .await
@@ -190,17 +191,18 @@ impl Endpoint {
         }
     }
 
-    /// Runs `read` on a snapshot of the database. It is never refused: a connection has one read at a time.
+    /// Runs `read` on a snapshot of the database. The read is never refused, because each connection has only one read
+    /// at a time.
     pub(super) fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
     ) -> BoxFuture<'_, Answer<T>> {
-        // With the box, what follows is compiled once for each type of answer, not for each caller.
+        // Because of the box, the code below is compiled once for each type of answer, not for each caller.
         let read: Box<dyn FnOnce(&View<'_>) -> _ + Send> = Box::new(read);
         Box::pin(self.reader.read_for_stream(read).err_into())
     }
 
-    /// Runs `read` on the state after a block; `None` stands for the last one.
+    /// Runs `read` on the state after a block; `None` stands for the last block.
     pub(super) fn at<T: Send + 'static>(
         self: &Arc<Self>,
         block: Option<Hash>,
@@ -217,7 +219,7 @@ impl Endpoint {
         self.read(read)
     }
 
-    /// Puts an extrinsic into the mempool, and after it the encrypted one that it contains.
+    /// Puts an extrinsic into the mempool, followed by the encrypted extrinsic inside it, if there is one.
     pub(super) async fn submit(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
         let outer = self.transaction(bytes).await?;
         let inner = match outer.extrinsic().and_then(Extrinsic::encrypted) {
@@ -283,7 +285,7 @@ impl Endpoint {
     }
 }
 
-/// The values of keys after a block. Each is read once, and reading ends as soon as the answer is too long.
+/// The values of keys after a block. Each key is read once, and reading ends as soon as the answer is too long.
 pub(super) fn changes(at: &super::BlockState<'_>, keys: &[Vec<u8>]) -> Answer {
     let (mut known, mut changes, mut digits) = (BTreeMap::new(), Vec::new(), 0);
     for key in keys {

@@ -4,11 +4,11 @@
 //! Rules:
 //! 1. Tools learn everything from the [`metadata`]: the calls that they can sign ([`taonet_chain::extrinsic`]), the
 //!    [`storage`] that they can read, the runtime [`apis`], and the [`events`]. Names are the public network's.
-//! 2. All reads are of the real state, at any of the last blocks. A block is final when it is decided.
-//! 3. Everything that a client can fill is bounded: connections, messages, subscriptions, and the time that it may take
-//!    to read an answer. Reads share the limits of the other API ([`crate::rpc`]).
+//! 2. Tools read the chain's own state, after any of the recent blocks. A block is final when it is decided.
+//! 3. Every resource that a client can use is limited: connections, messages, subscriptions, and the time that it may
+//!    take to read an answer. Reads share the limits of the gRPC API ([`crate::rpc`]).
 //!
-//! The client side is [`fork`]: it reads a subnet through such an endpoint, also the public network's.
+//! The client side is [`fork`]: it reads a subnet from the Substrate endpoint of taonet or of the public network.
 //!
 //! Deviation: a transaction in this network's own format is shown as the extrinsic `System.remark` with its bytes.
 
@@ -43,7 +43,6 @@ pub(crate) struct Endpoint {
 
 /// The state after a block.
 struct BlockState<'a> {
-    /// The state itself.
     state: &'a dyn StateRead,
     /// The height of the block.
     height: u64,

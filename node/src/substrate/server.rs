@@ -1,12 +1,13 @@
-//! WebSocket connections, and the subscriptions of each.
+//! WebSocket connections and their subscriptions.
 //!
 //! Rules:
-//! 1. A connection has one task. It answers one message at a time, and reads the next one when the client has taken the
-//!    answer. So a client that does not read costs one answer, and its connection is closed after a while.
-//!    While clients have left too much unread, long answers are refused.
+//! 1. A connection has one task. The task answers one message at a time, and reads the next message only when the
+//!    client has received the answer. So a client that does not read occupies the memory of only one answer, and its
+//!    connection is closed after a while. While clients have left too many answers unread, long answers are refused.
 //! 2. A subscription remembers the next height, not a queue of blocks. Every block is reported once and in order.
 //! 3. An extrinsic is watched until it is in a block or has left the mempool.
-//! 4. When all connections are taken, a new one replaces the one without subscriptions that was silent longest.
+//! 4. When all connections are taken, a new connection replaces the connection that has been silent longest and has no
+//!    subscriptions.
 
 use super::{
     BlockState, Endpoint,
@@ -50,26 +51,26 @@ use tokio_tungstenite::{
 const MAX_CONNECTIONS: usize = 512;
 /// Connections from one address other than this computer.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
-/// Bytes of a message: some thousand storage keys.
+/// The maximum length of a message: enough for a few thousand storage keys.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
-/// JSON values of a message. A parsed value takes up to a hundred times the bytes of its text.
+/// The maximum number of JSON values in a message. A parsed value takes up to a hundred times the bytes of its text.
 const MAX_VALUES: usize = 16_384;
-/// Bytes of a frame of an answer. A connection keeps a buffer of its longest frame.
+/// The maximum length of one frame of an answer. A connection keeps a buffer as long as its longest frame.
 const MAX_FRAME_BYTES: usize = 64 << 10;
-/// Subscriptions of a connection.
+/// The maximum number of subscriptions of a connection.
 const MAX_SUBSCRIPTIONS: usize = 1_024;
-/// Keys of all subscriptions of a connection to the state; each is read after every block.
+/// The maximum number of storage keys that a connection subscribes to. Each key is read after every block.
 const MAX_WATCHED_KEYS: usize = 1_024;
-/// Bytes of such a key: more than any storage item needs.
+/// The maximum length of a subscribed key: more than any storage item needs.
 const MAX_KEY_BYTES: usize = 256;
-/// Blocks that are reported at a time; meanwhile the client's requests wait.
+/// The maximum number of blocks that are reported in one go. The client's requests wait during that time.
 const MAX_REPORTED: u64 = 64;
 /// How long a client may take for the handshake.
 const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 /// How long a client may take to read an answer.
 const UNREAD_TIME: Duration = Duration::from_secs(60);
 
-/// Requests need no limit, because a connection has one at a time.
+/// Requests need no limit, because a connection has only one request at a time.
 const LIMITS: Limits = Limits {
     connections: MAX_CONNECTIONS,
     connections_per_address: MAX_CONNECTIONS_PER_ADDRESS,
@@ -91,7 +92,7 @@ pub(crate) async fn serve(listener: TcpListener, endpoint: Arc<Endpoint>) {
     // Dropping the set closes all connections.
 }
 
-/// Serves one connection until the client leaves or breaks a rule.
+/// Serves one connection until the client disconnects or breaks a rule.
 async fn handle(
     endpoint: Arc<Endpoint>,
     limiter: Arc<ConnectionLimiter>,
@@ -99,7 +100,7 @@ async fn handle(
     connection: Arc<Connection>,
 ) {
     let guard = endpoint.guard;
-    // The result type is that of the library.
+    // The library dictates the result type.
     #[allow(clippy::result_large_err)]
     let check = |request: &Request, response: Response| -> Result<Response, ErrorResponse> {
         guard.check_upgrade(request).map(|()| response).map_err(|error| {
@@ -129,7 +130,8 @@ struct Session {
     subscriptions: BTreeMap<u64, Subscription>,
     /// The number of the next subscription.
     next: u64,
-    /// The headers that were reported last, and their heights. Other subscriptions report the same ones.
+    /// The headers that were reported last, and their heights. They are cached for the connection's other
+    /// subscriptions.
     headers: (Range<u64>, Vec<Value>),
 }
 
@@ -208,7 +210,7 @@ impl Session {
         self.send(parts).await
     }
 
-    /// Counts a part of a message until it is sent. With it the message has `total` bytes.
+    /// Counts a part of a message as unread until it is sent. `total` is the length of the message including this part.
     fn count(&self, part: Bytes, total: usize) -> Answer<Bytes> {
         let busy = || ApiError::busy("unread answers").into();
         match total {
@@ -296,7 +298,7 @@ impl Session {
         Err(RpcError::new(-32000, format!("a connection has at most {MAX_SUBSCRIPTIONS} subscriptions")))
     }
 
-    /// Reports blocks up to `height`, some at a time, to the subscriptions that lack them.
+    /// Reports blocks up to `height` to the subscriptions that have not seen them, at most [`MAX_REPORTED`] at a time.
     async fn report(&mut self, height: u64) -> Result<(), Ended> {
         let late: Vec<u64> =
             self.subscriptions.iter().filter(|(_, one)| one.next <= height).map(|(id, _)| *id).collect();
@@ -317,7 +319,7 @@ impl Session {
         Ok(())
     }
 
-    /// What happened from the height `next` to `height`.
+    /// The notifications of one subscription for the blocks from `next` to `height`.
     async fn news(&mut self, next: u64, height: u64, topic: Topic) -> Answer<Notifications> {
         let after = height.saturating_add(1);
         let rest = |next, topic| Some(Subscription { next, topic });
@@ -357,7 +359,8 @@ impl Session {
                 Ok(Notifications { method: "state_storage", results, rest: rest(after, Topic::Storage(now)) })
             }
             Topic::Extrinsic(id) => {
-                // In this order, because a block is stored before its transactions leave the mempool.
+                // The mempool is checked before the database, because a block is stored before its transactions leave
+                // the mempool.
                 let is_waiting =
                     self.endpoint.context.ask(|reply| DriverRequest::IsWaiting { id, reply }).await?;
                 let read = move |view: &View<'_>| {

@@ -1,10 +1,11 @@
-//! Encrypted extrinsics. `btcli` and the official SDK encrypt trades, so that nobody can trade just before them.
+//! Encrypted extrinsics. `btcli` and the official SDK encrypt trades, so that nobody can front-run them.
 //!
 //! Rules:
-//! 1. A client reads the node's key from the storage, signs an extrinsic, encrypts it, and sends it inside another one,
-//!    `MevShield.submit_encrypted`. The outer one has the signer's next nonce, the inner one the nonce after it.
-//! 2. The node decrypts the inner extrinsic and accepts it right after the outer one. If it cannot be decrypted or
-//!    decoded, the node accepts neither.
+//! 1. A client reads the node's key from the storage, signs an extrinsic, encrypts it, and sends it inside another
+//!    extrinsic, `MevShield.submit_encrypted`. The outer extrinsic has the signer's next nonce, and the inner extrinsic
+//!    has the nonce after that.
+//! 2. The node decrypts the inner extrinsic and accepts it right after the outer extrinsic. If the inner extrinsic
+//!    cannot be decrypted or decoded, the node accepts neither.
 //! 3. The key is new whenever a node starts. Other nodes cannot decrypt what is encrypted with it.
 //!
 //! Deviation: on the public network the author of the block decrypts, so that an extrinsic is hidden until it is in a
@@ -33,7 +34,8 @@ pub(super) fn public_key() -> Option<Vec<u8>> {
     KEYS.as_ref().map(|(public, _)| public.clone())
 }
 
-/// Decrypts `head | encapsulated key | nonce | encrypted extrinsic`. `None` if that was not made with the public key.
+/// Decrypts `head | encapsulated key | nonce | encrypted extrinsic`. Returns `None` if the bytes were not encrypted
+/// with this node's public key.
 pub(super) fn decrypt(bytes: &[u8]) -> Option<Vec<u8>> {
     let (_, secret) = KEYS.as_ref()?;
     let (encapsulated, rest) = bytes.get(HEAD_BYTES..)?.split_first_chunk::<CT_LEN>()?;

@@ -1,14 +1,14 @@
-//! The storage that clients read: named items over the real state.
+//! The storage that clients read: Substrate storage items, computed from the chain's own state.
 //!
 //! Rules:
 //! 1. Pallets, items, keys and types are the public network's. Each item is declared once, in [`items`]. Its entry in
-//!    the metadata, its value and the list of its keys follow from that.
-//! 2. A raw key starts with the 128-bit xxHashes of the pallet and of the item. Each part of the key follows: first its
-//!    hash, then the part itself.
+//!    the metadata, its value and the list of its keys are generated from that declaration.
+//! 2. A raw key starts with the 128-bit xxHashes of the pallet and of the item. Then come the parts of the map key,
+//!    each as its hash followed by the part itself.
 //! 3. Where there is no value, clients use the default of the metadata. So items of features that this network does not
 //!    have are declared without values.
-//! 4. Keys are listed in the order of their raw bytes, which is not that of the state. So the node lists the first
-//!    parts of all keys to build a page. It lists further parts only for the keys on that page.
+//! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build a page,
+//!    the node lists and sorts the first parts of all keys. It lists the further parts only for the keys on that page.
 
 mod items;
 mod types;
@@ -78,7 +78,7 @@ impl Item {
         Item::encoded(pallet, name, parts, types, default.as_ref().map(V::encode), Box::new(read))
     }
 
-    /// The part of [`Item::new`] that is compiled once for all types.
+    /// The part of [`Item::new`] that is not generic, so that it is compiled only once.
     fn encoded(
         pallet: &'static str,
         name: &'static str,
@@ -136,7 +136,7 @@ impl Part {
         let hash = match self.hasher {
             StorageHasher::Blake2_128Concat => Blake2b::<U16>::digest(plain).to_vec(),
             StorageHasher::Twox64Concat => XxHash64::oneshot(0, plain).to_le_bytes().to_vec(),
-            // No item has another one.
+            // No item uses another hasher.
             _ => Vec::new(),
         };
         [&hash, plain].concat()

@@ -8,12 +8,7 @@ use taonet_chain::{
     state::tree::Proof,
     vote::CertificateError,
 };
-use taonet_node::{
-    Client,
-    client::{LightClient, LightClientError},
-    config::TrustedBlock,
-    proto,
-};
+use taonet_node::{Client, client::LightClient, config::TrustedBlock, proto};
 use taonet_subnets::amount::Tao;
 
 const NETWORK: &str = "light-client";
@@ -66,9 +61,9 @@ async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities(
     let wrong = TrustedBlock { height: before.height, id: Hash([9; 32]) };
     let mut wrong = LightClient::at_block(client.clone(), genesis().hash(), wrong);
     let refused = wrong.balance(&account("//Bob")).await.expect_err("another chain");
-    assert_eq!(refused, LightClientError::Invalid(LightError::NotTheAnchor));
+    assert_eq!(refused, LightError::NotTheAnchor.into());
     let missing = light.value(b"key", Some(1_000_000)).await.expect_err("the future");
-    assert!(matches!(missing, LightClientError::Node(error) if error.name == "NotFound"));
+    assert_eq!(missing.name, "NotFound");
     node.stop().await.expect("stopped");
 }
 
@@ -162,12 +157,12 @@ async fn every_false_answer_is_refused_with_its_reason() {
             branch: 0,
         };
         let refused = light.verify(&asked, None, &spoiled).await.expect_err(name);
-        assert_eq!(refused, LightClientError::Invalid(expected), "{name}");
+        assert_eq!(refused, expected.into(), "{name}");
     }
     let elsewhen = light.verify(&asked, Some(honest.height + 1), &honest).await.expect_err("not asked for");
-    assert_eq!(elsewhen, LightClientError::Invalid(LightError::OtherBlock));
+    assert_eq!(elsewhen, LightError::OtherBlock.into());
     let nonsense = proto::ProvenValue { header: vec![1, 2, 3], ..honest.clone() };
-    assert!(matches!(light.verify(&asked, None, &nonsense).await, Err(LightClientError::Node(_))));
+    assert_eq!(light.verify(&asked, None, &nonsense).await.expect_err("not a header").name, "OtherVersion");
     light.verify(&asked, None, &honest).await.expect("the truth");
     node.stop().await.expect("stopped");
 }
@@ -189,12 +184,11 @@ async fn after_a_return_to_a_checkpoint_only_a_block_since_then_can_be_trusted()
     let header = borsh::to_vec(&certified).expect("a header");
     let new = proto::ProvenValue { header, branch: 3, ..old.clone() };
 
-    let reverted = LightClientError::Reverted { branch: 3 };
     let mut light = LightClient::at_genesis(client.clone(), &genesis()).expect("a genesis");
     light.verify(&asked, None, &old).await.expect("proven");
-    assert_eq!(light.verify(&asked, None, &new).await.expect_err("another branch"), reverted);
-    let error = taonet_node::ApiError::from(reverted.clone());
-    assert!(error.name == "TakenBack" && error.remedy.contains("--trust"), "{error:?}");
+    let reverted = light.verify(&asked, None, &new).await.expect_err("another branch");
+    assert!(reverted.name == "TakenBack" && reverted.remedy.contains("--trust"), "{reverted:?}");
+    assert!(reverted.sentence.ends_with("on branch 3"), "{reverted:?}");
 
     let mut light = LightClient::at_block(client.clone(), genesis().hash(), trusted);
     light.verify(&asked, None, &old).await.expect("proven");

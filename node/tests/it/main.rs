@@ -1,6 +1,5 @@
 //! Tests of a node as its users see it: with a real database, real gRPC and real ports, in one process.
 
-mod access;
 mod api;
 mod light;
 mod starting;

@@ -1,31 +1,32 @@
 //! The HTTP server of a miner: `POST /forward` for validators and customers, `GET /health` for monitors.
 //!
 //! Rules:
-//! 1. A request with the headers of [`crate::btauth`] comes from a validator. The checks, in this order: the signature
-//!    (401), the permit (403), the rate limit (429), whether the policy skips it (503), the task (400), a free worker
-//!    (503).
+//! 1. A request with the headers of [`crate::btauth`] comes from a validator. The server checks, in this order and with
+//!    these HTTP statuses: the signature (401), the permit (403), the rate limit (429), whether the policy skips it
+//!    (503), the task (400), a free worker (503).
 //! 2. Every other request comes from a customer, and needs a payment (402). The miner accepts the payment after all
 //!    checks. It keeps the payment if its model or a supplier fails afterwards.
-//! 3. Customers have their own workers, and a copy of the method answers them. So they take no worker from
-//!    validators, and cannot change what the miner has learned.
-//! 4. Customers share a model server and suppliers with validators, so only one customer at a time uses them.
-//! 5. Such answers cost the miner something, and a permit can cost almost nothing. So only validators with 1 % of the
-//!    validators' stake get them for free, and at most twice as many as an honest validator needs.
+//! 3. Customers have their own workers, and are answered by a copy of the miner's method. So customers take no worker
+//!    from validators, and cannot change what the method has learned.
+//! 4. Customers and validators share the model server and the *suppliers* (other miners from which this miner buys). So
+//!    only one customer at a time may use these.
+//! 5. Answers from the model server or from suppliers cost the miner something, while a validator permit can cost
+//!    almost nothing. So these answers are free only for validators with at least 1 % of all validators' stake. Each
+//!    such validator gets at most twice as many as an honest validator needs.
 
 use super::{
     super::{
         chain::{Chain, Neuron, Subnet},
         customer::Customer,
-        now_ns,
         protocol::{
             ErrorReply, FORWARD, HttpRequest, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question, RECEIPT,
             Receipt, Reply, encode_header, protect, read_header,
         },
     },
-    Endpoint,
+    model::Endpoint,
 };
 use crate::{
-    btauth::{AuthError, Request, Verifier, header},
+    btauth::{AuthError, Request, Verifier, header, now_ns},
     connections::locked,
 };
 use axum::{
@@ -64,10 +65,10 @@ use tokio::{
 const MAX_VALIDATORS: usize = 16;
 /// Questions of customers that are answered at the same time, each on its own thread.
 const MAX_CUSTOMERS: usize = 8;
-/// Channels that are being read from the node. Strangers cause these reads without paying, so further ones wait: a
-/// refusal would hit paying customers too.
+/// The maximum number of payment channels that are read from the node at once. Anybody can cause such a read without
+/// paying. Further reads wait instead of failing, because a refusal would also hit paying customers.
 const MAX_READS: usize = 16;
-/// How long a miner waits for a block with a deposit that the customer's node has already.
+/// How long a miner waits for the block with a customer's deposit, if the miner's node is behind the customer's node.
 const CATCH_UP_TIME: Duration = Duration::from_secs(2);
 
 /// Where the answers of a miner come from.
@@ -115,9 +116,10 @@ struct State {
     verifier: Verifier,
     role: MinerRole,
     neurons: BTreeMap<AccountId, Caller>,
-    /// Questions by neuron, so that one sender does not change which questions of others the policy skips.
+    /// The number of questions from each neuron. They are counted separately, so that one sender cannot influence which
+    /// questions of other senders the policy skips.
     questions: BTreeMap<AccountId, u64>,
-    /// The free answers from the model server or from suppliers that are left, by UID.
+    /// How many free answers each validator has left (rule 5), by UID.
     quotas: BTreeMap<u16, u64>,
 }
 
@@ -166,7 +168,7 @@ impl Server {
         role.committed(&subnet.miner_view(&self.key.account()))
     }
 
-    /// Gives the validators their free answers for the time of five honest rounds (rule 5).
+    /// Renews the free answers of the validators: two for each of the next five rounds of an honest validator (rule 5).
     pub(crate) fn renew_quotas(&self, validators: &[PublishedWeights]) {
         const QUOTA: u64 = 10;
         let total: u128 = validators.iter().map(|one| u128::from(one.stake)).sum();
@@ -179,7 +181,7 @@ impl Server {
         Channel { payer, payee: self.key.account(), netuid: self.netuid }
     }
 
-    /// Answers a request. `buyer` buys what the miner's method orders from others.
+    /// Answers a request. If the miner's method needs answers from suppliers, `buyer` buys them.
     pub(super) async fn handle<C: Chain>(
         &self,
         buyer: &Customer<'_, C>,
@@ -307,7 +309,7 @@ impl Server {
         permit: OwnedSemaphorePermit,
         paid: Option<Tao>,
     ) -> Result<Reply, ErrorReply> {
-        // The rest of the sender's time is for the way back.
+        // A fifth of the sender's timeout is left for sending the response.
         let time = question.timeout() * 4 / 5;
         let challenge = question.challenge.to_string();
         let learns = paid.is_none();
@@ -324,11 +326,12 @@ impl Server {
             let bought =
                 join_all(orders.iter().map(|order| buyer.supply(self.key.account(), order, budget, time)))
                     .await;
-            // The customer may be a validator. A weak answer would limit the score; after an error it asks again.
+            // The customer may be a validator. An answer without the supplier's part would get a low score, whereas
+            // after an error the validator asks again.
             if !learns && bought.contains(&None) {
                 return Err(busy("a supplier did not answer"));
             }
-            // The thread keeps the permit even if the sender leaves.
+            // The thread keeps the permit even if the sender disconnects.
             let work = move || (miner.answer(&challenge, &bought), miner, permit);
             let (answer, miner, _) = tokio::task::spawn_blocking(work).await.map_err(broken)?;
             if learns {

@@ -26,7 +26,7 @@ use taonet_subnets::neurons::{
 };
 
 async fn listener() -> (TcpListener, SocketAddr) {
-    crate::node::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
+    crate::connections::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
 }
 
 /// The task of an author, in which the answer repeats the challenge.

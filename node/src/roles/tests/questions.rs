@@ -1,22 +1,28 @@
 //! Questions of validators to miners: from challenges to weights, and every error.
 
-use super::super::{
-    miner::{self, Server, Source},
-    now_ns,
-    protocol::{FORWARD, exchange},
-    validator::{Query, ValidatorLoop},
+use super::{
+    super::{
+        miner::{self, Server, Source},
+        protocol::{FORWARD, exchange},
+        validator::{Query, ValidatorLoop},
+    },
+    *,
 };
-use super::*;
-use crate::btauth::{MAX_AGE_NS, Request, header};
+use crate::btauth::{MAX_AGE_NS, Request, header, now_ns};
 use axum::{body::Body, http};
 use futures::future::join_all;
 use serde_json::{Value, json};
 use std::{io::ErrorKind, time::Duration};
 use taonet_chain::beacon::{LocalBeacon, Opened};
-use taonet_subnets::neurons::task::Task;
-use taonet_subnets::neurons::tour::{Challenge, Method, Tour};
-use taonet_subnets::neurons::{MAX_REQUESTS_PER_BLOCK, WeightSource, registry::AnyTask};
-use taonet_subnets::yuma::submission::WeightsPayload;
+use taonet_subnets::{
+    neurons::{
+        MAX_REQUESTS_PER_BLOCK, WeightSource,
+        registry::AnyTask,
+        task::Task,
+        tour::{Challenge, Method, Tour},
+    },
+    yuma::submission::WeightsPayload,
+};
 use tokio::net::TcpStream;
 
 /// Much longer than any answer takes.

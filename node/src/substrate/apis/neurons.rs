@@ -1,4 +1,4 @@
-//! Neurons.
+//! The runtime APIs about neurons.
 //!
 //! Deviation: rank, trust and pruning score are 0, because no rule reads them.
 
@@ -35,7 +35,7 @@ pub(super) fn all<T: for<'n> From<Neuron<'n>>>(at: &BlockState<'_>, netuid: u16)
 }
 
 impl Neuron<'_> {
-    /// Its element of a vector.
+    /// This neuron's element of a vector that is indexed by UID.
     fn of<T: Copy + Default>(&self, vector: &[T]) -> T {
         vector.get(usize::from(self.number)).copied().unwrap_or_default()
     }

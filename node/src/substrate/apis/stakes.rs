@@ -1,11 +1,14 @@
-//! Stakes, delegates, locks, and trades.
+//! The runtime APIs about stakes, delegates, locks and trades.
 //!
 //! Rules:
-//! 1. Locks, and what a trade or a subnet costs, are those of the next block, in which a client can use them.
-//! 2. A delegate is a hotkey with a take. Its return counts its last emission on each subnet, as if it were TAO.
+//! 1. Locks and the costs of trades and subnets are computed for the next block, because a client's transaction runs
+//!    there at the earliest.
+//! 2. A delegate is a hotkey with a take. Its return is computed from its last emission on each subnet, with alpha
+//!    counted as TAO.
 //!
-//! Deviation: the emission of a stake is that of all stakes with its hotkey, as on the public network, but follows from
-//! the last emission of the neuron. So a hotkey that only lends to others has none.
+//! Deviation: as on the public network, the emission of a stake is the total for all stakes with its hotkey. But here
+//! that total is derived from the neuron's last emission. So it is 0 for a hotkey that only lends its stake to child
+//! keys.
 
 use super::{subnets::Subnet, types::structure};
 use crate::{api_error::ApiError, substrate::BlockState};
@@ -25,7 +28,7 @@ use taonet_subnets::{
     registration::{SubnetSlot, subnet_to_prune},
 };
 
-/// The most coldkeys about which a call can ask: each can have thousands of stakes.
+/// The maximum number of coldkeys in one call, because each coldkey can have thousands of stakes.
 const MAX_COLDKEYS: usize = 256;
 
 /// Blocks in a day on the public network, for the returns of delegates.
@@ -135,7 +138,7 @@ fn info(
     }
 }
 
-/// The stake and the lock of a coldkey on those of these subnets where it has any.
+/// The stake and the lock of a coldkey on each of these subnets where it has stake or a lock.
 pub(super) fn availability(
     at: &BlockState<'_>,
     coldkey: &AccountId,
@@ -279,7 +282,7 @@ pub(super) fn sell(at: &BlockState<'_>, netuid: u16, alpha: u64) -> Option<SimSw
     })
 }
 
-/// The subnet that would make room for a new one, if one is old enough.
+/// The subnet that would be dissolved to make room for a new subnet; `None` if no subnet is old enough.
 pub(super) fn weakest_subnet(at: &BlockState<'_>) -> Option<u16> {
     let slot = |(netuid, current): (u16, subnets::SubnetState)| SubnetSlot {
         netuid,

@@ -1,16 +1,17 @@
 //! Subnets.
 //!
 //! Rules:
-//! 1. Each value has one definition, and the structures name the values that they have. So the metagraph, its selected
+//! 1. Each value is defined once, and each structure lists the values that it contains. So the metagraph, its selected
 //!    fields and the hyperparameters always agree.
-//! 2. The stakes of a neuron count what its parents lend to it, and not what it lends to its children.
+//! 2. The stake of a neuron includes what its parents lend to it, and excludes what it lends to its children.
 //!
 //! Deviations:
 //! - Rank, trust, pruning score, and the emission of a subnet as one number are 0: they are remnants of an earlier
 //!   consensus, which no rule reads.
-//! - Whether work pays for registrations is the network's setting, although it does so only on some subnets.
+//! - Whether registration by proof of work is allowed shows the setting of the whole network, although only some
+//!   subnets accept it.
 //! - The next epoch of root is the next multiple of its tempo. The public network names a block that has passed, so
-//!   that tools which wait for it, as the official tests do, would not wait at all.
+//!   tools that wait for that block, as the official tests do, would not wait at all.
 
 use super::types::{
     AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, subnet_identity, values,
@@ -34,7 +35,7 @@ use taonet_chain::{
 };
 use taonet_subnets::{emission::dividends::split_take, fixed::U96F32};
 
-/// The names of subnets 2 to 24 on the public network, which has them built in for subnets without an identity.
+/// The names of subnets 2 to 24 on the public network, which uses these built-in names for subnets without an identity.
 const PUBLIC_NAMES: &str = "omron templar targon kaito infinite subvortex ptn pretrain sturdy dippy horde dataverse \
     palaidn deval bitads 3gen cortex inference bitagent any-any meta social omega";
 
@@ -43,7 +44,7 @@ pub(super) struct Subnet<'a> {
     pub(super) state: &'a dyn StateRead,
     height: u64,
     pub(super) netuid: u16,
-    /// The index of the mechanism, which for the first one is the netuid.
+    /// The index of the mechanism, which equals the netuid for the first mechanism.
     pub(super) index: u16,
     record: subnets::Subnet,
     current: subnets::SubnetState,
@@ -75,7 +76,7 @@ impl<'a> Subnet<'a> {
         Some(Subnet { index, ..Subnet::read(at, netuid)? })
     }
 
-    /// The block in which the next epoch is due. Root runs none, but its tempos are counted all the same.
+    /// The block in which the next epoch is due. Root runs no epochs, but still gets the end of its current tempo.
     pub(super) fn next_epoch(&self) -> Option<u64> {
         let (clock, tempo) = (self.current.clock, u64::from(self.params.tempo));
         let passed = self.height.saturating_sub(clock.last_epoch_block).checked_rem(tempo)?;
@@ -83,8 +84,9 @@ impl<'a> Subnet<'a> {
         Some(if clock.pending_epoch_at == 0 { due } else { due.min(clock.pending_epoch_at) })
     }
 
-    /// About the alpha that the last epoch gave to the stakers of a neuron: its emission as a validator, without its
-    /// take and root's share. The chain keeps only the whole emission of a neuron.
+    /// Estimates the alpha that the last epoch gave to the stakers of a neuron: the neuron's emission as a validator,
+    /// minus its take and root's share. This is an estimate because the chain keeps only the total emission of a
+    /// neuron.
     pub(super) fn dividends_of(&self, uid: u16) -> u64 {
         let uid = usize::from(uid);
         let share = |shares: &[u16]| u128::from(shares.get(uid).copied().unwrap_or_default());
@@ -103,7 +105,7 @@ impl<'a> Subnet<'a> {
         self.neurons.iter().map(|neuron| value(&neuron.hotkey)).collect()
     }
 
-    /// The subnet's name. If its owner gave it none, it is the one that the public network has for this number.
+    /// The subnet's name. If the owner has not set a name, this is the public network's name for the netuid.
     fn name_or_public_one(&self) -> String {
         let name = identities::subnet_name(self.state, self.netuid);
         let public =

@@ -9,8 +9,8 @@ use taonet_chain::{
     ledger::neurons,
 };
 
-/// Declares the readable values of a type: each with its own type, and the method that returns it. The types are in a
-/// module, by the names of the values.
+/// Declares the values that can be read from a type. Each value gets a method that returns it, and a type alias of the
+/// same name in a module.
 macro_rules! values {
     ($types:ident: $thing:ty as $this:ident; $($name:ident: $type:ty = $value:expr;)*) => {
         #[allow(dead_code, non_camel_case_types)]
@@ -27,7 +27,7 @@ macro_rules! values {
     };
 }
 
-/// Defines a structure. Its fields have no names of types in the metadata, because no tool reads them.
+/// Defines a structure. The metadata omits the type names of its fields, because no tool reads these names.
 macro_rules! structure {
     ($(#[$meta:meta])* $name:ident { $($field:ident: $type:ty),* $(,)? }) => {
         $(#[$meta])*
@@ -48,7 +48,8 @@ macro_rules! structure {
     };
 }
 
-/// Defines structures of [`values`]. A field has the value of its own name, or the one behind `=`.
+/// Defines structures of [`values`]. A field gets the value that has the field's name, or the value that is named after
+/// `=`.
 macro_rules! structures {
     ($types:ident: $thing:ident; $(
         $(#[$doc:meta])* $name:ident { $($field:ident $(= $source:ident)?),* $(,)? }

@@ -2,14 +2,15 @@
 //!
 //! Rules:
 //! 1. The forked subnet keeps its neurons with weights, bonds and results, the child keys that concern them, its market
-//!    and its parameters. The heights continue, so that its next epoch is the same.
-//! 2. The other subnets are there as markets without neurons and epochs. So prices and shares in the emission are the
-//!    same.
-//! 3. All stake of a hotkey becomes one stake of its owner. Root stake of other hotkeys stays on root, where nobody can
-//!    use it.
+//!    and its parameters. Block heights continue from the original, so that the subnet's next epoch runs at the same
+//!    height.
+//! 2. The other subnets are copied as markets without neurons and epochs. So their prices and their shares of the
+//!    emission stay the same.
+//! 3. All stake of a hotkey becomes one stake of its owner. The root stake of all other hotkeys goes to the burn
+//!    account, so it still counts on root but nobody can use it.
 //!
-//! Left out are addresses of miners, open commits, locks, commitments, unclaimed root dividends, and weights of a
-//! second mechanism.
+//! The fork does not copy the addresses of miners, open commits, locks, commitments, unclaimed root dividends, and
+//! weights of a second mechanism.
 
 use super::{Known, unreadable};
 use crate::{
@@ -39,16 +40,16 @@ use taonet_subnets::{
     pool::QuoteWeight,
 };
 
-/// Netuids are looked for below this number: eight times as many as the public network allows.
+/// The fork looks for netuids below this number: eight times as many as the public network allows.
 const MAX_NETUID: u16 = 1_024;
 
-/// The most neurons of a subnet.
+/// The maximum number of neurons of a subnet.
 const MAX_NEURONS: u16 = 256;
 
-/// The most parents of a neuron. The time to link them grows with the square of their number.
+/// The maximum number of parents of a neuron. The time to link them grows with the square of their number.
 const MAX_PARENTS: usize = 512;
 
-/// The genesis, if all values are known. Otherwise the result means nothing.
+/// Builds the genesis. The result is valid only if `chain` has all values that this function reads.
 pub(super) fn genesis(chain: &Known, netuid: u16) -> Result<Genesis, ApiError> {
     let netuids: Vec<u16> =
         (1..MAX_NETUID).filter(|netuid| chain.get::<bool>("NetworksAdded", netuid)).collect();
@@ -127,7 +128,7 @@ fn market(chain: &Known, netuid: u16) -> Result<GenesisSubnet, ApiError> {
 }
 
 fn params(chain: &Known, netuid: u16) -> Result<SubnetParams, ApiError> {
-    // This one is not a value of the public network.
+    // The public network does not store this parameter.
     let initial_burn = SubnetParams::fresh().initial_burn;
     let mut params = SubnetParams { initial_burn, ..SubnetParams::DEFAULT };
     for (name, set) in SUBNET_PARAMS {

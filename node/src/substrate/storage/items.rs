@@ -1,11 +1,11 @@
-//! The items. A line has the name of an item, the parts of its keys, its default (`None` for an optional item), and how
-//! its value is read.
+//! The table of storage items. Each line has the name of an item, the parts of its keys, its default (`None` for an
+//! optional item), and how its value is read.
 //!
 //! Deviations:
-//! - The block of a dispute about a coldkey swap is not known. The first block in which the swap is possible stands for
-//!   it.
-//! - Only the present commitment of a hotkey shows its last reset of bonds.
-//! - Timelocked weights are sealed to the beacon of this chain, whose rounds are heights.
+//! - The chain does not record the block in which a coldkey swap was disputed. The item shows the first block in which
+//!   the swap is possible instead.
+//! - The last reset of a hotkey's bonds is known only while the commitment that requested it is still the current one.
+//! - Timelocked weights are encrypted for the beacon of this chain, whose rounds are heights.
 //! - The pallet `Taonet` is an addition. Like gRPC, it shows the guardian and the guards of the next block.
 
 use super::{
@@ -45,7 +45,7 @@ use taonet_subnets::{
     yuma::mechanisms::netuid_of,
 };
 
-/// The account that stands for none.
+/// The account that means "no account".
 const NOBODY: AccountId = AccountId([0; 32]);
 
 /// All items.
@@ -310,8 +310,8 @@ items! {
 /// Sets a parameter to an encoded value.
 type Setter<P> = fn(&mut P, &[u8]) -> Result<(), Error>;
 
-/// Declares parameters by their public names. Their types and defaults are those of the registry. With the table, the
-/// parameters of other networks are read.
+/// Declares parameters by their public names. Their types and defaults are those of the registry. A fork uses the same
+/// table to read the parameters of another network.
 macro_rules! parameters {
     (
         $items:ident $table:ident: $params:ident[$($hasher:ident $list:expr)?], $read:ident,
@@ -419,7 +419,7 @@ pub(super) fn uids(at: &BlockState<'_>, index: u16) -> Vec<u16> {
     (0..).zip(neurons::neurons(at.state, netuid_of(index))).map(|(uid, _)| uid).collect()
 }
 
-/// The hotkeys with a slot on a subnet.
+/// The hotkeys that are registered on a subnet.
 pub(super) fn hotkeys(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
     neurons::neurons(at.state, netuid).into_iter().map(|neuron| neuron.hotkey).collect()
 }
@@ -434,12 +434,12 @@ pub(super) fn none<K>(_: &BlockState<'_>, (): ()) -> Vec<K> {
     Vec::new()
 }
 
-/// A value of a subnet that rarely changes.
+/// Reads a value from the subnet's record, which rarely changes.
 pub(super) fn of_subnet<V>(read: fn(Subnet) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
     move |at: &BlockState<'_>, netuid| subnets::subnet(at.state, netuid).map(read)
 }
 
-/// A value of a subnet that changes in every block.
+/// Reads a value from the subnet's state, which changes in every block.
 pub(super) fn of_state<V>(read: fn(&SubnetState) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
     move |at: &BlockState<'_>, netuid| subnets::state_of(at.state, netuid).as_ref().map(read)
 }
@@ -496,13 +496,14 @@ pub(super) fn neuron(at: &BlockState<'_>, netuid: u16, uid: u16) -> Option<Neuro
 pub(super) fn sqrt_price(at: &BlockState<'_>, netuid: u16) -> Option<FixedU128> {
     let pool = subnets::state_of(at.state, netuid)?.pool;
     let bits = pool.initialised.then(|| pool.price().to_bits())?;
-    // This is the square root of `bits * 2^64`. For precision, it applies as much of the factor as fits before it takes
-    // the root.
+    // This is the square root of `bits * 2^64`. For precision, `bits` is shifted left as far as possible before the
+    // root is taken, and the rest of the factor is applied afterwards.
     let inside = (bits.leading_zeros() / 2).min(32);
     Some(FixedU128 { bits: (bits << (2 * inside)).isqrt() << (32 - inside) })
 }
 
-/// The block in which the price of registrations was last adjusted; only under the earlier interval rule.
+/// The block in which the price of registrations was last adjusted; only for subnets that adjust the price at fixed
+/// intervals.
 pub(super) fn last_adjustment(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
     let params = params::subnet(at.state, netuid);
     let since = at.height.checked_rem(params.adjustment_interval.into())?;

@@ -1,5 +1,5 @@
-//! Values of the storage, with the names and the order that their fields have on the public network.
-//! Those of the pallet `Taonet` have the names of the gRPC API.
+//! Values of the storage, with the names and the order that their fields have on the public network. The values of the
+//! pallet `Taonet` use the names of the gRPC API.
 
 use crate::{rpc::arguments, substrate::BlockState};
 use parity_scale_codec::Encode;
@@ -176,7 +176,7 @@ impl From<Commitment> for Registration {
     }
 }
 
-/// A timelocked commit of weights: hotkey, block, sealed bytes, and the round that opens them.
+/// A timelocked commit of weights: hotkey, block, encrypted bytes, and the beacon round that decrypts them.
 pub(super) type TimelockedCommit = (AccountId, u64, BoundedVec<u8>, u64);
 
 pub(super) fn timelocked_commit(
@@ -207,7 +207,7 @@ pub(super) struct Balancer {
     pub(super) quote: u64,
 }
 
-/// A height in the type that the public network has for it.
+/// A height as the `u32` that the public network uses.
 pub(super) fn block_number(height: u64) -> u32 {
     u32::try_from(height).unwrap_or(u32::MAX)
 }

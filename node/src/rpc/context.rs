@@ -1,0 +1,383 @@
+//! How a client's request reaches the node: it asks the driver ([`Context`]), or reads a snapshot ([`StateReader`]).
+//!
+//! Rules for slow reads, which run a contract, try a heavy call, preview a proposal or search logs:
+//! 1. Only one slow read runs at a time, so that the API's second reader stays free.
+//! 2. Each IP address has at most one read in the queue. So a read waits for at most one read of each other address.
+//! 3. After a long read, its address must wait for as long as the read took, so that other clients can catch up.
+//! 4. Loopback addresses have no limit of their own, as in [`crate::connections`].
+
+use super::{history::History, server};
+use crate::{
+    api_error::ApiError,
+    connections::{CLIENT, ConnectionLimiter, locked},
+    driver,
+    store::{Checkpoints, Reader, Revert, View},
+    telemetry::{Metrics, Progress},
+};
+use std::{
+    collections::BTreeMap,
+    net::IpAddr,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use taonet_chain::{AccountId, Call, Code, Genesis, Network, calls::can_have_many_entries};
+use taonet_consensus::NodeId;
+use taonet_p2p::FaultControl;
+use tokio::{
+    sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch},
+    time::Instant,
+};
+
+/// The maximum number of reads that wait or run. Each read keeps a request of at most `MAX_REQUEST_BYTES`.
+const MAX_READS: usize = 256;
+/// Reads that run at the same time: the other processor cores are for consensus.
+const CONCURRENT_READS: usize = 2;
+/// The maximum number of open streams. A stream reads its next answer only when the client has received the previous
+/// answer.
+const MAX_STREAMS: usize = 256;
+
+/// The maximum number of waiting slow reads. Even if each uses the gas of a full block, all finish within the timeout
+/// of a request.
+const MAX_SLOW: usize = 48;
+
+/// A read that takes at least this time counts as long. Calls of ordinary contracts take less.
+const LONG_READ: Duration = Duration::from_millis(10);
+
+/// The parts of the node that the API uses.
+pub(crate) struct Context {
+    pub(crate) name: String,
+    pub(crate) node: AccountId,
+    pub(crate) genesis: Genesis,
+    pub(crate) network: Network,
+    pub(crate) metrics: Metrics,
+    /// The connected peers.
+    pub(crate) peers: watch::Receiver<Vec<NodeId>>,
+    /// The link faults of this node.
+    pub(crate) links: FaultControl,
+    /// Requests to the driver.
+    pub(crate) requests: mpsc::Sender<driver::Request>,
+    pub(crate) checkpoints: Checkpoints,
+    /// Requests to revert to a checkpoint.
+    pub(crate) reverts: mpsc::Sender<Revert>,
+    /// Its sender is dropped when the driver ends.
+    pub(crate) progress: watch::Receiver<Progress>,
+}
+
+impl Context {
+    /// Sends a request to the driver and waits for the answer.
+    pub(crate) async fn ask<T>(
+        &self,
+        request: impl FnOnce(oneshot::Sender<T>) -> driver::Request,
+    ) -> Result<T, ApiError> {
+        let (reply, answer) = oneshot::channel();
+        self.requests.send(request(reply)).await.map_err(|_| ApiError::stopping())?;
+        answer.await.map_err(|_| ApiError::stopping())
+    }
+}
+
+/// Implements all gRPC services.
+#[derive(Clone)]
+pub(super) struct Service {
+    pub(super) context: Arc<Context>,
+    pub(super) reader: Arc<StateReader>,
+    pub(super) history: Arc<History>,
+    /// The room in the driver's queue that requests with several transactions may use.
+    pub(super) batch_room: Arc<Semaphore>,
+}
+
+/// Implements a gRPC service. There are three kinds of methods. A `read` method calls a function with a [`View`] and
+/// the request. A `past` method calls a function with the state after the requested block and the request; `, field`
+/// also passes that field of the [`Network`], and `| read_slow` makes it a slow read. An `async fn` gets the service
+/// and the request, and returns its answer or an [`ApiError`].
+macro_rules! grpc_service {
+    (@$how:ident $($default:ident)?: $reader:expr, $read:expr) => { $reader.$how($read) };
+    (
+        impl $trait:ident for $type:ty;
+        $(type $stream:ident = $item:ty;)*
+        $(read $read:ident($ReadRequest:ident) -> $ReadReply:ident = $answer:path;)*
+        $(past $past:ident($PastRequest:ident) -> $PastReply:ident
+            = $of_state:path $(, $field:ident)? $(| $how:ident)?;)*
+        $(async fn $method:ident($service:ident, $request:tt: $Request:ident) -> $Reply:ty { $($body:tt)* })*
+    ) => {
+        #[tonic::async_trait]
+        impl $trait for $type {
+            $(type $stream = $item;)*
+
+            $(async fn $read(
+                &self,
+                request: tonic::Request<proto::$ReadRequest>,
+            ) -> Result<tonic::Response<proto::$ReadReply>, tonic::Status> {
+                let request = request.into_inner();
+                Ok(tonic::Response::new(self.reader.read(move |view| $answer(view, &request)).await?))
+            })*
+
+            $(async fn $past(
+                &self,
+                request: tonic::Request<proto::$PastRequest>,
+            ) -> Result<tonic::Response<proto::$PastReply>, tonic::Status> {
+                let (height, history) = (convert::height(request.metadata())?, Arc::clone(&self.history));
+                let request = request.into_inner();
+                $(let $field = self.context.network.$field;)?
+                let answer = grpc_service!(@$($how)? read: self.reader, move |view| {
+                    let state = history.state(view, height.unwrap_or(view.head()?.height))?;
+                    $of_state(&state, &request $(, $field)?)
+                });
+                Ok(tonic::Response::new(answer.await?))
+            })*
+
+            $(async fn $method(
+                &self,
+                request: tonic::Request<proto::$Request>,
+            ) -> Result<tonic::Response<$Reply>, tonic::Status> {
+                let ($service, $request) = (self, request.into_inner());
+                let answer: Result<$Reply, ApiError> = async move { $($body)* }.await;
+                Ok(tonic::Response::new(answer?))
+            })*
+        }
+    };
+}
+pub(super) use grpc_service;
+
+/// Reads the state for clients. Few reads run at the same time, so that clients never delay consensus, and no read
+/// starts while clients have left too many answers unread.
+pub(crate) struct StateReader {
+    /// `None` once the node has stopped: remaining connections must not keep the database open.
+    reader: Mutex<Option<Reader>>,
+    waiting: Semaphore,
+    running: Arc<Semaphore>,
+    streams: Arc<Semaphore>,
+    slow: SlowQueue,
+    pub(super) limiter: Arc<ConnectionLimiter>,
+}
+
+impl StateReader {
+    pub(crate) fn new(reader: Reader) -> StateReader {
+        StateReader {
+            reader: Mutex::new(Some(reader)),
+            waiting: Semaphore::new(MAX_READS),
+            running: Arc::new(Semaphore::new(CONCURRENT_READS)),
+            streams: Arc::new(Semaphore::new(MAX_STREAMS)),
+            slow: SlowQueue::new(),
+            limiter: ConnectionLimiter::new(server::CONNECTION_LIMITS),
+        }
+    }
+
+    /// Runs `read` on a snapshot. Refuses it if too many reads wait or clients have left too many answers unread.
+    pub(crate) async fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let _permit = self.waiting.try_acquire().map_err(|_| ApiError::busy("requests"))?;
+        if self.limiter.is_full() {
+            return Err(ApiError::busy("answers, because clients have not read the last ones,"));
+        }
+        self.read_for_stream(read).await
+    }
+
+    /// Runs a read that can take as long as a block, when it is the client's turn.
+    pub(crate) async fn read_slow<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let permit = self.slow.enter().await?;
+        // The read keeps the permit, because the read continues if its client disconnects.
+        self.read(move |view| {
+            let start = Instant::now();
+            let answer = read(view);
+            permit.release(start.elapsed());
+            answer
+        })
+        .await
+    }
+
+    /// Runs `read` on a snapshot, in a thread where it may block, as soon as fewer than [`CONCURRENT_READS`] other
+    /// reads run. Streams call this directly, because [`MAX_STREAMS`] already limits them.
+    pub(crate) async fn read_for_stream<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let (reply, answer) = oneshot::channel();
+        self.run(Box::new(move |reader| drop(reply.send(reader.read(read))))).await?;
+        answer.await.map_err(|_| ApiError::stopping())?
+    }
+
+    /// The part of a read that is not generic, so that it is compiled only once.
+    async fn run(&self, read: Box<dyn FnOnce(&Reader) + Send>) -> Result<(), ApiError> {
+        let permit = loop {
+            let permit = Arc::clone(&self.running).acquire_owned().await.map_err(|_| ApiError::stopping())?;
+            if !self.limiter.is_full() {
+                break permit;
+            }
+            drop(permit);
+            self.limiter.wait_for_room().await;
+        };
+        let reader = locked(&self.reader).clone().ok_or_else(ApiError::stopping)?;
+        let done = tokio::task::spawn_blocking(move || {
+            read(&reader);
+            // The permit is dropped last: `close` relies on the reader being dropped before it.
+            drop(reader);
+            drop(permit);
+        });
+        done.await.map_err(|error| {
+            let remedy = "Keep the log for a bug report, and sync the node again.";
+            ApiError::new(Code::Internal, "Broken", format!("the state cannot be read: {error}"), remedy)
+        })
+    }
+
+    /// Ends all reads. When this returns, the API no longer uses the database.
+    pub(crate) async fn close(&self) {
+        locked(&self.reader).take();
+        // All permits are free only when nothing reads.
+        let _all = self.running.acquire_many(CONCURRENT_READS as u32).await;
+    }
+
+    /// Counts a stream until the permit is dropped.
+    pub(super) fn open_stream(&self) -> Result<OwnedSemaphorePermit, ApiError> {
+        Arc::clone(&self.streams).try_acquire_owned().map_err(|_| ApiError::busy("streams"))
+    }
+}
+
+/// Whether the dry run of a call can be a long read. A unit of cost is a microsecond.
+pub(super) fn is_slow(call: &Call) -> bool {
+    matches!(call, Call::Ethereum { .. })
+        || can_have_many_entries(call)
+        || Duration::from_micros(call.cost()) >= LONG_READ
+}
+
+/// Limits how many operations each IP address runs at a time.
+pub(crate) struct AddressQueues {
+    places: usize,
+    queues: Mutex<BTreeMap<IpAddr, Arc<Semaphore>>>,
+}
+
+impl AddressQueues {
+    pub(crate) fn new(places: usize) -> AddressQueues {
+        AddressQueues { places, queues: Mutex::default() }
+    }
+
+    /// Waits until the current client's address is below its limit; `None` if the address has no limit.
+    pub(crate) async fn enter(&self) -> Option<OwnedSemaphorePermit> {
+        let address = CLIENT.try_with(|address| *address).ok()??;
+        let queue = {
+            let mut queues = locked(&self.queues);
+            queues.retain(|_, queue| Arc::strong_count(queue) > 1);
+            Arc::clone(queues.entry(address).or_insert_with(|| Arc::new(Semaphore::new(self.places))))
+        };
+        queue.acquire_owned().await.ok()
+    }
+}
+
+struct SlowQueue {
+    addresses: AddressQueues,
+    waiting: Semaphore,
+    running: Arc<Semaphore>,
+}
+
+struct SlowPermit {
+    place: Option<OwnedSemaphorePermit>,
+    _running: OwnedSemaphorePermit,
+}
+
+impl SlowQueue {
+    fn new() -> SlowQueue {
+        let (waiting, running) = (Semaphore::new(MAX_SLOW), Arc::new(Semaphore::new(1)));
+        SlowQueue { addresses: AddressQueues::new(1), waiting, running }
+    }
+
+    /// Waits until a read of the current client may run.
+    async fn enter(&self) -> Result<SlowPermit, ApiError> {
+        let place = self.addresses.enter().await;
+        let _waiting = self.waiting.try_acquire().map_err(|_| ApiError::busy("slow requests"))?;
+        let _running = Arc::clone(&self.running).acquire_owned().await.map_err(|_| ApiError::stopping())?;
+        Ok(SlowPermit { place, _running })
+    }
+}
+
+impl SlowPermit {
+    /// Ends a read that took `time`.
+    fn release(self, time: Duration) {
+        if let Some(place) = self.place.filter(|_| time >= LONG_READ) {
+            tokio::spawn(async move {
+                tokio::time::sleep(time).await;
+                drop(place);
+            });
+        }
+    }
+}
+
+/// A context and a reader for tests: a database at block 0, without a driver.
+#[cfg(test)]
+pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateReader>) {
+    use crate::store::{self, RocksStore};
+    use taonet_chain::DevOptions;
+    let (folder, genesis) = (tempfile::tempdir().expect("a folder"), Genesis::dev(DevOptions::default()));
+    let store =
+        RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
+    let context = Context {
+        name: String::new(),
+        node: Default::default(),
+        network: Network { genesis: genesis.hash(), branch: 0 },
+        genesis,
+        metrics: Metrics::new(Default::default()),
+        peers: watch::channel(Vec::new()).1,
+        links: FaultControl::new(Default::default()).expect("no faults"),
+        requests: mpsc::channel(1).0,
+        checkpoints: Checkpoints::of(folder.path()),
+        reverts: mpsc::channel(1).0,
+        progress: watch::channel(Default::default()).1,
+    };
+    let reader = Arc::new(StateReader::new(store.reader()));
+    (folder, Arc::new(context), reader)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ethereum::Endpoint;
+    use futures::FutureExt;
+    use tokio::task::unconstrained;
+
+    #[test]
+    fn dry_runs_of_proposals_and_heavy_calls_are_slow_reads() {
+        let batch = |count| {
+            let call = taonet_chain::Inner::new(Call::AcceptGovernance).expect("an ordinary call");
+            Call::Batch { calls: vec![call; count], mode: taonet_chain::BatchMode::Force }
+        };
+        let heavy =
+            [Call::Propose { calls: Vec::new() }, Call::ClaimRoot { subnets: [1].into() }, batch(100)];
+        assert!(heavy.iter().all(is_slow) && !is_slow(&batch(2)));
+    }
+
+    #[tokio::test]
+    async fn slow_reads_of_many_addresses_leave_room_for_transactions() {
+        let (_folder, context, reader) = crate::rpc::without_driver();
+        let _running = reader.slow.enter().await.expect("nothing else runs");
+        let endpoint = Arc::new(Endpoint::new(context, reader, Arc::default()));
+        let post = |host, method| {
+            let answer = Arc::clone(&endpoint).serve(format!(r#"{{"id":1,"method":"{method}"}}"#).into());
+            Box::pin(unconstrained(CLIENT.scope(Some([192, 0, 2, host].into()), answer)))
+        };
+        let mut flood = Vec::from_iter((0..100).map(|n| post(n / 4, "eth_call")));
+        flood.retain_mut(|call| call.now_or_never().is_none());
+        assert_eq!(flood.len(), MAX_SLOW, "the others are refused");
+        assert!(post(200, "eth_sendRawTransaction").now_or_never().is_some());
+    }
+
+    #[tokio::test]
+    async fn a_read_waits_for_one_read_of_an_address_that_sends_many() {
+        let queue = SlowQueue::new();
+        let read =
+            |host| Box::pin(unconstrained(CLIENT.scope(Some([192, 0, 2, host].into()), queue.enter())));
+        for (time, must_pause) in [(Duration::ZERO, false), (Duration::from_secs(3_600), true)] {
+            let running = read(1).await.expect("nothing else runs");
+            let (mut flood, mut other) = (Vec::from_iter((0..2 * MAX_SLOW).map(|_| read(1))), read(2));
+            assert!(flood.iter_mut().chain([&mut other]).all(|read| read.now_or_never().is_none()));
+            running.release(time);
+            assert!(flood.iter_mut().all(|read| read.now_or_never().is_none()));
+            assert!(other.now_or_never().is_some_and(|permit| permit.is_ok()));
+            assert_eq!(flood.remove(0).now_or_never().is_none(), must_pause);
+        }
+        assert!(read(3).await.is_ok());
+        assert_eq!(locked(&queue.addresses.queues).len(), 2, "the second address is forgotten");
+    }
+}
