@@ -1,7 +1,7 @@
 //! `taonet ask` buys answers from miners, and `taonet gateway` lets other programs do so.
 
 use super::{
-    keys, names, networks, session,
+    keys, lookup, names, session,
     ui::{Outcome, Output, Signals, Table, amount, block_on, exact, harmless, shorten},
 };
 use crate::network::neurons::TOUR;
@@ -71,9 +71,9 @@ struct Buyer {
 
 impl Buyer {
     async fn connect(&self, global: &Global) -> Result<(Client, Market, AccountId), ApiError> {
-        let client = global.access.connect(&networks::address(global)?).await?;
+        let client = global.access.connect(&lookup::address(global)?).await?;
         let (status, output) = (client.status().await?, Output::from(global));
-        let key = super::keys::key(&session::key_name(self.key.clone(), &status, output)?)?;
+        let key = names::key(&session::key_name(self.key.clone(), &status, output)?)?;
         let payer = key.account();
         names::require_trusted(&status)?;
         session::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;

@@ -8,16 +8,16 @@
 //! 4. Every query about the state takes `--block`.
 
 use super::{
-    names,
-    session::{BlockOption, PlannedCall, Session, Signing},
-    ui::Output,
+    lookup, names,
+    session::{PlannedCall, Session, Signing},
+    ui::{EXIT_INTERRUPTED, Outcome, Output, block_on, reader_gone},
 };
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
 use serde_json::Value;
-use std::pin::Pin;
+use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc};
 use taonet_chain::{AccountId, Call};
-use taonet_node::{ApiError, Client};
+use taonet_node::{ApiError, Client, cli::Global, proto::SubmitTransactionReply};
 
 /// The groups of commands with their help texts. Aliases follow after `|`.
 const GROUPS: [(&str, &str); 18] = [
@@ -49,7 +49,7 @@ pub(super) struct ChainCommand {
     arguments: fn(Command) -> Command,
     pub(super) action: Action,
     /// Whether it takes `--block`.
-    pub(super) reads_state: bool,
+    reads_state: bool,
 }
 
 /// The result of an action that waits for a node.
@@ -102,6 +102,79 @@ impl ChainCommand {
         self.names.extend(names.split(", ").map(str::to_owned));
         self
     }
+
+    /// Makes the call of a transaction command for a signer.
+    pub(super) async fn plan(
+        &self,
+        session: &Session,
+        matches: &ArgMatches,
+        signer: AccountId,
+    ) -> Result<PlannedCall, ApiError> {
+        match &self.action {
+            Action::Call(call) => Ok(call(matches, signer)?.into()),
+            Action::Plan(plan) => plan(session, matches, signer).await,
+            Action::Local(_) | Action::Query(_) => {
+                Err(ApiError::invalid("not a transaction", "See `taonet tx`."))
+            }
+        }
+    }
+
+    /// Runs the command. Ctrl-C ends it; a query then exits with 0, and other commands with 130.
+    pub(super) fn run(&self, matches: &ArgMatches, global: &Global, makes_blocks: bool) -> Outcome {
+        let output = Output::from(global);
+        let submitted = Rc::new(OnceCell::new());
+        let work = async {
+            if let Action::Local(run) = &self.action {
+                return run(output, matches);
+            }
+            let mut client = global.access.connect(&lookup::address(global)?).await?;
+            if self.reads_state
+                && let Some(height) = read::<BlockOption>(matches)?.after_block
+            {
+                client = client.at(height);
+            }
+            let session = Session::new(client, global, makes_blocks, Rc::clone(&submitted));
+            match &self.action {
+                Action::Query(run) => run(&session, matches).await,
+                _ => {
+                    session
+                        .sign(read(matches)?, async |signer| self.plan(&session, matches, signer).await)
+                        .await
+                }
+            }
+        };
+        let interrupted = async {
+            if let Action::Query(_) = self.action {
+                tokio::select! {
+                    _ = tokio::signal::ctrl_c() => {}
+                    () = reader_gone() => {}
+                }
+                return ExitCode::SUCCESS;
+            }
+            let _ = tokio::signal::ctrl_c().await;
+            if let Some(id) = submitted.get() {
+                let reply = SubmitTransactionReply { id: id.to_string() };
+                let text =
+                    "stopped waiting: the transaction is submitted and will be executed with the next block";
+                output.result(&reply, || format!("{text}\n  taonet query tx {id}"));
+            }
+            ExitCode::from(EXIT_INTERRUPTED)
+        };
+        block_on(async {
+            tokio::select! {
+                result = work => Ok(result.map(|()| ExitCode::SUCCESS)?),
+                code = interrupted => Ok(code),
+            }
+        })
+    }
+}
+
+/// The block that a query means.
+#[derive(Args)]
+struct BlockOption {
+    /// Show the state after this block, one of the last 1,000 [default: the last one]
+    #[arg(long = "block", value_name = "HEIGHT")]
+    after_block: Option<u64>,
 }
 
 /// A command that needs no node.

@@ -8,12 +8,11 @@
 //! minted for [`HOLDER`], and only the last [`LAST`] blocks are mined. With `--no-mint` all of them are mined.
 
 use super::{
-    networks::find,
+    lookup::find,
     ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, Table, amount, block_on, prefix},
 };
 use crate::{
     network::{
-        pacing,
         record::{Home, NodeRecord, Record},
         time::{TimeControl, word},
     },
@@ -245,7 +244,7 @@ async fn mine(
             screen.long_progress(waiting.unwrap_or(&goal.progress(mined, started.elapsed().as_secs_f64())));
         };
         let mined = match with_neurons {
-            Some(record) => pacing::mine(time_control, record, goal.blocks.max(1), show).await?,
+            Some(record) => time_control.mine_with_neurons(record, goal.blocks.max(1), show).await?,
             None => time_control.mine(until, |mined| show(mined, None)).await?,
         };
         let mined_s = started.elapsed().as_secs_f64();

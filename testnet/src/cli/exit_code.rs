@@ -3,7 +3,7 @@
 //! A command that succeeds exits with 0. An error exits with 1, unless the command chooses one of the codes below.
 //! Nodes, miners and validators have more codes: see [`taonet_node::Error::exit_code`].
 
-use std::{fmt::Display, process::ExitCode};
+use std::{fmt::Display, io, process::ExitCode};
 use taonet_chain::Code;
 use taonet_node::ApiError;
 
@@ -37,4 +37,10 @@ impl From<ApiError> for CliError {
     fn from(error: ApiError) -> CliError {
         CliError { error, exit_code: 1 }
     }
+}
+
+/// An error of the operating system.
+pub(super) fn system(what: impl Display, error: &io::Error) -> ApiError {
+    let hint = "Check the permissions and limits (`ulimit -a`) of this user.";
+    ApiError::new(Code::Internal, "System", format!("{what}: {error}"), hint)
 }

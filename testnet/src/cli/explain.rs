@@ -3,9 +3,9 @@
 //! The data comes from a node's public API; [`taonet_simulator::explain`] works out the explanation.
 
 use super::{
-    keys, names,
-    networks::address,
-    screens,
+    keys,
+    lookup::{self, address},
+    names, screens,
     session::print_executed,
     ui::{CliError, Outcome, Output},
 };
@@ -374,7 +374,7 @@ impl Node<'_> {
 
     /// The built-in validators of a subnet on this computer, each with the URL of its scores.
     fn validators(&self, netuid: u16) -> Vec<(String, String)> {
-        let neurons = names::record(self.global).into_iter().flat_map(|record| record.neurons);
+        let neurons = lookup::record(self.global).into_iter().flat_map(|record| record.neurons);
         neurons.filter(|one| one.netuid == netuid).filter_map(|one| Some((one.name, one.scores?))).collect()
     }
 
@@ -410,7 +410,7 @@ impl Node<'_> {
     }
 
     fn stake(&self, account: Option<String>) -> Result<(), CliError> {
-        let account = keys::account(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
+        let account = names::account(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
         let (first, events) = self.past_events(&stake::EVENTS)?;
         let mut genesis = None;
         if first == 1 {

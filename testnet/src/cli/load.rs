@@ -7,7 +7,7 @@
 //! ```
 
 use super::{
-    networks::find,
+    lookup::find,
     ui::{CliError, Outcome, Output, system},
 };
 use crate::{

@@ -6,8 +6,9 @@
 //! 3. It ignores other lines, and a shard that occurs again: it reads the logs of pods, which may be repeated.
 
 use super::{
-    Taonet, offline,
-    scenario::files::network,
+    Taonet,
+    lookup::network_file,
+    offline,
     sim::{self, Partial, ShardResult},
     ui::{CliError, EXIT_USAGE, Outcome, Output, block_on, system},
 };
@@ -67,7 +68,7 @@ impl Start {
                 "Use it only in a private network, and confirm that with --insecure.",
             ));
         }
-        let (options, _) = network(&self.setup, self.workdir)?;
+        let (options, _) = network_file(&self.setup, self.workdir)?;
         let file = self.setup.canonicalize().unwrap_or(self.setup);
         let (home, member) = (Home::find(), (self.name.as_str(), self.port.unwrap_or(0)));
         block_on(async {
@@ -121,7 +122,7 @@ impl Export {
         let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
         let manifests = Manifests { name, image, programs_image };
         let objects = if let Some(file) = setup {
-            let (options, text) = network(&file, None)?;
+            let (options, text) = network_file(&file, None)?;
             manifests.network(&options, &text)
         } else {
             let line = ["taonet"].into_iter().chain(words.iter().map(String::as_str)).chain(["--shard=0/1"]);

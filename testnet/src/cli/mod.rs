@@ -13,13 +13,13 @@ mod explain;
 mod history;
 mod keys;
 mod load;
+mod lookup;
 mod machines;
 mod names;
 mod net;
 mod networks;
 mod offline;
 mod page;
-mod pow;
 mod queries;
 mod scenario;
 mod screens;
@@ -71,6 +71,7 @@ enum Command {
     /// Show a network live in the terminal
     Top(page::Top),
     /// Inject faults into a running network: dead nodes, partitions, slow links
+    #[command(subcommand)]
     Net(net::Net),
     #[command(flatten)]
     Processes(net::Processes),
@@ -133,7 +134,7 @@ pub fn run() -> ExitCode {
     let outcome = match commands::typed(&commands, &matches) {
         Some((command, arguments)) => {
             let makes_blocks = matches.subcommand_name() == Some("dev");
-            session::run(command, arguments, &global, makes_blocks)
+            command.run(arguments, &global, makes_blocks)
         }
         None => run_network_command(&matches, &global),
     };

@@ -1,5 +1,10 @@
 //! The names of accounts, neurons and subnets, the same on every screen and in every argument.
 //!
+//! A key is one of: a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file that holds one, the name
+//! of a key made with `taonet wallet create`, a name that screens show (`m5`), or that of a development account
+//! (`alice`). The key file of an SDK wallet can sign transactions too. An account is any of these, or an SS58
+//! address.
+//!
 //! Rules:
 //! 1. Names come from the user's keys, the network's neurons, the development accounts, and the plain URIs (`//zoe`)
 //!    that transactions on this network have used. The first name of an account is shown, and all are accepted.
@@ -11,15 +16,17 @@
 //!    name signs only on a development network.
 //! 6. A network that has no record on this computer gets its names from the network file in `TAONET_SETUP`.
 
-use super::{keys, networks, scenario::files, ui::CliError};
-use crate::network::{
-    plan,
-    record::{Home, Record},
+use super::{
+    exit_code::CliError,
+    keys,
+    lookup::{self, record},
 };
+use crate::network::plan;
 use clap::{Arg, Command};
 use std::{
     any::TypeId,
     env,
+    path::Path,
     sync::{
         Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
@@ -28,14 +35,17 @@ use std::{
     time::Instant,
 };
 use taonet_chain::{
-    AccountId, CallError, Keypair,
+    AccountId, CallError, Code, Keypair, SigningKey,
+    ethereum::Address,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
+    keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
 };
 use taonet_node::{
     ApiError, Client,
     cli::Global,
     client::BlockingClient,
+    config,
     proto::Status,
     roles::{self, RoleArgs},
 };
@@ -51,11 +61,11 @@ static UNRESOLVED: AtomicBool = AtomicBool::new(false);
 static UNTRUSTED: OnceLock<ApiError> = OnceLock::new();
 
 /// An account with a name.
-pub(super) struct Named {
+struct Named {
     name: String,
-    pub(super) account: AccountId,
+    account: AccountId,
     /// The URI of its key, unless the key is in a file or belongs to the official SDK.
-    pub(super) uri: Option<String>,
+    uri: Option<String>,
 }
 
 /// Chooses the network. Returns whether the command line must be parsed again, because it names a subnet.
@@ -66,7 +76,7 @@ pub(super) fn use_network(global: &Global) -> bool {
 }
 
 /// Notes that the command uses a name that is for development networks only.
-pub(super) fn distrust(reason: &str, remedy: &str) {
+fn distrust(reason: &str, remedy: &str) {
     UNTRUSTED.get_or_init(|| ApiError::invalid(format!("not a development network, and {reason}"), remedy));
 }
 
@@ -75,18 +85,9 @@ pub(super) fn require_trusted(status: &Status) -> Result<(), ApiError> {
     UNTRUSTED.get().filter(|_| !status.dev).cloned().map_or(Ok(()), Err)
 }
 
-/// The network of a command, if it runs on this computer.
-pub(super) fn record(global: &Global) -> Option<Record> {
-    let address = global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')));
-    let Some(address) = address else { return networks::find(global.network.as_deref()).ok() };
-    let socket = |url: &str| url.trim_end_matches('/').rsplit('/').next().map(str::to_owned);
-    let has_node = |record: &Record| record.nodes.iter().any(|node| socket(&node.rpc) == socket(address));
-    Home::find().records().into_iter().filter(has_node).max_by_key(Record::is_running)
-}
-
 fn known(global: &Global) -> Vec<Named> {
     let of_file = || {
-        let options = files::described(global.into())?;
+        let options = lookup::from_environment(global.quiet)?;
         Some((plan::names(&options), options.neurons().ok()?))
     };
     let (uris, neurons) =
@@ -168,7 +169,7 @@ fn search(is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
 }
 
 /// The account with a name. A URI that is known may be written without its slashes.
-pub(super) fn find(name: &str) -> Option<&'static Named> {
+fn find(name: &str) -> Option<&'static Named> {
     search(|one| one.name == name).or_else(|| search(|one| one.name.strip_prefix("//") == Some(name)))
 }
 
@@ -191,12 +192,91 @@ pub(super) fn with_address(address: &str) -> String {
     get(address).map_or_else(|| address.to_owned(), |name| format!("{name} ({address})"))
 }
 
+/// The key that `text` names.
+pub(super) fn key(text: &str) -> Result<Keypair, ApiError> {
+    if text.starts_with("//") || text.split("//").next().is_some_and(is_seed) {
+        let invalid = |error| format!("invalid key {}: {error}", quoted(text));
+        return Keypair::from_uri(text)
+            .map_err(|error| ApiError::invalid(invalid(error), "Example: //Alice"));
+    }
+    let place = locate(text)?;
+    if place.starts_with("//") { key(&place) } else { keys::read(Path::new(&place)) }
+}
+
+/// [`key`] for a transaction, which the key file of an SDK wallet can sign too.
+pub(super) fn signing_key(text: &str) -> Result<SigningKey, ApiError> {
+    key(text).map(SigningKey::from).or_else(|error| match Path::new(text).is_file() {
+        true => config::load_signing_key(Path::new(text)).map_err(keys::bad_file),
+        false => Err(error),
+    })
+}
+
+/// The file or the URI of the key with a name.
+fn locate(text: &str) -> Result<String, ApiError> {
+    let own = keys::folder().join(text);
+    if keys::is_name(text) && own.exists() {
+        return Ok(own.display().to_string());
+    }
+    if Path::new(text).exists() && !Path::new(text).is_dir() {
+        return Ok(text.to_owned());
+    }
+    let named = find(text).and_then(|named| named.uri.as_deref()).filter(|uri| uri.starts_with("//"));
+    let dev = || DEV_ACCOUNTS.into_iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(text));
+    let uri = named.or_else(dev).ok_or_else(|| {
+        let hint =
+            "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
+        ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
+    })?;
+    let reason = format!("`{text}` is a development key, whose secret is public");
+    distrust(&reason, "Use an address, or one of your own keys in `taonet wallet list`.");
+    Ok(uri.to_owned())
+}
+
+/// The account that `text` names.
+pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
+    if text.len() == 42 && text.starts_with("0x") {
+        let invalid =
+            || ApiError::invalid(format!("invalid Ethereum address {}", quoted(text)), "Copy it again.");
+        return Address::from_hex(text).map(|address| address.account()).ok_or_else(invalid);
+    }
+    match text.parse() {
+        Ok(account) => Ok(account),
+        // A text of this length is a misspelled address, not a name.
+        Err(error) if text.len() > 40 && !is_seed(text) && !text.contains('/') => Err(ApiError::invalid(
+            format!("invalid account {}: {error}", quoted(text)),
+            "Copy the address again.",
+        )),
+        // The key of a neuron that uses the official SDK is not available, but its account is.
+        Err(_) => signing_key(text).map(|key| key.account()).or_else(|error| {
+            let named = find(text).ok_or(error)?;
+            if ![HOLDERS, DEPOSITS].contains(&named.account) {
+                distrust(&format!("`{text}` is a name from a network's file"), "Use the address.");
+            }
+            Ok(named.account)
+        }),
+    }
+}
+
+fn is_seed(text: &str) -> bool {
+    let text = text.strip_prefix("0x").unwrap_or(text);
+    text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+/// A text as an error repeats it. Errors are kept by terminals and CI systems, so a text that may be a misspelled
+/// secret is not repeated.
+fn quoted(text: &str) -> String {
+    let digits = text.bytes().filter(u8::is_ascii_hexdigit).count();
+    let has_words = text.split_whitespace().nth(3).is_some();
+    // A password follows three slashes.
+    if digits >= 48 || has_words || text.contains("///") { "(not shown)".into() } else { format!("`{text}`") }
+}
+
 /// The UID that a number or the name of a neuron means.
 pub(super) async fn uid(client: &Client, netuid: u16, text: &str) -> Result<u16, ApiError> {
     if let Ok(uid) = text.parse() {
         return Ok(uid);
     }
-    let hotkey = keys::account(text)?;
+    let hotkey = account(text)?;
     let subnets = client.hotkey(&hotkey, Some(netuid)).await?.subnets;
     subnets
         .first()
@@ -218,7 +298,7 @@ pub(super) async fn neuron(
     text: &str,
 ) -> Result<(Option<u16>, AccountId), ApiError> {
     let Ok(uid) = text.parse::<u16>() else {
-        let hotkey = keys::account(text)?;
+        let hotkey = account(text)?;
         let slots = client.account(&hotkey).await?.registrations;
         let first =
             slots.iter().filter_map(|slot| u16::try_from(slot.netuid).ok()).find(|netuid| *netuid > 0);
@@ -230,16 +310,16 @@ pub(super) async fn neuron(
         let hint = format!("Use a name, or a UID below {}.", neurons.len());
         ApiError::not_found(format!("subnet {netuid} has no UID {uid}"), &hint)
     })?;
-    Ok((Some(netuid), keys::account(&neuron.hotkey)?))
+    Ok((Some(netuid), account(&neuron.hotkey)?))
 }
 
 /// Gives a miner or a validator the key with the name in its arguments, and by default the running network.
 pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliError> {
     if role.rpc.is_empty() {
-        role.rpc = vec![networks::address(global)?];
+        role.rpc = vec![lookup::address(global)?];
     }
     if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/')) {
-        role.key_file = keys::locate(name)?.into();
+        role.key_file = locate(name)?.into();
     }
     // A role that uses no name of rule 5 can start before its nodes.
     if UNTRUSTED.get().is_some() {
@@ -279,7 +359,7 @@ pub(super) fn subnet(text: &str) -> Result<u16, String> {
         return Ok(0);
     };
     distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
-    let fetch = || BlockingClient::connect(&networks::address(global)?, &global.access)?.ask(Client::subnets);
+    let fetch = || BlockingClient::connect(&lookup::address(global)?, &global.access)?.ask(Client::subnets);
     // The caller may be a task, which must not block on another runtime.
     let answer = thread::spawn(fetch).join().unwrap_or_else(|_| Err(ApiError::stopping()));
     let all = answer.map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
@@ -289,5 +369,44 @@ pub(super) fn subnet(text: &str) -> Result<u16, String> {
         [] => Err("no subnet has this name; `taonet subnets list` shows them".into()),
         // Any owner can choose any name.
         _ => Err("several subnets have this name; use the number from `taonet subnets list`".into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
+    const DEV_SEED: &str = "fac7959dbfe72f052e5a0c3c8d6530f202b02fd8f9f5ca3580ec8deb7797479e";
+
+    #[test]
+    fn an_account_has_many_names() {
+        for text in [ALICE, "//Alice", "alice", "Alice", &format!("{DEV_SEED}//Alice")] {
+            assert_eq!(account(text).expect(text).to_string(), ALICE);
+        }
+    }
+
+    #[test]
+    fn a_typing_error_in_an_address_is_noticed() {
+        let error = account("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv").expect_err("wrong checksum");
+        assert!(error.sentence.contains("checksum"), "{error}");
+    }
+
+    #[test]
+    fn a_secret_with_a_typing_error_is_not_repeated() {
+        let words = "bottom drive obey lake curtain smoke basket hold race lonely fit wal";
+        for text in
+            [&DEV_SEED[1..], &format!("{DEV_SEED}0"), &DEV_SEED.replace('f', "g"), words, "//Alice///pass"]
+        {
+            for error in [key(text).map(drop).expect_err(text), account(text).map(drop).expect_err(text)] {
+                let repeats = error.sentence.contains(&text[..12]) || error.sentence.contains("pass");
+                assert!(!repeats && error.sentence.contains("not shown"), "{error}");
+            }
+        }
+    }
+
+    #[test]
+    fn an_unknown_key_has_a_name_for_programs() {
+        assert_eq!(key("nobody-has-this-name").expect_err("no such key").name, "UnknownKey");
     }
 }

@@ -1,6 +1,9 @@
-//! The networks on this computer: which one a command means, and `taonet ls`, `status`, `logs`, `accounts` and `down`.
+//! The commands that show and stop the networks on this computer: `taonet ls`, `status`, `logs`, `accounts` and `down`.
 
-use super::ui::{CliError, Outcome, Output, Table, block_on, grouped, prefix, reader_gone};
+use super::{
+    lookup::{find, find_only},
+    ui::{CliError, Outcome, Output, Table, block_on, grouped, prefix, reader_gone},
+};
 use crate::network::{
     links::Quorum,
     node::{NetworkError, NodeState},
@@ -14,20 +17,15 @@ use serde_json::{Value, json};
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom, Write, stdout},
-    net::{TcpStream, ToSocketAddrs},
     path::PathBuf,
     process::ExitCode,
     time::Duration,
 };
-use taonet_chain::Code;
-use taonet_node::{ApiError, cli::Global, proto, telemetry::last_lines};
+use taonet_node::{cli::Global, proto, telemetry::last_lines};
 use tokio::{
     signal::ctrl_c,
     time::{sleep, timeout},
 };
-
-/// A node on this computer accepts a connection immediately, or not at all.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// A node that does not answer in this time is shown as silent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -46,88 +44,6 @@ impl From<NetworkError> for CliError {
             .unwrap_or("Run the command again; `taonet status` and `taonet logs` show more.");
         CliError::new(&failure, hint)
     }
-}
-
-/// What to do if no network runs.
-const START: &str =
-    "See `taonet ls`, start one with `taonet up -d`, or name a node with --rpc http://host:port.";
-
-/// The network with the id `name`, or whose id begins with it. If several match, it is the one that runs.
-pub(super) fn find(name: Option<&str>) -> Result<Record, ApiError> {
-    find_by(name, choose)
-}
-
-/// The same for commands that stop or remove a network: if several match, none is chosen, even if only one runs.
-pub(super) fn find_only(name: Option<&str>) -> Result<Record, ApiError> {
-    find_by(name, only)
-}
-
-fn find_by(
-    name: Option<&str>,
-    choose: fn(Vec<Record>, &str) -> Result<Record, Vec<String>>,
-) -> Result<Record, ApiError> {
-    let home = Home::find();
-    choose(home.records(), name.unwrap_or_default()).map_err(|fitting| {
-        if fitting.is_empty() {
-            let what = name.map_or("no network".to_owned(), |name| format!("no network `{name}`"));
-            let sentence = format!("{what} in {}", home.path().display());
-            return ApiError::new(Code::NotFound, "NetworkDown", sentence, START);
-        }
-        let sentence = format!("several networks fit: {}", fitting.join(", "));
-        ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, "Name one with --network.")
-    })
-}
-
-/// The only network that matches, or the ids of all that do. If some of them run, the others do not count.
-fn choose(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
-    records.retain(|record| record.id.starts_with(name));
-    if records.iter().all(|record| record.id != name) && records.iter().any(Record::is_running) {
-        records.retain(Record::is_running);
-    }
-    only(records, name)
-}
-
-/// The only network that matches, running or not, or the ids of all that do.
-fn only(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
-    if let Some(exact) = records.iter().position(|record| record.id == name) {
-        return Ok(records.swap_remove(exact));
-    }
-    records.retain(|record| record.id.starts_with(name));
-    match records.len() {
-        1 => Ok(records.remove(0)),
-        _ => Err(records.into_iter().map(|record| record.id).collect()),
-    }
-}
-
-/// The address of the node that a command asks: from --rpc, or of the first node of the network that can answer.
-pub(super) fn address(global: &Global) -> Result<String, ApiError> {
-    if let Some(first) = global.rpc.first() {
-        return Ok(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first).clone());
-    }
-    match &global.network {
-        Some(address) if address.contains(':') => Ok(address.clone()),
-        name => address_in(&find(name.as_deref())?),
-    }
-}
-
-fn address_in(record: &Record) -> Result<String, ApiError> {
-    // The system accepts connections for a paused node, which answers none.
-    let is_paused = |node: &&NodeRecord| NodeState::of(node.process) == NodeState::Paused;
-    let mut others = record.nodes.iter().filter(|node| !is_paused(node));
-    if let Some(node) = others.find(|node| accepts_connections(&node.rpc)) {
-        return Ok(node.rpc.clone());
-    }
-    let (name, state, hint) = match record.nodes.iter().any(|node| is_paused(&node)) {
-        true => ("NetworkPaused", "paused", "Resume it with `taonet net resume all`."),
-        false => ("NetworkDown", "not running", START),
-    };
-    Err(ApiError::new(Code::NotFound, name, format!("{} is {state}", record.id), hint))
-}
-
-fn accepts_connections(address: &str) -> bool {
-    let socket = address.split_once("://").map_or(address, |(_, socket)| socket).trim_end_matches('/');
-    let mut sockets = socket.to_socket_addrs().into_iter().flatten();
-    sockets.any(|socket| TcpStream::connect_timeout(&socket, CONNECT_TIMEOUT).is_ok())
 }
 
 /// Lists every network that has a `network.json`.
@@ -442,85 +358,4 @@ fn print_log(name: &str, lines: &[String], json: bool) -> bool {
         };
         writeln!(out, "{text}").is_ok()
     })
-}
-
-#[cfg(test)]
-pub(super) mod tests {
-    use super::*;
-    use crate::network::{process::Process, record::SCHEMA};
-    use std::{net::TcpListener, process::Command};
-
-    /// A network with nodes that do not run.
-    pub(in crate::cli) fn record(id: &str, nodes: usize) -> Record {
-        let node = |index: usize| NodeRecord {
-            name: format!("n{index}"),
-            process: None,
-            dir: PathBuf::new(),
-            rpc: "http://127.0.0.1:1".into(),
-            metrics: String::new(),
-            substrate: None,
-            p2p: Vec::new(),
-            authority: String::new(),
-            uri: String::new(),
-            log: PathBuf::new(),
-        };
-        Record {
-            schema: SCHEMA,
-            id: id.into(),
-            preset: "dev".into(),
-            genesis: String::new(),
-            dir: PathBuf::new(),
-            binary: PathBuf::new(),
-            supervisor: None,
-            slot_ms: 250,
-            nodes: (0..nodes).map(node).collect(),
-            neurons: Vec::new(),
-            accounts: Vec::new(),
-        }
-    }
-
-    #[test]
-    fn a_network_is_found_by_the_beginning_of_its_id_and_the_running_one_first() {
-        let up = |id: &str| {
-            let mut record = record(id, 1);
-            record.nodes[0].process = Some(Process::this());
-            record
-        };
-        let found = |name: &str, records: Vec<Record>| choose(records, name).map(|record| record.id);
-        assert_eq!(found("", vec![up("a")]), Ok("a".into()));
-        assert_eq!(found("", vec![up("a"), record("b", 1)]), Ok("a".into()), "only one runs");
-        assert_eq!(found("", vec![record("b", 1)]), Ok("b".into()), "a stopped one can be removed");
-        assert_eq!(found("", vec![]), Err(vec![]));
-        assert_eq!(found("b", vec![up("a")]), Err(vec![]));
-        assert_eq!(found("", vec![up("a"), up("b")]), Err(vec!["a".into(), "b".into()]));
-        assert_eq!(found("quiet-f", vec![up("loud-owl"), up("quiet-falcon")]), Ok("quiet-falcon".into()));
-        assert_eq!(found("dev", vec![up("dev"), up("dev-2")]), Ok("dev".into()));
-        let only_one = only(vec![up("a"), record("b", 1)], "").map(|record| record.id);
-        assert_eq!(only_one, Err(vec!["a".into(), "b".into()]), "only a named network is removed");
-    }
-
-    #[test]
-    fn the_first_node_that_accepts_connections_and_is_not_paused_is_asked() {
-        let listen = || TcpListener::bind("127.0.0.1:0").expect("a port");
-        let address =
-            |listener: &TcpListener| format!("http://{}", listener.local_addr().expect("an address"));
-        let (first, second) = (listen(), listen());
-        let global = Global { rpc: vec!["http://127.0.0.1:1".into(), address(&first)], ..Global::default() };
-        assert_eq!(super::address(&global), Ok(address(&first)));
-
-        let log = tempfile::NamedTempFile::new().expect("a file");
-        let paused =
-            Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path()).expect("it runs");
-        assert!(paused.pause());
-        let mut network = record("dev", 2);
-        (network.nodes[0].process, network.nodes[0].rpc) = (Some(paused), address(&first));
-        network.nodes[1].rpc = address(&second);
-        assert_eq!(address_in(&network), Ok(address(&second)));
-        drop(second);
-        assert_eq!(address_in(&network).expect_err("no node answers").name, "NetworkPaused");
-        network.nodes[0].process = None;
-        drop(first);
-        assert_eq!(address_in(&network).expect_err("no node runs").name, "NetworkDown");
-        assert!(paused.kill());
-    }
 }

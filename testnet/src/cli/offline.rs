@@ -3,6 +3,7 @@
 use super::{
     commands::{ChainCommand, local},
     keys::{self, NamedKey},
+    names,
     sim::{Partial, Shard},
     ui::{CliError, EXIT_USAGE, Outcome, Output, Table},
 };
@@ -284,7 +285,7 @@ pub(super) fn wallet_commands() -> Vec<ChainCommand> {
         })
         .about("List the keys on this computer and the development accounts"),
         local("wallet create|new-coldkey|new-hotkey", |output: Output, new: NewKey| {
-            let from = new.seed.as_deref().map(keys::key).transpose()?;
+            let from = new.seed.as_deref().map(names::key).transpose()?;
             let key = keys::create(&new.name, from)?;
             output.note("Anyone who can read this file controls the key. There is no other copy.");
             output.result(&key, || {

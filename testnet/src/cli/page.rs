@@ -10,14 +10,13 @@
 mod commands;
 mod frame;
 mod read;
-mod tabs;
 mod top;
 
 pub(super) use top::Top;
 
 use super::{
     keys::entropy,
-    networks::find,
+    lookup::find,
     ui::{Outcome, Output, block_on, system},
 };
 use crate::network::{

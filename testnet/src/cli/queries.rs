@@ -96,7 +96,9 @@ fn about_accounts() -> Vec<ChainCommand> {
         .about("The stakes of an account")
         .also("stake list"),
         query("channel", screens::channel, async |client, ChannelOf { payer, hotkey, netuid }| {
-            client.channel(&Channel { payer: payer.account()?, payee: keys::account(&hotkey)?, netuid }).await
+            client
+                .channel(&Channel { payer: payer.account()?, payee: names::account(&hotkey)?, netuid })
+                .await
         })
         .about("The payment channel from an account to a miner")
         .also("channel show"),
@@ -144,7 +146,7 @@ fn about_subnets() -> Vec<ChainCommand> {
             .about("The weights of a subnet")
             .also("weights show"),
         query("commits", screens::commits, async |client, of: Commits| {
-            let hotkey = of.hotkey.as_deref().map(keys::account).transpose()?;
+            let hotkey = of.hotkey.as_deref().map(names::account).transpose()?;
             client.commits(of.subnet.netuid(), of.mechanism, hotkey.as_ref()).await
         })
         .about("Weight commits that are not revealed yet")
@@ -299,7 +301,7 @@ struct ChannelOf {
 impl Account {
     fn account(self) -> Result<AccountId, ApiError> {
         let name = self.account.or(self.key).or_else(keys::of_neuron);
-        keys::account(name.as_deref().unwrap_or("//Alice"))
+        names::account(name.as_deref().unwrap_or("//Alice"))
     }
 }
 
@@ -320,7 +322,7 @@ struct Hotkey {
 impl Hotkey {
     fn account(&self) -> Result<AccountId, ApiError> {
         // One of the two is required.
-        keys::account(self.positional.as_ref().or(self.hotkey.as_ref()).map_or("", String::as_str))
+        names::account(self.positional.as_ref().or(self.hotkey.as_ref()).map_or("", String::as_str))
     }
 }
 
@@ -489,7 +491,7 @@ struct Report {
 /// Fetches the value, verifies its proof and prints it.
 pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
     let key = match (wanted.what.as_str(), &wanted.account) {
-        (BALANCE, Some(account)) => accounts::balance_key(&keys::account(account)?),
+        (BALANCE, Some(account)) => accounts::balance_key(&names::account(account)?),
         (text, _) => hex::decode(text.trim_start_matches("0x")).map_err(|error| {
             let hint = "Write it in hexadecimal, or use `balance` and an account.";
             ApiError::invalid(format!("invalid key `{text}`: {error}"), hint)

@@ -3,18 +3,29 @@
 //! Exit codes: 0 all assertions held; 1 one failed; 2 a scenario could not run. With `--broken` every scenario must
 //! fail: 0 if it did, 1 if all its assertions held.
 
-pub(super) mod files;
-
-use super::ui::{CliError, EXIT_USAGE, Outcome, Output};
-use crate::{network::backend, screen::Screen};
+use super::{
+    lookup::{Source, cannot_read},
+    ui::{CliError, EXIT_USAGE, Outcome, Output},
+};
+use crate::{
+    network::backend,
+    screen::{Screen, program},
+};
 use clap::{Args, Subcommand};
-use files::{Source, cannot_write, sources};
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, fs, io::Write, path::PathBuf, process::ExitCode, time::Instant};
+use std::{
+    collections::BTreeSet,
+    fs,
+    io::{self, Write},
+    path::{Path, PathBuf},
+    process::ExitCode,
+    time::Instant,
+};
 use taonet_simulator::scenario::{
     BackendKind, Checked, LIBRARY, Report, ScenarioError, broken, bundled,
     read::{of_change, read},
-    report::{Case, junit},
+    report::{Case, Page, csv, html, index, junit},
+    requests::nearest,
     run::{CheckResult, distinct},
 };
 
@@ -285,6 +296,45 @@ impl Run {
         }
         text
     }
+
+    /// Writes the requested report, and the data that a failure needs.
+    fn write_files(&self, job: &Job, finished: &Finished) -> Result<(), String> {
+        let Ok(report) = &finished.result else { return Ok(()) };
+        if let Some(folder) = &self.report {
+            write_report(&folder.join(&finished.name), &job.checked, report)?;
+        }
+        if report.held() != self.broken {
+            return Ok(());
+        }
+        let folder = self.bundle.join(&finished.name);
+        write_report(&folder, &job.checked, report)?;
+        // Without the change of --broken, because the command in again.txt makes this change again.
+        write(&folder, "scenario.toml", &job.source.text)?;
+        // Custom programs are beside the original.
+        let original =
+            fs::canonicalize(&job.source.name).ok().filter(|_| job.checked.scenario.setup().has_programs());
+        let file = original.unwrap_or_else(|| "scenario.toml".into());
+        write(&folder, "again.txt", &(self.again(&file.to_string_lossy(), report) + "\n"))?;
+        write(&folder, "trace.txt", &(report.trace.join("\n") + "\n"))?;
+        let logs = folder.join("logs");
+        report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))
+    }
+
+    /// Writes the page that lists the reports, if they are requested.
+    fn write_index(&self, all: &[Finished], output: Output) -> Result<(), String> {
+        let Some(folder) = &self.report else { return Ok(()) };
+        let runs = all.iter().map(|one| (&*one.name, &*one.about, one.result.as_ref().map(Report::held)));
+        write(folder, "index.html", &index(runs.collect()))?;
+        output.note(format!("reports: {}", folder.join("index.html").display()));
+        Ok(())
+    }
+
+    /// The command that runs a scenario in the same way.
+    fn again(&self, file: &str, report: &Report) -> String {
+        let broken = if self.broken { " --broken" } else { "" };
+        let (program, file) = (quoted(&program()), quoted(file));
+        format!("{program} scenario run {file} --on {} --seed {}{broken}", report.layer, report.seed)
+    }
 }
 
 /// The values behind an assertion: `height = 3`.
@@ -323,10 +373,75 @@ impl Finished {
     }
 }
 
+/// The scenarios that files, folders or names mean; without any, all bundled ones.
+fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
+    if which.is_empty() {
+        let source = |(name, text): &(&str, &str)| Source::new(name, text);
+        return Ok(LIBRARY.iter().map(source).collect());
+    }
+    let mut found = Vec::new();
+    for name in which {
+        match (bundled(name), Path::new(name)) {
+            (_, path) if path.is_dir() => found.extend(folder(path)?),
+            (_, path) if path.is_file() => found.push(Source::read(path)?),
+            (Some(text), _) => found.push(Source::new(name, text)),
+            (None, path) if path.with_extension("toml").is_file() => {
+                found.push(Source::read(&path.with_extension("toml"))?);
+            }
+            (None, _) => {
+                let hint = format!("Use a file, a folder, or a name from `{} scenario list`.", program());
+                let hint = match nearest(name, LIBRARY.iter().map(|(name, _)| *name)) {
+                    Some(right) => format!("Did you mean `{right}`? {hint}"),
+                    None => hint,
+                };
+                return Err(CliError::new(format!("no scenario `{name}`"), &hint).exit_code(EXIT_USAGE));
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
+    let entries = fs::read_dir(path).map_err(|error| cannot_read(path, &error))?;
+    let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
+    files.sort();
+    if files.is_empty() {
+        let message = format!("no scenario in {}", path.display());
+        return Err(CliError::new(message, "Name a folder with .toml files.").exit_code(EXIT_USAGE));
+    }
+    files.iter().map(|file| Source::read(file)).collect()
+}
+
+fn cannot_write(path: &Path, error: &io::Error) -> String {
+    format!("cannot write {}: {error}", path.display())
+}
+
+/// A word for the shell.
+fn quoted(word: &str) -> String {
+    let plain = |sign: char| sign.is_alphanumeric() || "-_./:@%+,=".contains(sign);
+    if !word.is_empty() && word.chars().all(plain) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', r"'\''"))
+}
+
+fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
+    let page = serde_json::to_string(&Page::new(&checked.scenario, report)).unwrap_or_default();
+    write(folder, "report.html", &html(&page))?;
+    write(folder, "report.json", &(serde_json::to_string_pretty(report).unwrap_or_default() + "\n"))?;
+    csv(&report.recording).iter().try_for_each(|(name, table)| write(folder, name, table))
+}
+
+fn write(folder: &Path, name: &str, text: &str) -> Result<(), String> {
+    let file = folder.join(name);
+    let written = fs::create_dir_all(folder).and_then(|()| fs::write(&file, text));
+    written.map_err(|error| cannot_write(&file, &error))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::path::Path;
 
     const VALID: &str = "schema = 1\nname = \"true\"\ntime = { until = { blocks = 2 } }\n\
                          network = { authorities = 1 }\n\
@@ -390,5 +505,32 @@ mod tests {
             VALID.replace("\"seed\"\nto = 9", "\"subnet.0.miners.0.policy\"\nto = \"oropt\"") + &change;
         let error = check_one(&text).expect_err("no such method after the change");
         assert_eq!((error.line, error.column), (9, 6), "{error}");
+    }
+
+    #[test]
+    fn a_word_is_quoted_for_the_shell() {
+        let table =
+            [("clipping", "clipping"), ("./a b.toml", "'./a b.toml'"), ("it's", r"'it'\''s'"), ("", "''")];
+        for (word, shell) in table {
+            assert_eq!(quoted(word), shell);
+        }
+    }
+
+    #[test]
+    fn a_file_is_found_without_its_extension() {
+        let folder = tempfile::tempdir().expect("a folder");
+        fs::write(folder.path().join("mine.toml"), "text").expect("written");
+        let found = sources(&[folder.path().join("mine").display().to_string()]).expect("the file");
+        assert_eq!(found[0].text, "text");
+    }
+
+    #[test]
+    fn an_unknown_name_is_answered_with_the_nearest_one() {
+        let error = sources(&["cliping".to_owned()]).expect_err("no such scenario").error;
+        assert_eq!(error.sentence, "no scenario `cliping`");
+        assert!(error.remedy.starts_with("Did you mean `clipping`?"), "{error:?}");
+        let folder = tempfile::tempdir().expect("a folder");
+        let error = sources(&[folder.path().display().to_string()]).expect_err("it is empty").error;
+        assert_eq!(error.remedy, "Name a folder with .toml files.");
     }
 }

@@ -7,13 +7,18 @@
 //! 4. Others can move a price after it was shown. So a trade needs a limit, except on development networks.
 
 use super::{
-    commands::{Action, ChainCommand},
-    keys, names, networks, screens,
-    transactions::{Secret, missing_limit},
-    ui::{EXIT_INTERRUPTED, Outcome, Output, amount, ask, block_on, reader_gone, wrap},
+    keys, names, screens,
+    ui::{Output, amount, ask, system, wrap},
 };
-use clap::{ArgMatches, Args};
-use std::{cell::OnceCell, fs, path::PathBuf, process::ExitCode, rc::Rc};
+use clap::Args;
+use std::{
+    cell::OnceCell,
+    fs::{self, OpenOptions},
+    io::{ErrorKind, Write},
+    os::unix::fs::OpenOptionsExt,
+    path::PathBuf,
+    rc::Rc,
+};
 use taonet_chain::{AccountId, Call, CallError, Code, Hash, ledger::subnets::ROOT, state::StateRead};
 use taonet_node::{
     ApiError, Client, Signer,
@@ -41,14 +46,6 @@ pub(super) struct Session {
     makes_blocks: bool,
     /// The transaction that the command waits for.
     submitted: Rc<OnceCell<Hash>>,
-}
-
-/// The block that a query means.
-#[derive(Args)]
-pub(super) struct BlockOption {
-    /// Show the state after this block, one of the last 1,000 [default: the last one]
-    #[arg(long = "block", value_name = "HEIGHT")]
-    after_block: Option<u64>,
 }
 
 /// How a transaction is signed and sent.
@@ -85,7 +82,7 @@ pub(super) struct Signing {
 pub(super) struct PlannedCall {
     pub(super) call: Call,
     /// Stored before the call is submitted.
-    pub(super) secret: Option<Secret>,
+    pub(super) secret: Option<SecretFile>,
     /// Files that are removed once the call is executed.
     pub(super) revealed: Vec<PathBuf>,
 }
@@ -96,62 +93,26 @@ impl From<Call> for PlannedCall {
     }
 }
 
-/// Runs a command. Ctrl-C ends it, which is a success only for a query.
-pub(super) fn run(
-    command: &ChainCommand,
-    matches: &ArgMatches,
-    global: &Global,
-    makes_blocks: bool,
-) -> Outcome {
-    let output = Output::from(global);
-    let submitted = Rc::new(OnceCell::new());
-    let work = async {
-        if let Action::Local(run) = &command.action {
-            return run(output, matches);
+/// The file with the weights and the salt of a commit. Its name is the committed hash.
+#[derive(Debug)]
+pub(super) struct SecretFile {
+    pub(super) path: PathBuf,
+    pub(super) text: String,
+}
+
+impl SecretFile {
+    /// Writes the file and returns its path, or `None` if an earlier commit with the same hash wrote the file.
+    fn store(self) -> Result<Option<PathBuf>, ApiError> {
+        let written = fs::create_dir_all(self.path.with_file_name("")).and_then(|()| {
+            let mut new = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&self.path)?;
+            new.write_all(self.text.as_bytes())
+        });
+        match written {
+            Ok(()) => Ok(Some(self.path)),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(None),
+            Err(error) => Err(system(self.path.display(), &error)),
         }
-        let mut client = global.access.connect(&networks::address(global)?).await?;
-        if command.reads_state
-            && let Some(height) = super::commands::read::<BlockOption>(matches)?.after_block
-        {
-            client = client.at(height);
-        }
-        let submitted = Rc::clone(&submitted);
-        let session = Session {
-            client,
-            output,
-            access: global.access.clone(),
-            yes: global.yes,
-            makes_blocks,
-            submitted,
-        };
-        match &command.action {
-            Action::Query(run) => run(&session, matches).await,
-            _ => session.sign(command, matches).await,
-        }
-    };
-    let interrupted = async {
-        if let Action::Query(_) = command.action {
-            tokio::select! {
-                _ = tokio::signal::ctrl_c() => {}
-                () = reader_gone() => {}
-            }
-            return ExitCode::SUCCESS;
-        }
-        let _ = tokio::signal::ctrl_c().await;
-        if let Some(id) = submitted.get() {
-            let reply = SubmitTransactionReply { id: id.to_string() };
-            let text =
-                "stopped waiting: the transaction is submitted and will be executed with the next block";
-            output.result(&reply, || format!("{text}\n  taonet query tx {id}"));
-        }
-        ExitCode::from(EXIT_INTERRUPTED)
-    };
-    block_on(async {
-        tokio::select! {
-            result = work => Ok(result.map(|()| ExitCode::SUCCESS)?),
-            code = interrupted => Ok(code),
-        }
-    })
+    }
 }
 
 /// The key that the user named, or else the name of the default one.
@@ -184,37 +145,54 @@ pub(super) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
     }
 }
 
+/// The option that sets a limit, if a call trades with a pool at any price.
+fn missing_limit(call: &Call) -> Option<&'static str> {
+    match call {
+        Call::AddStake { netuid, .. }
+        | Call::RemoveStake { netuid, .. }
+        | Call::RemoveStakeFullLimit { netuid, limit: None, .. }
+        | Call::AddStakeBurn { netuid, limit: None, .. } => (*netuid != ROOT).then_some("--limit-price"),
+        Call::SwapStake { .. } => Some("--limit-price"),
+        Call::MoveStake { origin_netuid, destination_netuid, min_received, .. }
+        | Call::TransferStake { origin_netuid, destination_netuid, min_received, .. } => {
+            (origin_netuid != destination_netuid && min_received.units() == 0).then_some("--min-received")
+        }
+        Call::UnstakeAll { min_received, .. } | Call::UnstakeAllAlpha { min_received, .. } => {
+            (min_received.units() == 0).then_some("--min-received")
+        }
+        Call::Propose { calls } => calls.iter().find_map(|inner| missing_limit(inner.call())),
+        _ => None,
+    }
+}
+
 fn not_confirmed(sentence: &str) -> ApiError {
     ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, "Use --yes to sign without confirmation.")
 }
 
 impl Session {
-    /// The call of a command for a signer.
-    pub(super) async fn plan(
-        &self,
-        command: &ChainCommand,
-        matches: &ArgMatches,
-        signer: AccountId,
-    ) -> Result<PlannedCall, ApiError> {
-        match &command.action {
-            Action::Call(call) => Ok(call(matches, signer)?.into()),
-            Action::Plan(plan) => plan(self, matches, signer).await,
-            Action::Local(_) | Action::Query(_) => {
-                Err(ApiError::invalid("not a transaction", "See `taonet tx`."))
-            }
-        }
+    pub(super) fn new(
+        client: Client,
+        global: &Global,
+        makes_blocks: bool,
+        submitted: Rc<OnceCell<Hash>>,
+    ) -> Session {
+        let (output, access) = (global.into(), global.access.clone());
+        Session { client, output, access, yes: global.yes, makes_blocks, submitted }
     }
 
-    /// Signs and submits the transaction of a command, and prints the result.
-    async fn sign(&self, command: &ChainCommand, matches: &ArgMatches) -> Result<(), ApiError> {
-        let signing: Signing = super::commands::read(matches)?;
+    /// Asks `plan` for the call of the signer. Then signs and submits the call, and prints the result.
+    pub(super) async fn sign(
+        &self,
+        signing: Signing,
+        plan: impl AsyncFnOnce(AccountId) -> Result<PlannedCall, ApiError>,
+    ) -> Result<(), ApiError> {
         let status = self.client.status().await?;
-        let key = keys::signing_key(&key_name(signing.key.clone(), &status, self.output)?)?;
+        let key = names::signing_key(&key_name(signing.key.clone(), &status, self.output)?)?;
         if status.dev && !signing.dry_run {
             names::remember();
         }
         let origin = key.account();
-        let plan = self.plan(command, matches, origin).await?;
+        let plan = plan(origin).await?;
         names::require_trusted(&status)?;
         if let Some(option) = missing_limit(&plan.call).filter(|_| !status.dev && !signing.dry_run) {
             let sentence = "this trade has no limit, and others can move the price before it is executed";
@@ -317,7 +295,7 @@ impl Session {
         status: &Status,
     ) -> Result<(), ApiError> {
         let PlannedCall { call, secret, revealed } = plan;
-        let stored = secret.as_ref().map(Secret::store).transpose()?.flatten();
+        let stored = secret.map(SecretFile::store).transpose()?.flatten();
         // A leftover file does no harm, because no commit has its name.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
         let submitted = signer.submit(call).await.inspect_err(|error| {

@@ -7,10 +7,11 @@
 //! 3. Every error comes with a hint.
 //! 4. No line is wider than [`WIDTH`] columns, unless a word or a cell must stay whole.
 
-pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome};
+pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome, system};
 pub(super) use taonet_node::error::wrap;
 pub(super) use taonet_simulator::explain::screen::{amount, grouped};
 
+use super::names;
 use crate::screen::{Screen, WIDTH};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -20,7 +21,6 @@ use std::{
     os::fd::AsFd,
     process::ExitCode,
 };
-use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global};
 use tokio::{
     io::Interest,
@@ -115,12 +115,6 @@ impl Output {
 pub(super) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.map_err(|error| system("cannot start the runtime", &error))?.block_on(work)
-}
-
-/// An error of the operating system.
-pub(super) fn system(what: impl Display, error: &io::Error) -> ApiError {
-    let hint = "Check the permissions and limits (`ulimit -a`) of this user.";
-    ApiError::new(Code::Internal, "System", format!("{what}: {error}"), hint)
 }
 
 /// Ends when nobody reads stdout any more, as after `| head`. Only a pipe can lose its reader.
@@ -218,7 +212,7 @@ impl<'r, T> Table<'r, T> {
 
     /// Adds a column with addresses or hashes. An account that has a name is shown by it.
     pub(super) fn address<C: ToString>(self, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
-        self.column(ColumnKind::Address, title, |row| super::names::of(&cell(row).to_string()).to_owned())
+        self.column(ColumnKind::Address, title, |row| names::of(&cell(row).to_string()).to_owned())
     }
 
     fn column<C: ToString>(
@@ -270,6 +264,40 @@ impl<T> Display for Table<'_, T> {
         }
         Ok(())
     }
+}
+
+/// Lines of names and values.
+#[derive(Default)]
+pub(super) struct Fields(pub(super) String);
+
+impl Fields {
+    /// Adds a line. A value that is an address gets its name.
+    pub(super) fn add(self, name: &str, value: impl Display) -> Fields {
+        Fields(self.0 + &format!("{name:<14}{}\n", names::with_address(&value.to_string())))
+    }
+
+    /// Adds a text that may need several lines.
+    pub(super) fn add_wrapped(self, name: &str, text: &str) -> Fields {
+        Fields(self.0 + &wrap(&format!("{name:<14}"), 14, text))
+    }
+
+    /// Adds the fields of a JSON object that are not empty.
+    pub(super) fn add_texts(self, json: &str) -> Fields {
+        let fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
+        let texts = fields.iter().filter_map(|(name, text)| Some((name, text.as_str()?)));
+        texts.filter(|(_, text)| !text.is_empty()).fold(self, |facts, (name, text)| {
+            facts.add(&name.trim_start_matches("subnet_").replace('_', " "), printable(text))
+        })
+    }
+}
+
+/// A text from the network on one line, without control codes for the terminal.
+pub(super) fn printable(text: &str) -> String {
+    let shown = |one: char| match one.is_control() {
+        true => one.escape_default().collect::<String>(),
+        false => one.into(),
+    };
+    text.chars().map(shown).collect()
 }
 
 fn length(text: &str) -> usize {

@@ -5,8 +5,8 @@
 //! the network keeps running; with `--until-epoch` it ends with a report on the economy.
 
 use super::{
+    lookup::Source,
     networks::{account_line, accounts_heading, substrate},
-    scenario::files::Source,
     ui::{CliError, EXIT_USAGE, Outcome, Output, Signals, block_on},
     watch,
 };
@@ -14,7 +14,7 @@ use crate::{
     network::{
         Fork, Running, epochs,
         neurons::TOUR,
-        pacing, plan,
+        plan,
         record::{Home, Record},
         time::TimeControl,
     },
@@ -213,7 +213,7 @@ impl Up {
         if let Some(Pace::OnRequest(_)) = self.blocks {
             let control = TimeControl::of(record).await?;
             control.hold().await?;
-            pacing::mine(&control, record, u64::MAX, |_, _| {}).await?;
+            control.mine_with_neurons(record, u64::MAX, |_, _| {}).await?;
         }
         Ok(())
     }

@@ -8,8 +8,9 @@
 //! 4. A node that `--rpc` names may start later, within that time.
 
 use super::{
-    keys, names,
-    networks::address,
+    keys,
+    lookup::{self, address},
+    names,
     ui::{CliError, Outcome, Output, block_on},
 };
 use crate::network::{epochs, record::NeuronRecord};
@@ -64,13 +65,13 @@ impl Wait {
     pub(super) fn run(mut self, global: &Global) -> Outcome {
         let output = Output::from(global);
         let needs_record = !matches!(self.goal, Goal::Block { .. });
-        let mut record = needs_record.then(|| names::record(global)).flatten();
+        let mut record = needs_record.then(|| lookup::record(global)).flatten();
         let name = self.goal.neuron().map(str::to_owned);
         let known =
             record.iter().flat_map(|record| &record.neurons).find(|one| Some(&one.name) == name.as_ref());
         let netuid = self.netuid.or(known.map(|one| one.netuid));
         let account =
-            known.map(|one| one.hotkey.as_str()).or(name.as_deref()).map(keys::account).transpose()?;
+            known.map(|one| one.hotkey.as_str()).or(name.as_deref()).map(names::account).transpose()?;
         let hotkey = account.map(|account| account.to_string()).unwrap_or_default();
         let any_counts = name.is_none() && keys::of_neuron().is_none();
         let mut screen = output.screen();

@@ -8,14 +8,14 @@
 //! 3. Neurons are processes that react to blocks as they arrive, so the block of their transactions differs from run to
 //!    run, and so do state roots.
 //! 4. Before block 1, as on the other backends, miners have seen block 0: their addresses wait in the mempool.
-//! 5. Blocks wait until custom programs work, and a neuron that ends stops the scenario ([`pacing`]).
+//! 5. Blocks wait until custom programs work, and a neuron that ends stops the scenario ([`time`]).
 
 use crate::network::{
     Options, Running, epochs,
     links::{Change, Faults, Quorum},
-    node, pacing,
+    node,
     record::Home,
-    sdk,
+    sdk, time,
 };
 use std::{collections::VecDeque, fs, path::Path, time::Duration};
 use taonet_chain::{
@@ -351,7 +351,7 @@ impl Backend for ProcessBackend {
     fn advance(&mut self) -> Result<(), HarnessError> {
         let next = self.head.height + 1;
         let client = self.client().clone();
-        let neurons = pacing::before_block(&client, &mut self.network.record, true, |_| {});
+        let neurons = time::before_block(&client, &mut self.network.record, true, |_| {});
         self.runtime.block_on(neurons).map_err(HarnessError::backend)?;
         let node = self.produce(next)?;
         self.read_block(node, next)?;

@@ -6,9 +6,9 @@
 //! 3. No pod runs as root. Only custom programs may write outside their volume.
 
 use super::{
-    Options,
     hosts::{P2P_PORT, RPC_PORT, SETUP},
     neurons::MINER,
+    plan::Options,
     record::NeuronRecord,
     sdk,
 };

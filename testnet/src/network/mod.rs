@@ -5,9 +5,45 @@
 //! checks the economy epoch by epoch.
 //!
 //! [`node`] also kills, pauses and restarts nodes, [`links`] makes links slow, lossy or cut, and [`time`] controls the
-//! blocks of a development network, with [`pacing`] as fast as its neurons work.
+//! blocks of a development network.
 //!
 //! [`hosts`] and [`kubernetes`] run the same network on several computers.
+//!
+//! Rules:
+//! 1. [`Running::start`] returns when every node has the same block and state root. Otherwise its error names the node
+//!    and the failed check, and nothing is left running.
+//! 2. All processes end when the value is dropped, and even when the program is killed, except after
+//!    [`Running::leave`].
+//! 3. The network is the development preset, or a description of the harness ([`Options::of`] a
+//!    [`Setup`](taonet_simulator::harness::Setup)), which also runs in memory, or a [`Fork`] of another
+//!    network.
+//! 4. A neuron is a built-in program, or a custom program in any language ([`Options::programs`]). Both get their
+//!    settings from the environment:
+//!
+//! | variable | value |
+//! |---|---|
+//! | `TAONET_RPC` | the gRPC endpoints of all nodes, with commas between them; the nearest first |
+//! | `TAONET_KEY_FILE` | the file with the hotkey's seed, 64 hex digits, readable by its owner only |
+//! | `TAONET_NETUID` | the subnet |
+//! | `TAONET_TOKEN` | the token of the nodes, if they need one |
+//! | `TAONET_CA` | the certificate of the nodes, if they use TLS |
+//!
+//! Custom programs get the settings of the official SDK as well, and a wallet (`sdk.rs`).
+//!
+//! ```no_run
+//! use taonet_testnet::network::{NetworkError, Options, Running, record::Home};
+//!
+//! # async fn example() -> Result<(), NetworkError> {
+//! let options = Options::default()
+//!     .binary("target/release/taonet")
+//!     .program("m1", "python3 neurons/miner.py")
+//!     .program("val-a", "python3 neurons/validator.py --debug");
+//! let network = Running::start(&Home::find(), &options).await?;
+//! let miner = network.neuron("m1")?;
+//! println!("its log is {}", miner.log.display());
+//! # Ok(())
+//! # }
+//! ```
 
 pub mod backend;
 pub mod epochs;
@@ -16,11 +52,9 @@ pub mod kubernetes;
 pub mod links;
 pub mod neurons;
 pub mod node;
-pub mod pacing;
 pub mod plan;
 pub mod process;
 pub mod record;
-mod running;
 mod sdk;
 #[cfg(test)]
 mod tests;
@@ -28,6 +62,204 @@ pub mod time;
 
 pub use neurons::wrap;
 pub use node::NetworkError;
-pub use plan::Fork;
-pub use plan::Options;
-pub use running::Running;
+pub use plan::{Fork, Options};
+
+use crate::screen::Screen;
+use links::Faults;
+use node::{CommonBlock, Node};
+use plan::Preset;
+use process::{OwnerLock, Process};
+use record::{Home, NeuronRecord, Record};
+use std::{fs, io, time::Duration};
+
+/// How often a network is planned if another program takes one of its ports before it starts.
+const PLANS: usize = 3;
+
+/// A running network. It is stopped and removed when this value is dropped.
+pub struct Running {
+    /// The record of the network.
+    pub record: Record,
+    /// The nodes and the connections to them.
+    pub nodes: Vec<Node>,
+    /// The common block of all nodes at the start.
+    pub agreement: CommonBlock,
+    /// The other processes end with this lock; `None` if they must continue.
+    lock: Option<OwnerLock>,
+    keep_folder: bool,
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        if self.lock.is_none() {
+            return;
+        }
+        let left = self.record.stop();
+        if !self.keep_folder && left.is_empty() {
+            // If the folder stays, `taonet ls` shows the network as stopped.
+            let _ = fs::remove_dir_all(&self.record.dir);
+        }
+    }
+}
+
+impl Running {
+    /// Starts a network and waits until all nodes have the same block 2 and all neurons work. A held network
+    /// ([`Options::held`]) is started without a block.
+    ///
+    /// # Errors
+    /// The first node or neuron that fails.
+    pub async fn start(home: &Home, options: &Options) -> Result<Running, NetworkError> {
+        let mut screen = Screen::new(true);
+        let mut network = Running::start_nodes(home, options, &mut screen).await?;
+        network.start_neurons()?;
+        if !options.held {
+            network.serving().await?;
+        }
+        Ok(network)
+    }
+
+    /// Starts the nodes and waits until they agree.
+    pub(crate) async fn start_nodes(
+        home: &Home,
+        options: &Options,
+        screen: &mut Screen,
+    ) -> Result<Running, NetworkError> {
+        for _ in 1..PLANS {
+            match Running::try_nodes(home, options, screen).await {
+                Err(failure) if failure.port_taken => {
+                    screen.line("another program has taken a port; planning again");
+                }
+                result => return result,
+            }
+        }
+        Running::try_nodes(home, options, screen).await
+    }
+
+    async fn try_nodes(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, NetworkError> {
+        let mut network = Running::plan(home, options, screen)?;
+        let system = |error| NetworkError::of_system("a process could not be started", &error);
+        for index in 0..network.record.nodes.len() {
+            let process = node::start(&network.record, &network.record.nodes[index]).map_err(system)?;
+            network.record.nodes[index].process = Some(process);
+        }
+        network.record.write().map_err(system)?;
+        for record in &network.record.nodes {
+            network.nodes.push(node::connect(record).await?);
+        }
+        let names: Vec<&str> = network.nodes.iter().map(|node| node.record.name.as_str()).collect();
+        screen.done("nodes", format!("{} started", names.join(" ")));
+        if options.held {
+            node::connected(&network.nodes).await?;
+            return Ok(network);
+        }
+        // Tests wait for block 1 of a localnet, which may come twelve seconds before the next.
+        let blocks = if options.preset == Preset::Localnet { 1 } else { node::HEIGHT };
+        let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * network.record.slot_ms);
+        let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;
+        screen.status(&format!(" waiting for block {first} on every node"));
+        network.agreement = node::agree(&network.nodes, first, time_limit).await?;
+        let all = network.nodes.len();
+        let root = network.agreement.state_root.get(..4).unwrap_or_default();
+        let height = network.agreement.height;
+        screen.done("consensus", format!("{all}/{all} nodes at block {height}, same state root {root}…"));
+        Ok(network)
+    }
+
+    /// A network with a folder and without processes.
+    fn plan(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, NetworkError> {
+        let mut entropy = [0; 4];
+        getrandom::fill(&mut entropy)
+            .map_err(|error| NetworkError::of_system("no entropy for a name", &io::Error::other(error)))?;
+        let id = plan::id_from(entropy);
+        let mut record = plan::make(home, &id, options).map_err(|error| planning_error(home, &error))?;
+        record.supervisor = (!options.detached).then(Process::this);
+        // The record exists before any process starts, so that `taonet down` finds them whenever this process ends.
+        let lock = OwnerLock::take(&record.dir).and_then(|lock| record.write().map(|()| lock));
+        let lock = lock.map_err(|error| {
+            let _ = fs::remove_dir_all(&record.dir);
+            NetworkError::of_system("the network's folder cannot be written", &error)
+        })?;
+        announce(&record, options.subnet_names().len(), screen);
+        let (nodes, agreement) = (Vec::new(), CommonBlock::default());
+        Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false })
+    }
+
+    /// Starts all neurons.
+    pub(crate) fn start_neurons(&mut self) -> Result<(), NetworkError> {
+        let system = |error| NetworkError::of_system("a neuron could not be started", &error);
+        for index in 0..self.record.neurons.len() {
+            self.record.neurons[index].process = Some(neurons::start(&self.record, index).map_err(system)?);
+        }
+        self.record.write().map_err(system)
+    }
+
+    /// Waits until every neuron works.
+    pub(crate) async fn serving(&self) -> Result<(), NetworkError> {
+        match self.nodes.first() {
+            Some(node) if !self.record.neurons.is_empty() => epochs::serving(node, &self.record).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// The neuron with this name.
+    ///
+    /// # Errors
+    /// If there is none.
+    pub fn neuron(&self, name: &str) -> Result<&NeuronRecord, NetworkError> {
+        self.record.neurons.iter().find(|neuron| neuron.name == name).ok_or_else(|| {
+            let known: Vec<&str> = self.record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
+            let error =
+                NetworkError::of_system(&format!("no neuron {name}"), &io::ErrorKind::NotFound.into());
+            error.with_remedy(format!("name one of: {}", known.join(" ")))
+        })
+    }
+
+    /// Applies faults to all links, also for nodes that start later.
+    ///
+    /// # Errors
+    /// The first running node that does not apply them.
+    pub async fn set_links(&self, faults: &Faults) -> Result<(), NetworkError> {
+        faults.write(&self.record).map_err(|error| NetworkError::of_system("links.toml", &error))?;
+        faults.tell(&self.record).await.map(|_| ())
+    }
+
+    /// Keeps the folder when the network stops.
+    pub fn keep_folder(&mut self) {
+        self.keep_folder = true;
+    }
+
+    /// Lets the network continue after this value is dropped; `taonet down` stops it.
+    pub fn leave(mut self) -> Record {
+        self.lock = None;
+        self.record.clone()
+    }
+}
+
+/// The error of invalid options, or of the operating system.
+fn planning_error(home: &Home, error: &io::Error) -> NetworkError {
+    let (what, remedy) = match error.kind() {
+        io::ErrorKind::InvalidInput => {
+            ("invalid options for a network".to_owned(), "`taonet up --help` lists all options")
+        }
+        _ => (
+            format!("no folder for the network below {}", home.path().display()),
+            "choose another place with TAONET_HOME, or check permissions and free space there",
+        ),
+    };
+    NetworkError::of_system(&what, error).with_remedy(remedy)
+}
+
+fn announce(record: &Record, subnets: usize, screen: &mut Screen) {
+    let version = env!("CARGO_PKG_VERSION");
+    let name = record.id.rsplit_once('-').map_or("", |(name, _)| name);
+    let title =
+        format!(" taonet {version}   network \"{name}\"   id {}   preset {}", record.id, record.preset);
+    screen.line(format!("{}\n", screen.bold(&title)));
+    let (accounts, neurons) = (record.accounts.len(), record.neurons.len());
+    let subnet = match record.preset.as_str() {
+        plan::FORK => "a forked subnet",
+        preset if preset == Preset::Mainnet.name() => "no subnet",
+        _ if subnets == 1 => "1 subnet",
+        _ => &format!("{subnets} subnets"),
+    };
+    screen.done("genesis", format!("{accounts} accounts, {subnet}, {neurons} neurons"));
+}

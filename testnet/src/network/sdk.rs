@@ -4,7 +4,7 @@
 //! Rules:
 //! 1. The folder of a neuron with a custom program is also its wallet, as the SDK reads it: `coldkey`, `coldkeypub.txt`
 //!    and `hotkeys/default`, not encrypted, with mode 0600. The path of the wallets is the folder of the network.
-//! 2. The keys of a neuron are ed25519, with which `taonet` and the programs that use [`super::running`]'s variables
+//! 2. The keys of a neuron are ed25519, with which `taonet` and the programs that read `TAONET_KEY_FILE`
 //!    sign. A program of the SDK gets the sr25519 keys of the same URIs instead: `Axon` and `Dendrite` accept no
 //!    others, and older releases have no others. The genesis registers the keys that the program has.
 //! 3. A program uses the SDK if its description has `sdk = true`. Without that setting, it uses the SDK if its command

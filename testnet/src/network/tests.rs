@@ -5,9 +5,9 @@ use super::{
     neurons::{self, of_setup},
     node::{NodeState, connect, restart},
     plan::{Options, Preset, make},
+    planning_error,
     process::{Process, Writers, stop_all},
     record::{Home, NeuronRecord, Record},
-    running::planning_error,
     time::{Absent, Productions, TimeControl, list, remedies},
 };
 use rustix::{

@@ -9,10 +9,22 @@
 //! 4. The production mode from before is restored afterwards, also after an error or a signal. It must be the same on
 //!    all nodes: the mode of one is never applied to the others.
 //! 5. The production mode changes on all nodes or on none, because a node that is down would not learn of it.
+//!
+//! Scenarios and `--with-neurons` make each block wait for the neurons, so that they take part in every epoch:
+//!
+//! 6. A block waits until every running validator has submitted a transaction, but for one slot at most.
+//! 7. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
+//!    scenario waits only for a validator's first weights, because the scenario may cut the validator's links.
+//! 8. If a custom miner registered [`BLOCKS_TO_SERVE`] blocks ago or earlier, a block waits until the miner has
+//!    submitted its axon.
+//! 9. No block waits for a neuron that is paused or was killed. If a neuron has ended by itself, mining fails.
+//!    Other commands may pause, kill and restart neurons while a block waits.
 
 use super::{
-    node::{Node, NodeState},
-    record::{NodeRecord, Record},
+    epochs::{BLOCKS_TO_SERVE, SERVING_TIMEOUT, none_ended, of_program},
+    neurons::VALIDATOR,
+    node::{NetworkError, Node, NodeState},
+    record::{NeuronRecord, NodeRecord, Record},
 };
 use std::{
     fmt,
@@ -22,7 +34,7 @@ use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     client::Client,
-    proto::{Checkpoint, Control, Mined, Production, RevertRequest, mine_request::Until},
+    proto::{Checkpoint, Control, Metagraph, Mined, Production, RevertRequest, mine_request::Until},
 };
 use taonet_subnets::neurons::Policy;
 use tokio::time::{Instant, sleep, timeout};
@@ -38,6 +50,9 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often a node is asked for its height.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// How often the mempool is polled. The API has no stream of pending transactions.
+const MEMPOOL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Blocks per second that even the slowest computer fetches.
 const SLOWEST_SYNC: u64 = 50;
@@ -252,6 +267,25 @@ impl TimeControl {
         Err(ApiError::stopping())
     }
 
+    /// Mines `blocks` on a held network, and waits for the neurons before each (rules 6 to 9). `progress` gets the
+    /// blocks that are mined so far, and what the next block waits for. Also fails if a neuron has ended or is late.
+    pub async fn mine_with_neurons(
+        &self,
+        record: &Record,
+        blocks: u64,
+        mut progress: impl FnMut(&Mined, Option<&str>),
+    ) -> Result<Mined, NetworkError> {
+        let (mut mined, mut record) = (Mined::default(), record.clone());
+        for blocks in 1..=blocks {
+            before_block(self.client(), &mut record, false, |text| progress(&mined, Some(text))).await?;
+            mined = Mined { blocks, ..self.mine(Until::Blocks(1), |_| {}).await? };
+            // Neurons connect to different nodes, so every node needs the block.
+            self.gather(mined.height, TimeControl::time_limit(1), |_| {}).await?;
+            progress(&mined, None);
+        }
+        Ok(mined)
+    }
+
     /// Waits until all nodes have the same block at `height`; `progress` gets the lowest height. Also fails if a node
     /// is late or has another block.
     pub async fn gather(
@@ -364,8 +398,7 @@ impl TimeControl {
 /// The hotkeys of the validators that run, and that stay online after `height`.
 fn working_validators(record: &Record, height: u64) -> Vec<String> {
     let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
-    let working =
-        running.filter(|one| one.role == "validator" && stays_online(one.policy.as_deref(), height));
+    let working = running.filter(|one| one.role == VALIDATOR && stays_online(one.policy.as_deref(), height));
     working.map(|one| one.hotkey.clone()).collect()
 }
 
@@ -439,4 +472,87 @@ pub(super) fn list(absent: &[Absent]) -> String {
 
 pub(super) fn remedies(absent: &[Absent]) -> String {
     absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
+}
+
+/// Waits until the next block may be made. The blocks of a scenario wait for their slots anyway.
+pub(super) async fn before_block(
+    client: &Client,
+    record: &mut Record,
+    in_scenario: bool,
+    mut waiting: impl FnMut(&str),
+) -> Result<(), NetworkError> {
+    let started = Instant::now();
+    let slot = Duration::from_millis(if in_scenario { 0 } else { record.slot_ms });
+    let counts = |one: &NeuronRecord| !one.is_killed();
+    let is_excused = |one: &NeuronRecord| one.is_killed() || NodeState::of(one.process) == NodeState::Paused;
+    for (index, neuron) in record.neurons.clone().iter().enumerate() {
+        // A subnet that is dissolved needs nothing.
+        let metagraph =
+            if neuron.program.is_some() { client.metagraph(neuron.netuid).await.ok() } else { None };
+        let missing = metagraph.and_then(|metagraph| missing(neuron, &metagraph, in_scenario));
+        let is_awaited = || missing.is_some() || neuron.role == VALIDATOR && started.elapsed() < slot;
+        while is_awaited() && !is_excused(&record.neurons[index]) && !has_submitted(client, neuron).await? {
+            none_ended(record, counts)?;
+            if let Some(missing) = missing {
+                if started.elapsed() > SERVING_TIMEOUT {
+                    let check = format!(
+                        "it has {missing} after {SERVING_TIMEOUT:?}, and no block comes until it does"
+                    );
+                    return Err(of_program(neuron, check));
+                }
+                waiting(&format!(" waiting for {}, which has {missing}", neuron.name));
+            }
+            sleep(MEMPOOL_INTERVAL).await;
+        }
+    }
+    none_ended(record, counts)
+}
+
+/// What the next block needs from a custom program (rules 7 and 8).
+fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> Option<&'static str> {
+    let subnet = metagraph.subnet.as_ref()?;
+    let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey)?;
+    if neuron.role != VALIDATOR {
+        let is_due = subnet.height >= on_chain.registered_at + BLOCKS_TO_SERVE;
+        return (is_due && on_chain.axon.is_none()).then_some("published no axon");
+    }
+    let since = if in_scenario { 0 } else { subnet.last_epoch_block };
+    let has_weights = on_chain.last_update >= since.max(on_chain.registered_at + 1);
+    // An epoch runs before the transactions of its block.
+    let is_due = subnet.next_epoch_block == Some(subnet.height + 2);
+    (is_due && on_chain.validator_permit && !has_weights).then_some("set no weights for the next epoch")
+}
+
+/// Whether a transaction of the neuron is in the node's mempool.
+async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
+    let hotkey = neuron.account()?;
+    Ok(client.prepare(&hotkey).await?.nonce > client.account(&hotkey).await?.nonce)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_node::proto::{Neuron, Subnet};
+
+    #[test]
+    fn only_the_last_block_before_an_epoch_needs_the_weights_of_that_epoch() {
+        let keys = ("//judge".to_owned(), String::new());
+        let judge = crate::network::neurons::neuron("judge", keys, 1, VALIDATOR).expect("a neuron");
+        let table = [
+            (37, 19, false, false),
+            (38, 19, false, true),
+            (38, 20, false, false),
+            (39, 19, false, false),
+            (38, 19, true, false),
+            (38, 0, true, true),
+        ];
+        for (height, last_update, in_scenario, waits) in table {
+            let subnet =
+                Subnet { height, last_epoch_block: 20, next_epoch_block: Some(40), ..Subnet::default() };
+            let hotkey = judge.hotkey.clone();
+            let neuron = Neuron { hotkey, last_update, validator_permit: true, ..Neuron::default() };
+            let metagraph = Metagraph { subnet: Some(subnet), neurons: vec![neuron] };
+            assert_eq!(missing(&judge, &metagraph, in_scenario).is_some(), waits, "{height} {last_update}");
+        }
+    }
 }

@@ -4,9 +4,12 @@
 //! Each ends with the checks of the simulator: every node has the same block and state root at every height that all
 //! have, no block accuses anybody of voting twice, and the network goes on. No test sleeps: the blocks of the majority
 //! measure how long the minority has been stopped.
+//!
+//! The last two tests inject the faults with `taonet net`, and check what the command prints.
 
-use crate::home::TAONET;
-use std::{collections::BTreeSet, time::Duration};
+use crate::home::{Home, TAONET, number, text};
+use serde_json::Value;
+use std::{collections::BTreeSet, fs, os::unix::fs::PermissionsExt, path::Path, time::Duration};
 use taonet_node::proto::Head;
 use taonet_p2p::LinkStatus;
 use taonet_simulator::sim::Random;
@@ -14,7 +17,7 @@ use taonet_testnet::network::{
     Options, Running,
     links::{Change, Faults},
     node::{self, Node, agree},
-    record::Home,
+    record,
 };
 use tempfile::TempDir;
 use tokio::time::timeout;
@@ -33,7 +36,7 @@ impl Fixture {
     async fn start() -> Fixture {
         let home = TempDir::new().expect("a folder");
         let options = Options { bare: true, ..Options::default() }.binary(TAONET);
-        let network = Running::start(&Home::at(home.path()), &options).await;
+        let network = Running::start(&record::Home::at(home.path()), &options).await;
         Fixture {
             network: network.unwrap_or_else(|failure| panic!("{failure}")),
             faults: Faults::default(),
@@ -254,4 +257,88 @@ async fn dropping_a_network_stops_its_processes() {
     drop(fixture);
     assert!(!record.is_running(), "a process is left");
     assert!(!record.dir.exists(), "the folder is left");
+}
+
+/// A node in the output of `net --json`.
+fn state(shown: &Value, node: usize) -> String {
+    text(&shown["nodes"][node], "state").to_owned()
+}
+
+#[test]
+fn commands_inject_and_remove_faults() {
+    let home = Home::new();
+    home.up(&["--bare"]);
+    let cut = home.json(&["--json", "net", "partition", "n0,n1", "/", "n2,n3"]);
+    assert_eq!((cut["moving"].as_bool(), cut["links"].as_array().map(Vec::len)), (Some(false), Some(8)));
+    assert_eq!((number(&cut["reach"], "authorities"), number(&cut["reach"], "all_authorities")), (2, 4));
+    let status = home.taonet(&["status"]);
+    let shown = String::from_utf8_lossy(&status.stdout);
+    assert!(shown.contains("no quorum: 2 of 4 authorities reachable, 3 needed"), "{shown}");
+
+    let healed = home.json(&["--json", "net", "heal"]);
+    assert!(text(&healed, "done").starts_with("healed: 4 nodes agree again on block "), "{healed}");
+    assert_eq!(healed["links"].as_array().map(Vec::len), Some(0));
+
+    let killed = home.json(&["--json", "net", "kill", "n3"]);
+    assert_eq!((state(&killed, 3).as_str(), killed["moving"].as_bool()), ("stopped", Some(true)));
+    let paused = home.json(&["--json", "net", "pause", "n2"]);
+    assert_eq!((state(&paused, 2).as_str(), paused["moving"].as_bool()), ("paused", Some(false)));
+    assert_eq!(state(&home.json(&["--json", "net", "resume", "n2"]), 2), "running");
+    assert_eq!(state(&home.json(&["--json", "net", "restart", "n3"]), 3), "running");
+
+    let words = ["net", "link", "n0", "n1", "--latency", "40ms", "--jitter", "10ms", "--loss", "1%"];
+    let link = home.taonet(&words);
+    assert_eq!(String::from_utf8_lossy(&link.stdout), "n0 ↔ n1  latency 40 ms ± 10 ms, loss 1 %\n");
+    let again = home.taonet(&["net", "kill", "n9"]);
+    assert_eq!(again.status.code(), Some(1));
+    let talk = String::from_utf8_lossy(&again.stderr).into_owned();
+    assert!(talk.contains("has no node n9") && talk.contains("n0 n1 n2 n3 all"), "{talk}");
+    let too_much = home.taonet(&["net", "link", "n0", "n1", "--latency", "2s"]);
+    assert_eq!(too_much.status.code(), Some(1));
+    assert_eq!(home.taonet(&["net", "link", "n0", "n1", "--latency", "2"]).status.code(), Some(2));
+    let whole = home.json(&["--json", "net", "heal", "--all"]);
+    assert_eq!(whole["links"].as_array().map(Vec::len), Some(0));
+    let alone = home.taonet(&["net", "link", "n0", "n0", "--cut"]);
+    let talk = String::from_utf8_lossy(&alone.stderr).into_owned();
+    assert!(alone.status.code() == Some(1) && talk.contains("no link with itself"), "{talk}");
+
+    // The first node cannot answer; another one does.
+    home.json(&["--json", "net", "pause", "n0"]);
+    assert!(number(&home.json(&["--json", "query", "status"]), "height") > 0);
+    let paused = home.json(&["--json", "net", "pause", "all"]);
+    assert_eq!(text(&paused, "done"), "paused: n1 n2 n3\nleft as they are: n0 (paused)");
+    let resumed = home.json(&["--json", "net", "resume", "all"]);
+    assert_eq!(text(&resumed, "done"), "resumed: n0 n1 n2 n3");
+
+    home.json(&["--json", "dev", "blocks", "manual"]);
+    let met = home.json(&["--json", "net", "heal"]);
+    assert!(text(&met, "done").starts_with("healed: 4 nodes have met at block "), "{met}");
+    assert_eq!(met["blocks"], "manual");
+}
+
+#[test]
+fn a_node_that_asks_for_a_token_stays_part_of_its_network() {
+    let home = Home::new();
+    let network = home.up(&["--bare"]);
+    let (dir, rpc) = (text(&network["nodes"][0], "dir"), text(&network["nodes"][0], "rpc"));
+    let (settings, token) = (Path::new(dir).join("node.toml"), Path::new(dir).join("token"));
+    fs::write(&token, "0123456789abcdef\n").expect("written");
+    fs::set_permissions(&token, fs::Permissions::from_mode(0o600)).expect("a mode");
+    let locked =
+        fs::read_to_string(&settings).expect("its settings").replace("[rpc]\n", "[rpc]\ntoken = \"token\"\n");
+    fs::write(&settings, locked).expect("written");
+    assert_eq!(state(&home.json(&["--json", "net", "restart", "n0"]), 0), "running");
+
+    let ask = |words: &[&str]| home.taonet(&[&["query", "status", "--rpc", rpc], words].concat());
+    let refused = ask(&[]);
+    let talk = String::from_utf8_lossy(&refused.stderr);
+    assert!(refused.status.code() == Some(1) && talk.contains("--token"), "{talk}");
+    assert!(ask(&["--token", "0123456789abcdef"]).status.success());
+    // A command that can read the node's folder finds the token there.
+    let status = home.json(&["--json", "status"]);
+    assert_eq!(state(&status, 0), "running", "{status}");
+    let cut = home.json(&["--json", "net", "partition", "n0", "/", "n1,n2,n3"]);
+    assert_eq!(cut["links"].as_array().map(Vec::len), Some(6), "{cut}");
+    let healed = home.json(&["--json", "net", "heal"]);
+    assert!(text(&healed, "done").starts_with("healed: 4 nodes agree again on block "), "{healed}");
 }

@@ -7,12 +7,11 @@
 
 use super::{
     commands,
-    frame::{HELP, View},
+    frame::{HELP, Overview, TABS, View},
     read::{Live, MAX_BLOCKS},
-    tabs::{Overview, TABS},
 };
 use crate::cli::{
-    networks::find,
+    lookup::find,
     ui::{CliError, Outcome, Output, Signals, block_on, system},
 };
 use clap::Args;

@@ -1,9 +1,8 @@
 //! Accounts: balances and stakes, the settings of coldkeys and hotkeys, locks, claims and commits.
 
-use super::Fields;
 use crate::cli::{
     names,
-    ui::{Table, amount, exact, grouped, ratio, share},
+    ui::{Fields, Table, amount, exact, grouped, ratio, share},
 };
 use serde_json::Value;
 use taonet_chain::ledger::stakes::DEFAULT_TAKE;

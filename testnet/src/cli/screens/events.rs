@@ -1,9 +1,8 @@
 //! Events as text: accounts by their names, amounts in τ and α, and a sentence for those that move money or slots.
 
-use super::printable;
 use crate::cli::{
     names,
-    ui::{Output, exact, ratio, wrap},
+    ui::{Output, exact, printable, ratio, wrap},
 };
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, btree_map::Entry};
@@ -184,6 +183,10 @@ pub(in crate::cli) fn event(label: &str, event: &proto::Event) -> String {
         || fields.iter().map(|(name, value)| format!("{name}={} ", text(&event.name, name, value))).collect();
     let text: String = sentence.unwrap_or_else(listed);
     wrap(&format!("{label}  {} ", event.name), label.len() + 6, &text).replace(JOINER, " ")
+}
+
+pub(super) fn events(events: &[proto::Event]) -> String {
+    events.iter().map(|one| event("", one)).collect()
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 //! Governance, proposals, safe mode and guards.
 
-use super::{Fields, event, events};
+use super::events::{event, events};
 use crate::cli::{
     names,
-    ui::{Table, amount, exact, grouped, wrap},
+    ui::{Fields, Table, amount, exact, grouped, wrap},
 };
 use serde_json::Value;
 use taonet_node::proto;

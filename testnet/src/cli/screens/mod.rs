@@ -15,50 +15,14 @@ pub(super) use subnets::{
 
 use super::{
     names,
-    ui::{Table, amount, exact, grouped, shorten, wrap},
+    ui::{Fields, Table, amount, exact, grouped, shorten},
 };
-use serde_json::{Map, Value};
+use events::events;
 use std::{
-    fmt::{Display, Write},
+    fmt::Write,
     time::{Duration, UNIX_EPOCH},
 };
 use taonet_node::proto;
-
-/// Lines of names and values.
-#[derive(Default)]
-struct Fields(String);
-
-impl Fields {
-    /// Adds a line. A value that is an address gets its name.
-    fn add(mut self, name: &str, value: impl Display) -> Fields {
-        // Writing to a string cannot fail.
-        let _ = writeln!(self.0, "{name:<14}{}", names::with_address(&value.to_string()));
-        self
-    }
-
-    /// Adds a text that may need several lines.
-    fn add_wrapped(self, name: &str, text: &str) -> Fields {
-        Fields(self.0 + &wrap(&format!("{name:<14}"), 14, text))
-    }
-
-    /// Adds the fields of a JSON object that are not empty.
-    fn add_texts(self, json: &str) -> Fields {
-        let fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
-        let texts = fields.iter().filter_map(|(name, text)| Some((name, text.as_str()?)));
-        texts.filter(|(_, text)| !text.is_empty()).fold(self, |facts, (name, text)| {
-            facts.add(&name.trim_start_matches("subnet_").replace('_', " "), printable(text))
-        })
-    }
-}
-
-/// A text from the network on one line, without control codes for the terminal.
-fn printable(text: &str) -> String {
-    let shown = |one: char| match one.is_control() {
-        true => one.escape_default().collect::<String>(),
-        false => one.into(),
-    };
-    text.chars().map(shown).collect()
-}
 
 pub(super) fn status(status: &proto::Status) -> String {
     let proto::Status { network, era, consensus_mode, .. } = status;
@@ -140,10 +104,6 @@ pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {
     format!("{call} would succeed now, for {}a fee of {} τ\n", price.unwrap_or_default(), exact(forecast.fee))
         + &events(&forecast.events)
         + &forecast.preview.as_ref().map(governance::preview).unwrap_or_default()
-}
-
-fn events(events: &[proto::Event]) -> String {
-    events.iter().map(|one| event("", one)).collect()
 }
 
 /// What the events of a transaction cost in addition to its fee.

@@ -1,9 +1,8 @@
 //! Subnets: their pools, neurons, weights and parameters.
 
-use super::{Fields, printable};
 use crate::cli::{
     names,
-    ui::{Table, amount, compact, exact, grouped, ratio, share, wrap},
+    ui::{Fields, Table, amount, compact, exact, grouped, printable, ratio, share, wrap},
 };
 use taonet_node::{proto, roles::MinerScore};
 use taonet_simulator::explain::screen::SLOW_MOVING_PRICE;

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::screen::WIDTH;
+use serde_json::Value;
 
 const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 const BOB: &str = "5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E";

@@ -1,9 +1,9 @@
 //! What accounts publish about themselves, the replacement of keys (peripherals.md), and payment channels.
 
-use super::Subnet;
+use super::arguments::Subnet;
 use crate::cli::{
     commands::{ChainCommand, tx},
-    keys::account,
+    names::account,
 };
 use clap::Args;
 use std::net::IpAddr;

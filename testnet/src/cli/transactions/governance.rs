@@ -1,11 +1,10 @@
 //! Parameters, authorities, handovers, proposals, safe mode, guards, and the calls of development networks.
 
-use super::Hotkey;
+use super::arguments::Hotkey;
 use crate::cli::{
     chain_commands,
     commands::{self, ChainCommand, plan_tx, tx, typed},
-    keys::account,
-    names,
+    names::{self, account},
     session::{PlannedCall, Session},
 };
 use clap::{Args, ValueEnum, parser::ValueSource};
@@ -202,7 +201,7 @@ pub(super) async fn inner_plan(
     let commands = chain_commands();
     let line = inner_line(&commands, words)?;
     let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
-    session.plan(command, matches, account).await
+    command.plan(session, matches, account).await
 }
 
 /// Parses the words of a transaction. Options about signing belong to the outer command.

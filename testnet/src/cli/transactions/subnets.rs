@@ -1,16 +1,31 @@
 //! Subnets and registrations (registration.md).
+//!
+//! To register by proof of work (section 5), all cores search for a nonce whose seal meets the difficulty:
+//! 1. The chain accepts only solutions for its latest blocks, so all threads switch to each new block immediately.
+//!    Switching loses no work, because every nonce has the same chance.
+//! 2. A node knows the final hash of a block only once the next block is decided. So the command waits for the next
+//!    block before it submits a solution.
 
-use super::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide};
+use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide};
 use crate::cli::{
     commands::{ChainCommand, plan_tx, tx},
-    pow,
+    keys,
     session::{PlannedCall, Session},
 };
 use clap::Args;
-use std::num::NonZeroUsize;
+use std::{
+    num::NonZeroUsize,
+    sync::{
+        Arc, PoisonError, RwLock,
+        atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
+    },
+    thread::{self, JoinHandle},
+    time::{Duration, Instant},
+};
 use taonet_chain::{AccountId, Call, Code, Hash, call::SubnetIdentity, ledger::subnets::ROOT, params::Param};
 use taonet_node::ApiError;
-use taonet_subnets::{amount::Tao, yuma::mechanisms::WHOLE};
+use taonet_subnets::{amount::Tao, registration::historic::Work, yuma::mechanisms::WHOLE};
+use tokio::sync::mpsc;
 
 /// New subnets and registrations.
 pub(super) fn commands() -> Vec<ChainCommand> {
@@ -246,8 +261,8 @@ pub(super) struct RegisterPow {
 
 impl RegisterPow {
     /// The call with a solution.
-    pub(super) fn with(&self, signer: AccountId, solution: &pow::Solution) -> Result<Call, ApiError> {
-        let pow::Solution { block_number, nonce, seal } = *solution;
+    pub(super) fn with(&self, signer: AccountId, solution: &Solution) -> Result<Call, ApiError> {
+        let Solution { block_number, nonce, seal } = *solution;
         let (netuid, coldkey) = (self.subnet.netuid(), account_or(self.coldkey.as_ref(), signer)?);
         Ok(Call::Register { netuid, block_number, nonce, work: Hash(seal), coldkey })
     }
@@ -280,7 +295,185 @@ async fn register_pow(
     })?;
     // An invalid name is found before the work is done.
     account_or(on.coldkey.as_ref(), signer)?;
-    let threads = on.threads.or(std::thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
-    let solution = pow::solve(session, signer, difficulty, threads).await?;
+    let threads = on.threads.or(thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
+    let solution = solve(session, signer, difficulty, threads).await?;
     Ok(on.with(signer, &solution)?.into())
+}
+
+/// Nonces that a thread tries before it looks for a new block: a few milliseconds.
+const NONCES: u64 = 4_096;
+/// How often progress is shown.
+const PROGRESS: Duration = Duration::from_secs(1);
+/// Solutions that can wait to be read; one is enough.
+const WAITING: usize = 16;
+
+/// What the threads work on.
+#[derive(Clone, Copy)]
+struct Puzzle {
+    block_number: u64,
+    work: Work,
+    difficulty: u64,
+}
+
+/// A nonce whose seal meets the difficulty.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Solution {
+    pub(super) block_number: u64,
+    pub(super) nonce: u64,
+    pub(super) seal: [u8; 32],
+}
+
+/// What the threads share.
+struct Shared {
+    puzzle: RwLock<Puzzle>,
+    next_nonce: AtomicU64,
+    tried: AtomicU64,
+    stop: AtomicBool,
+}
+
+/// Threads that search for solutions until this is dropped.
+struct Solver {
+    shared: Arc<Shared>,
+    threads: Vec<JoinHandle<()>>,
+    solutions: mpsc::Receiver<Solution>,
+}
+
+impl Solver {
+    fn start(puzzle: Puzzle, first_nonce: u64, threads: usize) -> Solver {
+        let (sender, solutions) = mpsc::channel(WAITING);
+        let shared = Arc::new(Shared {
+            puzzle: RwLock::new(puzzle),
+            next_nonce: AtomicU64::new(first_nonce),
+            tried: AtomicU64::new(0),
+            stop: AtomicBool::new(false),
+        });
+        let start = |_| {
+            let (shared, sender) = (Arc::clone(&shared), sender.clone());
+            thread::spawn(move || search(&shared, &sender))
+        };
+        let threads = (0..threads.max(1)).map(start).collect();
+        Solver { shared, threads, solutions }
+    }
+
+    /// Switches all threads to another block.
+    fn turn_to(&self, puzzle: Puzzle) {
+        *self.shared.puzzle.write().unwrap_or_else(PoisonError::into_inner) = puzzle;
+    }
+
+    fn tried(&self) -> u64 {
+        self.shared.tried.load(Relaxed)
+    }
+}
+
+impl Drop for Solver {
+    fn drop(&mut self) {
+        self.shared.stop.store(true, Relaxed);
+        for thread in self.threads.drain(..) {
+            // A thread that panicked has printed why.
+            let _ = thread.join();
+        }
+    }
+}
+
+fn search(shared: &Shared, solutions: &mpsc::Sender<Solution>) {
+    while !shared.stop.load(Relaxed) {
+        let Puzzle { block_number, work, difficulty } =
+            *shared.puzzle.read().unwrap_or_else(PoisonError::into_inner);
+        let first = shared.next_nonce.fetch_add(NONCES, Relaxed);
+        if let Some((nonce, seal)) = work.solve(difficulty, first..first.saturating_add(NONCES)) {
+            // If the channel is full, enough solutions are waiting.
+            let _ = solutions.try_send(Solution { block_number, nonce, seal });
+        }
+        shared.tried.fetch_add(NONCES, Relaxed);
+    }
+}
+
+/// Finds a solution that the node will accept, and shows the progress.
+async fn solve(
+    session: &Session,
+    hotkey: AccountId,
+    difficulty: u64,
+    threads: usize,
+) -> Result<Solution, ApiError> {
+    let client = &session.client;
+    let mut heads = client.heads(None).await?;
+    let puzzle = |block_number: u64, hash: &str| Puzzle {
+        block_number,
+        work: Work::new(&Hash::from_hex(hash).unwrap_or_default().0, &hotkey.0),
+        difficulty,
+    };
+    let last = client.last_block().await?;
+    let mut head = last.height;
+    let first_nonce = u64::from_le_bytes(*keys::entropy()?.first_chunk().unwrap_or(&[0; 8]));
+    let mut solver = Solver::start(puzzle(last.height, &last.hash), first_nonce, threads);
+    let (started, mut screen) = (Instant::now(), session.output.screen());
+    let mut tick = tokio::time::interval_at(tokio::time::Instant::now() + PROGRESS, PROGRESS);
+    let solution = loop {
+        tokio::select! {
+            new = heads.message() => {
+                let new = new?.ok_or_else(ApiError::stopping)?;
+                head = new.height;
+                solver.turn_to(puzzle(new.height, &new.hash));
+            }
+            solution = solver.solutions.recv() => match solution {
+                Some(solution) if solution.block_number.saturating_add(1) >= head => break solution,
+                _ => {}
+            },
+            _ = tick.tick() => {
+                screen.progress(&progress(solver.tried(), started.elapsed(), difficulty, threads, head));
+            }
+        }
+    };
+    let (block, seconds) = (solution.block_number, started.elapsed().as_secs_f64());
+    screen.line(format!("solved on block {block} after {} hashes in {seconds:.1} s", solver.tried()));
+    drop(solver);
+    client.wait_for_height(block.saturating_add(1)).await?;
+    Ok(solution)
+}
+
+/// The speed and the expected time. On average, the difficulty is the number of hashes that are needed.
+fn progress(tried: u64, elapsed: Duration, difficulty: u64, threads: usize, head: u64) -> String {
+    let rate = tried as f64 / elapsed.as_secs_f64().max(1e-3);
+    let expected = match rate > 0.0 {
+        true => format!("about {:.0} s are expected", difficulty as f64 / rate),
+        false => "starting".into(),
+    };
+    format!("block {head}: {:.2} million hashes a second on {threads} threads, {expected}", rate / 1e6)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_subnets::registration::historic::meets;
+
+    fn puzzle(block_number: u64, difficulty: u64) -> Puzzle {
+        Puzzle { block_number, work: Work::new(&[block_number as u8; 32], &[9; 32]), difficulty }
+    }
+
+    #[test]
+    fn all_threads_find_solutions_and_turn_to_new_blocks() {
+        let mut solver = Solver::start(puzzle(1, 1_000), 0, 3);
+        let found = solver.solutions.blocking_recv().expect("one in a thousand");
+        assert_eq!(found.block_number, 1);
+        assert!(meets(&found.seal, 1_000) && puzzle(1, 0).work.seal(found.nonce) == found.seal);
+        solver.turn_to(puzzle(2, 1_000));
+        let mut solutions = std::iter::from_fn(|| solver.solutions.blocking_recv());
+        let found = solutions.find(|found| found.block_number == 2).expect("they turned to block 2");
+        assert!(puzzle(2, 0).work.seal(found.nonce) == found.seal);
+    }
+
+    #[test]
+    fn a_solver_that_is_dropped_ends_its_threads() {
+        let solver = Solver::start(puzzle(1, u64::MAX), 0, 2);
+        let shared = Arc::downgrade(&solver.shared);
+        drop(solver);
+        assert!(shared.upgrade().is_none(), "a thread still runs");
+    }
+
+    #[test]
+    fn progress_shows_speed_and_expected_time() {
+        let text = progress(2_000_000, Duration::from_secs(2), 10_000_000, 2, 77);
+        assert_eq!(text, "block 77: 1.00 million hashes a second on 2 threads, about 10 s are expected");
+        assert!(progress(0, Duration::ZERO, 1, 1, 7).ends_with("starting"));
+    }
 }

@@ -1,25 +1,25 @@
 //! From the words of a command line to the exact call.
 
 use super::{
-    delegation::change_take,
+    arguments::{Fraction, divide},
     governance::inner_line,
-    subnets::{Register, RegisterPow},
+    stake::change_take,
+    subnets::{Register, RegisterPow, Solution},
     weights::{Commit, RevealArgs, Secret, Timelocked, Weights, due, score},
     *,
 };
 use crate::cli::{
     chain_commands,
     commands::{self, Action, read, typed},
-    pow::Solution,
 };
 use taonet_chain::{
-    Authority, AxonInfo, Call, ConsensusMode, Hash, Keypair, PrometheusInfo, RootClaimType,
+    AccountId, Authority, AxonInfo, Call, ConsensusMode, Hash, Keypair, PrometheusInfo, RootClaimType,
     beacon::{LocalBeacon, Opened},
     call::{Field, Identity, SubnetIdentity},
     ledger::swaps::coldkey_hash,
     params::Param,
 };
-use taonet_node::proto;
+use taonet_node::{ApiError, proto};
 use taonet_subnets::{amount::Alpha, yuma::submission::WeightsPayload};
 
 fn account(uri: &str) -> AccountId {

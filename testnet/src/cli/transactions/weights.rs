@@ -10,24 +10,19 @@
 //! 5. A reveal opens the newest commit that is due and valid, which ends the older ones. Invalid ones are skipped.
 //! 6. Where weights must be hidden, `weights set` commits them with a time lock, as the official SDK does.
 
-use super::Subnet;
+use super::arguments::Subnet;
 use crate::{
     cli::{
         commands::{ChainCommand, plan_tx},
         keys, names,
-        session::{PlannedCall, Session},
+        session::{PlannedCall, SecretFile, Session},
         ui::system,
     },
     network::record::Home,
 };
 use clap::Args;
 use serde::{Deserialize, Serialize};
-use std::{
-    fs::{self, OpenOptions},
-    io::{ErrorKind, Write},
-    os::unix::fs::OpenOptionsExt,
-    path::PathBuf,
-};
+use std::{fs, io::ErrorKind, path::PathBuf};
 use taonet_chain::{
     AccountId, Call, CallError, Code, Hash, Reveal,
     beacon::{round_key, seal},
@@ -166,7 +161,7 @@ pub(super) fn score(text: &str) -> Result<f64, &'static str> {
 
 /// Committed weights with their salt, as they are stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::cli) struct Secret {
+pub(super) struct Secret {
     /// The committed hash.
     #[serde(skip)]
     pub(super) hash: Hash,
@@ -197,21 +192,6 @@ impl Secret {
         };
         let (hash, hotkey) = (Hash(commitment.hash()), signer.to_string());
         Ok(Secret { hash, hotkey, netuid, mechanism, uids, values, salt, version_key })
-    }
-
-    /// Stores the secret and returns the new file. There is none if the secret was stored before: its hash is the name.
-    pub(in crate::cli) fn store(&self) -> Result<Option<PathBuf>, ApiError> {
-        let file = file(&self.hash);
-        let text = serde_json::to_string_pretty(self).unwrap_or_default();
-        let written = fs::create_dir_all(file.with_file_name("")).and_then(|()| {
-            let mut new = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&file)?;
-            new.write_all(text.as_bytes())
-        });
-        match written {
-            Ok(()) => Ok(Some(file)),
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(None),
-            Err(error) => Err(system(file.display(), &error)),
-        }
     }
 
     /// The stored secret of a commit, if it was made here.
@@ -291,7 +271,8 @@ async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Res
     let salt: Vec<String> = secret.salt.iter().map(u16::to_string).collect();
     session.output.note(format!("salt {}", salt.join(",")));
     let call = Call::CommitWeights { netuid: secret.netuid, mechanism: secret.mechanism, hash: secret.hash };
-    Ok(PlannedCall { call, secret: Some(secret), revealed: Vec::new() })
+    let text = serde_json::to_string_pretty(&secret).unwrap_or_default();
+    Ok(PlannedCall { secret: Some(SecretFile { path: file(&secret.hash), text }), ..call.into() })
 }
 
 #[derive(Args)]

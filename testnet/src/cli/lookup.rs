@@ -1,0 +1,271 @@
+//! Finds the network that a command means: by its id, by the address of a node, or in a network file.
+
+use super::exit_code::{CliError, EXIT_USAGE};
+use crate::{
+    network::{
+        Options, hosts,
+        node::NodeState,
+        record::{Home, NodeRecord, Record},
+    },
+    screen::Screen,
+};
+use std::{
+    env, io,
+    net::{TcpStream, ToSocketAddrs},
+    path::{Path, PathBuf},
+    sync::Once,
+    time::Duration,
+};
+use taonet_chain::Code;
+use taonet_node::{ApiError, cli::Global};
+use taonet_simulator::{
+    harness::Setup,
+    scenario::{
+        ScenarioError,
+        read::{named_setup, network_tables, read_setup, with_network},
+    },
+};
+
+/// A node on this computer accepts a connection immediately, or not at all.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
+
+/// What to do if no network runs.
+const START: &str =
+    "See `taonet ls`, start one with `taonet up -d`, or name a node with --rpc http://host:port.";
+
+/// The network with the id `name`, or whose id begins with it. If several match, it is the one that runs.
+pub(super) fn find(name: Option<&str>) -> Result<Record, ApiError> {
+    find_by(name, choose)
+}
+
+/// The same for commands that stop or remove a network: if several match, none is chosen, even if only one runs.
+pub(super) fn find_only(name: Option<&str>) -> Result<Record, ApiError> {
+    find_by(name, only)
+}
+
+fn find_by(
+    name: Option<&str>,
+    choose: fn(Vec<Record>, &str) -> Result<Record, Vec<String>>,
+) -> Result<Record, ApiError> {
+    let home = Home::find();
+    choose(home.records(), name.unwrap_or_default()).map_err(|fitting| {
+        if fitting.is_empty() {
+            let what = name.map_or("no network".to_owned(), |name| format!("no network `{name}`"));
+            let sentence = format!("{what} in {}", home.path().display());
+            return ApiError::new(Code::NotFound, "NetworkDown", sentence, START);
+        }
+        let sentence = format!("several networks fit: {}", fitting.join(", "));
+        ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, "Name one with --network.")
+    })
+}
+
+/// The only network that matches, or the ids of all that do. If some of them run, the others do not count.
+fn choose(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
+    records.retain(|record| record.id.starts_with(name));
+    if records.iter().all(|record| record.id != name) && records.iter().any(Record::is_running) {
+        records.retain(Record::is_running);
+    }
+    only(records, name)
+}
+
+/// The only network that matches, running or not, or the ids of all that do.
+fn only(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
+    if let Some(exact) = records.iter().position(|record| record.id == name) {
+        return Ok(records.swap_remove(exact));
+    }
+    records.retain(|record| record.id.starts_with(name));
+    match records.len() {
+        1 => Ok(records.remove(0)),
+        _ => Err(records.into_iter().map(|record| record.id).collect()),
+    }
+}
+
+/// The address of the node that a command asks: from --rpc, or of the first node of the network that can answer.
+pub(super) fn address(global: &Global) -> Result<String, ApiError> {
+    if let Some(first) = global.rpc.first() {
+        return Ok(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first).clone());
+    }
+    match &global.network {
+        Some(address) if address.contains(':') => Ok(address.clone()),
+        name => address_in(&find(name.as_deref())?),
+    }
+}
+
+fn address_in(record: &Record) -> Result<String, ApiError> {
+    // The system accepts connections for a paused node, which answers none.
+    let is_paused = |node: &&NodeRecord| NodeState::of(node.process) == NodeState::Paused;
+    let mut others = record.nodes.iter().filter(|node| !is_paused(node));
+    if let Some(node) = others.find(|node| accepts_connections(&node.rpc)) {
+        return Ok(node.rpc.clone());
+    }
+    let (name, state, hint) = match record.nodes.iter().any(|node| is_paused(&node)) {
+        true => ("NetworkPaused", "paused", "Resume it with `taonet net resume all`."),
+        false => ("NetworkDown", "not running", START),
+    };
+    Err(ApiError::new(Code::NotFound, name, format!("{} is {state}", record.id), hint))
+}
+
+fn accepts_connections(address: &str) -> bool {
+    let socket = address.split_once("://").map_or(address, |(_, socket)| socket).trim_end_matches('/');
+    let mut sockets = socket.to_socket_addrs().into_iter().flatten();
+    sockets.any(|socket| TcpStream::connect_timeout(&socket, CONNECT_TIMEOUT).is_ok())
+}
+
+/// The network of a command, if it runs on this computer.
+pub(super) fn record(global: &Global) -> Option<Record> {
+    let address = global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')));
+    let Some(address) = address else { return find(global.network.as_deref()).ok() };
+    let socket = |url: &str| url.trim_end_matches('/').rsplit('/').next().map(str::to_owned);
+    let has_node = |record: &Record| record.nodes.iter().any(|node| socket(&node.rpc) == socket(address));
+    Home::find().records().into_iter().filter(has_node).max_by_key(Record::is_running)
+}
+
+/// The text of a scenario or a network file, and the name of its file or bundled scenario.
+#[derive(Debug)]
+pub(super) struct Source {
+    pub(super) name: String,
+    /// With the network file that it names.
+    pub(super) text: String,
+    /// The folder of the file that describes the network.
+    pub(super) folder: PathBuf,
+}
+
+impl Source {
+    pub(super) fn invalid(&self, error: &ScenarioError) -> CliError {
+        let hint = "Correct this line of the file and run it again.";
+        CliError::new(format!("{}: {error}", self.name), hint).exit_code(EXIT_USAGE)
+    }
+
+    pub(super) fn new(name: &str, text: &str) -> Source {
+        Source { name: name.to_owned(), text: text.to_owned(), folder: ".".into() }
+    }
+
+    fn of_file(file: &Path) -> Result<Source, CliError> {
+        let text = taonet_node::files::read(file).map_err(|error| cannot_read(file, &error))?;
+        let folder = file.parent().filter(|folder| folder != &Path::new("")).unwrap_or(Path::new("."));
+        Ok(Source { name: file.display().to_string(), text, folder: folder.into() })
+    }
+
+    pub(super) fn read(file: &Path) -> Result<Source, CliError> {
+        let source = Source::of_file(file)?;
+        let Some(named) = named_setup(&source.text) else { return Ok(source) };
+        let network = Source::of_file(&source.folder.join(named))?;
+        let tables = network_tables(&network.text).map_err(|error| network.invalid(&error))?;
+        let text = with_network(&source.text, &tables).map_err(|error| source.invalid(&error))?;
+        Ok(Source { text, folder: network.folder, ..source })
+    }
+
+    /// The network that it describes.
+    pub(super) fn setup(&self) -> Result<Setup, CliError> {
+        read_setup(&self.text).map_err(|error| self.invalid(&error))
+    }
+}
+
+pub(super) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
+    let message = format!("cannot read {}: {error}", path.display());
+    CliError::new(message, "Name a text file that you may read.").exit_code(EXIT_USAGE)
+}
+
+/// The options and the text of a network file.
+pub(super) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
+    let source = Source::read(file)?;
+    let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
+    let wrong = |what| {
+        CliError::new(format!("{}: {what}", file.display()), "Correct the file and run it again.")
+            .exit_code(EXIT_USAGE)
+    };
+    Ok((options.map_err(wrong)?, source.text))
+}
+
+/// The network of the file that the environment names. A command can work without it, so an error is only a warning.
+pub(super) fn from_environment(quiet: bool) -> Option<Options> {
+    static WARNED: Once = Once::new();
+    let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
+    let warn = |error: CliError| {
+        WARNED.call_once(|| {
+            Screen::new(quiet).line(format!("warning: no names from {}: {}", hosts::SETUP, error.error))
+        });
+    };
+    network_file(file.as_ref(), None).map(|(options, _)| options).map_err(warn).ok()
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+    use crate::network::{process::Process, record::SCHEMA};
+    use std::{net::TcpListener, process::Command};
+
+    /// A network with nodes that do not run.
+    pub(in crate::cli) fn record(id: &str, nodes: usize) -> Record {
+        let node = |index: usize| NodeRecord {
+            name: format!("n{index}"),
+            process: None,
+            dir: PathBuf::new(),
+            rpc: "http://127.0.0.1:1".into(),
+            metrics: String::new(),
+            substrate: None,
+            p2p: Vec::new(),
+            authority: String::new(),
+            uri: String::new(),
+            log: PathBuf::new(),
+        };
+        Record {
+            schema: SCHEMA,
+            id: id.into(),
+            preset: "dev".into(),
+            genesis: String::new(),
+            dir: PathBuf::new(),
+            binary: PathBuf::new(),
+            supervisor: None,
+            slot_ms: 250,
+            nodes: (0..nodes).map(node).collect(),
+            neurons: Vec::new(),
+            accounts: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_network_is_found_by_the_beginning_of_its_id_and_the_running_one_first() {
+        let up = |id: &str| {
+            let mut record = record(id, 1);
+            record.nodes[0].process = Some(Process::this());
+            record
+        };
+        let found = |name: &str, records: Vec<Record>| choose(records, name).map(|record| record.id);
+        assert_eq!(found("", vec![up("a")]), Ok("a".into()));
+        assert_eq!(found("", vec![up("a"), record("b", 1)]), Ok("a".into()), "only one runs");
+        assert_eq!(found("", vec![record("b", 1)]), Ok("b".into()), "a stopped one can be removed");
+        assert_eq!(found("", vec![]), Err(vec![]));
+        assert_eq!(found("b", vec![up("a")]), Err(vec![]));
+        assert_eq!(found("", vec![up("a"), up("b")]), Err(vec!["a".into(), "b".into()]));
+        assert_eq!(found("quiet-f", vec![up("loud-owl"), up("quiet-falcon")]), Ok("quiet-falcon".into()));
+        assert_eq!(found("dev", vec![up("dev"), up("dev-2")]), Ok("dev".into()));
+        let only_one = only(vec![up("a"), record("b", 1)], "").map(|record| record.id);
+        assert_eq!(only_one, Err(vec!["a".into(), "b".into()]), "only a named network is removed");
+    }
+
+    #[test]
+    fn the_first_node_that_accepts_connections_and_is_not_paused_is_asked() {
+        let listen = || TcpListener::bind("127.0.0.1:0").expect("a port");
+        let address =
+            |listener: &TcpListener| format!("http://{}", listener.local_addr().expect("an address"));
+        let (first, second) = (listen(), listen());
+        let global = Global { rpc: vec!["http://127.0.0.1:1".into(), address(&first)], ..Global::default() };
+        assert_eq!(super::address(&global), Ok(address(&first)));
+
+        let log = tempfile::NamedTempFile::new().expect("a file");
+        let paused =
+            Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path()).expect("it runs");
+        assert!(paused.pause());
+        let mut network = record("dev", 2);
+        (network.nodes[0].process, network.nodes[0].rpc) = (Some(paused), address(&first));
+        network.nodes[1].rpc = address(&second);
+        assert_eq!(address_in(&network), Ok(address(&second)));
+        drop(second);
+        assert_eq!(address_in(&network).expect_err("no node answers").name, "NetworkPaused");
+        network.nodes[0].process = None;
+        drop(first);
+        assert_eq!(address_in(&network).expect_err("no node runs").name, "NetworkDown");
+        assert!(paused.kill());
+    }
+}

@@ -1,0 +1,102 @@
+//! The arguments that several transactions share: a subnet, a hotkey, a switch and a fraction.
+
+use crate::cli::names;
+use clap::{Args, ValueEnum};
+use std::str::FromStr;
+use taonet_chain::AccountId;
+use taonet_node::ApiError;
+use taonet_subnets::amount::{RAO_PER_TAO, Tao};
+
+/// A subnet, as a positional argument or as an option.
+#[derive(Clone, Debug, Args)]
+pub(super) struct Subnet {
+    /// Short for --netuid
+    #[arg(value_name = "NETUID", hide = true, conflicts_with = "named")]
+    positional: Option<u16>,
+    /// The subnet
+    #[arg(long = "netuid", short = 'u', required = true)]
+    named: Option<u16>,
+}
+
+impl Subnet {
+    pub(super) fn netuid(&self) -> u16 {
+        // One of the two is required.
+        self.positional.or(self.named).unwrap_or_default()
+    }
+}
+
+#[derive(Clone, Debug, Args)]
+pub(super) struct Hotkey {
+    /// The hotkey [default: the signer]
+    #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
+    hotkey: Option<String>,
+}
+
+impl Hotkey {
+    pub(super) fn or(&self, signer: AccountId) -> Result<AccountId, ApiError> {
+        account_or(self.hotkey.as_ref(), signer)
+    }
+}
+
+#[derive(Args)]
+pub(super) struct HotkeyOnSubnet {
+    #[command(flatten)]
+    pub(super) subnet: Subnet,
+    #[command(flatten)]
+    pub(super) hotkey: Hotkey,
+}
+
+/// The account with a name; without one, the signer.
+pub(super) fn account_or(name: Option<&String>, signer: AccountId) -> Result<AccountId, ApiError> {
+    name.map_or(Ok(signer), |name| names::account(name))
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Switch {
+    On,
+    Off,
+}
+
+/// A part of a whole in billionths: `0.18` or `18%`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Fraction(pub(super) u64);
+
+impl Fraction {
+    /// The part of `whole`, rounded down.
+    pub(super) fn of(self, whole: u64) -> u64 {
+        // A part is at most one, so the result is at most `whole`.
+        (u128::from(whole) * u128::from(self.0) / u128::from(RAO_PER_TAO)) as u64
+    }
+
+    /// The part in 65,535ths, rounded down.
+    pub(super) fn of_u16(self) -> u16 {
+        self.of(u16::MAX.into()) as u16
+    }
+}
+
+impl FromStr for Fraction {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Fraction, &'static str> {
+        let (number, scale) = text.strip_suffix('%').map_or((text, 1), |percent| (percent, 100));
+        let part = number.parse::<Tao>().ok().map(|number| number.units() / scale);
+        let part = part.filter(|part| *part <= RAO_PER_TAO).map(Fraction);
+        part.ok_or("expected a number from 0 to 1, such as 0.18, or from 0% to 100%")
+    }
+}
+
+/// Whole numbers in the proportions of `parts` that sum to exactly `whole`: the remainder of the rounding goes to the
+/// first parts above 0. `None` if all parts are 0.
+pub(super) fn divide(parts: &[Fraction], whole: u16) -> Option<Vec<u16>> {
+    let sum = parts.iter().fold(0u64, |sum, part| sum.saturating_add(part.0));
+    // Each is at most `whole`, as no part is more than the sum.
+    let share =
+        |part: &Fraction| Some((u128::from(whole) * u128::from(part.0)).checked_div(sum.into())? as u16);
+    let mut shares: Vec<u16> = parts.iter().map(share).collect::<Option<_>>()?;
+    let mut left = whole.saturating_sub(shares.iter().fold(0, |sum, share| sum.saturating_add(*share)));
+    for (share, _) in shares.iter_mut().zip(parts).filter(|(_, part)| part.0 > 0) {
+        let more = left.min(1);
+        (*share, left) = (share.saturating_add(more), left.saturating_sub(more));
+    }
+    Some(shares)
+}
