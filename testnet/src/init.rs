@@ -161,14 +161,8 @@ fn is_checkout(folder: &Path) -> bool {
     manifest.lines().any(|line| line == "name = \"taonet-testnet\"")
 }
 
-/// A file of the crate.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct File {
-    /// The path in the crate, with `/` between folders.
-    pub path: String,
-    /// Its contents.
-    pub text: String,
-}
+/// The path of a file in the new folder, and its contents.
+pub type File = (&'static str, String);
 
 /// All files of a crate with this name.
 pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
@@ -181,14 +175,12 @@ pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
             .replace("my-subnet", &name.0)
             .replace("my_subnet", &name.0.replace('-', "_"))
     };
-    FILES.iter().map(|(path, text)| File { path: (*path).to_owned(), text: fill(text) }).collect()
+    FILES.map(|(path, text)| (path, fill(text))).into()
 }
 
 /// All files of a subnet in Python with this name.
 pub fn python_skeleton(name: &Name) -> Vec<File> {
-    PYTHON_FILES
-        .map(|(path, text)| File { path: path.to_owned(), text: text.replace("my-subnet", &name.0) })
-        .into()
+    PYTHON_FILES.map(|(path, text)| (path, text.replace("my-subnet", &name.0))).into()
 }
 
 /// Lets Cargo adapt the lock files to the crates, so that `--locked` works. Returns `false` if Cargo is missing or
@@ -201,11 +193,11 @@ pub fn prune_locks(folder: &Path) -> bool {
     })
 }
 
-/// Writes files into a new or empty folder.
+/// Writes files into a new or empty folder, and returns their paths.
 ///
 /// # Errors
 /// If the folder is not empty or cannot be written.
-pub fn write(folder: &Path, files: &[File]) -> Result<(), ApiError> {
+pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();
         let remedy = "name a folder that you may write, on a disk with free space";
@@ -216,13 +208,13 @@ pub fn write(folder: &Path, files: &[File]) -> Result<(), ApiError> {
         let sentence = format!("{} is not empty", folder.display());
         return Err(ApiError::invalid(sentence, "name a new folder; nothing was written"));
     }
-    for File { path, text } in files {
+    for (path, text) in &files {
         let path = folder.join(path);
         let parent = path.parent().unwrap_or(folder);
         fs::create_dir_all(parent).map_err(failed(parent))?;
         fs::write(&path, text).map_err(failed(&path))?;
     }
-    Ok(())
+    Ok(files.into_iter().map(|(path, _)| path).collect())
 }
 
 #[cfg(test)]
@@ -255,12 +247,12 @@ mod tests {
         ];
         for (origin, says) in table {
             let files = skeleton(&Name::new("coin-subnet").expect("a name"), &origin);
-            for File { path, text } in &files {
+            for (path, text) in &files {
                 assert!(!text.contains("my-subnet") && !text.contains("my_subnet"), "{path}");
                 // The other double braces are GitHub's.
                 assert!(path.ends_with("ci.yml") || !text.contains("{{"), "{path}");
             }
-            let manifest = &files[0].text;
+            let manifest = &files[0].1;
             assert!(manifest.contains(&format!("taonet-simulator = {says}\n")), "{manifest}");
             assert!(manifest.parse::<toml::Table>().is_ok(), "{manifest}");
         }

@@ -2,7 +2,7 @@
 
 use super::{
     keys, lookup, names, session,
-    ui::{Outcome, Output, Signals, Table, amount, block_on, exact, harmless, shorten},
+    ui::{Outcome, Output, Signals, Table, amount, block_on, exact, shorten, without_control_codes},
 };
 use crate::network::neurons::TOUR;
 use clap::Args;
@@ -321,7 +321,7 @@ impl Report {
                 Some(block) => format!("by block {block} the miners collected, and bought {alpha} α"),
                 None => format!("the miners will collect it, and buy about {alpha} α at {price} τ"),
             };
-            lines.push(format!("paid       {} τ to {}; {effect}", exact(*paid), harmless(name)));
+            lines.push(format!("paid       {} τ to {}; {effect}", exact(*paid), without_control_codes(name)));
         }
         let deposits: u64 = self.purchases.iter().map(|purchase| purchase.deposit.units()).sum();
         if deposits > 0 {
@@ -351,8 +351,9 @@ impl Report {
         let mut shares: Vec<(&str, u64)> = beliefs.iter().take(1).flat_map(Belief::shares).collect();
         shares.sort_by_key(|(_, share)| Reverse(*share));
         let likely = shares.iter().take(3).filter(|(_, share)| share * 100 >= WHOLE);
-        let shown: Vec<String> =
-            likely.map(|(guess, share)| format!("{} ({} %)", harmless(guess), share * 100 / WHOLE)).collect();
+        let shown: Vec<String> = likely
+            .map(|(guess, share)| format!("{} ({} %)", without_control_codes(guess), share * 100 / WHOLE))
+            .collect();
         if shown.is_empty() { "no guess".to_owned() } else { shown.join("  ") }
     }
 }

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     network::{
         record::{Home, NodeRecord, Record},
-        time::{TimeControl, word},
+        time::{TimeControl, mode_name},
     },
     screen::Screen,
 };
@@ -72,7 +72,7 @@ pub(super) enum Dev {
 
 fn production(name: &str) -> Result<Production, &'static str> {
     let mut all = [Production::Interval, Production::Manual, Production::Instant].into_iter();
-    all.find(|production| word(*production) == name).ok_or("expected interval, manual or instant")
+    all.find(|production| mode_name(*production) == name).ok_or("expected interval, manual or instant")
 }
 
 impl Dev {
@@ -185,7 +185,8 @@ async fn or_signal<T>(
         done = work => done,
         signal = signals.next() => {
             let message = format!("{signal}: stopped before the end; blocks that were mined stay");
-            Err(CliError::new(message, "See the current height: taonet status").exit_code(EXIT_INTERRUPTED))
+            let error = CliError::new(message, "See the current height: taonet status");
+            Err(CliError { exit_code: EXIT_INTERRUPTED, ..error })
         }
     }
 }
@@ -221,7 +222,7 @@ pub(super) async fn make_block(address: &str) -> Result<(), ApiError> {
     let time_control = TimeControl::of(&record).await?;
     let work = async {
         let mined = time_control.mine(Until::Blocks(1), |_| {}).await?;
-        Ok(time_control.gather(mined.height, TimeControl::time_limit(1), |_| {}).await?)
+        Ok(time_control.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await?)
     };
     let made = paused(&time_control, async |signals| or_signal(signals, work).await).await;
     made.map_err(|error| error.error)
@@ -250,7 +251,7 @@ async fn mine(
         let mined_s = started.elapsed().as_secs_f64();
         let show =
             |last: u64| screen.long_progress(&format!(" block {}: the last node is at {last}", mined.height));
-        time_control.gather(mined.height, TimeControl::time_limit(mined.blocks), show).await?;
+        time_control.wait_for_all(mined.height, TimeControl::time_limit(mined.blocks), show).await?;
         Ok((mined, goal.minted, mined_s, started.elapsed().as_secs_f64()))
     };
     let (mined, minted, mined_s, all_s) =
@@ -280,13 +281,13 @@ async fn blocks(
     let nodes = time_control.controls().await?;
     let values = nodes.iter().map(|(name, control)| {
         json!({
-            "node": name, "blocks": word(control.production()), "height": control.height,
+            "node": name, "blocks": mode_name(control.production()), "height": control.height,
             "hash": control.hash, "clock_ms": control.clock_ms, "offset_ms": control.offset_ms,
             "branch": control.branch,
         })
     });
     let lines = nodes.iter().map(|(name, control)| {
-        let (mode, height, branch) = (word(control.production()), control.height, control.branch);
+        let (mode, height, branch) = (mode_name(control.production()), control.height, control.branch);
         let ahead = control.offset_ms as f64 / 1_000.0;
         format!("{name}  {mode:<8}  block {height:<8}  clock {ahead:+.1} s  branch {branch}")
     });

@@ -28,8 +28,9 @@ impl CliError {
         ApiError::new(Code::Unknown, "CommandFailed", message, hint).into()
     }
 
-    pub(super) fn exit_code(self, exit_code: u8) -> CliError {
-        CliError { exit_code, ..self }
+    /// An error with the exit code [`EXIT_USAGE`].
+    pub(super) fn usage(message: impl Display, hint: &str) -> CliError {
+        CliError { exit_code: EXIT_USAGE, ..CliError::new(message, hint) }
     }
 }
 

@@ -60,9 +60,10 @@ REGISTRATION  what a UID costs";
 pub(super) async fn show(session: &Session, wanted: History) -> Result<(), ApiError> {
     let (client, mut screen) = (&session.client, session.output.screen());
     let (netuid, hotkey) = match &wanted.neuron {
-        Some(text) => names::neuron(client, wanted.netuid, text)
-            .await
-            .map(|(netuid, key)| (netuid, Some(key.to_string())))?,
+        Some(text) => {
+            let (netuid, hotkey) = names::neuron(client, wanted.netuid, text).await?;
+            (netuid, Some(hotkey.to_string()))
+        }
         None => (wanted.netuid, None),
     };
     let netuid = netuid.unwrap_or(1);

@@ -68,7 +68,7 @@ impl Load {
         let round = runtime.block_on(self.send(target, &mut screen));
         screen.end_status();
         let round = round.map_err(|error| match error.downcast_ref::<ApiError>() {
-            Some(fault) => fault.clone().into(),
+            Some(error) => error.clone().into(),
             None => CliError::new(error, "See `taonet status`, or name accounts with a balance with --from."),
         })?;
         let on_time = round.on_time();

@@ -1,6 +1,6 @@
 //! Finds the network that a command means: by its id, by the address of a node, or in a network file.
 
-use super::exit_code::{CliError, EXIT_USAGE};
+use super::exit_code::CliError;
 use crate::{
     network::{
         Options, hosts,
@@ -133,7 +133,7 @@ pub(super) struct Source {
 impl Source {
     pub(super) fn invalid(&self, error: &ScenarioError) -> CliError {
         let hint = "Correct this line of the file and run it again.";
-        CliError::new(format!("{}: {error}", self.name), hint).exit_code(EXIT_USAGE)
+        CliError::usage(format!("{}: {error}", self.name), hint)
     }
 
     pub(super) fn new(name: &str, text: &str) -> Source {
@@ -163,17 +163,15 @@ impl Source {
 
 pub(super) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
     let message = format!("cannot read {}: {error}", path.display());
-    CliError::new(message, "Name a text file that you may read.").exit_code(EXIT_USAGE)
+    CliError::usage(message, "Name a text file that you may read.")
 }
 
 /// The options and the text of a network file.
 pub(super) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
     let source = Source::read(file)?;
     let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
-    let wrong = |what| {
-        CliError::new(format!("{}: {what}", file.display()), "Correct the file and run it again.")
-            .exit_code(EXIT_USAGE)
-    };
+    let wrong =
+        |what| CliError::usage(format!("{}: {what}", file.display()), "Correct the file and run it again.");
     Ok((options.map_err(wrong)?, source.text))
 }
 
@@ -183,7 +181,7 @@ pub(super) fn from_environment(quiet: bool) -> Option<Options> {
     let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
     let warn = |error: CliError| {
         WARNED.call_once(|| {
-            Screen::new(quiet).line(format!("warning: no names from {}: {}", hosts::SETUP, error.error))
+            Screen::new(quiet).line(format!("warning: no names from {}: {}", hosts::SETUP, error.error));
         });
     };
     network_file(file.as_ref(), None).map(|(options, _)| options).map_err(warn).ok()

@@ -10,7 +10,7 @@ use super::{
     lookup::network_file,
     offline,
     sim::{self, Partial, ShardResult},
-    ui::{CliError, EXIT_USAGE, Outcome, Output, block_on, system},
+    ui::{CliError, Outcome, Output, block_on, system},
 };
 use crate::network::{
     hosts,
@@ -20,14 +20,9 @@ use crate::network::{
 use clap::{Args, Parser, Subcommand};
 use serde_json::json;
 use std::{
-    collections::BTreeMap, env, fmt::Display, fs, io, os::unix::process::CommandExt, path::PathBuf,
-    process::ExitCode,
+    collections::BTreeMap, env, fs, io, os::unix::process::CommandExt, path::PathBuf, process::ExitCode,
 };
 use taonet_simulator::lab;
-
-fn usage(message: impl Display, hint: &str) -> CliError {
-    CliError::new(message, hint).exit_code(EXIT_USAGE)
-}
 
 #[derive(Debug, Args)]
 pub(super) struct Start {
@@ -63,7 +58,7 @@ impl Start {
         if !self.insecure {
             let message =
                 "everybody who reaches these nodes controls the network, because its keys are public";
-            return Err(usage(
+            return Err(CliError::usage(
                 message,
                 "Use it only in a private network, and confirm that with --insecure.",
             ));
@@ -73,18 +68,12 @@ impl Start {
         let (home, member) = (Home::find(), (self.name.as_str(), self.port.unwrap_or(0)));
         block_on(async {
             let command = hosts::command(&home, &options, &self.hosts, member, &mut output.screen()).await;
-            Err(
-                match command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec())
-                {
-                    error if error.kind() == io::ErrorKind::InvalidInput => {
-                        usage(error, "See `taonet start --help`.")
-                    }
-                    error => {
-                        system(format!("cannot start {} in {}", self.name, home.path().display()), &error)
-                            .into()
-                    }
-                },
-            )
+            let error =
+                command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec());
+            if error.kind() == io::ErrorKind::InvalidInput {
+                return Err(CliError::usage(error, "See `taonet start --help`."));
+            }
+            Err(system(format!("cannot start {} in {}", self.name, home.path().display()), &error).into())
         })
     }
 }
@@ -129,14 +118,15 @@ impl Export {
             Taonet::try_parse_from(line).map_err(|error| {
                 let text = error.to_string();
                 let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
-                usage(
+                CliError::usage(
                     format!("the Job could not run: {why}"),
                     "After --, write sim storm or lab consensus-map.",
                 )
             })?;
             manifests.job(&words, shards.unwrap_or(1))
         };
-        let objects = objects.map_err(|what| usage(what, "See `taonet export kubernetes --help`."))?;
+        let objects =
+            objects.map_err(|what| CliError::usage(what, "See `taonet export kubernetes --help`."))?;
         output.result(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || yaml(&objects));
         Ok(ExitCode::SUCCESS)
     }
@@ -172,7 +162,7 @@ impl Join {
 
 /// The sum of all shards in a text, or the first that failed.
 fn joined(text: &str) -> Result<Partial, CliError> {
-    let wrong = |message: String| usage(message, "Pass the output of every shard of one command.");
+    let wrong = |message: String| CliError::usage(message, "Pass the output of every shard of one command.");
     let lines: Vec<ShardResult> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     if let Some(pair) = lines.windows(2).find(|pair| pair[0].work != pair[1].work) {
         return Err(wrong(format!(

@@ -90,14 +90,18 @@ enum Command {
     /// Create your own subnet in Python or Rust: miner, validator, and tests on a whole chain
     Init(offline::Init),
     /// Run experiments with the incentive mechanism
+    #[command(subcommand)]
     Lab(offline::Lab),
     /// Simulate networks in one process and inject faults
+    #[command(subcommand)]
     Sim(sim::Sim),
     /// Send traffic through a network and measure its throughput
     Load(load::Load),
     /// Run scenarios: networks described in a file, with assertions
+    #[command(subcommand)]
     Scenario(scenario::Scenario),
     /// Run a directory of golden vectors
+    #[command(subcommand)]
     Conformance(offline::Conformance),
     /// Run one node or neuron of a network that spans several computers
     Start(machines::Start),

@@ -14,17 +14,17 @@
 
 use super::{
     lookup::find_only,
-    networks::{standstill, statuses},
+    networks::{statuses, why_no_blocks},
     ui::{CliError, Outcome, Output, Table, block_on, prefix, system},
 };
 use crate::network::{
     epochs,
     links::{Change, Faults, Quorum},
     neurons,
-    node::{self, NetworkError, Node, NodeState},
+    node::{self, Node, NodeState},
     process::Process,
     record::{NodeRecord, Record},
-    time::{Productions, word},
+    time::{Productions, mode_name},
 };
 use crate::screen::Screen;
 use clap::{Args, Subcommand};
@@ -154,7 +154,7 @@ impl Processes {
         let done = action.run(record, &names.names, with_neurons, &mut output.screen()).await;
         if action == Action::Resume {
             // A paused node could not be told about changes of its links.
-            read(record)?.tell(record).await?;
+            read(record)?.send(record).await?;
         }
         done
     }
@@ -177,12 +177,12 @@ impl Net {
             Net::Link(link) => change(&record, link).await?,
         };
         let (faults, statuses) = (read(&record)?, statuses(&record).await);
-        let (reach, productions) = (Quorum::of(&record, &statuses), Productions::ask(&record).await);
-        let mut value = as_json(&record, &faults, &statuses, reach, &done);
-        value["blocks"] = json!(productions.common().map(word));
+        let (quorum, productions) = (Quorum::of(&record, &statuses), Productions::ask(&record).await);
+        let mut value = as_json(&record, &faults, &statuses, quorum, &done);
+        value["blocks"] = json!(productions.common().map(mode_name));
         output.result(&value, || {
             let what = if done.is_empty() { show(&record, &faults, &statuses) } else { done.clone() + "\n" };
-            what + &standstill((!starts_nodes).then_some(reach), &productions)
+            what + &why_no_blocks((!starts_nodes).then_some(quorum), &productions)
         });
         Ok(())
     }
@@ -195,7 +195,7 @@ fn read(record: &Record) -> Result<Faults, CliError> {
 /// Stores the links and tells the nodes. Returns a line about the nodes that could not be told.
 async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
     faults.write(record).map_err(|error| system("links.toml", &error))?;
-    let absent = faults.tell(record).await?;
+    let absent = faults.send(record).await?;
     if absent.is_empty() {
         return Ok(String::new());
     }
@@ -218,7 +218,7 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
     let later = apply(record, &faults).await?;
     let mut nodes = Vec::new();
     for node in record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
-        let client = node.connect().await.map_err(|error| NetworkError::of(node, error))?;
+        let client = node.connect().await.map_err(|error| node.failure(error))?;
         nodes.push(Node { record: node.clone(), client });
     }
     if nodes.len() * 3 <= record.nodes.len() * 2 {
@@ -226,7 +226,7 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
     }
     let mut height = 0;
     for node in &nodes {
-        let status = node.client.status().await.map_err(|error| NetworkError::of(&node.record, error))?;
+        let status = node.client.status().await.map_err(|error| node.record.failure(error))?;
         height = height.max(status.height);
     }
     let agreed = if Productions::ask(record).await.is_held() {
@@ -309,7 +309,7 @@ fn links(record: &Record, faults: &Faults) -> Vec<String> {
         let (from, to) = (&record.nodes.get(from)?.name, &record.nodes.get(to)?.name);
         Some(format!("{from} {arrow} {to}  {}", describe(&link)))
     };
-    faults.broken().filter_map(line).collect()
+    faults.faulty_links().filter_map(line).collect()
 }
 
 /// `latency 40 ms ± 10 ms, loss 1 %`.
@@ -335,7 +335,7 @@ fn as_json(
     record: &Record,
     faults: &Faults,
     statuses: &[Option<Status>],
-    reach: Quorum,
+    quorum: Quorum,
     done: &str,
 ) -> Value {
     let node = |(node, status): (&NodeRecord, &Option<Status>)| {
@@ -358,9 +358,9 @@ fn as_json(
         "done": done,
         "seed": faults.seed,
         "nodes": record.nodes.iter().zip(statuses).map(node).collect::<Vec<_>>(),
-        "links": faults.broken().map(link).collect::<Vec<_>>(),
-        "reach": reach,
-        "moving": reach.suffices(),
+        "links": faults.faulty_links().map(link).collect::<Vec<_>>(),
+        "reach": quorum,
+        "moving": quorum.suffices(),
     })
 }
 
@@ -384,11 +384,11 @@ impl Action {
     }
 
     /// Whether it changes a node in this state.
-    fn changes(self, life: NodeState) -> bool {
+    fn changes(self, state: NodeState) -> bool {
         match self {
-            Action::Kill => life != NodeState::Ended,
-            Action::Pause => life == NodeState::Running,
-            Action::Resume => life == NodeState::Paused,
+            Action::Kill => state != NodeState::Ended,
+            Action::Pause => state == NodeState::Running,
+            Action::Resume => state == NodeState::Paused,
             Action::Restart => true,
         }
     }
@@ -435,12 +435,11 @@ impl Action {
         }
         let done = if done.is_empty() { "none".to_owned() } else { named(record, &done) };
         let summary = format!("{}: {done}{}", self.past(), left_as_they_are(record, &unchanged));
-        match failed {
-            Some(failure) => {
-                Err(NetworkError { check: format!("{}\n{summary}", failure.check), ..failure }.into())
-            }
-            None => Ok(summary),
-        }
+        let Some(mut error) = failed else { return Ok(summary) };
+        // The summary goes between the message and the log lines below it.
+        let end = error.sentence.find('\n').unwrap_or(error.sentence.len());
+        error.sentence.insert_str(end, &format!("\n{summary}"));
+        Err(error.into())
     }
 
     /// Those to change, and those that are left as they are (rules 4 and 5).
@@ -453,11 +452,11 @@ impl Action {
         let members: Vec<_> = record.members().collect();
         let all = if with_neurons { members.len() } else { record.nodes.len() };
         let chosen = select_of(record, names, members.len(), all)?;
-        let life = |index: &usize| NodeState::of(members[*index].1);
+        let state = |index: &usize| NodeState::of(members[*index].1);
         if split(names).any(|name| name == "all") {
-            return Ok(chosen.into_iter().partition(|index| self.changes(life(index))));
+            return Ok(chosen.into_iter().partition(|index| self.changes(state(index))));
         }
-        match chosen.iter().find(|index| self != Action::Restart && life(index) == NodeState::Ended) {
+        match chosen.iter().find(|index| self != Action::Restart && state(index) == NodeState::Ended) {
             Some(&ended) => Err(node::not_running(members[ended].0, members[ended].2).into()),
             None => Ok((chosen, Vec::new())),
         }

@@ -6,18 +6,17 @@ use super::{
 };
 use crate::network::{
     links::Quorum,
-    node::{NetworkError, NodeState},
+    node::NodeState,
     plan::Preset,
     process::stop_all,
     record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record},
-    time::{Productions, word},
+    time::{Productions, mode_name},
 };
 use clap::Args;
 use serde_json::{Value, json};
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom, Write, stdout},
-    path::PathBuf,
     process::ExitCode,
     time::Duration,
 };
@@ -35,16 +34,6 @@ const WORTH_KEEPING: Duration = Duration::from_secs(600);
 
 /// How often `taonet logs --follow` reads the files.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
-
-impl From<NetworkError> for CliError {
-    fn from(failure: NetworkError) -> CliError {
-        let hint = failure
-            .remedy
-            .as_deref()
-            .unwrap_or("Run the command again; `taonet status` and `taonet logs` show more.");
-        CliError::new(&failure, hint)
-    }
-}
 
 /// Lists every network that has a `network.json`.
 pub(super) fn list(output: Output) -> Outcome {
@@ -178,7 +167,7 @@ impl Status {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
         let (statuses, productions) =
             block_on(async { Ok((statuses(&record).await, Productions::ask(&record).await)) })?;
-        let reach = Quorum::of(&record, &statuses);
+        let quorum = Quorum::of(&record, &statuses);
         let state = |node: &NodeRecord, status: &Option<proto::Status>| match NodeState::of(node.process) {
             _ if status.is_some() => "running",
             NodeState::Running => "silent",
@@ -187,12 +176,12 @@ impl Status {
         let nodes = record.nodes.iter().zip(statuses);
         let nodes: Vec<_> =
             nodes.map(|(node, status)| (node, state(node, &status), status.unwrap_or_default())).collect();
-        let well = nodes.iter().all(|(_, state, _)| *state == "running")
+        let is_healthy = nodes.iter().all(|(_, state, _)| *state == "running")
             && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running");
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
-        let value = json!({ "id": record.id, "well": well, "moving": reach.suffices(), "reach": reach,
-            "blocks": productions.common().map(word), "nodes": nodes.iter().map(node_json).collect::<Vec<_>>(),
+        let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
+            "blocks": productions.common().map(mode_name), "nodes": nodes.iter().map(node_json).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode });
         Output::from(global).result(&value, || {
             let nodes = Table::new(&nodes)
@@ -212,14 +201,14 @@ impl Status {
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
             let (id, genesis) = (&record.id, prefix(&record.genesis));
-            let standstill = standstill(Some(reach), &productions);
+            let why_no_blocks = why_no_blocks(Some(quorum), &productions);
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice =
                 safe_mode.map(|until| super::screens::safe_mode_notice(until) + "\n").unwrap_or_default();
-            format!("network {id}   genesis {genesis}…{sdk}\n{notice}{tables}{standstill}")
+            format!("network {id}   genesis {genesis}…{sdk}\n{notice}{tables}{why_no_blocks}")
         });
-        Ok(ExitCode::from(u8::from(!well)))
+        Ok(ExitCode::from(u8::from(!is_healthy)))
     }
 }
 
@@ -256,9 +245,9 @@ fn resident_bytes(neuron: &NeuronRecord) -> u64 {
 }
 
 /// Why no blocks are made, or only on request.
-pub(super) fn standstill(reach: Option<Quorum>, productions: &Productions) -> String {
-    let reach = reach.filter(|reach| !reach.suffices());
-    let missing = reach.map(|reach| format!("no quorum: {reach}\n"));
+pub(super) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -> String {
+    let quorum = quorum.filter(|quorum| !quorum.suffices());
+    let missing = quorum.map(|quorum| format!("no quorum: {quorum}\n"));
     let manual = productions.sentence().map(|sentence| sentence + "\n");
     missing.into_iter().chain(manual).collect()
 }
@@ -319,11 +308,9 @@ impl Logs {
     }
 
     fn open(&self, record: &Record) -> Vec<(String, File)> {
-        let nodes = record.nodes.iter().map(|node| (&node.name, &node.log));
-        let neurons = record.neurons.iter().map(|neuron| (&neuron.name, &neuron.log));
-        let is_wanted = |(name, _): &(&String, &PathBuf)| self.names.is_empty() || self.names.contains(name);
-        let all = nodes.chain(neurons).filter(is_wanted);
-        all.filter_map(|(name, log)| Some((name.clone(), File::open(log).ok()?))).collect()
+        let is_wanted = |name: &str| self.names.is_empty() || self.names.iter().any(|wanted| wanted == name);
+        let wanted = record.members().filter(|(name, ..)| is_wanted(name));
+        wanted.filter_map(|(name, _, log)| Some((name.to_owned(), File::open(log).ok()?))).collect()
     }
 }
 

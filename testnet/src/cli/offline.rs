@@ -5,7 +5,7 @@ use super::{
     keys::{self, NamedKey},
     names,
     sim::{Partial, Shard},
-    ui::{CliError, EXIT_USAGE, Outcome, Output, Table},
+    ui::{CliError, Outcome, Output, Table},
 };
 use crate::{
     init::{self, Dependency, Name},
@@ -48,7 +48,13 @@ impl Init {
         if self.python {
             return self.python(output);
         }
-        let (name, origin, files) = self.write(output)?;
+        let (name, origin) = (self.name()?, self.origin()?);
+        let files = init::write(&self.folder, init::skeleton(&name, &origin))?;
+        if !init::prune_locks(&self.folder) {
+            output.note(
+                "the first `cargo test` downloads packages and updates Cargo.lock; --locked works after it",
+            );
+        }
         let (from, value) = match &origin {
             Dependency::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
             Dependency::Git { url, rev } => {
@@ -57,11 +63,9 @@ impl Init {
             }
         };
         let folder = self.folder.display();
-        if !output.json {
-            let mut screen = output.screen();
-            screen.done("subnet", format!("{name}, a crate of {} files", files.len()));
-            screen.done("taonet", from);
-        }
+        let mut screen = output.screen();
+        screen.done("subnet", format!("{name}, a crate of {} files", files.len()));
+        screen.done("taonet", from);
         let value =
             json!({ "name": name.to_string(), "folder": self.folder, "taonet": value, "files": files });
         output.result(&value, || folder.to_string());
@@ -76,9 +80,7 @@ impl Init {
 
     fn python(&self, output: Output) -> Outcome {
         let (name, folder) = (self.name()?, self.folder.display());
-        let files = init::python_skeleton(&name);
-        init::write(&self.folder, &files)?;
-        let files: Vec<String> = files.into_iter().map(|file| file.path).collect();
+        let files = init::write(&self.folder, init::python_skeleton(&name))?;
         output.screen().done("subnet", format!("{name}, {} files", files.len()));
         let value = json!({ "name": name.to_string(), "folder": self.folder, "files": files });
         output.result(&value, || folder.to_string());
@@ -95,36 +97,20 @@ impl Init {
         Name::new(&folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy())
     }
 
-    fn write(&self, output: Output) -> Result<(Name, Dependency, Vec<String>), ApiError> {
-        let name = self.name()?;
-        let origin = match (&self.path, &self.git) {
-            (Some(folder), _) => Dependency::checkout(folder)?,
-            (None, Some(url)) => Dependency::Git { url: url.clone(), rev: self.rev.clone() },
+    fn origin(&self) -> Result<Dependency, ApiError> {
+        match (&self.path, &self.git) {
+            (Some(folder), _) => Dependency::checkout(folder),
+            (None, Some(url)) => Ok(Dependency::Git { url: url.clone(), rev: self.rev.clone() }),
             (None, None) => {
-                let near: Vec<PathBuf> =
-                    [env::current_exe(), env::current_dir()].into_iter().flatten().collect();
-                Dependency::around(near.iter().map(PathBuf::as_path))?
+                let near = [env::current_exe(), env::current_dir()];
+                Dependency::around(near.iter().flatten().map(PathBuf::as_path))
             }
-        };
-        let files = init::skeleton(&name, &origin);
-        init::write(&self.folder, &files)?;
-        if !init::prune_locks(&self.folder) {
-            output.note(
-                "the first `cargo test` downloads packages and updates Cargo.lock; --locked works after it",
-            );
         }
-        Ok((name, origin, files.into_iter().map(|file| file.path).collect()))
     }
 }
 
-#[derive(Debug, Args)]
-pub(super) struct Conformance {
-    #[command(subcommand)]
-    kind: Vectors,
-}
-
 #[derive(Debug, Subcommand)]
-enum Vectors {
+pub(super) enum Conformance {
     /// Epochs: one JSON file per case
     Yuma {
         /// The directory with the files
@@ -140,13 +126,12 @@ enum Vectors {
 impl Conformance {
     /// Runs every file. Exit codes: 0 all passed; 1 some failed; 2 the directory cannot be read.
     pub(super) fn run(self, output: Output) -> Outcome {
-        let result = match &self.kind {
-            Vectors::Yuma { dir } => taonet_conformance::yuma(dir),
-            Vectors::Econ { dir } => taonet_conformance::econ(dir),
+        let result = match &self {
+            Conformance::Yuma { dir } => taonet_conformance::yuma(dir),
+            Conformance::Econ { dir } => taonet_conformance::econ(dir),
         };
-        let report = result.map_err(|error| {
-            CliError::new(error, "Name a folder with the JSON files of the vectors.").exit_code(EXIT_USAGE)
-        })?;
+        let report = result
+            .map_err(|error| CliError::usage(error, "Name a folder with the JSON files of the vectors."))?;
         let failures = report.failures.iter().map(|failure| {
             let taonet_conformance::Failure { file, case, field, expected, got } = failure;
             json!({ "file": file, "case": case, "field": field, "expected": expected, "got": got })
@@ -158,20 +143,14 @@ impl Conformance {
     }
 }
 
-#[derive(Debug, Args)]
-pub(super) struct Lab {
-    #[command(subcommand)]
-    experiment: Experiment,
-}
-
 #[derive(Debug, Subcommand)]
-enum Experiment {
+pub(super) enum Lab {
     /// The share that an honest majority keeps against a cabal that rates itself, by Monte Carlo
     ConsensusMap(ConsensusMap),
 }
 
 #[derive(Debug, Args)]
-struct ConsensusMap {
+pub(super) struct ConsensusMap {
     /// The shares of stake that must support a weight
     #[arg(long, value_delimiter = ',', default_value = "0.4,0.5,0.6", value_parser = fraction)]
     kappa: Vec<f64>,
@@ -211,7 +190,7 @@ fn fraction(text: &str) -> Result<f64, &'static str> {
 
 impl Lab {
     pub(super) fn run(self, output: Output) -> Outcome {
-        let Experiment::ConsensusMap(map) = self.experiment;
+        let Lab::ConsensusMap(map) = self;
         map.run(output)
     }
 }

@@ -23,11 +23,7 @@ use taonet_node::{
 
 /// All of them.
 pub(super) fn commands() -> Vec<ChainCommand> {
-    let mut all = about_the_chain();
-    all.extend(about_accounts());
-    all.extend(about_subnets());
-    all.extend(about_governance());
-    all
+    [about_the_chain(), about_accounts(), about_subnets(), about_governance()].into_iter().flatten().collect()
 }
 
 fn about_the_chain() -> Vec<ChainCommand> {
@@ -453,7 +449,7 @@ async fn parameter(client: &Client, wanted: Parameter) -> Result<proto::Paramete
 const BALANCE: &str = "balance";
 
 #[derive(Args)]
-pub(super) struct Proof {
+struct Proof {
     /// A raw key of the state in hexadecimal, or the word `balance`
     #[arg(value_name = "KEY|balance")]
     what: String,
@@ -489,7 +485,7 @@ struct Report {
 }
 
 /// Fetches the value, verifies its proof and prints it.
-pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
+async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
     let key = match (wanted.what.as_str(), &wanted.account) {
         (BALANCE, Some(account)) => accounts::balance_key(&names::account(account)?),
         (text, _) => hex::decode(text.trim_start_matches("0x")).map_err(|error| {

@@ -29,14 +29,8 @@ use taonet_simulator::scenario::{
     run::{CheckResult, distinct},
 };
 
-#[derive(Debug, Args)]
-pub(super) struct Scenario {
-    #[command(subcommand)]
-    command: Command,
-}
-
 #[derive(Debug, Subcommand)]
-enum Command {
+pub(super) enum Scenario {
     /// List the bundled scenarios
     List,
     /// Write a scenario to start from
@@ -53,7 +47,7 @@ enum Command {
         #[arg(required = true)]
         which: Vec<String>,
         /// The backend, instead of the one in the file
-        #[arg(long, value_name = "BACKEND", value_parser = layer)]
+        #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
         on: Option<BackendKind>,
     },
     /// Run scenarios and check their assertions
@@ -61,12 +55,12 @@ enum Command {
 }
 
 #[derive(Debug, Args)]
-struct Run {
+pub(super) struct Run {
     /// Files, folders, or names of bundled scenarios [default: all bundled ones]
     which: Vec<String>,
     /// The backend, instead of the one in the file: sim (one chain in this process), cluster (many replicas over a
     /// simulated network) or processes (real nodes)
-    #[arg(long, value_name = "BACKEND", value_parser = layer)]
+    #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
     on: Option<BackendKind>,
     /// The seed, instead of the one in the file
     #[arg(long)]
@@ -85,17 +79,17 @@ struct Run {
     bundle: PathBuf,
 }
 
-fn layer(name: &str) -> Result<BackendKind, serde_json::Error> {
+fn backend_kind(name: &str) -> Result<BackendKind, serde_json::Error> {
     serde_json::from_value(name.into())
 }
 
 impl Scenario {
     pub(super) fn run(self, output: Output) -> Outcome {
-        match self.command {
-            Command::List => Ok(list(output)),
-            Command::New { name, like } => new(&name, &like, output),
-            Command::Check { which, on } => check(&which, on, output),
-            Command::Run(run) => run.run(output),
+        match self {
+            Scenario::List => Ok(list(output)),
+            Scenario::New { name, like } => new(&name, &like, output),
+            Scenario::Check { which, on } => check(&which, on, output),
+            Scenario::Run(run) => run.run(output),
         }
     }
 }
@@ -217,7 +211,7 @@ impl Run {
         if let Some(message) = unwritten {
             let hint =
                 "Choose another place with --report, --junit or --bundle. Everything else was written.";
-            return Err(CliError::new(message, hint).exit_code(EXIT_USAGE));
+            return Err(CliError::usage(message, hint));
         }
         let as_expected =
             |one: &Finished| one.result.as_ref().is_ok_and(|report| report.held() != self.broken);
@@ -236,7 +230,7 @@ impl Run {
                     let hint =
                         "Add [fails_if] with `path`, `to` and `about` to the file, or leave out --broken.";
                     let message = format!("{} has no change that must make it fail", source.name);
-                    CliError::new(message, hint).exit_code(EXIT_USAGE)
+                    CliError::usage(message, hint)
                 })?;
                 checked = changed.map_err(|error| source.invalid(&error))?;
             }
@@ -244,9 +238,8 @@ impl Run {
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
             jobs.push(Job { source, checked });
         }
-        distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str())).map_err(|error| {
-            CliError::new(error, "Give each file a different `name`, or run one.").exit_code(EXIT_USAGE)
-        })?;
+        distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str()))
+            .map_err(|error| CliError::usage(error, "Give each file a different `name`, or run one."))?;
         Ok(jobs)
     }
 
@@ -277,10 +270,10 @@ impl Run {
             (false, true) => ('✔', "fails, as it must"),
             (false, false) => ('✘', "FAILED"),
         };
-        let (layer, height) = (report.layer.to_string(), report.height);
+        let (backend, height) = (report.layer.to_string(), report.height);
         let root: String = report.root.to_string().chars().take(8).collect();
         let mut text = format!(
-            "{mark} {name:<30} {word:<7} {layer:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
+            "{mark} {name:<30} {word:<7} {backend:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
         );
         if report.held()
             && self.broken
@@ -394,7 +387,7 @@ fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
                     Some(right) => format!("Did you mean `{right}`? {hint}"),
                     None => hint,
                 };
-                return Err(CliError::new(format!("no scenario `{name}`"), &hint).exit_code(EXIT_USAGE));
+                return Err(CliError::usage(format!("no scenario `{name}`"), &hint));
             }
         }
     }
@@ -408,7 +401,7 @@ fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
     files.sort();
     if files.is_empty() {
         let message = format!("no scenario in {}", path.display());
-        return Err(CliError::new(message, "Name a folder with .toml files.").exit_code(EXIT_USAGE));
+        return Err(CliError::usage(message, "Name a folder with .toml files."));
     }
     files.iter().map(|file| Source::read(file)).collect()
 }

@@ -36,14 +36,8 @@ const NODES: RangeInclusive<i64> = 4..=32;
 /// The width of the progress bar.
 const BAR: usize = 24;
 
-#[derive(Debug, Args)]
-pub(super) struct Sim {
-    #[command(subcommand)]
-    command: Command,
-}
-
 #[derive(Debug, Subcommand)]
-enum Command {
+pub(super) enum Sim {
     /// Simulate crashes, partitions and Byzantine nodes for hours of virtual time, with many seeds
     Storm(Storms),
     /// Run one storm again and show what happened
@@ -51,7 +45,7 @@ enum Command {
 }
 
 #[derive(Debug, Args)]
-struct Storms {
+pub(super) struct Storms {
     /// The number of nodes: one number, or the first and the last
     #[arg(long, default_value = "4..10", value_name = "N..N", value_parser = nodes)]
     nodes: (u16, u16),
@@ -90,7 +84,7 @@ impl Length {
 }
 
 #[derive(Debug, Args)]
-struct Replay {
+pub(super) struct Replay {
     /// The seed
     #[arg(long)]
     seed: u64,
@@ -124,9 +118,9 @@ fn seeds(text: &str) -> Result<Range<u64>, &'static str> {
 
 impl Sim {
     pub(super) fn run(self, output: Output) -> Outcome {
-        match self.command {
-            Command::Storm(storms) => storms.run(output),
-            Command::Replay(replay) => replay.run(output),
+        match self {
+            Sim::Storm(storms) => storms.run(output),
+            Sim::Replay(replay) => replay.run(output),
         }
     }
 }

@@ -285,8 +285,8 @@ impl Fields {
     pub(super) fn add_texts(self, json: &str) -> Fields {
         let fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
         let texts = fields.iter().filter_map(|(name, text)| Some((name, text.as_str()?)));
-        texts.filter(|(_, text)| !text.is_empty()).fold(self, |facts, (name, text)| {
-            facts.add(&name.trim_start_matches("subnet_").replace('_', " "), printable(text))
+        texts.filter(|(_, text)| !text.is_empty()).fold(self, |lines, (name, text)| {
+            lines.add(&name.trim_start_matches("subnet_").replace('_', " "), printable(text))
         })
     }
 }
@@ -378,7 +378,7 @@ impl Signals {
 }
 
 /// A stranger's text without the characters that control a terminal.
-pub(super) fn harmless(text: &str) -> String {
+pub(super) fn without_control_codes(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 

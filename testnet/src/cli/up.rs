@@ -7,7 +7,7 @@
 use super::{
     lookup::Source,
     networks::{account_line, accounts_heading, substrate},
-    ui::{CliError, EXIT_USAGE, Outcome, Output, Signals, block_on},
+    ui::{CliError, Outcome, Output, Signals, block_on},
     watch,
 };
 use crate::{
@@ -129,7 +129,7 @@ impl Up {
     pub(super) fn run(self, output: Output) -> Outcome {
         if self.preset == plan::Preset::Mainnet && self.blocks.is_some() {
             let message = "the mainnet preset makes a block every 12 s, and no others";
-            return Err(CliError::new(message, "Leave out --blocks or --preset.").exit_code(EXIT_USAGE));
+            return Err(CliError::usage(message, "Leave out --blocks or --preset."));
         }
         let mut screen = output.screen();
         block_on(async {
@@ -199,7 +199,7 @@ impl Up {
             output.line(&value, || network.record.id.clone());
         }
         if self.detach {
-            network.leave();
+            network.detach();
             return Ok(ExitCode::SUCCESS);
         }
         let error = watch::until_all_end(&mut network, screen).await;
@@ -372,7 +372,7 @@ pub(super) async fn open(source: &str, netuid: Option<u16>, screen: &mut Screen)
         (true, Some(netuid)) => read(source, netuid, screen).await?,
         (true, None) => {
             let message = "no subnet was named";
-            return Err(CliError::new(message, "Add --netuid, as in --netuid 64.").exit_code(EXIT_USAGE));
+            return Err(CliError::usage(message, "Add --netuid, as in --netuid 64."));
         }
         (false, _) => {
             let wrong = |what: String, hint| CliError::new(format!("{source}: {what}"), hint);
@@ -394,8 +394,8 @@ pub(super) async fn open(source: &str, netuid: Option<u16>, screen: &mut Screen)
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::ui::EXIT_USAGE;
     use clap::FromArgMatches;
-    use std::fs;
 
     fn up(words: &[&str]) -> Up {
         let line = Up::augment_args(clap::Command::new("up").no_binary_name(true));

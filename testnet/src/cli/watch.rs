@@ -3,7 +3,7 @@
 use super::{
     ask::collections,
     networks::statuses,
-    ui::{CliError, exact, harmless},
+    ui::{CliError, exact, without_control_codes},
 };
 use crate::{
     network::{Running, epochs, links::Quorum, node::NodeState, record::Record},
@@ -37,11 +37,11 @@ pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
         height: 0,
     };
     loop {
-        watch.look();
+        watch.report_processes();
         if watch.running().next().is_none() {
             break;
         }
-        let best = watch.best().await;
+        let best = watch.highest_node().await;
         watch.follow(best, &nodes[best].client).await;
     }
     let names: Vec<&str> = nodes.iter().map(|node| node.record.name.as_str()).collect();
@@ -72,10 +72,10 @@ impl Watch<'_> {
     }
 
     /// Prints which processes have ended or returned.
-    fn look(&mut self) {
+    fn report_processes(&mut self) {
         self.record.find_restarted();
         for (index, node) in self.record.nodes.iter().enumerate() {
-            let runs = node.process.is_some_and(|process| process.is_running());
+            let runs = node.is_running();
             if !runs && self.ended.insert(index) {
                 let restart = format!("{} net restart {}", program(), node.name);
                 self.screen.line(format!(" ✘ {} has ended; start it again with: {restart}", node.name));
@@ -96,7 +96,7 @@ impl Watch<'_> {
     }
 
     /// The node with the highest block; of several, the first.
-    async fn best(&self) -> usize {
+    async fn highest_node(&self) -> usize {
         let statuses = statuses(self.record).await;
         let heights = statuses.iter().enumerate().filter_map(|(index, s)| Some((s.as_ref()?.height, index)));
         let best = heights.max_by_key(|&(height, index)| (height, Reverse(index)));
@@ -118,12 +118,12 @@ impl Watch<'_> {
                 Ok(_) => return,
                 Err(_) => {
                     self.no_block().await;
-                    if self.best().await != index {
+                    if self.highest_node().await != index {
                         return;
                     }
                 }
             }
-            self.look();
+            self.report_processes();
         }
     }
 
@@ -152,8 +152,8 @@ impl Watch<'_> {
     }
 
     async fn no_block(&mut self) {
-        let reach = Quorum::of(self.record, &statuses(self.record).await);
-        let why = if reach.suffices() { String::new() } else { format!(": {reach}") };
+        let quorum = Quorum::of(self.record, &statuses(self.record).await);
+        let why = if quorum.suffices() { String::new() } else { format!(": {quorum}") };
         self.screen.status(&format!(" no block since block {}{why}", self.height));
     }
 }
@@ -179,8 +179,11 @@ fn epoch_line(
         format!("{name} {method} {}", share.trim_start_matches('0'))
     });
     let shown: Vec<String> = shown.collect();
-    let name =
-        if record.netuids().len() > 1 { format!("{:<5} ", harmless(&subnet.name)) } else { String::new() };
+    let name = if record.netuids().len() > 1 {
+        format!("{:<5} ", without_control_codes(&subnet.name))
+    } else {
+        String::new()
+    };
     let line = format!(" epoch {:<3} {name}α {:.4} τ  {}", subnet.epochs, price(subnet), shown.join("  "));
     let paid = record.neurons.iter().rev().filter_map(|one| Some((&one.name, revenue.get(&one.hotkey)?)));
     let paid: String = paid.map(|(miner, rao)| format!("  {miner} {} τ", exact(*rao))).collect();
@@ -190,7 +193,7 @@ fn epoch_line(
 fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) -> String {
     let left = subnet.next_epoch_block.unwrap_or(height).saturating_sub(height);
     let seconds = (left * record.slot_ms) as f64 / 1_000.0;
-    let neurons = record.neurons.iter().filter(|neuron| neuron.process.is_some_and(|p| p.is_running()));
+    let neurons = record.neurons.iter().filter(|neuron| neuron.is_running());
     let resident: u64 = record.nodes.iter().filter_map(|node| node.process).map(|p| p.resident_bytes()).sum();
     format!(
         " block {height} · epoch {} in {seconds:.1}s · α {:.4} τ · {running}/{} nodes · {}/{} neurons · rss {} MB",

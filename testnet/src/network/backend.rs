@@ -14,7 +14,7 @@ use crate::network::{
     Options, Running, epochs,
     links::{Change, Faults, Quorum},
     node,
-    record::Home,
+    record::{Home, NodeRecord},
     sdk, time,
 };
 use std::{collections::VecDeque, fs, path::Path, time::Duration};
@@ -157,8 +157,7 @@ impl ProcessBackend {
     }
 
     fn is_up(&self, node: usize) -> bool {
-        let record = self.network.record.nodes.get(node);
-        record.and_then(|record| record.process).is_some_and(|process| process.is_running())
+        self.network.record.nodes.get(node).is_some_and(NodeRecord::is_running)
     }
 
     fn up(&self) -> impl Iterator<Item = usize> {

@@ -9,9 +9,10 @@
 
 use super::{
     neurons::VALIDATOR,
-    node::{self, NetworkError, Node},
+    node::{self, Node, failure_with_log, request_failure},
     plan,
     record::{AccountRecord, NeuronRecord, Record},
+    sdk,
 };
 use crate::screen::Screen;
 use serde::Serialize;
@@ -126,14 +127,14 @@ impl From<&Subnet> for Pool {
 ///
 /// # Errors
 /// The first neuron that has ended, or does not work in time.
-pub async fn serving(node: &Node, record: &Record) -> Result<(), NetworkError> {
-    let fault = |fault: ApiError| NetworkError::of(&node.record, format!("request for the neurons: {fault}"));
+pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
+    let failed = |error: ApiError| node.record.failure(format!("request for the neurons: {error}"));
     let started = Instant::now();
-    let mut blocks = node.client.blocks(None).await.map_err(fault)?;
+    let mut blocks = node.client.blocks(None).await.map_err(failed)?;
     loop {
         let mut metagraphs = BTreeMap::new();
         for netuid in record.netuids() {
-            metagraphs.insert(netuid, node.client.metagraph(netuid).await.map_err(fault)?);
+            metagraphs.insert(netuid, node.client.metagraph(netuid).await.map_err(failed)?);
         }
         if let Some(neuron) = ended(record).next() {
             return Err(has_ended(neuron));
@@ -149,7 +150,7 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), NetworkError> {
             Ok(Ok(Some(_))) => {}
             Ok(_) => {
                 let check = format!("it stopped before {} worked", idle.name);
-                return Err(NetworkError::of(&node.record, check));
+                return Err(node.record.failure(check));
             }
             Err(_) => return Err(too_late(idle, limit)),
         }
@@ -166,18 +167,20 @@ pub async fn serving_again(
     neuron: &NeuronRecord,
     nonce: u64,
     slot_ms: u64,
-) -> Result<(), NetworkError> {
+) -> Result<(), ApiError> {
     let is_held = client.control().await.is_ok_and(|control| control.production() != Production::Interval);
     if has_offline_times(neuron) || neuron.role == VALIDATOR && (is_held || neuron.program.is_none()) {
         return Ok(());
     }
     let started = Instant::now();
-    while neuron.process.is_some_and(|process| process.is_running()) {
-        let metagraph = client.metagraph(neuron.netuid).await?;
+    while neuron.is_running() {
+        let metagraph = client.metagraph(neuron.netuid).await.map_err(request_failure)?;
         let Some(on_chain) = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey) else {
             return Ok(());
         };
-        if client.prepare(&neuron.account()?).await?.nonce > nonce || open_axon(on_chain).await.is_some() {
+        if neuron.next_nonce(client).await.map_err(request_failure)? > nonce
+            || open_axon(on_chain).await.is_some()
+        {
             return Ok(());
         }
         let limit = time_limit(neuron, &metagraph, slot_ms);
@@ -196,7 +199,7 @@ pub async fn open_axon(neuron: &Neuron) -> Option<SocketAddr> {
     timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await.ok()?.ok().map(|_| address)
 }
 
-fn too_late(neuron: &NeuronRecord, limit: Duration) -> NetworkError {
+fn too_late(neuron: &NeuronRecord, limit: Duration) -> ApiError {
     let missing = if neuron.role == VALIDATOR { "set no weights" } else { "published no axon" };
     of_program(neuron, format!("it has {missing} after {limit:?}"))
 }
@@ -220,14 +223,14 @@ fn time_limit(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Dur
 
 /// The neurons whose processes have ended.
 pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
-    record.neurons.iter().filter(|neuron| !neuron.process.is_some_and(|process| process.is_running()))
+    record.neurons.iter().filter(|neuron| !neuron.is_running())
 }
 
 /// Checks that no neuron that `counts` has ended. One that another command restarts gets its new process in `record`.
 ///
 /// # Errors
 /// The first neuron that has ended and is not restarted.
-pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), NetworkError> {
+pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), ApiError> {
     // The order matters: a restart writes its file before the old process ends, and removes it when the new one runs.
     let gone: Vec<_> = ended(record).filter(|one| counts(one) && !one.is_restarting()).cloned().collect();
     if !gone.is_empty() {
@@ -240,12 +243,12 @@ pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -
 }
 
 /// The error of a neuron that has ended.
-pub fn has_ended(neuron: &NeuronRecord) -> NetworkError {
+pub fn has_ended(neuron: &NeuronRecord) -> ApiError {
     of_program(neuron, "its program has ended")
 }
 
 /// Waits until a neuron has ended.
-pub async fn until_one_ends(record: &Record) -> NetworkError {
+pub async fn until_one_ends(record: &Record) -> ApiError {
     loop {
         match ended(record).next() {
             Some(neuron) => return has_ended(neuron),
@@ -255,17 +258,15 @@ pub async fn until_one_ends(record: &Record) -> NetworkError {
 }
 
 /// An error of a neuron, with a remedy for the author of its program.
-pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> NetworkError {
+pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> ApiError {
     let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
-    let remedy = Some(match &neuron.program {
-        Some(program) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
+    let error = failure_with_log(&neuron.name, check, &neuron.log);
+    let remedy = match (sdk::remedy(&error.sentence), &neuron.program) {
+        (Some(remedy), _) => remedy.to_owned(),
+        (_, Some(program)) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
         _ => restart,
-    });
-    let error = NetworkError { remedy, ..NetworkError::new(&neuron.name, check, &neuron.log) };
-    match super::sdk::remedy(&error.log_tail.join("\n")) {
-        Some(remedy) => error.with_remedy(remedy),
-        None => error,
-    }
+    };
+    ApiError { remedy, ..error }
 }
 
 /// Whether a miner has offline times, in which it may not publish its address.
@@ -284,13 +285,13 @@ pub async fn until(
     epoch: u64,
     ready_s: f64,
     screen: &mut Screen,
-) -> Result<Report, NetworkError> {
+) -> Result<Report, ApiError> {
     let first = &nodes[0];
-    let fault = |fault: ApiError| NetworkError::of(&first.record, format!("request for the subnet: {fault}"));
+    let failed = |error: ApiError| first.record.failure(format!("request for the subnet: {error}"));
     let (mut before, mut height, mut last) = (Vec::new(), 0, epoch);
     let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
     for netuid in record.netuids() {
-        before.push((netuid, first.client.subnet(netuid).await.map_err(fault)?));
+        before.push((netuid, first.client.subnet(netuid).await.map_err(failed)?));
     }
     for (_, subnet) in &before {
         let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
@@ -301,7 +302,7 @@ pub async fn until(
     screen.done("finality", format!("epoch {last} is final on {0}/{0} nodes, block {height}", nodes.len()));
     let mut subnets = Vec::new();
     for (netuid, before) in before {
-        let metagraph = first.client.metagraph(netuid).await.map_err(fault)?;
+        let metagraph = first.client.metagraph(netuid).await.map_err(failed)?;
         let after = metagraph.subnet.clone().unwrap_or_default();
         subnets.push(SubnetReport {
             netuid: netuid.into(),
@@ -315,7 +316,7 @@ pub async fn until(
     }
     let mut reports = Vec::new();
     for node in nodes {
-        let status = node.client.status().await.map_err(fault)?;
+        let status = node.client.status().await.map_err(failed)?;
         reports.push(NodeReport {
             name: node.record.name.clone(),
             peers: status.peers,
@@ -327,8 +328,7 @@ pub async fn until(
     }
     let problems = subnets.iter().flat_map(|subnet| problems(subnet, record)).collect();
     let mut subnets = subnets.into_iter();
-    let subnet =
-        subnets.next().ok_or_else(|| NetworkError::of(&first.record, "the network has no neurons"))?;
+    let subnet = subnets.next().ok_or_else(|| first.record.failure("the network has no neurons"))?;
     let accounts = record.accounts.clone();
     Ok(Report {
         id: record.id.clone(),
@@ -349,11 +349,11 @@ async fn follow(
     epoch: u64,
     limit: Duration,
     screen: &mut Screen,
-) -> Result<u64, NetworkError> {
-    let fault = |fault: ApiError| NetworkError::of(&node.record, format!("request for epochs: {fault}"));
+) -> Result<u64, ApiError> {
+    let failed = |error: ApiError| node.record.failure(format!("request for epochs: {error}"));
     let names = vec!["EpochRan".to_owned()];
     let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
-    let mut stream = node.client.events(request).await.map_err(fault)?;
+    let mut stream = node.client.events(request).await.map_err(failed)?;
     let mut seen = 0;
     while seen < epoch {
         match timeout(limit, stream.message()).await {
@@ -368,13 +368,11 @@ async fn follow(
                 }
             }
             Ok(Ok(Some(_))) => {}
-            Ok(_) => return Err(NetworkError::of(&node.record, "it stopped before the epoch ran")),
-            Err(_) => {
-                return Err(NetworkError::of(&node.record, format!("no epoch ran in {limit:?}")));
-            }
+            Ok(_) => return Err(node.record.failure("it stopped before the epoch ran")),
+            Err(_) => return Err(node.record.failure(format!("no epoch ran in {limit:?}"))),
         }
     }
-    Err(NetworkError::of(&node.record, "epochs count from 1"))
+    Err(node.record.failure("epochs count from 1"))
 }
 
 fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {

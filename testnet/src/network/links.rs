@@ -8,13 +8,13 @@
 //! 4. A block needs connected authorities with more than two thirds of the voting power.
 
 use super::{
-    node::NetworkError,
+    node::{NodeState, system_failure},
     record::{NodeRecord, Record},
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt, io, time::Duration};
 use taonet_chain::AccountId;
-use taonet_node::{links, proto::Status};
+use taonet_node::{ApiError, links, proto::Status};
 use taonet_p2p::{LinkFaults, LinkStatus, NodeFaults};
 use tokio::time::timeout;
 
@@ -86,16 +86,16 @@ impl Faults {
     ///
     /// # Errors
     /// The first running node that does not apply them.
-    pub async fn tell(&self, record: &Record) -> Result<Vec<String>, NetworkError> {
-        let accounts = accounts(record).map_err(|error| NetworkError::of_system("network.json", &error))?;
+    pub async fn send(&self, record: &Record) -> Result<Vec<String>, ApiError> {
+        let accounts = accounts(record).map_err(|error| system_failure("network.json", &error))?;
         let mut absent = Vec::new();
         for (index, node) in record.nodes.iter().enumerate() {
-            if !node.process.is_some_and(|process| process.is_running() && !process.is_paused()) {
+            if NodeState::of(node.process) != NodeState::Running {
                 absent.push(node.name.clone());
                 continue;
             }
-            let done = timeout(ANSWER_TIMEOUT, tell(node, &self.of(index, &accounts))).await;
-            done.unwrap_or_else(|_| Err(NetworkError::of(node, format!("no answer in {ANSWER_TIMEOUT:?}"))))?;
+            let done = timeout(ANSWER_TIMEOUT, send_to(node, &self.of(index, &accounts))).await;
+            done.unwrap_or_else(|_| Err(node.failure(format!("no answer in {ANSWER_TIMEOUT:?}"))))?;
         }
         Ok(absent)
     }
@@ -114,7 +114,7 @@ impl Faults {
     }
 
     /// All links with faults, by the indices of their nodes.
-    pub fn broken(&self) -> impl Iterator<Item = ((usize, usize), LinkFaults)> + '_ {
+    pub fn faulty_links(&self) -> impl Iterator<Item = ((usize, usize), LinkFaults)> + '_ {
         self.links.iter().map(|(&ends, &link)| (ends, link))
     }
 
@@ -174,10 +174,9 @@ fn accounts(record: &Record) -> io::Result<Vec<AccountId>> {
     record.nodes.iter().map(|node| node.authority.parse().map_err(io::Error::other)).collect()
 }
 
-async fn tell(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), NetworkError> {
-    let fault =
-        |fault: taonet_node::ApiError| NetworkError::of(node, format!("change of its links: {fault}"));
-    node.connect().await.map_err(fault)?.set_links(link_faults).await.map_err(fault)
+async fn send_to(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), ApiError> {
+    let failed = |error: ApiError| node.failure(format!("change of its links: {error}"));
+    node.connect().await.map_err(failed)?.set_links(link_faults).await.map_err(failed)
 }
 
 /// The authorities that the best-connected node reaches, including itself: if they are not a quorum, no node has one.
@@ -199,10 +198,10 @@ pub struct Quorum {
 impl Quorum {
     /// From the answers of all nodes, in the order of the record; `None` for a node without an answer.
     pub fn of(record: &Record, statuses: &[Option<Status>]) -> Quorum {
-        let awake = |account: &str| {
+        let is_running = |account: &str| {
             // A connected node that is not in the record is running.
             let known = record.nodes.iter().find(|node| node.authority == account);
-            known.is_none_or(|node| node.process.is_some_and(|p| p.is_running() && !p.is_paused()))
+            known.is_none_or(|node| NodeState::of(node.process) == NodeState::Running)
         };
         // If the settings cannot be read, the reports of the nodes decide.
         let faults = Faults::read(record).unwrap_or_default();
@@ -221,7 +220,7 @@ impl Quorum {
             let reached: Vec<u64> = status
                 .authorities
                 .iter()
-                .filter(|authority| reaches_account(&authority.account) && awake(&authority.account))
+                .filter(|authority| reaches_account(&authority.account) && is_running(&authority.account))
                 .map(|authority| authority.power)
                 .collect();
             Quorum {

@@ -13,7 +13,7 @@
 //! 1. [`Running::start`] returns when every node has the same block and state root. Otherwise its error names the node
 //!    and the failed check, and nothing is left running.
 //! 2. All processes end when the value is dropped, and even when the program is killed, except after
-//!    [`Running::leave`].
+//!    [`Running::detach`].
 //! 3. The network is the development preset, or a description of the harness ([`Options::of`] a
 //!    [`Setup`](taonet_simulator::harness::Setup)), which also runs in memory, or a [`Fork`] of another
 //!    network.
@@ -31,9 +31,9 @@
 //! Custom programs get the settings of the official SDK as well, and a wallet (`sdk.rs`).
 //!
 //! ```no_run
-//! use taonet_testnet::network::{NetworkError, Options, Running, record::Home};
+//! use taonet_testnet::network::{Options, Running, record::Home};
 //!
-//! # async fn example() -> Result<(), NetworkError> {
+//! # async fn example() -> Result<(), taonet_node::ApiError> {
 //! let options = Options::default()
 //!     .binary("target/release/taonet")
 //!     .program("m1", "python3 neurons/miner.py")
@@ -61,16 +61,16 @@ mod tests;
 pub mod time;
 
 pub use neurons::wrap;
-pub use node::NetworkError;
 pub use plan::{Fork, Options};
 
 use crate::screen::Screen;
 use links::Faults;
-use node::{CommonBlock, Node};
+use node::{Node, system_failure};
 use plan::Preset;
 use process::{OwnerLock, Process};
-use record::{Home, NeuronRecord, Record};
+use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
+use taonet_node::{ApiError, proto::Block};
 
 /// How often a network is planned if another program takes one of its ports before it starts.
 const PLANS: usize = 3;
@@ -82,7 +82,7 @@ pub struct Running {
     /// The nodes and the connections to them.
     pub nodes: Vec<Node>,
     /// The common block of all nodes at the start.
-    pub agreement: CommonBlock,
+    pub agreement: Block,
     /// The other processes end with this lock; `None` if they must continue.
     lock: Option<OwnerLock>,
     keep_folder: bool,
@@ -107,7 +107,7 @@ impl Running {
     ///
     /// # Errors
     /// The first node or neuron that fails.
-    pub async fn start(home: &Home, options: &Options) -> Result<Running, NetworkError> {
+    pub async fn start(home: &Home, options: &Options) -> Result<Running, ApiError> {
         let mut screen = Screen::new(true);
         let mut network = Running::start_nodes(home, options, &mut screen).await?;
         network.start_neurons()?;
@@ -122,53 +122,53 @@ impl Running {
         home: &Home,
         options: &Options,
         screen: &mut Screen,
-    ) -> Result<Running, NetworkError> {
-        for _ in 1..PLANS {
-            match Running::try_nodes(home, options, screen).await {
-                Err(failure) if failure.port_taken => {
-                    screen.line("another program has taken a port; planning again");
-                }
-                result => return result,
+    ) -> Result<Running, ApiError> {
+        let mut attempt = 1;
+        loop {
+            let mut network = Running::plan(home, options, screen)?;
+            let Err(error) = network.try_nodes(options, screen).await else { return Ok(network) };
+            let first_unconnected = network.record.nodes.get(network.nodes.len());
+            if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
+                return Err(error);
             }
+            screen.line("another program has taken a port; planning again");
+            attempt += 1;
         }
-        Running::try_nodes(home, options, screen).await
     }
 
-    async fn try_nodes(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, NetworkError> {
-        let mut network = Running::plan(home, options, screen)?;
-        let system = |error| NetworkError::of_system("a process could not be started", &error);
-        for index in 0..network.record.nodes.len() {
-            let process = node::start(&network.record, &network.record.nodes[index]).map_err(system)?;
-            network.record.nodes[index].process = Some(process);
+    async fn try_nodes(&mut self, options: &Options, screen: &mut Screen) -> Result<(), ApiError> {
+        let system = |error| system_failure("a process could not be started", &error);
+        for index in 0..self.record.nodes.len() {
+            let process = node::start(&self.record, &self.record.nodes[index]).map_err(system)?;
+            self.record.nodes[index].process = Some(process);
         }
-        network.record.write().map_err(system)?;
-        for record in &network.record.nodes {
-            network.nodes.push(node::connect(record).await?);
+        self.record.write().map_err(system)?;
+        for record in &self.record.nodes {
+            self.nodes.push(node::connect(record).await?);
         }
-        let names: Vec<&str> = network.nodes.iter().map(|node| node.record.name.as_str()).collect();
+        let names: Vec<&str> = self.nodes.iter().map(|node| node.record.name.as_str()).collect();
         screen.done("nodes", format!("{} started", names.join(" ")));
         if options.held {
-            node::connected(&network.nodes).await?;
-            return Ok(network);
+            node::connected(&self.nodes).await?;
+            return Ok(());
         }
         // Tests wait for block 1 of a localnet, which may come twelve seconds before the next.
         let blocks = if options.preset == Preset::Localnet { 1 } else { node::HEIGHT };
-        let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * network.record.slot_ms);
+        let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * self.record.slot_ms);
         let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;
         screen.status(&format!(" waiting for block {first} on every node"));
-        network.agreement = node::agree(&network.nodes, first, time_limit).await?;
-        let all = network.nodes.len();
-        let root = network.agreement.state_root.get(..4).unwrap_or_default();
-        let height = network.agreement.height;
-        screen.done("consensus", format!("{all}/{all} nodes at block {height}, same state root {root}…"));
-        Ok(network)
+        self.agreement = node::agree(&self.nodes, first, time_limit).await?;
+        let all = self.nodes.len();
+        let root = self.agreement.state_root.get(..4).unwrap_or_default();
+        screen.done("consensus", format!("{all}/{all} nodes at block {first}, same state root {root}…"));
+        Ok(())
     }
 
     /// A network with a folder and without processes.
-    fn plan(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, NetworkError> {
+    fn plan(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, ApiError> {
         let mut entropy = [0; 4];
         getrandom::fill(&mut entropy)
-            .map_err(|error| NetworkError::of_system("no entropy for a name", &io::Error::other(error)))?;
+            .map_err(|error| system_failure("no entropy for a name", &io::Error::other(error)))?;
         let id = plan::id_from(entropy);
         let mut record = plan::make(home, &id, options).map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
@@ -176,16 +176,16 @@ impl Running {
         let lock = OwnerLock::take(&record.dir).and_then(|lock| record.write().map(|()| lock));
         let lock = lock.map_err(|error| {
             let _ = fs::remove_dir_all(&record.dir);
-            NetworkError::of_system("the network's folder cannot be written", &error)
+            system_failure("the network's folder cannot be written", &error)
         })?;
         announce(&record, options.subnet_names().len(), screen);
-        let (nodes, agreement) = (Vec::new(), CommonBlock::default());
+        let (nodes, agreement) = (Vec::new(), Block::default());
         Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false })
     }
 
     /// Starts all neurons.
-    pub(crate) fn start_neurons(&mut self) -> Result<(), NetworkError> {
-        let system = |error| NetworkError::of_system("a neuron could not be started", &error);
+    pub(crate) fn start_neurons(&mut self) -> Result<(), ApiError> {
+        let system = |error| system_failure("a neuron could not be started", &error);
         for index in 0..self.record.neurons.len() {
             self.record.neurons[index].process = Some(neurons::start(&self.record, index).map_err(system)?);
         }
@@ -193,7 +193,7 @@ impl Running {
     }
 
     /// Waits until every neuron works.
-    pub(crate) async fn serving(&self) -> Result<(), NetworkError> {
+    pub(crate) async fn serving(&self) -> Result<(), ApiError> {
         match self.nodes.first() {
             Some(node) if !self.record.neurons.is_empty() => epochs::serving(node, &self.record).await,
             _ => Ok(()),
@@ -204,12 +204,11 @@ impl Running {
     ///
     /// # Errors
     /// If there is none.
-    pub fn neuron(&self, name: &str) -> Result<&NeuronRecord, NetworkError> {
+    pub fn neuron(&self, name: &str) -> Result<&NeuronRecord, ApiError> {
         self.record.neurons.iter().find(|neuron| neuron.name == name).ok_or_else(|| {
             let known: Vec<&str> = self.record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
-            let error =
-                NetworkError::of_system(&format!("no neuron {name}"), &io::ErrorKind::NotFound.into());
-            error.with_remedy(format!("name one of: {}", known.join(" ")))
+            let error = system_failure(&format!("no neuron {name}"), &io::ErrorKind::NotFound.into());
+            ApiError { remedy: format!("name one of: {}", known.join(" ")), ..error }
         })
     }
 
@@ -217,9 +216,9 @@ impl Running {
     ///
     /// # Errors
     /// The first running node that does not apply them.
-    pub async fn set_links(&self, faults: &Faults) -> Result<(), NetworkError> {
-        faults.write(&self.record).map_err(|error| NetworkError::of_system("links.toml", &error))?;
-        faults.tell(&self.record).await.map(|_| ())
+    pub async fn set_links(&self, faults: &Faults) -> Result<(), ApiError> {
+        faults.write(&self.record).map_err(|error| system_failure("links.toml", &error))?;
+        faults.send(&self.record).await.map(drop)
     }
 
     /// Keeps the folder when the network stops.
@@ -228,14 +227,14 @@ impl Running {
     }
 
     /// Lets the network continue after this value is dropped; `taonet down` stops it.
-    pub fn leave(mut self) -> Record {
+    pub fn detach(mut self) -> Record {
         self.lock = None;
         self.record.clone()
     }
 }
 
 /// The error of invalid options, or of the operating system.
-fn planning_error(home: &Home, error: &io::Error) -> NetworkError {
+fn planning_error(home: &Home, error: &io::Error) -> ApiError {
     let (what, remedy) = match error.kind() {
         io::ErrorKind::InvalidInput => {
             ("invalid options for a network".to_owned(), "`taonet up --help` lists all options")
@@ -245,7 +244,7 @@ fn planning_error(home: &Home, error: &io::Error) -> NetworkError {
             "choose another place with TAONET_HOME, or check permissions and free space there",
         ),
     };
-    NetworkError::of_system(&what, error).with_remedy(remedy)
+    ApiError { remedy: remedy.into(), ..system_failure(&what, error) }
 }
 
 fn announce(record: &Record, subnets: usize, screen: &mut Screen) {

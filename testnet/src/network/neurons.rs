@@ -20,7 +20,7 @@
 //! 3. The hotkey of `NAME` is `//NAME`, and a development account owns it.
 
 use super::{
-    node::{NetworkError, NodeState, not_running, stuck},
+    node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
     record::{KILLED, NeuronRecord, NodeRecord, RESTARTING, Record, taonet},
     sdk,
@@ -235,7 +235,7 @@ fn path_with(taonet: &Path) -> Option<OsString> {
 }
 
 /// Sends a signal to a built-in neuron, or the signal of rule 5 to a wrapper.
-fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Process, NetworkError> {
+fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Process, ApiError> {
     let process =
         neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))?;
     process.signal(if neuron.program.is_some() { to_wrapper } else { signal });
@@ -243,24 +243,24 @@ fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Pro
 }
 
 /// Writes [`KILLED`] or [`RESTARTING`].
-fn mark(neuron: &NeuronRecord, name: &str) -> Result<(), NetworkError> {
+fn mark(neuron: &NeuronRecord, name: &str) -> Result<(), ApiError> {
     files::replace(&neuron.log.with_file_name(name), &[])
-        .map_err(|error| NetworkError::of_system("the neuron's folder cannot be written", &error))
+        .map_err(|error| system_failure("the neuron's folder cannot be written", &error))
 }
 
 /// The neuron counts as restarting until the file is closed, so not after this command is interrupted.
-fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, NetworkError> {
+fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
     mark(neuron, RESTARTING)?;
     fs::File::open(neuron.log.with_file_name(RESTARTING))
         .and_then(|file| file.lock().map(|()| file))
-        .map_err(|error| NetworkError::of_system("the neuron's folder cannot be locked", &error))
+        .map_err(|error| system_failure("the neuron's folder cannot be locked", &error))
 }
 
 /// Ends a neuron immediately, and notes that it did not end by itself.
 ///
 /// # Errors
 /// If it does not run, or does not end.
-pub fn kill(neuron: &NeuronRecord) -> Result<(), NetworkError> {
+pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
     mark(neuron, KILLED)?;
     let process = send(neuron, Signal::KILL, Signal::USR2)?;
     process.signal(Signal::CONT);
@@ -271,7 +271,7 @@ pub fn kill(neuron: &NeuronRecord) -> Result<(), NetworkError> {
 ///
 /// # Errors
 /// If it does not run.
-pub fn pause(neuron: &NeuronRecord) -> Result<(), NetworkError> {
+pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
     let is_paused = || neuron.process.is_some_and(|process| process.is_paused());
     // A paused wrapper would get the signal when it is resumed.
     if !is_paused() {
@@ -284,18 +284,16 @@ pub fn pause(neuron: &NeuronRecord) -> Result<(), NetworkError> {
 ///
 /// # Errors
 /// If it does not end or start, if no node runs, or if its folder is a copy.
-pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64), NetworkError> {
+pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64), ApiError> {
     let neuron = &network.neurons[index];
     if neuron.program.is_some() && origin(neuron).ok().as_ref() != Some(&neuron.origin) {
         let check = "the network's folder is a copy, so the command in it is not trusted";
-        let error =
-            NetworkError { name: neuron.name.clone(), check: check.to_owned(), ..NetworkError::default() };
-        return Err(error.with_remedy("start a new network with taonet up"));
+        let remedy = "start a new network with taonet up".into();
+        return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
     let node = network.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
-    let node =
-        node.ok_or_else(|| ApiError::not_found("no node runs", "start them too: taonet restart all"))?;
-    let client = node.connect().await?;
+    let none = || request_failure(ApiError::not_found("no node runs", "start them too: taonet restart all"));
+    let client = node.ok_or_else(none)?.connect().await.map_err(request_failure)?;
     let _lock = lock_for_restart(neuron)?;
     let nonce = replace_process(network, index, &client).await;
     for name in [KILLED, RESTARTING] {
@@ -306,13 +304,13 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
 }
 
 /// Returns the first nonce of the new process.
-async fn replace_process(network: &mut Record, index: usize, client: &Client) -> Result<u64, NetworkError> {
+async fn replace_process(network: &mut Record, index: usize, client: &Client) -> Result<u64, ApiError> {
     let neuron = &network.neurons[index];
     if !stop_all(neuron.process.as_slice()).is_empty() {
         return Err(stuck(&neuron.name, &neuron.log));
     }
-    let nonce = client.prepare(&neuron.account()?).await?.nonce;
-    let system = |error| NetworkError::of_system("a neuron could not be started", &error);
+    let nonce = neuron.next_nonce(client).await.map_err(request_failure)?;
+    let system = |error| system_failure("a neuron could not be started", &error);
     network.neurons[index].process = Some(start(network, index).map_err(system)?);
     network.write().map_err(system)?;
     Ok(nonce)

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A network is up when every node answers, and at height [`HEIGHT`] all have the same block and state root. If its
 //!    blocks are held, it is up when its nodes are connected.
-//! 2. A check that fails after [`TIMEOUT`] is a [`NetworkError`] with the node, the check, and the node's last log
-//!    lines.
+//! 2. If a node does not pass a check within [`TIMEOUT`], the error names the node and the check, and shows the node's
+//!    last log lines.
 //! 3. Only processes that are known to be this network's are signaled ([`super::process`], rule 1).
 //! 4. A function returns when its effect is complete: a killed node is gone, a paused one is stopped, a resumed or
 //!    restarted one answers.
@@ -21,6 +21,7 @@ use std::{
     path::Path,
     time::Duration,
 };
+use taonet_chain::Code;
 use taonet_node::{ApiError, client::Client, error::EXIT_IN_USE, proto::Block, telemetry::last_lines};
 use tokio::time::{sleep, timeout};
 
@@ -39,61 +40,37 @@ const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 /// The number of log lines in an error.
 const LOG_LINES: usize = 20;
 
-/// A check that a node, a neuron or this computer did not pass.
-#[derive(Debug, Default)]
-pub struct NetworkError {
-    /// The node or neuron.
-    pub name: String,
-    /// The expected and the actual result.
-    pub check: String,
-    /// Its last log lines.
-    pub log_tail: Vec<String>,
-    /// A special remedy, if there is one.
-    pub remedy: Option<String>,
-    /// Whether another process uses a port that the node needs: then the network can be planned again.
-    pub port_taken: bool,
+/// The error of a check that failed; `name` is the node, neuron or computer that was checked.
+pub(super) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
+    let remedy = "Run the command again; `taonet status` and `taonet logs` show more.";
+    ApiError::new(Code::Unknown, "CommandFailed", format!("{name}: {check}"), remedy)
 }
 
-impl NetworkError {
-    /// A failed check of the process that writes to `log`.
-    pub fn new(name: &str, check: impl fmt::Display, log: &Path) -> NetworkError {
-        let log_tail = File::open(log).and_then(|mut log| last_lines(&mut log, LOG_LINES));
-        NetworkError {
-            name: name.to_owned(),
-            check: check.to_string(),
-            log_tail: log_tail.unwrap_or_default(),
-            ..NetworkError::default()
-        }
-    }
-
-    /// A failed check of a node.
-    pub fn of(node: &NodeRecord, check: impl fmt::Display) -> NetworkError {
-        NetworkError::new(&node.name, check, &node.log)
-    }
-
-    /// An error of the operating system.
-    pub fn of_system(what: &str, error: &io::Error) -> NetworkError {
-        let check = format!("{what}: {error}");
-        NetworkError { name: "this computer".to_owned(), check, ..NetworkError::default() }
-    }
-
-    /// The same error with something to try.
-    pub fn with_remedy(self, remedy: impl Into<String>) -> NetworkError {
-        NetworkError { remedy: Some(remedy.into()), ..self }
-    }
+/// A [`failure`] that ends with the last lines of a process's log.
+pub(super) fn failure_with_log(name: &str, check: impl fmt::Display, log: &Path) -> ApiError {
+    let lines = File::open(log).and_then(|mut log| last_lines(&mut log, LOG_LINES)).unwrap_or_default();
+    failure(name, lines.iter().fold(check.to_string(), |text, line| text + "\n    " + line))
 }
 
-impl From<ApiError> for NetworkError {
-    fn from(error: ApiError) -> NetworkError {
-        let (check, remedy) = (error.sentence, Some(error.remedy));
-        NetworkError { name: "the network".to_owned(), check, remedy, ..NetworkError::default() }
-    }
+/// A [`failure`] of the operating system.
+pub(super) fn system_failure(what: &str, error: &io::Error) -> ApiError {
+    failure("this computer", format!("{what}: {error}"))
 }
 
-impl fmt::Display for NetworkError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.name, self.check)?;
-        self.log_tail.iter().try_for_each(|line| write!(f, "\n    {line}"))
+/// A [`failure`] of a request to the network. It keeps the remedy of the request's error.
+pub(super) fn request_failure(error: ApiError) -> ApiError {
+    ApiError { remedy: error.remedy, ..failure("the network", error.sentence) }
+}
+
+impl NodeRecord {
+    /// The error of a check that this node failed, with the last lines of its log.
+    pub fn failure(&self, check: impl fmt::Display) -> ApiError {
+        failure_with_log(&self.name, check, &self.log)
+    }
+
+    /// Whether the node has exited because another process uses one of its ports.
+    pub(super) fn found_port_taken(&self) -> bool {
+        self.process.and_then(|process| process.exit_code()) == Some(EXIT_IN_USE.into())
     }
 }
 
@@ -103,15 +80,6 @@ impl fmt::Display for NetworkError {
 pub struct Node {
     pub record: NodeRecord,
     pub client: Client,
-}
-
-/// The block that all nodes have in common.
-#[derive(Clone, Debug, Default)]
-#[allow(missing_docs)]
-pub struct CommonBlock {
-    pub height: u64,
-    pub hash: String,
-    pub state_root: String,
 }
 
 /// The state of a node's process.
@@ -154,7 +122,7 @@ pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> 
 ///
 /// # Errors
 /// If the process ended, or does not answer.
-pub async fn connect(record: &NodeRecord) -> Result<Node, NetworkError> {
+pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
     let answer = timeout(TIMEOUT, async {
         loop {
             // A node listens before it opens its database and its port for peers, which can still fail.
@@ -163,7 +131,7 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, NetworkError> {
                 client.status().await.map(|_| client)
             };
             let client = timeout(ATTEMPT_TIME, asked).await;
-            if !record.process.is_some_and(|process| process.is_running()) {
+            if !record.is_running() {
                 return None;
             }
             if let Ok(Ok(client)) = client {
@@ -174,15 +142,8 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, NetworkError> {
     });
     match answer.await {
         Ok(Some(client)) => Ok(Node { record: record.clone(), client }),
-        Ok(None) => {
-            let exit_code = record.process.and_then(|process| process.exit_code());
-            let port_taken = exit_code == Some(EXIT_IN_USE.into());
-            Err(NetworkError {
-                port_taken,
-                ..NetworkError::of(record, "the process ended before it answered")
-            })
-        }
-        Err(_) => Err(NetworkError::of(record, format!("no answer at {} in {TIMEOUT:?}", record.rpc))),
+        Ok(None) => Err(record.failure("the process ended before it answered")),
+        Err(_) => Err(record.failure(format!("no answer at {} in {TIMEOUT:?}", record.rpc))),
     }
 }
 
@@ -190,18 +151,16 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, NetworkError> {
 ///
 /// # Errors
 /// The first node that is not, in time.
-pub async fn connected(nodes: &[Node]) -> Result<(), NetworkError> {
+pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
     for node in nodes {
-        let failed =
-            |fault: ApiError| NetworkError::of(&node.record, format!("request for its peers: {fault}"));
+        let failed = |error: ApiError| node.record.failure(format!("request for its peers: {error}"));
         let waiting = async {
             while (node.client.status().await.map_err(failed)?.peers as usize) < nodes.len() - 1 {
                 sleep(POLL_INTERVAL).await;
             }
             Ok(())
         };
-        let alone =
-            || NetworkError::of(&node.record, format!("not connected to all other nodes in {TIMEOUT:?}"));
+        let alone = || node.record.failure(format!("not connected to all other nodes in {TIMEOUT:?}"));
         timeout(TIMEOUT, waiting).await.unwrap_or_else(|_| Err(alone()))?;
     }
     Ok(())
@@ -211,52 +170,46 @@ pub async fn connected(nodes: &[Node]) -> Result<(), NetworkError> {
 ///
 /// # Errors
 /// The first node that is late, gone, or has another block.
-pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<CommonBlock, NetworkError> {
-    let mut agreement: Option<CommonBlock> = None;
+pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<Block, ApiError> {
+    let mut first: Option<Block> = None;
     for node in nodes {
         let block = block_of(node, height, time_limit).await?;
-        let seen = CommonBlock { height, hash: block.hash, state_root: block.state_root };
-        match &agreement {
-            None => agreement = Some(seen),
-            Some(first) if (&first.hash, &first.state_root) == (&seen.hash, &seen.state_root) => {}
-            Some(first) => {
-                let check = format!(
-                    "at block {height} it has {} with state root {}; {} has {} with {}",
-                    seen.hash, seen.state_root, nodes[0].record.name, first.hash, first.state_root
-                );
-                return Err(NetworkError::of(&node.record, check));
-            }
+        let expected = first.get_or_insert_with(|| block.clone());
+        if (&expected.hash, &expected.state_root) != (&block.hash, &block.state_root) {
+            return Err(node.record.failure(format!(
+                "at block {height} it has {} with state root {}; {} has {} with {}",
+                block.hash, block.state_root, nodes[0].record.name, expected.hash, expected.state_root
+            )));
         }
     }
-    agreement.ok_or_else(|| NetworkError::of_system("no nodes", &ErrorKind::NotFound.into()))
+    first.ok_or_else(|| system_failure("no nodes", &ErrorKind::NotFound.into()))
 }
 
-async fn block_of(node: &Node, height: u64, time_limit: Duration) -> Result<Block, NetworkError> {
-    let failed =
-        |fault: ApiError| NetworkError::of(&node.record, format!("request for block {height}: {fault}"));
+async fn block_of(node: &Node, height: u64, time_limit: Duration) -> Result<Block, ApiError> {
+    let failed = |error: ApiError| node.record.failure(format!("request for block {height}: {error}"));
     match timeout(time_limit, node.client.wait_for_height(height)).await {
         Ok(result) => result.map_err(failed)?,
         Err(_) => {
             let at = node.client.status().await.map_or(0, |status| status.height);
             let check = format!("block {height} expected within {time_limit:?}, it is at block {at}");
-            return Err(NetworkError::of(&node.record, check));
+            return Err(node.record.failure(check));
         }
     };
     node.client.block_at(height).await.map_err(failed)
 }
 
 /// The error of a node or a neuron without a process.
-pub fn not_running(name: &str, log: &Path) -> NetworkError {
-    NetworkError::new(name, "it does not run", log)
-        .with_remedy(format!("start it again: taonet net restart {name}"))
+pub fn not_running(name: &str, log: &Path) -> ApiError {
+    let remedy = format!("start it again: taonet net restart {name}");
+    ApiError { remedy, ..failure_with_log(name, "it does not run", log) }
 }
 
-pub(super) fn stuck(name: &str, log: &Path) -> NetworkError {
+pub(super) fn stuck(name: &str, log: &Path) -> ApiError {
     let remedy = "find out what blocks it: a disk that does not answer, or a debugger";
-    NetworkError::new(name, "its process does not end", log).with_remedy(remedy)
+    ApiError { remedy: remedy.into(), ..failure_with_log(name, "its process does not end", log) }
 }
 
-fn process(node: &NodeRecord) -> Result<Process, NetworkError> {
+fn process(node: &NodeRecord) -> Result<Process, ApiError> {
     node.process.filter(Process::is_running).ok_or_else(|| not_running(&node.name, &node.log))
 }
 
@@ -264,7 +217,7 @@ fn process(node: &NodeRecord) -> Result<Process, NetworkError> {
 ///
 /// # Errors
 /// If it does not run, or does not end.
-pub fn kill(node: &NodeRecord) -> Result<(), NetworkError> {
+pub fn kill(node: &NodeRecord) -> Result<(), ApiError> {
     if process(node)?.kill() { Ok(()) } else { Err(stuck(&node.name, &node.log)) }
 }
 
@@ -272,16 +225,16 @@ pub fn kill(node: &NodeRecord) -> Result<(), NetworkError> {
 ///
 /// # Errors
 /// If it does not run.
-pub fn pause(node: &NodeRecord) -> Result<(), NetworkError> {
+pub fn pause(node: &NodeRecord) -> Result<(), ApiError> {
     let paused = process(node)?.pause();
-    if paused { Ok(()) } else { Err(NetworkError::of(node, "it ended before it could be paused")) }
+    if paused { Ok(()) } else { Err(node.failure("it ended before it could be paused")) }
 }
 
 /// Resumes a paused node (SIGCONT), and waits until it answers.
 ///
 /// # Errors
 /// If it does not run, or does not answer.
-pub async fn resume(node: &NodeRecord) -> Result<Node, NetworkError> {
+pub async fn resume(node: &NodeRecord) -> Result<Node, ApiError> {
     process(node)?.resume();
     connect(node).await
 }
@@ -290,17 +243,17 @@ pub async fn resume(node: &NodeRecord) -> Result<Node, NetworkError> {
 ///
 /// # Errors
 /// If another process answers at its address (rule 5), or the node does not start or answer.
-pub async fn restart(record: &mut Record, index: usize) -> Result<Node, NetworkError> {
-    let system = |error| NetworkError::of_system("a node could not be started", &error);
+pub async fn restart(record: &mut Record, index: usize) -> Result<Node, ApiError> {
+    let system = |error| system_failure("a node could not be started", &error);
     let node = record.nodes.get(index).ok_or_else(|| system(ErrorKind::NotFound.into()))?;
-    if !stop_all(&node.process.into_iter().collect::<Vec<_>>()).is_empty() {
+    if !stop_all(node.process.as_slice()).is_empty() {
         return Err(stuck(&node.name, &node.log));
     }
     if node.connect().await.is_ok() {
         let address = node.api_access().0;
         let remedy = format!("end the process that listens at {address}, then restart the node");
         let check = format!("another process answers at {address}");
-        return Err(NetworkError::of(node, check).with_remedy(remedy));
+        return Err(ApiError { remedy, ..node.failure(check) });
     }
     let process = start(record, node).map_err(system)?;
     record.nodes[index].process = Some(process);

@@ -129,6 +129,11 @@ impl Options {
         Options { nodes: setup.authorities, setup: Some(setup), ..Options::default() }
     }
 
+    /// Whether the genesis is that of the development preset, and not that of a fork or a description.
+    fn has_dev_genesis(&self) -> bool {
+        self.preset == Preset::Dev && self.fork.is_none() && self.setup.is_none()
+    }
+
     /// The names of the subnets of a description or of the development preset, by netuid from 1.
     pub fn subnet_names(&self) -> Vec<String> {
         let described =
@@ -293,14 +298,14 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     }
     let mut genesis = match (&options.fork, &options.setup, preset) {
         (Some(fork), ..) => fork.genesis(authorities, neurons).map_err(invalid)?,
-        (_, Some(setup), _) => setup.genesis().map_err(|error| invalid(error.to_string()))?,
+        (_, Some(setup), _) => setup.genesis().map_err(invalid)?,
         (.., Preset::Localnet) => Genesis::localnet(String::new(), authorities),
         _ => {
             let genesis = Genesis::dev(DevOptions { authorities, consensus, ..Default::default() });
             neurons::with_subnets(genesis, &options.subnets).map_err(invalid)?
         }
     };
-    if preset == Preset::Dev && options.fork.is_none() && options.setup.is_none() {
+    if options.has_dev_genesis() {
         let addresses = DEV_KEYS.iter().filter_map(|(address, _)| ethereum::Address::from_hex(address));
         genesis.accounts.extend(
             addresses.map(|one| GenesisAccount { account: one.account(), balance: Tao::whole(10_000) }),
@@ -317,7 +322,7 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
         }));
     }
     if preset == Preset::Dev {
-        sdk::add_to(&mut genesis, neurons, options.held).map_err(|error| invalid(error.to_string()))?;
+        sdk::add_to(&mut genesis, neurons, options.held).map_err(invalid)?;
     }
     // The delay of a localnet is for fast blocks. With slow ones, tools start a subnet in the next block.
     if preset == Preset::Localnet && options.slot_ms > Some(genesis.timing.slot_ms) {
@@ -329,11 +334,11 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
 }
 
 pub(super) fn key(uri: &str) -> io::Result<Keypair> {
-    Keypair::from_uri(uri).map_err(|error| invalid(error.to_string()))
+    Keypair::from_uri(uri).map_err(invalid)
 }
 
-pub(super) fn invalid(what: String) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidInput, what)
+pub(super) fn invalid(what: impl ToString) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidInput, what.to_string())
 }
 
 struct PlannedNode {
@@ -390,11 +395,7 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
     let purpose = |uri: &str| {
         let node = (0..4).find(|&index| DevOptions::authority_uri(index) == uri);
         match (uri, node) {
-            ("//Alice", _)
-                if options.preset == Preset::Dev && options.fork.is_none() && options.setup.is_none() =>
-            {
-                "sudo, owner of subnet 1".to_owned()
-            }
+            ("//Alice", _) if options.has_dev_genesis() => "sudo, owner of subnet 1".to_owned(),
             ("//Alice", _) => "sudo".to_owned(),
             _ if is_localnet => String::new(),
             (_, Some(index)) if usize::from(index) < genesis.authorities.len() => {
@@ -405,7 +406,7 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
     };
     let one = |uri: &&str| {
         let (account, seed) = if is_localnet {
-            let key = Sr25519Keypair::from_uri(uri).map_err(|error| invalid(error.to_string()))?;
+            let key = Sr25519Keypair::from_uri(uri).map_err(invalid)?;
             (key.account(), key.seed())
         } else {
             let key = key(uri)?;

@@ -96,6 +96,11 @@ pub struct NodeRecord {
 }
 
 impl NodeRecord {
+    /// Whether its process exists, even if it is paused.
+    pub fn is_running(&self) -> bool {
+        self.process.is_some_and(|process| process.is_running())
+    }
+
     /// The node's address and credentials for clients, from its own configuration: an operator may have set a token or
     /// a certificate since the network was planned. If it cannot be read, the address is the planned one.
     ///
@@ -171,6 +176,11 @@ pub struct NeuronRecord {
 }
 
 impl NeuronRecord {
+    /// Whether its process exists, even if it is paused.
+    pub fn is_running(&self) -> bool {
+        self.process.is_some_and(|process| process.is_running())
+    }
+
     /// Whether `taonet kill` has ended it.
     pub fn is_killed(&self) -> bool {
         self.log.with_file_name(KILLED).exists()
@@ -182,7 +192,11 @@ impl NeuronRecord {
         path.is_file() && fs::File::open(path).is_ok_and(|file| file.try_lock_shared().is_err())
     }
 
-    /// Its hotkey.
+    /// The nonce of its next transaction, counting those in the node's mempool.
+    pub(super) async fn next_nonce(&self, client: &Client) -> Result<u64, ApiError> {
+        Ok(client.prepare(&self.account()?).await?.nonce)
+    }
+
     pub(super) fn account(&self) -> Result<AccountId, ApiError> {
         self.hotkey.parse().map_err(|error| ApiError::invalid(error, "Start a new network."))
     }

@@ -57,7 +57,7 @@ fn record(rpc: &str) -> Record {
 async fn another_listener_is_not_mistaken_for_a_stopped_node() {
     let (_listener, address) = stranger().await;
     let failure = connect(&record(&address).nodes[0]).await.err().expect("it does not run");
-    assert_eq!(failure.check, "the process ended before it answered");
+    assert_eq!(failure.sentence, "n0: the process ended before it answered");
 }
 
 #[tokio::test]
@@ -73,8 +73,8 @@ async fn a_node_whose_port_was_taken_says_so_by_its_exit_code() {
             tokio::task::yield_now().await;
         }
         node.process = Some(process);
-        let failure = connect(&node).await.err().expect("it has ended");
-        assert_eq!(failure.port_taken, taken, "{code}");
+        assert!(connect(&node).await.is_err(), "it has ended");
+        assert_eq!(node.found_port_taken(), taken, "{code}");
     }
 }
 
@@ -91,7 +91,10 @@ async fn a_node_that_listens_and_then_ends_has_not_started() {
     });
     let connected = connect(&node).await;
     process.kill();
-    assert_eq!(connected.err().expect("it never answered").check, "the process ended before it answered");
+    assert_eq!(
+        connected.err().expect("it never answered").sentence,
+        "n0: the process ended before it answered"
+    );
 }
 
 #[tokio::test]
@@ -99,7 +102,7 @@ async fn a_node_is_not_started_on_a_port_that_is_in_use() {
     let (_listener, address) = stranger().await;
     let mut network = record(&address);
     let failure = restart(&mut network, 0).await.err().expect("its place is taken");
-    assert_eq!(failure.check, format!("another process answers at {address}"));
+    assert_eq!(failure.sentence, format!("n0: another process answers at {address}"));
     assert_eq!(network.nodes[0].process, None, "nothing was started");
 }
 
@@ -378,11 +381,11 @@ fn the_development_network_has_three_validators_and_a_miner_for_each_method() {
 fn only_folder_errors_mention_the_folder() {
     let home = Home::find();
     let blames = |kind: io::ErrorKind| planning_error(&home, &kind.into());
-    let folder = blames(io::ErrorKind::PermissionDenied).remedy.expect("something to do");
+    let folder = blames(io::ErrorKind::PermissionDenied).remedy;
     assert!(folder.contains("TAONET_HOME"), "{folder}");
     let asked = blames(io::ErrorKind::InvalidInput);
-    assert!(asked.check.starts_with("invalid options for a network"), "{asked}");
-    assert!(!asked.remedy.expect("something to do").contains("TAONET_HOME"));
+    assert!(asked.sentence.starts_with("this computer: invalid options for a network"), "{asked}");
+    assert_eq!(asked.remedy, "`taonet up --help` lists all options");
 }
 
 const SLOW: Change =
@@ -390,7 +393,7 @@ const SLOW: Change =
 
 fn cuts(faults: &Faults) -> Vec<(usize, usize)> {
     let cut = |(_, link): &((usize, usize), LinkFaults)| link.status == LinkStatus::Cut;
-    faults.broken().filter(cut).map(|(ends, _)| ends).collect()
+    faults.faulty_links().filter(cut).map(|(ends, _)| ends).collect()
 }
 
 #[test]
@@ -477,8 +480,8 @@ fn an_absent_node_is_named_with_a_remedy() {
     assert_eq!(list(&all), "n0 does not run, n2 is paused, n3 does not answer");
     assert_eq!(remedies(&all[..2]), "taonet net restart n0; taonet net resume n2");
     let control = TimeControl { nodes: Vec::new(), absent: all[..1].to_vec(), validators: Vec::new() };
-    let fault = control.need_all().expect_err("n0 is away");
-    assert_eq!(fault.sentence, "n0 does not run, and all nodes must take part");
+    let error = control.need_all().expect_err("n0 is away");
+    assert_eq!(error.sentence, "n0 does not run, and all nodes must take part");
 }
 
 #[test]

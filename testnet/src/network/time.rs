@@ -23,7 +23,7 @@
 use super::{
     epochs::{BLOCKS_TO_SERVE, SERVING_TIMEOUT, none_ended, of_program},
     neurons::VALIDATOR,
-    node::{NetworkError, Node, NodeState},
+    node::{Node, NodeState, request_failure},
     record::{NeuronRecord, NodeRecord, Record},
 };
 use std::{
@@ -58,7 +58,7 @@ const MEMPOOL_INTERVAL: Duration = Duration::from_millis(10);
 const SLOWEST_SYNC: u64 = 50;
 
 /// The name of a production mode in `taonet dev blocks`.
-pub fn word(production: Production) -> &'static str {
+pub fn mode_name(production: Production) -> &'static str {
     match production {
         Production::Interval => "interval",
         Production::Manual => "manual",
@@ -108,7 +108,7 @@ impl Productions {
 
     /// `n0 interval, n1 manual`.
     pub fn each(&self) -> String {
-        let one = |(name, production): &(String, Production)| format!("{name} {}", word(*production));
+        let one = |(name, production): &(String, Production)| format!("{name} {}", mode_name(*production));
         self.0.iter().map(one).collect::<Vec<_>>().join(", ")
     }
 }
@@ -234,7 +234,7 @@ impl TimeControl {
         self.produce(Production::Manual, height).await?;
         // After interrupted mining, nodes may be thousands of blocks behind.
         let lowest = held.iter().map(|control| control.height).min().unwrap_or(height);
-        self.gather(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
+        self.wait_for_all(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
         self.produce(Production::Manual, 0).await?;
         Ok(height)
     }
@@ -251,7 +251,7 @@ impl TimeControl {
             return Ok(());
         }
         let sentence = format!("{} could not be set to make blocks as before", left.join(", "));
-        let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", word(before));
+        let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
         Err(ApiError::new(Code::Internal, "StillHeld", sentence, &remedy))
     }
 
@@ -274,13 +274,15 @@ impl TimeControl {
         record: &Record,
         blocks: u64,
         mut progress: impl FnMut(&Mined, Option<&str>),
-    ) -> Result<Mined, NetworkError> {
+    ) -> Result<Mined, ApiError> {
         let (mut mined, mut record) = (Mined::default(), record.clone());
         for blocks in 1..=blocks {
             before_block(self.client(), &mut record, false, |text| progress(&mined, Some(text))).await?;
-            mined = Mined { blocks, ..self.mine(Until::Blocks(1), |_| {}).await? };
+            mined = Mined { blocks, ..self.mine(Until::Blocks(1), |_| {}).await.map_err(request_failure)? };
             // Neurons connect to different nodes, so every node needs the block.
-            self.gather(mined.height, TimeControl::time_limit(1), |_| {}).await?;
+            self.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {})
+                .await
+                .map_err(request_failure)?;
             progress(&mined, None);
         }
         Ok(mined)
@@ -288,7 +290,7 @@ impl TimeControl {
 
     /// Waits until all nodes have the same block at `height`; `progress` gets the lowest height. Also fails if a node
     /// is late or has another block.
-    pub async fn gather(
+    pub async fn wait_for_all(
         &self,
         height: u64,
         time_limit: Duration,
@@ -349,7 +351,7 @@ impl TimeControl {
         let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
         let mut made = None;
         for node in &self.nodes {
-            let one = node.client.checkpoint(name, replace).await.map_err(|fault| of_node(node, fault))?;
+            let one = node.client.checkpoint(name, replace).await.map_err(|error| of_node(node, error))?;
             made.get_or_insert(one);
         }
         made.ok_or_else(ApiError::stopping)
@@ -380,7 +382,7 @@ impl TimeControl {
         for dry_run in [true, false] {
             for node in &self.nodes {
                 let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
-                node.client.revert(request).await.map_err(|fault| of_node(node, fault))?;
+                node.client.revert(request).await.map_err(|error| of_node(node, error))?;
             }
         }
         for node in &self.nodes {
@@ -418,7 +420,7 @@ async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiErro
     };
     match timeout(ANSWER_TIMEOUT, asked).await {
         Ok(Ok(Some(client))) => Ok(Ok(client)),
-        Ok(Err(fault)) => Err(fault),
+        Ok(Err(error)) => Err(error),
         Ok(Ok(None)) | Err(_) => Ok(Err(NodeState::of(node.process))),
     }
 }
@@ -428,7 +430,7 @@ async fn restarted(node: &Node, branch: u32) -> Result<Control, ApiError> {
     loop {
         match node.client.control().await {
             Ok(control) if control.branch >= branch => return Ok(control),
-            _ if node.record.process.is_some_and(|process| process.is_running()) => {
+            _ if node.record.is_running() => {
                 sleep(POLL_INTERVAL).await;
             }
             _ => {
@@ -451,8 +453,8 @@ fn clock_offset(clock_ms: u64) -> i64 {
 }
 
 /// An error of one node, with its name.
-fn of_node(node: &Node, fault: ApiError) -> ApiError {
-    ApiError { sentence: format!("{}: {}", node.record.name, fault.sentence), ..fault }
+fn of_node(node: &Node, error: ApiError) -> ApiError {
+    ApiError { sentence: format!("{}: {}", node.record.name, error.sentence), ..error }
 }
 
 fn disagreement(sentence: impl fmt::Display) -> ApiError {
@@ -480,7 +482,7 @@ pub(super) async fn before_block(
     record: &mut Record,
     in_scenario: bool,
     mut waiting: impl FnMut(&str),
-) -> Result<(), NetworkError> {
+) -> Result<(), ApiError> {
     let started = Instant::now();
     let slot = Duration::from_millis(if in_scenario { 0 } else { record.slot_ms });
     let counts = |one: &NeuronRecord| !one.is_killed();
@@ -491,7 +493,10 @@ pub(super) async fn before_block(
             if neuron.program.is_some() { client.metagraph(neuron.netuid).await.ok() } else { None };
         let missing = metagraph.and_then(|metagraph| missing(neuron, &metagraph, in_scenario));
         let is_awaited = || missing.is_some() || neuron.role == VALIDATOR && started.elapsed() < slot;
-        while is_awaited() && !is_excused(&record.neurons[index]) && !has_submitted(client, neuron).await? {
+        while is_awaited()
+            && !is_excused(&record.neurons[index])
+            && !has_submitted(client, neuron).await.map_err(request_failure)?
+        {
             none_ended(record, counts)?;
             if let Some(missing) = missing {
                 if started.elapsed() > SERVING_TIMEOUT {
@@ -525,8 +530,7 @@ fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> O
 
 /// Whether a transaction of the neuron is in the node's mempool.
 async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
-    let hotkey = neuron.account()?;
-    Ok(client.prepare(&hotkey).await?.nonce > client.account(&hotkey).await?.nonce)
+    Ok(neuron.next_nonce(client).await? > client.account(&neuron.account()?).await?.nonce)
 }
 
 #[cfg(test)]

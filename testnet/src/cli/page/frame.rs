@@ -10,7 +10,7 @@
 use super::read::{Network, Proposal, Subnet};
 use crate::cli::{
     screens::safe_mode_notice,
-    ui::{grouped, harmless, shorten},
+    ui::{grouped, shorten, without_control_codes},
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt::Write};
@@ -86,7 +86,7 @@ impl View {
     }
 
     /// Shows a step of the story below the tab with its numbers. After the last step comes the live view.
-    pub(super) fn tell(&mut self, step: usize) {
+    pub(super) fn show_step(&mut self, step: usize) {
         let Some(story) = self.story() else {
             return "The story needs an epoch that paid two miners differently.".clone_into(&mut self.result);
         };
@@ -153,7 +153,7 @@ impl View {
     /// The header and the tab, for a pipe.
     pub(super) fn text(&self) -> String {
         let lines = header(&self.seen).into_iter().chain(self.body());
-        lines.map(|line| harmless(line.text.trim_end()) + "\n").collect()
+        lines.map(|line| without_control_codes(line.text.trim_end()) + "\n").collect()
     }
 
     fn lines(&self) -> Vec<Line> {
@@ -195,7 +195,10 @@ impl View {
             Line { text, is_heading: line.is_heading || sign.is_some(), ..line }
         }));
         lines.resize_with(height.saturating_sub(footer.len()), Line::default);
-        let cut = |line: Line| Line { text: harmless(&line.text).chars().take(width).collect(), ..line };
+        let cut = |line: Line| Line {
+            text: without_control_codes(&line.text).chars().take(width).collect(),
+            ..line
+        };
         lines.into_iter().chain(footer).take(height).map(cut).collect()
     }
 

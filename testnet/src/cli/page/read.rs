@@ -11,7 +11,7 @@ use crate::{
         links::Quorum,
         node::NodeState,
         record::{NeuronRecord, NodeRecord, Record},
-        time::word,
+        time::mode_name,
     },
 };
 use serde::Serialize;
@@ -169,7 +169,7 @@ impl Live {
             id: record.id.clone(),
             dev: self.is_dev(),
             slot_ms: record.slot_ms,
-            production: word(proto::Production::Interval),
+            production: mode_name(proto::Production::Interval),
             nodes: record.nodes.iter().zip(&reached).map(node).collect(),
             links: pairs.map(|(from, to)| link(&record.nodes, &reached, from, to)).collect(),
             participants: record.neurons.iter().map(participant).collect(),
@@ -318,7 +318,7 @@ fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usiz
 fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiError> {
     if network.dev {
         let control = client.ask(Client::control)?;
-        (network.branch, network.production) = (control.branch, word(control.production()));
+        (network.branch, network.production) = (control.branch, mode_name(control.production()));
         network.checkpoints = client.ask(Client::checkpoints)?.into_iter().map(|one| one.name).collect();
     }
     let subnet = |subnet: proto::Subnet| {

@@ -185,8 +185,8 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
 fn press(view: &mut View, key: Key) -> Option<KeyAction> {
     if let Some((step, answer)) = view.step.as_mut().filter(|_| key != Key::Ctrl('c')) {
         match (key, *step) {
-            (Key::Char('\n') | Key::Right, step) => view.tell(step + 1),
-            (Key::Left, step) => view.tell(step.saturating_sub(1)),
+            (Key::Char('\n') | Key::Right, step) => view.show_step(step + 1),
+            (Key::Left, step) => view.show_step(step.saturating_sub(1)),
             (Key::Char(letter @ 'a'..='c'), _) => *answer = Some(letter as usize - 'a' as usize),
             (Key::Esc | Key::Char('q' | 'l'), _) => view.follow(),
             _ => {}
@@ -210,7 +210,7 @@ fn press(view: &mut View, key: Key) -> Option<KeyAction> {
         _ if view.pager.take().is_some() => {}
         (Key::Char('q'), _) => return Some(KeyAction::Quit),
         (Key::Char('?'), _) => view.pager = Some((HELP.to_owned(), (0, 0))),
-        (Key::Char('i'), _) => view.tell(0),
+        (Key::Char('i'), _) => view.show_step(0),
         (Key::Char(','), _) => view.move_epoch(-1),
         (Key::Char('.'), _) => view.move_epoch(1),
         (Key::Char('l'), _) => view.follow(),

@@ -9,15 +9,15 @@ use taonet_chain::ledger::stakes::DEFAULT_TAKE;
 use taonet_node::proto;
 
 pub(in crate::cli) fn account(account: &proto::Account) -> String {
-    let mut facts = Fields::default()
+    let mut lines = Fields::default()
         .add("account", &account.account)
         .add("balance", format_args!("{} τ", exact(account.balance)))
         .add("nonce", account.nonce);
     if !account.owner.is_empty() {
-        facts = facts.add("owned by", &account.owner);
+        lines = lines.add("owned by", &account.owner);
     }
-    let facts = account.hotkeys.iter().fold(facts, |facts, hotkey| facts.add("hotkey", hotkey)).0;
-    if account.stakes.is_empty() { facts } else { format!("{facts}\n{}", stakes(&account.stakes)) }
+    let lines = account.hotkeys.iter().fold(lines, |lines, hotkey| lines.add("hotkey", hotkey)).0;
+    if account.stakes.is_empty() { lines } else { format!("{lines}\n{}", stakes(&account.stakes)) }
 }
 
 pub(in crate::cli) fn stakes(stakes: &[proto::Stake]) -> String {
@@ -33,32 +33,32 @@ pub(in crate::cli) fn stakes(stakes: &[proto::Stake]) -> String {
 }
 
 pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
-    let mut facts = Fields::default()
+    let mut lines = Fields::default()
         .add("coldkey", &coldkey.coldkey)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
     for stake in &coldkey.auto_stakes {
-        facts = facts
+        lines = lines
             .add("miners stake", format_args!("to {} on subnet {}", names::of(&stake.hotkey), stake.netuid));
     }
     if coldkey.accepts_locked_alpha {
-        facts = facts.add("locked alpha", "accepted from others");
+        lines = lines.add("locked alpha", "accepted from others");
     }
-    facts = super::governance::with_guard(facts, coldkey);
+    lines = super::governance::with_guard(lines, coldkey);
     if let Some(swap) = &coldkey.swap {
         let state = match (swap.disputed, swap.executable_at > coldkey.height + 1) {
             (true, _) => "disputed or frozen: only the sudo account can end it".into(),
             (_, true) => format!("possible from block {}", grouped(swap.executable_at)),
             (_, false) => "possible now".into(),
         };
-        facts = facts.add("swap", state);
+        lines = lines.add("swap", state);
         if !swap.disputed {
-            facts = facts.add("", format_args!("to {}", swap.new_coldkey_hash));
+            lines = lines.add("", format_args!("to {}", swap.new_coldkey_hash));
         }
     }
     if let Some(identity) = &coldkey.identity_json {
-        facts = facts.add_texts(identity);
+        lines = lines.add_texts(identity);
     }
-    if coldkey.locks.is_empty() { facts.0 } else { format!("{}\n{}", facts.0, lock_table(&coldkey.locks)) }
+    if coldkey.locks.is_empty() { lines.0 } else { format!("{}\n{}", lines.0, lock_table(&coldkey.locks)) }
 }
 
 fn claim_type(claim_type: &str, keep: &[u32]) -> String {
@@ -81,45 +81,45 @@ pub(in crate::cli) fn hotkey(hotkey: &proto::Hotkey) -> String {
     } else {
         "it lends nothing to their owners"
     };
-    let mut facts = Fields::default()
+    let mut lines = Fields::default()
         .add("hotkey", &hotkey.hotkey)
         .add("owned by", owner)
         .add("take", take)
         .add("new subnets", new);
     if !hotkey.owner.is_empty() && hotkey.subnets.iter().all(|subnet| subnet.uid.is_none()) {
-        facts = facts.add_wrapped(
+        lines = lines.add_wrapped(
             "no UID",
             &format!("if it had one: taonet explain removal {}", names::of(&hotkey.hotkey)),
         );
     }
-    hotkey.subnets.iter().fold(facts.0, |text, subnet| format!("{text}\n{}", on_subnet(subnet)))
+    hotkey.subnets.iter().fold(lines.0, |text, subnet| format!("{text}\n{}", on_subnet(subnet)))
 }
 
 fn on_subnet(subnet: &proto::HotkeyOnSubnet) -> String {
     let uid = subnet.uid.map_or_else(|| "no UID".into(), |uid| format!("UID {uid}"));
     let part = |link: &proto::Link| ratio(link.proportion, u64::MAX);
     let unit = if subnet.netuid == 0 { "τ" } else { "α" };
-    let mut facts = Fields::default()
+    let mut lines = Fields::default()
         .add("subnet", format_args!("{}, {uid}, {} {unit} staked", subnet.netuid, amount(subnet.stake)))
         .add("childkey take", share(subnet.childkey_take));
     for child in &subnet.children {
-        facts = facts.add("child", format_args!("{} to {}", part(child), names::of(&child.hotkey)));
+        lines = lines.add("child", format_args!("{} to {}", part(child), names::of(&child.hotkey)));
     }
     for parent in &subnet.parents {
-        facts = facts.add("parent", format_args!("{} from {}", part(parent), names::of(&parent.hotkey)));
+        lines = lines.add("parent", format_args!("{} from {}", part(parent), names::of(&parent.hotkey)));
     }
     if let Some(pending) = &subnet.pending {
         let none = if pending.children.is_empty() { "none, " } else { "" };
         let after = grouped(pending.cool_down);
-        facts = facts.add("new children", format_args!("{none}from the first epoch after block {after}"));
+        lines = lines.add("new children", format_args!("{none}from the first epoch after block {after}"));
         for child in &pending.children {
-            facts = facts.add("", format_args!("{} to {}", part(child), names::of(&child.hotkey)));
+            lines = lines.add("", format_args!("{} to {}", part(child), names::of(&child.hotkey)));
         }
     }
     if let Some(commitment) = &subnet.commitment_json {
-        facts = facts.add("committed", published(commitment));
+        lines = lines.add("committed", published(commitment));
     }
-    facts.0
+    lines.0
 }
 
 /// The fields of a commitment: text as it is, other bytes in hexadecimal.
@@ -166,23 +166,23 @@ pub(in crate::cli) fn claimable(account: &proto::Account) -> impl Iterator<Item 
 }
 
 pub(in crate::cli) fn claims((account, coldkey): &(proto::Account, proto::Coldkey)) -> String {
-    let facts = Fields::default()
+    let lines = Fields::default()
         .add("account", &account.account)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
     let claims: Vec<&proto::Stake> = claimable(account).collect();
     if claims.is_empty() {
-        return facts.add("to claim", "nothing").0;
+        return lines.add("to claim", "nothing").0;
     }
     let table = Table::new(&claims)
         .number("NETUID", |stake| stake.netuid)
         .address("HOTKEY", |stake| &stake.hotkey)
         .number("TO CLAIM(α)", |stake| amount(stake.claimable));
-    format!("{}\n{table}", facts.0)
+    format!("{}\n{table}", lines.0)
 }
 
 pub(in crate::cli) fn commits(commits: &proto::Commits) -> String {
     let plural = if commits.reveal_period == 1 { "" } else { "s" };
-    let facts = Fields::default()
+    let lines = Fields::default()
         .add("subnet", format_args!("{}, mechanism {}", commits.netuid, commits.mechanism))
         .add("epoch", grouped(commits.epoch))
         .add("hidden for", format_args!("{} epoch{plural}", commits.reveal_period));
@@ -201,7 +201,7 @@ pub(in crate::cli) fn commits(commits: &proto::Commits) -> String {
     });
     let rows: Vec<_> = by_hash.chain(timelocked).collect();
     if rows.is_empty() {
-        return format!("{}\nno commits\n", facts.0);
+        return format!("{}\nno commits\n", lines.0);
     }
     let table = Table::new(&rows)
         .address("HOTKEY", |row| row.0)
@@ -209,5 +209,5 @@ pub(in crate::cli) fn commits(commits: &proto::Commits) -> String {
         .number("BLOCK", |row| row.2)
         .text("REVEAL", |row| &row.3)
         .address("HASH", |row| row.4);
-    format!("{}\n{table}", facts.0)
+    format!("{}\n{table}", lines.0)
 }

@@ -14,20 +14,20 @@ fn later(block: u64, height: u64) -> String {
 }
 
 pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
-    let mut facts = with_governance(Fields::default(), answer);
+    let mut lines = with_governance(Fields::default(), answer);
     if let Some(block) = answer.next_count {
-        facts = facts
+        lines = lines
             .add("offered to", format!("the holders; voice is counted in {}", later(block, answer.height)));
     } else if let Some(successor) = &answer.successor {
-        facts = facts.add("offered to", successor);
+        lines = lines.add("offered to", successor);
     }
     let (voice, needed) = (amount(answer.voice), amount(answer.needed_voice));
     let needed = (!answer.holders_govern).then(|| format!("; the holders need {needed} τ to take over"));
-    let facts = facts
+    let lines = lines
         .add("voice", format!("{voice} τ{}", needed.unwrap_or_default()))
         .add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
     if answer.proposals.is_empty() {
-        return facts.add("proposals", "none").0;
+        return lines.add("proposals", "none").0;
     }
     let table = Table::new(&answer.proposals)
         .number("#", |one| one.number)
@@ -37,14 +37,14 @@ pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
         .number("NAYS(τ)", |one| amount(one.nays))
         .number("QUORUM(τ)", |one| amount(one.quorum))
         .text("CALLS", |one| one.calls.join(", "));
-    format!("{}\n{table}", facts.0)
+    format!("{}\n{table}", lines.0)
 }
 
-fn with_governance(facts: Fields, answer: &proto::Governance) -> Fields {
+fn with_governance(lines: Fields, answer: &proto::Governance) -> Fields {
     let guardian = answer.guardian.as_ref().zip(answer.guardian_until);
     let guardian =
         guardian.map(|(guardian, until)| format!("{} until block {}", names::of(guardian), grouped(until)));
-    facts
+    lines
         .add("governance", if answer.holders_govern { "the holders" } else { &answer.account })
         .add("guardian", guardian.as_deref().unwrap_or("none"))
 }
@@ -59,13 +59,13 @@ pub(in crate::cli) fn safe_mode_notice(until: u64) -> String {
 }
 
 pub(in crate::cli) fn safe_mode(answer: &proto::Governance) -> String {
-    let facts = Fields::default().add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
-    let facts = with_governance(facts, answer);
+    let lines = Fields::default().add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
+    let lines = with_governance(lines, answer);
     match answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
         true => {
-            facts.add("", format!("can enter it again in {}", later(answer.next_safe_mode, answer.height))).0
+            lines.add("", format!("can enter it again in {}", later(answer.next_safe_mode, answer.height))).0
         }
-        false => facts.0,
+        false => lines.0,
     }
 }
 
@@ -137,29 +137,29 @@ pub(super) fn preview(preview: &proto::Preview) -> String {
 }
 
 pub(in crate::cli) fn guard(coldkey: &proto::Coldkey) -> String {
-    let facts = with_guard(Fields::default().add("coldkey", &coldkey.coldkey), coldkey);
-    let facts = if coldkey.guard.is_none() { facts.add("guard", "none") } else { facts };
+    let lines = with_guard(Fields::default().add("coldkey", &coldkey.coldkey), coldkey);
+    let lines = if coldkey.guard.is_none() { lines.add("guard", "none") } else { lines };
     match &coldkey.swap {
-        Some(swap) if swap.disputed => facts.add("frozen", "until governance resets or swaps it").0,
+        Some(swap) if swap.disputed => lines.add("frozen", "until governance resets or swaps it").0,
         Some(swap) => {
-            facts.add("swap", format!("announced for {}", later(swap.executable_at, coldkey.height))).0
+            lines.add("swap", format!("announced for {}", later(swap.executable_at, coldkey.height))).0
         }
-        None => facts.0,
+        None => lines.0,
     }
 }
 
 /// Adds the guard of a coldkey, if it has one.
-pub(super) fn with_guard(facts: Fields, coldkey: &proto::Coldkey) -> Fields {
-    let Some(guard) = &coldkey.guard else { return facts };
+pub(super) fn with_guard(lines: Fields, coldkey: &proto::Coldkey) -> Fields {
+    let Some(guard) = &coldkey.guard else { return lines };
     let limit =
         |terms: &proto::GuardTerms| terms.daily.map_or("none".into(), |tao| format!("{} τ", exact(tao)));
     let terms = guard.terms.clone().unwrap_or_default();
     let left = guard.allowance.map(|left| format!("; {} τ can still leave", exact(left)));
-    let facts = facts
+    let lines = lines
         .add("daily limit", limit(&terms) + &left.unwrap_or_default())
         .add("rescuer", terms.rescuer.as_deref().unwrap_or("none"));
-    let Some((pending, from)) = guard.pending.as_ref().zip(guard.pending_from) else { return facts };
-    facts
+    let Some((pending, from)) = guard.pending.as_ref().zip(guard.pending_from) else { return lines };
+    lines
         .add(
             "looser from",
             format!("{}; if you did not ask for it, freeze the coldkey", later(from, coldkey.height)),

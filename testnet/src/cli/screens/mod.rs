@@ -81,22 +81,22 @@ pub(super) fn block(block: &proto::Block) -> String {
 }
 
 pub(super) fn executed(executed: &proto::ExecutedTransaction) -> String {
-    let facts = Fields::default()
+    let lines = Fields::default()
         .add("call", format_args!("{} by {}", executed.call, names::of(&executed.signer)))
         .add("transaction", &executed.id)
         .add("block", format_args!("{} (position {})", grouped(executed.height), executed.position))
         .add("fee", format_args!("{} τ", exact(executed.fee)));
-    let facts = price_paid(&executed.events)
+    let lines = price_paid(&executed.events)
         .iter()
-        .fold(facts, |facts, price| facts.add("price", format_args!("{} τ", exact(*price))));
-    let facts = match &executed.error {
-        None => facts.add("result", "ok"),
-        Some(error) => facts
+        .fold(lines, |lines, price| lines.add("price", format_args!("{} τ", exact(*price))));
+    let lines = match &executed.error {
+        None => lines.add("result", "ok"),
+        Some(error) => lines
             .add("result", format_args!("{} ({}, {})", error.name, error.number, error.code))
             .add("", &error.sentence)
             .add("try", &error.remedy),
     };
-    facts.0 + &events(&events::with_addresses(&executed.events))
+    lines.0 + &events(&events::with_addresses(&executed.events))
 }
 
 pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {
@@ -139,7 +139,7 @@ pub(super) fn authorities(answer: &proto::Authorities) -> String {
         false => format!("{}; {} from the next era on", answer.mode, answer.next_mode),
     };
     let (last, left) = (grouped(answer.last_block), answer.last_block.saturating_sub(answer.height));
-    let facts = Fields::default()
+    let lines = Fields::default()
         .add("mode", mode)
         .add("era", format_args!("{}, from block {}", answer.era, grouped(answer.first_block)))
         .add("next era", format_args!("chosen in block {last} (in {left})"));
@@ -154,7 +154,7 @@ pub(super) fn authorities(answer: &proto::Authorities) -> String {
         .number("ROOT STAKE(τ)", |one| amount(one.stake))
         .number("MISSED", |one| one.missed_slots)
         .text("STATUS", standing);
-    format!("{}\n{table}", facts.0)
+    format!("{}\n{table}", lines.0)
 }
 
 fn standing(one: &proto::Standing) -> String {

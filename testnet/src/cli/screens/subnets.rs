@@ -54,7 +54,7 @@ pub(in crate::cli) fn subnet(metagraph: &proto::Metagraph) -> String {
     let (price, moving_price) = (amount(pool.price), amount(pool.moving_price));
     let (tao_in, alpha_in) = (amount(last.tao_in), amount(last.alpha_in));
     let (bought, alpha_out) = (amount(last.bought), amount(last.alpha_out));
-    let facts = Fields::default()
+    let lines = Fields::default()
         .add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)))
         .add("owner", owner)
         .add("price", format_args!("{price} τ   (moving {moving_price} τ)"))
@@ -70,10 +70,10 @@ pub(in crate::cli) fn subnet(metagraph: &proto::Metagraph) -> String {
         .add("epochs", epochs(subnet))
         .add("registration", format_args!("{} τ", exact(subnet.burn)))
         .add("neurons", format_args!("{} of {}", subnet.neurons, subnet.max_neurons));
-    let facts = why_no_emission(subnet).iter().fold(facts, |facts, reason| facts.add("no emission", reason));
-    let facts =
-        if gets_little_tao(subnet) { facts.add_wrapped("little TAO", SLOW_MOVING_PRICE) } else { facts };
-    format!("{}\n{}", facts.0, self::metagraph(metagraph))
+    let lines = why_no_emission(subnet).iter().fold(lines, |lines, reason| lines.add("no emission", reason));
+    let lines =
+        if gets_little_tao(subnet) { lines.add_wrapped("little TAO", SLOW_MOVING_PRICE) } else { lines };
+    format!("{}\n{}", lines.0, self::metagraph(metagraph))
 }
 
 fn epochs(subnet: &proto::Subnet) -> String {
@@ -247,9 +247,9 @@ pub(in crate::cli) fn mechanisms(subnet: &proto::Subnet) -> String {
 }
 
 pub(in crate::cli) fn subnet_identity(subnet: &proto::Subnet) -> String {
-    let facts = Fields::default().add("subnet", subnet.netuid);
+    let lines = Fields::default().add("subnet", subnet.netuid);
     match &subnet.identity_json {
-        Some(json) => facts.add_texts(json).0,
-        None => facts.add("identity", "not set").0,
+        Some(json) => lines.add_texts(json).0,
+        None => lines.add("identity", "not set").0,
     }
 }
