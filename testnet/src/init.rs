@@ -1,11 +1,11 @@
 //! `taonet init`: writes a new subnet in Rust or Python: a miner, a validator, a network file, tests and a CI file.
 //!
 //! Rules:
-//! 1. The files are those of `testnet/skeleton` and `testnet/python/skeleton`; only the name and the source of taonet
-//!    are filled in.
-//! 2. taonet comes from a checkout on this computer or from a git repository.
-//! 3. `Cargo.lock` is that of taonet, so that the crate compiles with tested versions and needs no others. Cargo
-//!    removes the packages that the crate does not use.
+//! 1. The files are copies of `testnet/skeleton` and `testnet/python/skeleton`. Only the subnet's name and the location
+//!    of taonet are filled in.
+//! 2. The new crate depends on taonet either as a checkout on this computer or as a git repository.
+//! 3. The crate gets a copy of taonet's `Cargo.lock`, so it compiles with the tested versions and downloads no others.
+//!    Cargo removes the packages that the crate does not use.
 //! 4. Nothing is overwritten: the folder must be new or empty.
 
 use std::{
@@ -16,7 +16,7 @@ use std::{
 use taonet_node::ApiError;
 use toml::Value;
 
-/// The files of a crate. `{{…}}` is filled in, and so is the name.
+/// The files of a subnet in Rust. [`skeleton`] fills in `{{…}}` and replaces the name `my-subnet`.
 const FILES: [(&str, &str); 15] = [
     ("Cargo.toml", include_str!("../skeleton/Cargo.txt")),
     ("Cargo.lock", include_str!("../../Cargo.lock")),
@@ -55,12 +55,12 @@ const RESERVED: &str = "abstract alloc as async await become box break const con
     serde-json static std struct super taonet test trait true try type typeof unsafe unsized use virtual where while \
     yield";
 
-/// A name that works as a crate, a folder and a subnet.
+/// A name that is valid for a crate, a folder and a subnet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name(String);
 
 impl Name {
-    /// The largest length: that of a subnet's name.
+    /// The maximum length, which is the chain's limit for the name of a subnet.
     pub const MAX: usize = 64;
 
     /// Checks a name.
@@ -94,7 +94,7 @@ impl fmt::Display for Name {
     }
 }
 
-/// The source of taonet for the crate.
+/// Where the new crate finds taonet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Dependency {
     /// A checkout on this computer.
@@ -109,10 +109,10 @@ pub enum Dependency {
 }
 
 impl Dependency {
-    /// The checkout in this folder.
+    /// Uses the checkout of taonet in `folder`.
     ///
     /// # Errors
-    /// If there is none.
+    /// If no checkout is found.
     pub fn checkout(folder: &Path) -> Result<Dependency, ApiError> {
         let found = folder.canonicalize().ok().filter(|folder| is_checkout(folder));
         found.map(Dependency::Checkout).ok_or_else(|| {
@@ -122,17 +122,17 @@ impl Dependency {
         })
     }
 
-    /// The checkout that contains one of these paths, or else the one from which this program was built.
+    /// Uses the checkout that contains one of `paths`, or else the checkout from which this program was built.
     ///
     /// # Errors
-    /// If there is none.
+    /// If no checkout is found.
     pub fn around<'p>(paths: impl IntoIterator<Item = &'p Path>) -> Result<Dependency, ApiError> {
         let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(""));
         let around = paths.into_iter().flat_map(Path::ancestors).find(|folder| is_checkout(folder));
         Dependency::checkout(around.unwrap_or(built_from))
     }
 
-    /// One of taonet's crates as a dependency: an inline table.
+    /// Formats the dependency on one of taonet's crates as an inline TOML table.
     fn dependency(&self, name: &str) -> String {
         let text = |text: &str| Value::from(text).to_string();
         let from = match self {
@@ -143,7 +143,7 @@ impl Dependency {
         format!("{{ {from} }}")
     }
 
-    /// The text of the crate's README about it.
+    /// The sentence in the new crate's README that says where taonet comes from.
     fn about(&self) -> String {
         match self {
             Dependency::Checkout(folder) => format!(
@@ -249,7 +249,7 @@ mod tests {
             let files = skeleton(&Name::new("coin-subnet").expect("a name"), &origin);
             for (path, text) in &files {
                 assert!(!text.contains("my-subnet") && !text.contains("my_subnet"), "{path}");
-                // The other double braces are GitHub's.
+                // The workflow file has double braces of GitHub's own syntax.
                 assert!(path.ends_with("ci.yml") || !text.contains("{{"), "{path}");
             }
             let manifest = &files[0].1;

@@ -1,6 +1,6 @@
-//! Progress on stderr: a line for each step that is done, and a status line that is rewritten.
+//! Shows the progress of a command on stderr: a line for each finished step, and a status line that is overwritten.
 //!
-//! Colors are used only on a terminal and never with `NO_COLOR`; the status line only on a terminal.
+//! Colors and the status line appear only on a terminal. `NO_COLOR` turns the colors off.
 
 use std::{
     env,
@@ -11,10 +11,10 @@ use std::{
 };
 use taonet_node::telemetry::wants_color;
 
-/// The widest line, in columns.
+/// The maximum width of a line, in columns.
 pub const WIDTH: usize = 100;
 
-/// How this program is called: `taonet` if the shell finds it by this name, else its path.
+/// The command that starts this program: `taonet` if the shell finds it by that name, otherwise its path.
 pub fn program() -> String {
     let Ok(here) = env::current_exe() else { return "taonet".to_owned() };
     let path = env::var_os("PATH").unwrap_or_default();
@@ -26,7 +26,7 @@ pub fn program() -> String {
     below.unwrap_or(here).display().to_string()
 }
 
-/// A table for stdout in which the states of processes have colors.
+/// Colors the process states in a table, if stdout is a terminal.
 pub fn with_colored_states(table: &str) -> String {
     let colors = [("running", 32), ("paused", 33), ("silent", 33), ("stopped", 31), ("killed", 31)];
     let colors = colors.into_iter().filter(|_| stdout().is_terminal() && wants_color());
@@ -43,12 +43,12 @@ pub struct Screen {
     color: bool,
     /// Whether the status line is shown.
     status: bool,
-    /// The second from which [`Screen::long_progress`] prints its next line.
+    /// When [`Screen::long_progress`] may print its next line, in seconds since the start.
     next_line: f64,
 }
 
 impl Screen {
-    /// Progress on stderr; nothing is printed when `quiet`.
+    /// Creates a screen. A `quiet` screen prints nothing.
     pub fn new(quiet: bool) -> Screen {
         let terminal = stderr().is_terminal();
         let color = terminal && wants_color();
@@ -71,7 +71,7 @@ impl Screen {
     pub fn line(&mut self, text: impl Display) {
         self.end_status();
         if !self.quiet {
-            // The command goes on if nobody reads this.
+            // A closed stderr must not stop the command.
             let _ = writeln!(stderr(), "{text}");
         }
     }
@@ -115,8 +115,8 @@ impl Screen {
     }
 }
 
-/// The codes that replace the last line by a text. The terminal does not wrap it: in a narrow window each new text
-/// would otherwise add a line.
+/// Returns the escape codes that replace the last line with `text`. They turn line wrapping off, because otherwise
+/// every update would add a line in a narrow window.
 fn rewritten(text: &str) -> String {
     let text: String = text.chars().take(WIDTH - 1).collect();
     format!("\r\x1b[2K\x1b[?7l{text}\x1b[?7h")

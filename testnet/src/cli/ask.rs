@@ -23,7 +23,7 @@ use taonet_subnets::neurons::{
     tour::{Challenge, Point, Tour},
 };
 
-/// The places of a round trip. Each is dictated as four digits.
+/// The number of places in a round trip. Four written or spoken digits give the coordinates of each place.
 const PLACES: usize = 12;
 
 const EXAMPLES: &str = "\
@@ -126,13 +126,14 @@ struct Trip {
     challenge: Challenge,
 }
 
-/// What the payments do to a subnet. Amounts are in base units.
+/// The effect of the payments on a subnet. Amounts are in base units.
 #[derive(Default, Serialize)]
 struct Effect {
     netuid: u16,
     name: String,
     paid: u64,
-    /// The alpha that the payments will buy at the current price, or with `collected_at` what they have bought.
+    /// The alpha that the payments will buy at the current price. If `collected_at` is set, the alpha that they have
+    /// bought.
     alpha: u64,
     alpha_price: u64,
     collected_at: Option<u64>,
@@ -204,7 +205,8 @@ fn random(end: usize) -> Result<usize, ApiError> {
     Ok(keys::entropy()?.iter().fold(0, |number, byte| number << 8 | usize::from(*byte)) % end)
 }
 
-/// Random examples from the test sets. With several subnets, each adds an input with the same right answer.
+/// Draws random examples from the test sets. If there are several subnets, an example joins one input from each subnet,
+/// and all these inputs have the same right answer.
 fn examples(subnets: &[(u16, String)], count: usize) -> Result<Vec<Example>, ApiError> {
     let none = || ApiError::invalid("taonet has no example for this", "Add an input, or ask see+hear.");
     let sets: Option<Vec<_>> =
@@ -236,7 +238,8 @@ fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u1
 }
 
 impl Effect {
-    /// Forecasts the effect. With `wait_from`, waits up to two tempos for the collections after that block.
+    /// Estimates how much alpha the payments will buy. If `wait_from` is a height, also waits up to two tempos for the
+    /// miners to collect after that height, and records the real amount.
     async fn measure(
         &mut self,
         client: &Client,
@@ -341,7 +344,7 @@ impl Report {
         }
     }
 
-    /// The best guesses for one question, or the number of right answers for several.
+    /// Shows the best guesses if there is one question, and the number of right answers if there are several.
     fn summary(&self, beliefs: &[Belief]) -> String {
         if self.truths.len() > 1 {
             let right =
@@ -358,7 +361,7 @@ impl Report {
     }
 }
 
-/// An input for people: measurements as shades of grey, and a text as it is.
+/// Formats an input for the terminal: images and measurements become shades of gray, and text stays text.
 fn picture(subnet: &str, input: &str) -> String {
     let width = match (subnet, input.split_once(' ')) {
         ("see-hear", Some((see, hear))) => return [picture("see", see), picture("hear", hear)].join("\n"),

@@ -1,9 +1,10 @@
-//! The commands that talk to a node, as one list.
+//! Declares, parses and runs the commands for queries, transactions and wallets.
 //!
 //! Rules:
-//! 1. A command is declared once, with its names, help text, arguments and action: queries in `queries.rs`,
-//!    transactions in `transactions/`, keys in `keys.rs`.
-//! 2. `taonet query` and `taonet tx` hold all queries and transactions. Most are in another group too: `stake add`.
+//! 1. A command is declared once, with its names, help text, arguments and action. Queries are declared in
+//!    `queries.rs`, transactions in `transactions/`, and the commands that need no node in `offline.rs`.
+//! 2. Every query is a subcommand of `taonet query`, and every transaction a subcommand of `taonet tx`. Most have a
+//!    second name in another group, such as `stake add`.
 //! 3. Every name is also accepted with `_` instead of `-`.
 //! 4. Every query about the state takes `--block`.
 
@@ -41,14 +42,14 @@ const GROUPS: [(&str, &str); 18] = [
     ("tx", "Sign and send any transaction"),
 ];
 
-/// A command, and what it does.
+/// The declaration of a command.
 pub(super) struct ChainCommand {
-    /// Its names with their groups, such as `stake add`. Aliases follow after `|`.
+    /// The names of the command with their groups, such as `stake add`. Aliases follow after `|`.
     names: Vec<String>,
     about: &'static str,
     arguments: fn(Command) -> Command,
     pub(super) action: Action,
-    /// Whether it takes `--block`.
+    /// Whether the command takes `--block`.
     reads_state: bool,
 }
 
@@ -69,7 +70,7 @@ pub(super) enum Action {
 }
 
 impl ChainCommand {
-    /// A command in `query` or `tx`, unless its name has a group already.
+    /// Creates a command. If `name` has no group, the command goes into `query` or `tx`.
     fn new<T: Args>(name: &str, action: Action) -> ChainCommand {
         let (group, arguments): (_, fn(Command) -> Command) = match action {
             Action::Local(_) | Action::Query(_) => ("query", T::augment_args),
@@ -92,7 +93,7 @@ impl ChainCommand {
         ChainCommand { about, ..self }
     }
 
-    /// Marks a query that is not about the state, or that names blocks in its own way.
+    /// Removes `--block` from a query that does not read the state, or that has its own argument for the block.
     pub(super) fn without_block(self) -> ChainCommand {
         ChainCommand { reads_state: false, ..self }
     }
@@ -169,7 +170,7 @@ impl ChainCommand {
     }
 }
 
-/// The block that a query means.
+/// The option `--block` of a query.
 #[derive(Args)]
 struct BlockOption {
     /// Show the state after this block, one of the last 1,000 [default: the last one]
@@ -196,7 +197,7 @@ pub(super) fn query<T: Args, V: Serialize + 'static>(
     query_part(name, text, json, fetch)
 }
 
-/// A query that prints a part of the answer.
+/// A query whose JSON output is not the node's whole answer, but what `json` makes of it.
 pub(super) fn query_part<T: Args, V: 'static>(
     name: &str,
     text: fn(&V) -> String,
@@ -221,7 +222,7 @@ pub(super) fn stream<T: Args>(
     ChainCommand::new::<T>(name, action)
 }
 
-/// A transaction that follows from its arguments and the signer.
+/// A transaction whose call depends only on the arguments and the signer.
 pub(super) fn tx<T: Args>(
     name: &str,
     call: impl Fn(T, AccountId) -> Result<Call, ApiError> + 'static,
@@ -230,7 +231,7 @@ pub(super) fn tx<T: Args>(
     ChainCommand::new::<T>(name, Action::Call(Box::new(call)))
 }
 
-/// A transaction that needs an answer of the node first.
+/// A transaction that must query the node before it can make its call.
 pub(super) fn plan_tx<T: Args>(
     name: &str,
     plan: impl AsyncFn(&Session, T, AccountId) -> Result<PlannedCall, ApiError> + Copy + 'static,
@@ -241,7 +242,7 @@ pub(super) fn plan_tx<T: Args>(
     ChainCommand::new::<T>(name, action)
 }
 
-/// The arguments of a command. They were checked when the command line was parsed.
+/// Reads the arguments of a command. Clap has validated them while it parsed the command line.
 pub(super) fn read<T: Args>(matches: &ArgMatches) -> Result<T, ApiError> {
     T::from_arg_matches(matches).map_err(|error| ApiError::invalid(error, "See --help."))
 }
@@ -276,7 +277,7 @@ fn insert(parent: Command, name: &str, command: &Command) -> Command {
     parent.subcommand(command.visible_aliases(&names[1..]))
 }
 
-/// The command that was typed, with its arguments.
+/// Finds the command that the user typed, and its arguments.
 pub(super) fn typed<'c, 'm>(
     commands: &'c [ChainCommand],
     mut matches: &'m ArgMatches,

@@ -1,11 +1,12 @@
 //! `taonet dev`: controls time and blocks of a development network.
 //!
 //! Rules for commands that pause the network:
-//! 1. Its blocks continue as before afterwards, also after an error or a signal.
+//! 1. Afterwards the network makes blocks as it did before, even if the command fails or gets a signal.
 //! 2. A signal ends mining and waiting immediately. Checkpoints and reverts take seconds and are always completed.
 //!
-//! A halving comes when enough TAO exists, which in a young network takes millions of blocks. So the missing TAO is
-//! minted for [`HOLDER`], and only the last [`LAST`] blocks are mined. With `--no-mint` all of them are mined.
+//! A halving happens when enough TAO has been issued, which takes millions of blocks in a young network. So
+//! `--until-halving` mints the missing TAO for [`HOLDER`] and mines only the last [`LAST`] blocks. With `--no-mint` it
+//! mines all the blocks.
 
 use super::{
     lookup::find,
@@ -36,10 +37,11 @@ use taonet_subnets::{
 };
 use tokio::time::{sleep, timeout};
 
-/// The commands about time. Those that are transactions are in `transactions/governance.rs`.
+/// The subcommands of `taonet dev` that control time. The subcommands that send transactions are in
+/// `transactions/governance.rs`.
 #[derive(Debug, Subcommand)]
 pub(super) enum Dev {
-    /// Mine blocks as fast as this computer can; each is really executed
+    /// Mine and execute blocks as fast as this computer can
     Mine {
         /// The number of blocks
         #[arg(value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
@@ -57,7 +59,7 @@ pub(super) enum Dev {
     },
     /// Go back to a checkpoint, any number of times
     Revert {
-        /// Its name
+        /// The name of the checkpoint
         name: String,
     },
     /// List the checkpoints
@@ -89,7 +91,7 @@ impl Dev {
         Ok(ExitCode::SUCCESS)
     }
 
-    /// The result as JSON and as text.
+    /// Runs the command, and returns its result as JSON and as text.
     async fn execute(
         self,
         time_control: &TimeControl,
@@ -146,7 +148,7 @@ impl Dev {
     }
 }
 
-/// Pauses the network, does some work, and lets blocks continue as before.
+/// Pauses the network, runs `work`, and then restores the block production mode.
 async fn paused<T>(
     time_control: &TimeControl,
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
@@ -158,7 +160,7 @@ async fn paused<T>(
     .await
 }
 
-/// Does some work that stops the blocks, and lets them continue as before.
+/// Runs `work`, which may change the block production mode, and then restores the mode.
 async fn restored<T>(
     time_control: &TimeControl,
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
@@ -176,7 +178,7 @@ async fn restored<T>(
     }
 }
 
-/// Does some work that a signal can end.
+/// Runs `work` until it finishes or a signal arrives.
 async fn or_signal<T>(
     signals: &mut Signals,
     work: impl Future<Output = Result<T, CliError>>,
@@ -191,7 +193,7 @@ async fn or_signal<T>(
     }
 }
 
-/// The error `Reverted`, if a node that has stopped comes back on another branch.
+/// Waits for a stopped node to restart. Returns the error `Reverted` if the node comes back on another branch.
 pub(super) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
     const RESTART_TIME: Duration = Duration::from_secs(10);
     let on_another_branch = async {
@@ -209,7 +211,7 @@ pub(super) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
     ))
 }
 
-/// Makes one block for a transaction that waits at the node with this address.
+/// Mines one block, for a transaction that is pending at the node with this address.
 pub(super) async fn make_block(address: &str) -> Result<(), ApiError> {
     let is_there = |node: &NodeRecord| node.api_access().0 == address;
     let found = Home::find().records().into_iter().find(|record| record.nodes.iter().any(is_there));
@@ -217,7 +219,8 @@ pub(super) async fn make_block(address: &str) -> Result<(), ApiError> {
         let sentence = "the transaction waits for a block that must be made manually on another computer";
         ApiError::not_found(sentence, "Run `taonet dev mine 1` there.")
     })?;
-    // The first node mines, and only this one is sure to have the transaction.
+    // The first node of the record mines. Put the node at `address` first, because the others may not have the
+    // transaction yet.
     record.nodes.sort_by_key(|node| !is_there(node));
     let time_control = TimeControl::of(&record).await?;
     let work = async {
@@ -294,10 +297,10 @@ async fn blocks(
     Ok((json!(values.collect::<Vec<_>>()), lines.collect::<Vec<_>>().join("\n")))
 }
 
-/// Mining more blocks than this takes minutes.
+/// Mining more than this number of blocks takes minutes.
 const MANY: u64 = 5_000;
 
-/// Blocks that are mined before a halving once the missing TAO is minted.
+/// The number of blocks that are left until the halving after the missing TAO is minted.
 const LAST: u64 = 100;
 
 /// The account that gets the missing TAO. It does not trade.
@@ -343,14 +346,15 @@ impl Warp {
 }
 
 struct Goal {
-    /// About how many blocks to mine.
+    /// The approximate number of blocks to mine.
     blocks: u64,
-    /// What was minted for a halving, in RAO.
+    /// The TAO that was minted to reach a halving sooner, in RAO.
     minted: u64,
 }
 
 impl Goal {
-    /// Computes the number of blocks on a paused network, and takes the shortcut to a halving if it may.
+    /// Computes how many blocks to mine on a paused network. If a halving is far away and `may_mint` is set, mints the
+    /// missing TAO first.
     async fn new(
         until: &Until,
         may_mint: bool,
@@ -396,7 +400,7 @@ impl Goal {
     }
 }
 
-/// The TAO that is missing until the next halving, in RAO.
+/// The TAO that must still be issued before the next halving, in RAO.
 fn missing(issued: u64) -> u64 {
     let threshold = MAX_SUPPLY - (MAX_SUPPLY >> (halvings(issued) + 1));
     threshold.saturating_sub(issued)
@@ -411,12 +415,12 @@ async fn mint(time_control: &TimeControl, amount: u64) -> Result<(), ApiError> {
     time_control.client().signer(signer).submit(call).await.map(drop)
 }
 
-/// `1 node`, `4 nodes`.
+/// Formats a count with its noun: `1 node`, `4 nodes`.
 fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// A time in one unit: `45 s`, `12 min`, `22 h`.
+/// Formats a duration with one unit: `45 s`, `12 min`, `22 h`.
 fn duration(seconds: f64) -> String {
     match seconds {
         seconds if seconds < 100.0 => format!("{seconds:.0} s"),

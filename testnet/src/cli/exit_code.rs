@@ -7,9 +7,9 @@ use std::{fmt::Display, io, process::ExitCode};
 use taonet_chain::Code;
 use taonet_node::ApiError;
 
-/// The exit code of a command that was used in a wrong way, or that could not do its work.
+/// The exit code of a command whose arguments or input files are invalid.
 pub(super) const EXIT_USAGE: u8 = 2;
-/// The exit code of a command that Ctrl-C ended: 128 and the number of the signal, as in shells.
+/// The exit code after Ctrl-C: 128 plus the number of the signal, as in shells.
 pub(super) const EXIT_INTERRUPTED: u8 = 130;
 
 /// The result of a command: its exit code, or an error.

@@ -1,6 +1,6 @@
 //! `taonet explain`: explains results of the chain from its own state.
 //!
-//! The data comes from a node's public API; [`taonet_simulator::explain`] works out the explanation.
+//! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
 
 use super::{
     keys,
@@ -42,7 +42,7 @@ enum Topic {
     /// Why a miner or a validator earned what it did in the last epoch, and what the validators saw
     #[command(visible_aliases = ["miner", "validator"])]
     Neuron {
-        /// Its name or UID
+        /// The name or UID of the neuron
         neuron: String,
         #[command(flatten)]
         epoch: OneEpoch,
@@ -61,7 +61,7 @@ enum Topic {
     Bond(Pair),
     /// One kind of payment of the last epoch: its rule, and who got it
     Payment {
-        /// The kind
+        /// The kind of payment
         #[arg(value_parser = PossibleValuesParser::new(screen::PAYMENT_KINDS.map(|kind| kind.word)))]
         kind: String,
         /// The subnet
@@ -72,10 +72,10 @@ enum Topic {
     Scores(Neurons),
     /// What a stake cost, what a sale would bring, and what changed it
     Stake {
-        /// The coldkey; a hotkey stands for its coldkey [default: the neuron that runs this program, or //Alice]
+        /// A coldkey, or a hotkey that it owns [default: the neuron that runs this program, or //Alice]
         account: Option<String>,
     },
-    /// Which neuron and which subnet are removed next, and why others were
+    /// Which neuron and which subnet will be removed next, and why earlier ones were removed
     Removal(Neurons),
     /// The TAO and alpha that a block emitted, subnet by subnet
     Emission {
@@ -89,20 +89,20 @@ enum Topic {
     Price(OneTrade),
     /// What a transaction did to the ledger, also through contracts, or why it failed
     Transaction {
-        /// Its id, or the hash that a tool of Ethereum printed
+        /// The id of the transaction, or its Ethereum hash
         #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash has 64 hex digits"))]
         hash: Hash,
     },
     /// An error: its meaning, what to do, and which calls raise it
     Error {
-        /// Its number, its name or a part of it, or a kind such as rate_limited
+        /// The error's number, its name or a part of its name, or a kind such as rate_limited
         word: String,
     },
 }
 
 #[derive(Debug, Args)]
 struct OneEpoch {
-    /// The subnet [default: that of the neuron, or 1]
+    /// The subnet [default: the neuron's subnet, or 1]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// The mechanism of the subnet
@@ -127,7 +127,7 @@ struct Pair {
 struct Neurons {
     /// The name or UID of a neuron [default: all]
     neuron: Option<String>,
-    /// The subnet [default: that of the neuron, or 1]
+    /// The subnet [default: the neuron's subnet, or 1]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
 }
@@ -185,27 +185,27 @@ fn error(word: &str, output: Output) -> Result<(), CliError> {
     Ok(())
 }
 
-/// An explanation that differs from what the chain did.
+/// The error for an explanation that differs from what the chain did.
 fn disagreement(what: impl Display) -> CliError {
     let hint = "Compare the versions of this program and of the node (taonet query status). If they are the same, this \
                 is a bug: report it.";
     CliError::new(what, hint)
 }
 
-/// Executes a block again on the state before it.
+/// Executes a block again, starting from the state before the block.
 pub(super) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<'_>, BlockTrace), CliError> {
     let raw = client.raw_block(block)?;
     let network = Network { genesis: raw.committed.block.header.genesis, branch: 0 };
     let record = Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events };
     let (before, after) = (client.state_after(block.saturating_sub(1)), client.state_after(block));
     let trace = explain::trace(&network, &before, &after, &record);
-    // If the state could not be read, that explains a disagreement.
+    // Report a failed read of the state first, because it would cause a disagreement.
     before.finish()?;
     after.finish()?;
     Ok((before, trace.map_err(disagreement)?))
 }
 
-/// A node, and the block that is explained.
+/// The connection to a node, and the height of the block to explain.
 struct Node<'g> {
     global: &'g Global,
     output: Output,
@@ -215,7 +215,7 @@ struct Node<'g> {
     is_past: bool,
 }
 
-/// What to do until the next epoch of a subnet.
+/// The remedy for an error that the next epoch of the subnet will resolve.
 fn wait_for_epoch(subnet: &proto::Subnet) -> String {
     let Some(next) = subnet.next_epoch_block else {
         return "None is scheduled: choose another subnet.".into();
@@ -227,7 +227,7 @@ fn wait_for_epoch(subnet: &proto::Subnet) -> String {
 }
 
 impl Node<'_> {
-    /// Warns if the node has another version.
+    /// Connects to the node, and warns if its version differs from the version of this program.
     fn connect(global: &Global, block: Option<u64>) -> Result<Node<'_>, CliError> {
         let (client, output) =
             (BlockingClient::connect(&address(global)?, &global.access)?, Output::from(global));
@@ -246,7 +246,7 @@ impl Node<'_> {
         Ok(state.finish().map(|()| value)?)
     }
 
-    /// The subnet and the hotkey that the arguments mean.
+    /// Resolves the arguments to a netuid and a hotkey.
     fn find(
         &self,
         netuid: Option<u16>,
@@ -378,7 +378,8 @@ impl Node<'_> {
         neurons.filter(|one| one.netuid == netuid).filter_map(|one| Some((one.name, one.scores?))).collect()
     }
 
-    /// The scores of one miner or of all, each with the name of its validator.
+    /// Asks the built-in validators for their scores of one miner or of all miners. Returns each score with the name of
+    /// its validator.
     fn ask_validators(&self, netuid: u16, only: Option<AccountId>) -> Vec<(String, MinerScore)> {
         let mut all = Vec::new();
         for (name, url) in self.validators(netuid) {

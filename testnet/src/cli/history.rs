@@ -1,8 +1,8 @@
 //! `taonet history`: a subnet or a neuron after each of its last epochs.
 //!
 //! Rules:
-//! 1. The series goes back epoch by epoch, as far as the node keeps states.
-//! 2. It follows a hotkey, not a UID. Epochs in which the hotkey had no UID are left out.
+//! 1. The command reads backwards epoch by epoch, as far as the node keeps past states.
+//! 2. The history of a neuron follows its hotkey, not its UID. Epochs in which the hotkey had no UID are left out.
 //! 3. JSON has amounts in base units. CSV has them in TAO and alpha with all decimals.
 
 use super::{
@@ -21,7 +21,7 @@ pub(super) struct History {
     /// The name or UID of a neuron [default: the whole subnet]
     #[arg(value_name = "NEURON")]
     neuron: Option<String>,
-    /// The subnet [default: that of the neuron, or 1]
+    /// The subnet [default: the neuron's subnet, or 1]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// The number of epochs
@@ -35,9 +35,9 @@ pub(super) struct History {
 #[derive(Clone, Copy)]
 enum Cell {
     Count(u64),
-    /// In 65,535ths.
+    /// A fraction, where 65,535 means 1.
     Share(u32),
-    /// In base units, with the symbol.
+    /// An amount in base units, and the symbol of its token.
     Amount(u64, char),
 }
 
@@ -107,7 +107,7 @@ pub(super) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     Ok(())
 }
 
-/// The row of the epoch in a block, and the block of the epoch before it.
+/// Reads the row of the epoch that ran in `block`. Also returns the block of the previous epoch.
 async fn epoch(
     client: &Client,
     netuid: u16,

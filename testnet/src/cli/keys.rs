@@ -13,10 +13,10 @@ use taonet_node::{
     config::{self, ConfigError},
 };
 
-/// The variable with the path of a neuron's key file, for the neuron's program.
+/// The environment variable that gives a neuron's program the path of its key file.
 const NEURON_KEY: &str = "TAONET_KEY_FILE";
 
-/// A key as it is listed.
+/// A row of `taonet wallet list`.
 #[derive(Serialize)]
 pub(super) struct NamedKey {
     pub(super) name: String,
@@ -31,7 +31,7 @@ impl NamedKey {
     }
 }
 
-/// The key of the neuron whose own program runs this command.
+/// The path of a neuron's key file, if the program of that neuron runs this command.
 pub(super) fn of_neuron() -> Option<String> {
     env::var(NEURON_KEY).ok()
 }
@@ -50,7 +50,7 @@ pub(super) fn folder() -> PathBuf {
     Home::find().path().join("keys")
 }
 
-/// Stores a key under a name; without one, a new random key.
+/// Stores the key `from` under a name. If `from` is `None`, stores a new random key.
 pub(super) fn create(name: &str, from: Option<Keypair>) -> Result<NamedKey, ApiError> {
     if !is_name(name) {
         return Err(ApiError::invalid(format!("invalid name `{name}`"), "Use letters, digits, `-` and `_`."));
@@ -71,7 +71,7 @@ pub(super) fn create(name: &str, from: Option<Keypair>) -> Result<NamedKey, ApiE
     Ok(NamedKey::new(name, key.account(), Some(&file)))
 }
 
-/// The user's keys by name, then the development accounts.
+/// Lists the user's keys, sorted by name, and then the development accounts.
 pub(super) fn list() -> Result<Vec<NamedKey>, ApiError> {
     let mut files: Vec<PathBuf> = match fs::read_dir(folder()) {
         Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),

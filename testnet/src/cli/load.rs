@@ -20,10 +20,10 @@ use std::process::ExitCode;
 use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_node::{ApiError, cli::Global, proto::Production};
 
-/// Blocks in which queues fill before the measurement.
+/// The number of blocks before the measurement starts, so that the queues can fill.
 const WARM_UP: usize = 8;
 
-/// Rounds in which the speed of signature checks is measured.
+/// How many times the speed of signature checks is measured.
 const ROUNDS: usize = 3;
 
 #[derive(Debug, Args)]
@@ -31,7 +31,7 @@ pub(super) struct Load {
     /// Transactions per second [default: as many as the network takes]
     #[arg(long, value_name = "N")]
     tps: Option<f64>,
-    /// The kinds of transactions, in parts of transfer, stake and weights
+    /// The proportions of the kinds of transactions: transfer, stake and weights
     #[arg(long, value_name = "KIND=PART,...", default_value_t)]
     mix: Mix,
     /// The length of the measurement, in seconds
@@ -40,20 +40,20 @@ pub(super) struct Load {
     /// Send this number of transactions as fast as possible, and check that blocks come on time
     #[arg(long, value_name = "N", conflicts_with_all = ["tps", "seconds", "depth"])]
     flood: Option<usize>,
-    /// The number of accounts that send, besides those that pay
+    /// The number of sending accounts, in addition to the accounts of --from
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u16).range(1..=10_000))]
     accounts: u16,
-    /// Pending transactions of each account
+    /// The number of pending transactions per account
     #[arg(long, value_name = "N", default_value_t = 16,
         value_parser = clap::value_parser!(u16).range(1..=MAX_PER_ACCOUNT as i64))]
     depth: u16,
-    /// The secret URI of an account that pays; can be repeated [default: the ten development accounts]
+    /// The secret URI of an account that funds the senders; can be repeated [default: the ten development accounts]
     #[arg(long, value_name = "URI")]
     from: Vec<String>,
 }
 
 impl Load {
-    /// Sends and reports. The exit code is 1 if blocks were late after a flood.
+    /// Sends the transactions and prints the report. The exit code is 1 if blocks were late during a flood.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let target = if global.rpc.is_empty() {
             Target::from(&find(global.network.as_deref())?)

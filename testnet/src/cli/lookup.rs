@@ -26,19 +26,21 @@ use taonet_simulator::{
     },
 };
 
-/// A node on this computer accepts a connection immediately, or not at all.
+/// A short timeout is enough, because a node on this computer accepts a connection immediately or not at all.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// What to do if no network runs.
+/// The remedy if no network runs.
 const START: &str =
     "See `taonet ls`, start one with `taonet up -d`, or name a node with --rpc http://host:port.";
 
-/// The network with the id `name`, or whose id begins with it. If several match, it is the one that runs.
+/// Finds the network whose id is `name` or begins with `name`. If several match and only one of them runs, returns the
+/// running one.
 pub(super) fn find(name: Option<&str>) -> Result<Record, ApiError> {
     find_by(name, choose)
 }
 
-/// The same for commands that stop or remove a network: if several match, none is chosen, even if only one runs.
+/// Like [`find`], but fails if several networks match, even if only one of them runs. Commands that stop or remove a
+/// network use this function.
 pub(super) fn find_only(name: Option<&str>) -> Result<Record, ApiError> {
     find_by(name, only)
 }
@@ -59,7 +61,7 @@ fn find_by(
     })
 }
 
-/// The only network that matches, or the ids of all that do. If some of them run, the others do not count.
+/// Like [`only`], but ignores stopped networks if a running network matches and no id is exactly `name`.
 fn choose(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
     records.retain(|record| record.id.starts_with(name));
     if records.iter().all(|record| record.id != name) && records.iter().any(Record::is_running) {
@@ -68,7 +70,7 @@ fn choose(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
     only(records, name)
 }
 
-/// The only network that matches, running or not, or the ids of all that do.
+/// Returns the network that matches `name`. If none or several match, returns the ids of the matching networks.
 fn only(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
     if let Some(exact) = records.iter().position(|record| record.id == name) {
         return Ok(records.swap_remove(exact));
@@ -80,7 +82,7 @@ fn only(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
     }
 }
 
-/// The address of the node that a command asks: from --rpc, or of the first node of the network that can answer.
+/// The address of the node to query: an address from `--rpc`, or else the first node of the network that can answer.
 pub(super) fn address(global: &Global) -> Result<String, ApiError> {
     if let Some(first) = global.rpc.first() {
         return Ok(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first).clone());
@@ -92,7 +94,7 @@ pub(super) fn address(global: &Global) -> Result<String, ApiError> {
 }
 
 fn address_in(record: &Record) -> Result<String, ApiError> {
-    // The system accepts connections for a paused node, which answers none.
+    // The kernel still accepts connections for a paused node, but the node does not answer them.
     let is_paused = |node: &&NodeRecord| NodeState::of(node.process) == NodeState::Paused;
     let mut others = record.nodes.iter().filter(|node| !is_paused(node));
     if let Some(node) = others.find(|node| accepts_connections(&node.rpc)) {
@@ -111,7 +113,7 @@ fn accepts_connections(address: &str) -> bool {
     sockets.any(|socket| TcpStream::connect_timeout(&socket, CONNECT_TIMEOUT).is_ok())
 }
 
-/// The network of a command, if it runs on this computer.
+/// The record of the command's network, if that network runs on this computer.
 pub(super) fn record(global: &Global) -> Option<Record> {
     let address = global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')));
     let Some(address) = address else { return find(global.network.as_deref()).ok() };
@@ -120,11 +122,11 @@ pub(super) fn record(global: &Global) -> Option<Record> {
     Home::find().records().into_iter().filter(has_node).max_by_key(Record::is_running)
 }
 
-/// The text of a scenario or a network file, and the name of its file or bundled scenario.
+/// A scenario or a network file, with its path or the name of the bundled scenario.
 #[derive(Debug)]
 pub(super) struct Source {
     pub(super) name: String,
-    /// With the network file that it names.
+    /// If the scenario names a network file, the text includes the tables of that file.
     pub(super) text: String,
     /// The folder of the file that describes the network.
     pub(super) folder: PathBuf,
@@ -155,7 +157,7 @@ impl Source {
         Ok(Source { text, folder: network.folder, ..source })
     }
 
-    /// The network that it describes.
+    /// Parses the network that the text describes.
     pub(super) fn setup(&self) -> Result<Setup, CliError> {
         read_setup(&self.text).map_err(|error| self.invalid(&error))
     }
@@ -166,7 +168,7 @@ pub(super) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
     CliError::usage(message, "Name a text file that you may read.")
 }
 
-/// The options and the text of a network file.
+/// Reads a network file, and returns its options and its text.
 pub(super) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
     let source = Source::read(file)?;
     let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
@@ -175,7 +177,8 @@ pub(super) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Opt
     Ok((options.map_err(wrong)?, source.text))
 }
 
-/// The network of the file that the environment names. A command can work without it, so an error is only a warning.
+/// Reads the network file that `TAONET_SETUP` names. A command can work without this file, so an error only causes a
+/// warning.
 pub(super) fn from_environment(quiet: bool) -> Option<Options> {
     static WARNED: Once = Once::new();
     let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
@@ -193,7 +196,7 @@ pub(super) mod tests {
     use crate::network::{process::Process, record::SCHEMA};
     use std::{net::TcpListener, process::Command};
 
-    /// A network with nodes that do not run.
+    /// The record of a network whose nodes do not run.
     pub(in crate::cli) fn record(id: &str, nodes: usize) -> Record {
         let node = |index: usize| NodeRecord {
             name: format!("n{index}"),

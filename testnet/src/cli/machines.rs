@@ -2,11 +2,11 @@
 //!
 //! Rules for shards:
 //! 1. A command with `--shard` does its part of the work, and prints one line of JSON.
-//! 2. `join` prints what the command prints without `--shard`. It needs every shard, all of the same command.
-//! 3. It ignores other lines, and a shard that occurs again: it reads the logs of pods, which may be repeated.
+//! 2. `join` adds up these lines, and prints what the command would print without `--shard`. It needs the line of every
+//!    shard, and all lines must come from the same command.
+//! 3. `join` ignores other lines and duplicate shards, because its input may be the logs of pods that ran twice.
 
 use super::{
-    Taonet,
     lookup::network_file,
     offline,
     sim::{self, Partial, ShardResult},
@@ -17,7 +17,7 @@ use crate::network::{
     kubernetes::{Manifests, yaml},
     record::Home,
 };
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{
     collections::BTreeMap, env, fs, io, os::unix::process::CommandExt, path::PathBuf, process::ExitCode,
@@ -26,7 +26,7 @@ use taonet_simulator::lab;
 
 #[derive(Debug, Args)]
 pub(super) struct Start {
-    /// A node (n0, n1, …) or a neuron of the file
+    /// The name of a node (n0, n1, …) or of a neuron in the network file
     name: String,
     /// The network file, the same on every computer
     #[arg(long, value_name = "FILE", env = hosts::SETUP, hide_env_values = true)]
@@ -37,10 +37,10 @@ pub(super) struct Start {
     /// The port of a miner [default: a free one]
     #[arg(long)]
     port: Option<u16>,
-    /// The folder in which a program of your own starts [default: that of the file]
+    /// The folder in which your own program starts [default: the folder of the network file]
     #[arg(long, value_name = "FOLDER")]
     workdir: Option<PathBuf>,
-    /// Accept that everybody who reaches a node controls the network, because its keys are public
+    /// Accept that anyone who can reach a node controls the network, because the network's keys are public
     #[arg(long)]
     insecure: bool,
 }
@@ -53,7 +53,7 @@ fn host(text: &str) -> Result<String, &'static str> {
 }
 
 impl Start {
-    /// Becomes the process of the node or neuron.
+    /// Replaces this process with the process of the node or neuron.
     pub(super) fn run(self, output: Output) -> Outcome {
         if !self.insecure {
             let message =
@@ -89,7 +89,7 @@ pub(super) struct Kubernetes {
     /// The network file
     #[arg(long, value_name = "FILE", required_unless_present = "shards", conflicts_with_all = ["shards", "words"])]
     setup: Option<PathBuf>,
-    /// The beginning of the name of every object
+    /// The prefix of the name of every Kubernetes object
     #[arg(long, default_value = "taonet")]
     name: String,
     /// The image with taonet
@@ -107,7 +107,8 @@ pub(super) struct Kubernetes {
 }
 
 impl Export {
-    pub(super) fn run(self, output: Output) -> Outcome {
+    /// Prints the manifests. `parser` is the whole command line, which must accept the command of a Job.
+    pub(super) fn run(self, parser: clap::Command, output: Output) -> Outcome {
         let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
         let manifests = Manifests { name, image, programs_image };
         let objects = if let Some(file) = setup {
@@ -115,7 +116,7 @@ impl Export {
             manifests.network(&options, &text)
         } else {
             let line = ["taonet"].into_iter().chain(words.iter().map(String::as_str)).chain(["--shard=0/1"]);
-            Taonet::try_parse_from(line).map_err(|error| {
+            parser.try_get_matches_from(line).map_err(|error| {
                 let text = error.to_string();
                 let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
                 CliError::usage(
@@ -160,7 +161,7 @@ impl Join {
     }
 }
 
-/// The sum of all shards in a text, or the first that failed.
+/// Adds up the results of all shards in `text`. If a shard failed, returns the first failure.
 fn joined(text: &str) -> Result<Partial, CliError> {
     let wrong = |message: String| CliError::usage(message, "Pass the output of every shard of one command.");
     let lines: Vec<ShardResult> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();

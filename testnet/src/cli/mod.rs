@@ -1,9 +1,10 @@
 //! The command line of `taonet`.
 //!
-//! Commands about whole networks are in [`Command`], with a file for each. Commands that talk to one node (queries,
-//! transactions, keys) are in the list of `commands.rs`.
+//! [`Command`] lists the commands that work on whole networks. `commands.rs` runs the commands that talk to one node:
+//! queries, transactions and wallets.
 //!
-//! Exit codes: 0 done; 1 failed; 2 wrong usage; 130 ended by Ctrl-C. `taonet node` has its own: see its help.
+//! Exit codes: 0 done; 1 failed; 2 wrong usage; 130 ended by Ctrl-C. The help of `taonet node` lists its own exit
+//! codes.
 
 mod ask;
 mod commands;
@@ -105,7 +106,7 @@ enum Command {
     Conformance(offline::Conformance),
     /// Run one node or neuron of a network that spans several computers
     Start(machines::Start),
-    /// Describe a network, or a job, for another system
+    /// Export a network or a job to another system
     #[command(subcommand)]
     Export(machines::Export),
     /// Join the results of a storm or an experiment that ran with --shard
@@ -119,7 +120,7 @@ enum Command {
     /// Run a program that ends with its network
     #[command(hide = true)]
     Wrap {
-        /// Where it starts
+        /// The folder in which the program starts
         folder: PathBuf,
         /// A command line for the shell
         command: String,
@@ -162,7 +163,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Processes(processes) => processes.run(global),
         Command::Wait(wait) => wait.run(global),
         Command::Start(start) => start.run(output),
-        Command::Export(export) => export.run(output),
+        Command::Export(export) => export.run(Taonet::command(), output),
         Command::Join(join) => join.run(output),
         Command::Logs(logs) => logs.run(global),
         Command::Accounts(accounts) => accounts.run(global),
@@ -251,11 +252,11 @@ mod tests {
     fn every_call_has_a_command_with_its_name() {
         let line = line(&chain_commands());
         let transactions = line.find_subcommand("tx").expect("a group");
-        // Every call decodes from its number and enough zeros.
+        // Every call can be decoded from its number followed by zeros.
         let call = |number| Call::deserialize(&mut [&[number][..], &[0; 512]].concat().as_slice()).ok();
         let calls: Vec<Call> = (0..=u8::MAX).filter_map(call).collect();
         assert!(calls.iter().any(|call| call.name() == "set_commitment"), "all kinds are looked at");
-        // Tools of other networks make these; people make the calls one by one, and set parameters by name.
+        // Only tools send these calls. People send the calls of a batch one by one, and set parameters by name.
         let for_tools =
             ["batch", "remark", "ethereum_transact", "dev_set_moving_price", "dev_set_subnet_owner"];
         for call in calls.iter().filter(|call| !for_tools.contains(&call.name())) {

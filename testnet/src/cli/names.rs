@@ -1,19 +1,20 @@
-//! The names of accounts, neurons and subnets, the same on every screen and in every argument.
+//! Resolves the names of keys, accounts, neurons and subnets. Arguments and screens use the same names.
 //!
-//! A key is one of: a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file that holds one, the name
-//! of a key made with `taonet wallet create`, a name that screens show (`m5`), or that of a development account
-//! (`alice`). The key file of an SDK wallet can sign transactions too. An account is any of these, or an SS58
-//! address.
+//! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, the
+//! name of a key from `taonet wallet create`, the name of a neuron (`m5`), or the name of a development account
+//! (`alice`). The key file of an SDK wallet can sign transactions too. An account can be given as any of these, or as
+//! an SS58 address.
 //!
 //! Rules:
 //! 1. Names come from the user's keys, the network's neurons, the development accounts, and the plain URIs (`//zoe`)
-//!    that transactions on this network have used. The first name of an account is shown, and all are accepted.
-//! 2. A name stands for one account. An account whose name is taken is shown by its address.
+//!    that transactions on this network have used. If an account has several names, screens show the first, and
+//!    arguments accept all of them.
+//! 2. A name stands for one account. If two accounts have the same name, the second is shown by its address.
 //! 3. Wherever a netuid or a UID is accepted, so is the name of the subnet or the neuron.
-//! 4. A command talks to one network, so its names are read when the first one is needed. A command that keeps running
-//!    reads them again when it meets an account without a name, at most once a second.
-//! 5. Any owner can give a subnet any name, and anybody can sign for a development key. So a command that uses such a
-//!    name signs only on a development network.
+//! 4. A command reads the names of its network when it first needs a name. A long-running command reads them again when
+//!    it meets an account without a name, but at most once a second.
+//! 5. Any owner can give a subnet any name, and anybody can sign with a development key. So a command that uses the
+//!    name of a subnet or of a development key signs only on a development network.
 //! 6. A network that has no record on this computer gets its names from the network file in `TAONET_SETUP`.
 
 use super::{
@@ -55,16 +56,16 @@ use taonet_simulator::explain::Names;
 static GLOBAL: OnceLock<Global> = OnceLock::new();
 /// The names, and when they were last read.
 static KNOWN: Mutex<(Vec<&Named>, Option<Instant>)> = Mutex::new((Vec::new(), None));
-/// Whether a subnet was named before the network was known.
+/// Whether the parser met the name of a subnet before the network was chosen.
 static UNRESOLVED: AtomicBool = AtomicBool::new(false);
-/// The error for the first name of this command that rule 5 is about.
+/// The error for the first name in this command that is safe only on a development network (rule 5).
 static UNTRUSTED: OnceLock<ApiError> = OnceLock::new();
 
 /// An account with a name.
 struct Named {
     name: String,
     account: AccountId,
-    /// The URI of its key, unless the key is in a file or belongs to the official SDK.
+    /// The URI of the account's key; `None` if the key is in a file or belongs to the official SDK.
     uri: Option<String>,
 }
 
@@ -75,7 +76,7 @@ pub(super) fn use_network(global: &Global) -> bool {
     UNRESOLVED.load(Ordering::Relaxed)
 }
 
-/// Notes that the command uses a name that is for development networks only.
+/// Records that the command uses a name that is safe only on a development network.
 fn distrust(reason: &str, remedy: &str) {
     UNTRUSTED.get_or_init(|| ApiError::invalid(format!("not a development network, and {reason}"), remedy));
 }
@@ -102,7 +103,7 @@ fn known(global: &Global) -> Vec<Named> {
     let own = own.iter().filter_map(|key| plain(&key.name, &key.account));
     let all = || neurons.iter();
     let neurons = all().flat_map(|neuron| {
-        // The processes of a hotkey that works on several subnets have the netuid behind its name.
+        // If a hotkey works on several subnets, its processes are called `NAME-NETUID`. Accept `NAME` as well.
         let is_shared = all().any(|other| other.hotkey == neuron.hotkey && other.netuid != neuron.netuid);
         let common = neuron.name.strip_suffix(&format!("-{}", neuron.netuid)).filter(|_| is_shared);
         common.into_iter().chain([neuron.name.as_str()]).filter_map(move |name| {
@@ -127,7 +128,8 @@ fn known(global: &Global) -> Vec<Named> {
     all
 }
 
-/// The plain URIs on the command line, each as its own name. Those with a seed or a password are not among them.
+/// The plain URIs on the command line, such as `//zoe`. Each URI serves as its own name. URIs with a seed or a password
+/// are left out.
 fn typed_uris() -> Vec<(String, String)> {
     let arguments: Vec<String> = env::args_os().filter_map(|word| word.into_string().ok()).collect();
     let words = arguments.iter().flat_map(|word| word.split([',', '=']));
@@ -142,19 +144,19 @@ pub(super) fn remember() {
         find(name).is_some_and(|one| one.uri.is_some() && of(&one.account.to_string()) == *name)
     });
     if let Some(record) = GLOBAL.get().filter(|_| !typed.is_empty()).and_then(record) {
-        // Without the name, screens show the address.
+        // If the names cannot be stored, screens show the addresses instead.
         let _ = record.add_names(typed);
     }
 }
 
-/// The names of a network for explanations.
+/// All names of the network, in the form that explanations need.
 pub(super) fn all(global: &Global) -> Names {
     let mut names = Names::default();
     known(global).iter().rev().for_each(|one| names.add(Some(one.account), &one.name));
     names
 }
 
-/// The first name that passes a test (rule 4).
+/// Finds the first account that `is_wanted` accepts. If there is none, reads the names again (rule 4).
 fn search(is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
     let (all, read_at) = &mut *KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     if !all.iter().any(&is_wanted) && read_at.is_none_or(|at| at.elapsed().as_secs() > 0) {
@@ -168,7 +170,7 @@ fn search(is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
     all.iter().copied().find(is_wanted)
 }
 
-/// The account with a name. A URI that is known may be written without its slashes.
+/// Finds an account by its name. A known URI may be written without its slashes.
 fn find(name: &str) -> Option<&'static Named> {
     search(|one| one.name == name).or_else(|| search(|one| one.name.strip_prefix("//") == Some(name)))
 }
@@ -182,12 +184,12 @@ pub(super) fn get(address: &str) -> Option<&'static str> {
     of_account(&address.parse().ok()?)
 }
 
-/// The name of an address; any other text stays as it is.
+/// Returns the name of an address. Returns any other text unchanged.
 pub(super) fn of(address: &str) -> &str {
     get(address).unwrap_or(address)
 }
 
-/// An address behind its name.
+/// Formats an address as `NAME (ADDRESS)` if it has a name.
 pub(super) fn with_address(address: &str) -> String {
     get(address).map_or_else(|| address.to_owned(), |name| format!("{name} ({address})"))
 }
@@ -203,7 +205,7 @@ pub(super) fn key(text: &str) -> Result<Keypair, ApiError> {
     if place.starts_with("//") { key(&place) } else { keys::read(Path::new(&place)) }
 }
 
-/// [`key`] for a transaction, which the key file of an SDK wallet can sign too.
+/// Like [`key`], but also accepts the key file of an SDK wallet, which can sign transactions.
 pub(super) fn signing_key(text: &str) -> Result<SigningKey, ApiError> {
     key(text).map(SigningKey::from).or_else(|error| match Path::new(text).is_file() {
         true => config::load_signing_key(Path::new(text)).map_err(keys::bad_file),
@@ -211,7 +213,7 @@ pub(super) fn signing_key(text: &str) -> Result<SigningKey, ApiError> {
     })
 }
 
-/// The file or the URI of the key with a name.
+/// Resolves the name of a key to the path of its file or to its URI.
 fn locate(text: &str) -> Result<String, ApiError> {
     let own = keys::folder().join(text);
     if keys::is_name(text) && own.exists() {
@@ -246,7 +248,7 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
             format!("invalid account {}: {error}", quoted(text)),
             "Copy the address again.",
         )),
-        // The key of a neuron that uses the official SDK is not available, but its account is.
+        // A neuron that uses the official SDK has no key that `taonet` can derive, but its account is known by name.
         Err(_) => signing_key(text).map(|key| key.account()).or_else(|error| {
             let named = find(text).ok_or(error)?;
             if ![HOLDERS, DEPOSITS].contains(&named.account) {
@@ -262,16 +264,16 @@ fn is_seed(text: &str) -> bool {
     text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// A text as an error repeats it. Errors are kept by terminals and CI systems, so a text that may be a misspelled
-/// secret is not repeated.
+/// Quotes a text for an error message. Hides a text that may be a mistyped secret, because terminals and CI systems
+/// keep error messages.
 fn quoted(text: &str) -> String {
     let digits = text.bytes().filter(u8::is_ascii_hexdigit).count();
     let has_words = text.split_whitespace().nth(3).is_some();
-    // A password follows three slashes.
+    // In a secret URI, a password follows three slashes.
     if digits >= 48 || has_words || text.contains("///") { "(not shown)".into() } else { format!("`{text}`") }
 }
 
-/// The UID that a number or the name of a neuron means.
+/// Resolves a number or the name of a neuron to a UID.
 pub(super) async fn uid(client: &Client, netuid: u16, text: &str) -> Result<u16, ApiError> {
     if let Ok(uid) = text.parse() {
         return Ok(uid);
@@ -290,8 +292,8 @@ fn no_uid(name: &str, netuid: u16) -> ApiError {
     ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }
 }
 
-/// The subnet and the hotkey that a UID or the name of a neuron means. Without a netuid, a UID is one of subnet 1, and
-/// a name means the first subnet on which it is registered, if there is one.
+/// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to subnet 1,
+/// and a name refers to the first subnet on which the neuron is registered.
 pub(super) async fn neuron(
     client: &Client,
     netuid: Option<u16>,
@@ -313,7 +315,8 @@ pub(super) async fn neuron(
     Ok((Some(netuid), account(&neuron.hotkey)?))
 }
 
-/// Gives a miner or a validator the key with the name in its arguments, and by default the running network.
+/// Completes the arguments of a miner or a validator: resolves the name of its key, and uses the running network if no
+/// node is given.
 pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliError> {
     if role.rpc.is_empty() {
         role.rpc = vec![lookup::address(global)?];
@@ -321,7 +324,7 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
     if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/')) {
         role.key_file = locate(name)?.into();
     }
-    // A role that uses no name of rule 5 can start before its nodes.
+    // Ask a node only if rule 5 requires it, so that other miners and validators can start before their nodes.
     if UNTRUSTED.get().is_some() {
         let status = |address: &String| BlockingClient::connect(address, &global.access)?.ask(Client::status);
         let first = status(&role.rpc[0]);
@@ -332,7 +335,7 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
 
 /// Lets every argument that is a netuid take the name of a subnet too.
 pub(super) fn for_subnets(command: Command) -> Command {
-    // These two mean a subnet of another network.
+    // The netuid of these two commands refers to a subnet of another network.
     if ["up", "fork"].contains(&command.get_name()) {
         return command;
     }
@@ -349,7 +352,7 @@ pub(super) fn for_subnets(command: Command) -> Command {
     command.mut_subcommands(for_subnets)
 }
 
-/// The netuid that a number or the name of a subnet means.
+/// Resolves a number or the name of a subnet to a netuid.
 pub(super) fn subnet(text: &str) -> Result<u16, String> {
     if text.bytes().all(|byte| byte.is_ascii_digit()) {
         return text.parse().map_err(|_| "expected a number up to 65535, or a name".into());
@@ -360,7 +363,7 @@ pub(super) fn subnet(text: &str) -> Result<u16, String> {
     };
     distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
     let fetch = || BlockingClient::connect(&lookup::address(global)?, &global.access)?.ask(Client::subnets);
-    // The caller may be a task, which must not block on another runtime.
+    // The caller may be an async task, which must not block on a second runtime. So ask from a new thread.
     let answer = thread::spawn(fetch).join().unwrap_or_else(|_| Err(ApiError::stopping()));
     let all = answer.map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
     let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();

@@ -1,10 +1,10 @@
 //! `taonet net`: injects faults into a running network and removes them.
 //!
 //! Rules:
-//! 1. Commands work on any running network, through its `network.json`.
+//! 1. The commands find a running network through its `network.json`.
 //! 2. A fault has taken effect when its command ends. Every command says whether the nodes can still make blocks.
-//! 3. `heal` waits until all running nodes have the same next block, or the same last one where blocks are made on
-//!    request.
+//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made on request, it waits until they
+//!    agree on the last block.
 //!
 //! Rules for `kill`, `pause`, `resume` and `restart`:
 //! 4. Before it changes anything, the command checks that the action is possible for every named process.
@@ -74,14 +74,14 @@ pub(super) enum Processes {
 
 #[derive(Debug, Args)]
 pub(super) struct Names {
-    /// Their names (n0 val-a …), or all; in `taonet net`, all means the nodes
+    /// The names of nodes or neurons (n0 val-a …), or all; in `taonet net`, all selects only the nodes
     #[arg(required = true)]
     names: Vec<String>,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct LinkArgs {
-    /// One end: a node, or all
+    /// The first end of the link: a node, or all
     from: String,
     /// The other end
     #[arg(default_value = "all")]
@@ -98,21 +98,21 @@ pub(super) struct LinkArgs {
     /// Cut the connection
     #[arg(long, group = "status")]
     cut: bool,
-    /// Hold back what the first end sends; it still receives
+    /// Hold back the messages that the first end sends; that end still receives messages
     #[arg(long, group = "status")]
     mute: bool,
-    /// Neither cut nor mute
+    /// Reopen a link that is cut or muted
     #[arg(long, group = "status")]
     open: bool,
     /// Change only the direction from the first end to the other
     #[arg(long)]
     one_way: bool,
-    /// The seed of jitter and loss
+    /// The random seed for jitter and loss
     #[arg(long)]
     seed: Option<u64>,
 }
 
-/// A time with its unit: `40ms`, `0.5s`.
+/// Parses a duration with its unit: `40ms`, `0.5s`.
 fn time(text: &str) -> Result<Duration, &'static str> {
     let (number, unit_ms) = match text.strip_suffix("ms") {
         Some(number) => (number, 1.0),
@@ -124,7 +124,7 @@ fn time(text: &str) -> Result<Duration, &'static str> {
         .ok_or("expected a time up to a minute, such as 40ms or 0.5s")
 }
 
-/// A loss in millionths, from `1%` or `1`.
+/// Parses a percentage such as `1%` or `1`, and returns it in millionths.
 fn loss(text: &str) -> Result<u32, &'static str> {
     let percent = text.trim_end_matches('%').trim().parse().ok().filter(|p: &f64| (0.0..=100.0).contains(p));
     percent
@@ -133,7 +133,7 @@ fn loss(text: &str) -> Result<u32, &'static str> {
 }
 
 impl Processes {
-    /// The command outside `taonet net`, where `all` includes the neurons.
+    /// Runs `taonet kill`, `pause`, `resume` or `restart`. Unlike in `taonet net`, `all` includes the neurons.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let (record, command) = (find_only(global.network.as_deref())?, Net::Processes(self));
         block_on(command.execute(record, Output::from(global), true)).map(|()| ExitCode::SUCCESS)
@@ -153,7 +153,7 @@ impl Processes {
         };
         let done = action.run(record, &names.names, with_neurons, &mut output.screen()).await;
         if action == Action::Resume {
-            // A paused node could not be told about changes of its links.
+            // Send the link settings again, because a paused node has missed any changes.
             read(record)?.send(record).await?;
         }
         done
@@ -192,7 +192,7 @@ fn read(record: &Record) -> Result<Faults, CliError> {
     Ok(Faults::read(record).map_err(|error| system("links.toml", &error))?)
 }
 
-/// Stores the links and tells the nodes. Returns a line about the nodes that could not be told.
+/// Stores the link settings and sends them to the running nodes. Returns a line that names the other nodes.
 async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
     faults.write(record).map_err(|error| system("links.toml", &error))?;
     let absent = faults.send(record).await?;
@@ -298,7 +298,7 @@ fn show(record: &Record, faults: &Faults, statuses: &[Option<Status>]) -> String
     table.to_string() + &links.collect::<String>()
 }
 
-/// A line for each link with a fault; one line for both directions if they are the same.
+/// Returns a line for each link with a fault. Two directions with the same faults share a line.
 fn links(record: &Record, faults: &Faults) -> Vec<String> {
     let line = |((from, to), link): ((usize, usize), LinkFaults)| {
         let both = faults.link(to, from) == link;
@@ -312,7 +312,7 @@ fn links(record: &Record, faults: &Faults) -> Vec<String> {
     faults.faulty_links().filter_map(line).collect()
 }
 
-/// `latency 40 ms ± 10 ms, loss 1 %`.
+/// Describes the faults of a link: `latency 40 ms ± 10 ms, loss 1 %`.
 fn describe(link: &LinkFaults) -> String {
     let (latency, jitter) = (link.latency.as_millis(), link.jitter.as_millis());
     let parts = [
@@ -364,7 +364,7 @@ fn as_json(
     })
 }
 
-/// What happens to nodes and neurons.
+/// What a command does to the processes of nodes and neurons.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Action {
     Kill,
@@ -383,7 +383,7 @@ impl Action {
         }
     }
 
-    /// Whether it changes a node in this state.
+    /// Whether the action changes a process that is in this state.
     fn changes(self, state: NodeState) -> bool {
         match self {
             Action::Kill => state != NodeState::Ended,
@@ -393,7 +393,8 @@ impl Action {
         }
     }
 
-    /// Applies it and returns a summary, which is part of an error too. `with_neurons` adds the neurons to `all`.
+    /// Applies the action and returns a summary. An error contains the summary too. If `with_neurons` is set, `all`
+    /// includes the neurons.
     async fn run(
         self,
         record: &mut Record,
@@ -442,7 +443,8 @@ impl Action {
         Err(error.into())
     }
 
-    /// Those to change, and those that are left as they are (rules 4 and 5).
+    /// Returns the indices of the processes to change, and of those to leave unchanged (rules 4 and 5). An index counts
+    /// the nodes first, and then the neurons.
     fn choose(
         self,
         record: &Record,
@@ -474,12 +476,12 @@ fn split(names: &[String]) -> impl Iterator<Item = &str> {
     names.iter().flat_map(|names| names.split(',')).filter(|name| !name.is_empty())
 }
 
-/// The indices of the nodes in a list of names, which can contain `all`.
+/// Resolves a list of node names, which may contain `all`, to indices.
 fn select(record: &Record, names: &[String]) -> Result<Vec<usize>, CliError> {
     select_of(record, names, record.nodes.len(), record.nodes.len())
 }
 
-/// The same among the first `known` members; `all` means the first `all` of them.
+/// Resolves names among the first `known` members of the network. The name `all` selects the first `all` members.
 fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Result<Vec<usize>, CliError> {
     let kind = if known > record.nodes.len() { "node or neuron" } else { "node" };
     let mut selected = Vec::new();
@@ -499,7 +501,7 @@ fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Res
     Ok(selected)
 }
 
-/// The groups of `n0,n1 / n2,n3`. Nodes that are not named form one more group.
+/// Parses groups of nodes such as `n0,n1 / n2,n3`. Nodes that are not named form one more group.
 fn partition(record: &Record, words: &[String]) -> Result<Vec<Vec<usize>>, CliError> {
     let mut groups = Vec::new();
     for group in words.join(" ").split('/') {
@@ -517,7 +519,7 @@ fn partition(record: &Record, words: &[String]) -> Result<Vec<Vec<usize>>, CliEr
     Ok(groups)
 }
 
-/// The names of nodes and neurons.
+/// Joins the names of the nodes and neurons with these indices.
 fn named(record: &Record, nodes: &[usize]) -> String {
     nodes.iter().filter_map(|&index| record.member_names().nth(index)).collect::<Vec<_>>().join(" ")
 }

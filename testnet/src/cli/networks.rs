@@ -29,7 +29,7 @@ use tokio::{
 /// A node that does not answer in this time is shown as silent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// On a terminal, `taonet down` asks before it deletes an older network.
+/// On a terminal, `taonet down` asks before it deletes a network that is older than this.
 const WORTH_KEEPING: Duration = Duration::from_secs(600);
 
 /// How often `taonet logs --follow` reads the files.
@@ -75,7 +75,7 @@ pub(super) fn list(output: Output) -> Outcome {
 pub(super) struct Down {
     /// The network's id, or the beginning of it; not needed if there is only one
     id: Option<String>,
-    /// Keep its folder with databases, logs and network.json
+    /// Keep the network's folder with its databases, logs and network.json
     #[arg(long)]
     keep: bool,
 }
@@ -95,7 +95,7 @@ impl Down {
         }
         let stopped = record.processes().iter().filter(|process| process.is_running()).count();
         if let Some(supervisor) = record.supervisor {
-            // It stops what it started. Anything else is stopped below.
+            // The supervisor stops the processes that it started. `Record::stop` below stops any others.
             stop_all(&[supervisor]);
         }
         let left: Vec<String> = record.stop().iter().map(|process| process.pid.to_string()).collect();
@@ -212,7 +212,7 @@ impl Status {
     }
 }
 
-/// Where the official SDK and btcli connect.
+/// The address to which the official SDK and btcli connect.
 pub(super) fn substrate(record: &Record) -> Option<&str> {
     record.nodes.iter().find_map(|node| node.substrate.as_deref())
 }
@@ -244,7 +244,7 @@ fn resident_bytes(neuron: &NeuronRecord) -> u64 {
     neuron.process.map_or(0, |process| process.resident_bytes())
 }
 
-/// Why no blocks are made, or only on request.
+/// Lines that say why the network makes no blocks, or makes them only on request. Empty if blocks come normally.
 pub(super) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -> String {
     let quorum = quorum.filter(|quorum| !quorum.suffices());
     let missing = quorum.map(|quorum| format!("no quorum: {quorum}\n"));
@@ -252,7 +252,7 @@ pub(super) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -
     missing.into_iter().chain(manual).collect()
 }
 
-/// The status of every node; `None` for those that do not answer.
+/// Asks every node for its status. A node that does not answer gives `None`.
 pub(super) async fn statuses(record: &Record) -> Vec<Option<proto::Status>> {
     let mut statuses = Vec::new();
     for node in &record.nodes {
@@ -271,18 +271,18 @@ fn megabytes(bytes: u64) -> String {
 
 #[derive(Debug, Args)]
 pub(super) struct Logs {
-    /// Only of these processes: n0, val-a, m1, …
+    /// Show only the logs of these processes: n0, val-a, m1, …
     names: Vec<String>,
     /// Keep showing new lines
     #[arg(long, short)]
     follow: bool,
-    /// Show at most the last N lines of each
+    /// Show at most the last N lines of each log
     #[arg(long, short = 'l', default_value_t = 20)]
     lines: usize,
 }
 
 impl Logs {
-    /// Prints the last lines of each log; with `--follow` also new ones until the network stops.
+    /// Prints the last lines of each log. With `--follow`, also prints new lines until the network stops.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let record = find(global.network.as_deref())?;
         let mut logs = self.open(&record);
@@ -314,7 +314,7 @@ impl Logs {
     }
 }
 
-/// Prints new lines until the network stops or the reader has gone.
+/// Prints new lines until the network stops or stdout is closed.
 async fn follow(record: &Record, logs: &mut [(String, File)], json: bool) {
     while record.is_running() {
         sleep(FOLLOW_INTERVAL).await;
@@ -324,7 +324,7 @@ async fn follow(record: &Record, logs: &mut [(String, File)], json: bool) {
     }
 }
 
-/// The lines that were added since the last call. A log that became too long starts again at its beginning.
+/// Reads the lines that were added since the last call. If the log was truncated, reads it from the beginning.
 fn new_lines(log: &mut File) -> io::Result<Vec<String>> {
     if log.metadata()?.len() < log.stream_position()? {
         log.seek(SeekFrom::Start(0))?;
@@ -334,7 +334,7 @@ fn new_lines(log: &mut File) -> io::Result<Vec<String>> {
     Ok(String::from_utf8_lossy(&added).lines().map(str::to_owned).collect())
 }
 
-/// Prints lines; `false` if the reader has gone.
+/// Prints lines. Returns `false` if stdout is closed.
 fn print_log(name: &str, lines: &[String], json: bool) -> bool {
     let mut out = stdout().lock();
     lines.iter().all(|line| {

@@ -31,7 +31,7 @@ pub(super) struct Init {
     /// Write the subnet in Python instead of Rust
     #[arg(long, conflicts_with_all = ["path", "git"])]
     python: bool,
-    /// Use taonet from this checkout [default: the one around this program or this folder]
+    /// Use taonet from this checkout [default: the checkout that contains this program or the current folder]
     #[arg(long, value_name = "CHECKOUT", conflicts_with = "git")]
     path: Option<PathBuf>,
     /// Use taonet from a git repository
@@ -145,7 +145,7 @@ impl Conformance {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Lab {
-    /// The share that an honest majority keeps against a cabal that rates itself, by Monte Carlo
+    /// Estimate by Monte Carlo how much of the emission an honest majority keeps if a cabal rates only itself
     ConsensusMap(ConsensusMap),
 }
 
@@ -209,7 +209,7 @@ impl ConsensusMap {
         };
         let screen = Mutex::new(output.screen());
         let progress = |done: usize, all: usize| {
-            // Once for each percent, and only if no other thread is printing.
+            // Update the status line once per percent, and only if no other thread is printing.
             let percent = done * 100 / all;
             if percent != (done - 1) * 100 / all
                 && let Ok(mut screen) = screen.try_lock()
@@ -278,10 +278,11 @@ pub(super) fn wallet_commands() -> Vec<ChainCommand> {
 
 #[derive(Args)]
 struct NewKey {
-    /// Its name
+    /// The name of the new key
     #[arg(value_name = "NAME")]
     name: String,
-    /// Store this key instead of a random one: a URI, a seed, or a file (which keeps it out of the process list)
+    /// Store this key instead of a random one: a URI, a seed, or a file; only a file keeps the secret out of the
+    /// process list
     #[arg(long, value_name = "KEY")]
     seed: Option<String>,
 }

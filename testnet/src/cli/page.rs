@@ -2,10 +2,11 @@
 //!
 //! Rules:
 //! 1. The server is a process of its network, and ends with it. It listens on loopback only.
-//! 2. It keeps no history and does nothing between requests. It reads from the nodes for one request at a time.
-//! 3. Its address and token are in a file that only this user can read.
+//! 2. The server keeps no history and does nothing between requests. It reads from the nodes for one request at a time.
+//! 3. The server's address and token are in a file that only the current user can read.
 //!
-//! [`read`] collects the data, [`commands`] runs the commands of buttons, and [`top`] shows both in a terminal.
+//! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both to show the
+//! page in a terminal.
 
 mod commands;
 mod frame;
@@ -43,15 +44,16 @@ use taonet_node::{ApiError, cli::Global, files, page::Request};
 use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE};
 use tokio::{sync::Semaphore, task::spawn_blocking};
 
-/// The server's folder below that of its network.
+/// The server's folder, inside the folder of its network.
 const FOLDER: &str = ".page";
 
-/// Commands that run at a time. While one waits for a block, another must be able to heal the network.
+/// How many commands may run at the same time. More than one is needed: while one command waits for a block, another
+/// must be able to heal the network.
 const MAX_COMMANDS: usize = 4;
 
 #[derive(Debug, Args)]
 pub(super) struct Page {
-    /// Be the server; standard input is its listening socket
+    /// Run the server; standard input is its listening socket
     #[arg(long, hide = true)]
     serve: bool,
 }
@@ -68,7 +70,7 @@ impl Page {
     }
 }
 
-/// The address of a network's page, with its token. Starts the server unless it runs.
+/// The address of a network's page, with its token. Starts the server if it is not running yet.
 pub(super) fn address(record: &Record) -> Result<String, ApiError> {
     let (folder, token) = (record.dir.join(FOLDER), hex::encode(&entropy()?[..16]));
     let start = || {
@@ -81,7 +83,7 @@ pub(super) fn address(record: &Record) -> Result<String, ApiError> {
         if log.exists() && !Writers::below(&folder).others().is_empty() {
             return files::read_own(&file);
         }
-        // The socket listens before the server starts, so nobody has to wait for it.
+        // Bind the socket before the server starts, so that clients can connect immediately.
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let url = format!("http://{}/#{token}", listener.local_addr()?);
         files::replace(&file, url.as_bytes())?;
@@ -114,7 +116,7 @@ async fn serve(record: Record) -> Outcome {
     let api = async |request: Request| {
         let queue = Arc::clone(if request.method == "GET" { &reads } else { &commands });
         let (permit, live) = (queue.acquire_owned().await, Arc::clone(&live));
-        // The work goes on if the client leaves, and keeps its permit.
+        // The task owns the permit, because the task continues if the client disconnects.
         let work = spawn_blocking(move || {
             let _permit = permit;
             answer(&live, &request)

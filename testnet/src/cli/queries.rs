@@ -1,4 +1,4 @@
-//! The queries: what a node can be asked, and with which arguments.
+//! Declares the queries and their arguments.
 
 use super::{
     commands::{ChainCommand, query, query_part, stream},
@@ -21,7 +21,7 @@ use taonet_node::{
     proto,
 };
 
-/// All of them.
+/// The commands of all queries.
 pub(super) fn commands() -> Vec<ChainCommand> {
     [about_the_chain(), about_accounts(), about_subnets(), about_governance()].into_iter().flatten().collect()
 }
@@ -209,7 +209,7 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
 
 #[derive(Args)]
 struct TransactionId {
-    /// Its id: 64 hex digits
+    /// The id of the transaction: 64 hex digits
     #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("an id has 64 hex digits"))]
     id: Hash,
 }
@@ -228,7 +228,7 @@ struct Events {
     /// Stop after this height
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
-    /// Only events with this name; can be repeated [default: all; as text, all but claims of nothing]
+    /// Only events with this name; can be repeated [default: all events; text output leaves out empty claims]
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
     /// Only events of this subnet
@@ -255,7 +255,7 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
         return Ok(());
     }
     session.warn_if_no_block_comes(last).await;
-    // This follows blocks: the event stream skips blocks without events, so it could miss the last height.
+    // Follow blocks rather than events: the event stream skips blocks without events, so it could miss the last height.
     let mut blocks = session.client.blocks(wanted.from).await?;
     while let Some(block) = blocks.message().await?.filter(|block| block.height <= last) {
         let height = block.height;
@@ -277,7 +277,7 @@ struct Account {
     /// An address, or a key's name, URI or file [default: the neuron that runs this program, or //Alice]
     #[arg(value_name = "ACCOUNT")]
     account: Option<String>,
-    /// The same as an option
+    /// The same value, given as an option
     #[arg(long, short, alias = "ss58-address", value_name = "KEY", conflicts_with = "account", hide = true)]
     key: Option<String>,
 }
@@ -306,7 +306,7 @@ struct Hotkey {
     /// An address, or a key's name, URI or file
     #[arg(value_name = "HOTKEY", required_unless_present = "hotkey")]
     positional: Option<String>,
-    /// The same as an option
+    /// The same value, given as an option
     #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
     #[arg(conflicts_with = "positional", hide = true)]
     hotkey: Option<String>,
@@ -317,7 +317,7 @@ struct Hotkey {
 
 impl Hotkey {
     fn account(&self) -> Result<AccountId, ApiError> {
-        // One of the two is required.
+        // Clap requires one of the two arguments.
         names::account(self.positional.as_ref().or(self.hotkey.as_ref()).map_or("", String::as_str))
     }
 }
@@ -386,7 +386,7 @@ struct Weights {
     uid: Option<String>,
 }
 
-/// The weights, and the neurons that have their UIDs.
+/// Fetches the weights, and the neurons that held the UIDs at the same height.
 async fn weights(client: &Client, of: Weights) -> Result<(proto::Weights, Vec<proto::Neuron>), ApiError> {
     let netuid = of.subnet.netuid();
     let uid = match &of.uid {
@@ -428,7 +428,7 @@ impl Parameters {
 
 #[derive(Args)]
 struct Parameter {
-    /// Its name
+    /// The name of the parameter
     name: String,
     #[command(flatten)]
     of: Parameters,
@@ -445,7 +445,7 @@ async fn parameter(client: &Client, wanted: Parameter) -> Result<proto::Paramete
     Ok(answer)
 }
 
-/// The word that stands for the key of an account's balance.
+/// The argument that selects the storage key of an account's balance.
 const BALANCE: &str = "balance";
 
 #[derive(Args)]
@@ -456,13 +456,13 @@ struct Proof {
     /// The account of the balance: an address, or a key's name, URI or file
     #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
     account: Option<String>,
-    /// The value after this block; one of the last 1,000 [default: the last one]
+    /// Prove the value after this block, one of the last 1,000 [default: the last one]
     #[arg(long = "block", alias = "height")]
     height: Option<u64>,
     /// The trusted genesis file [default: the genesis that the node sends, whose hash is printed]
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
-    /// A trusted block, instead of all authorities since the genesis
+    /// Trust this block, instead of verifying every change of authorities since the genesis
     #[arg(long, value_name = "HEIGHT:HASH")]
     trust: Option<TrustedBlock>,
 }
@@ -470,7 +470,7 @@ struct Proof {
 #[derive(Serialize)]
 struct Report {
     key: String,
-    /// In hexadecimal; none if the key has no value.
+    /// In hexadecimal; `None` if the key has no value.
     value: Option<String>,
     /// In RAO, if a balance was asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -480,7 +480,7 @@ struct Report {
     timestamp_ms: u64,
     state_root: String,
     genesis: String,
-    /// What was trusted in addition to the authorities.
+    /// The genesis or the block from which the verification started.
     trusted: String,
 }
 

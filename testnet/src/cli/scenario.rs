@@ -1,7 +1,8 @@
-//! `taonet scenario`: networks with events and assertions, described in files.
+//! `taonet scenario`: runs scenarios and writes their reports. A scenario is a file that describes a network, events
+//! and assertions.
 //!
-//! Exit codes: 0 all assertions held; 1 one failed; 2 a scenario could not run. With `--broken` every scenario must
-//! fail: 0 if it did, 1 if all its assertions held.
+//! The exit code is 0 if all assertions held, 1 if an assertion failed, and 2 if a scenario could not run. With
+//! `--broken` every scenario must fail, so the exit code is 1 if all assertions of a scenario held.
 
 use super::{
     lookup::{Source, cannot_read},
@@ -33,9 +34,9 @@ use taonet_simulator::scenario::{
 pub(super) enum Scenario {
     /// List the bundled scenarios
     List,
-    /// Write a scenario to start from
+    /// Create a scenario file from a bundled scenario
     New {
-        /// Its name: lower-case letters, digits and dashes; the file is NAME.toml
+        /// The name of the scenario: lower-case letters, digits and dashes; the file is NAME.toml
         name: String,
         /// The bundled scenario to copy
         #[arg(long, default_value = "first-epoch")]
@@ -65,7 +66,7 @@ pub(super) struct Run {
     /// The seed, instead of the one in the file
     #[arg(long)]
     seed: Option<u64>,
-    /// Run each with the change that must make it fail
+    /// Apply the change in each scenario's `fails_if` table, which must make the scenario fail
     #[arg(long)]
     broken: bool,
     /// Write a JUnit report for continuous integration to this file
@@ -74,7 +75,7 @@ pub(super) struct Run {
     /// Write a page and tables for each scenario to this folder, and an index.html
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
-    /// The folder for data about failures
+    /// The folder for the reports and logs of failed scenarios
     #[arg(long, value_name = "FOLDER", default_value = "scenario-failures")]
     bundle: PathBuf,
 }
@@ -155,7 +156,7 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
     Ok(ExitCode::from(if errors.is_empty() { 0 } else { EXIT_USAGE }))
 }
 
-/// Checks that a scenario can run on its backend, as it is and with the change that must make it fail.
+/// Checks that a scenario can run on its backend, both unchanged and with the change of its `fails_if`.
 fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), ScenarioError> {
     let check = |mut checked: Checked| {
         checked.scenario.on = on.unwrap_or(checked.scenario.on);
@@ -195,7 +196,7 @@ impl Run {
             if !output.json {
                 output.result(&(), || self.summary(&job, &finished));
             }
-            // An error of a report file is returned at the end, so that no result is lost.
+            // Return an error from writing a report only at the end, so that the other scenarios still run.
             unwritten = unwritten.or(self.write_files(&job, &finished).err());
             all.push(finished);
         }
@@ -290,7 +291,7 @@ impl Run {
         text
     }
 
-    /// Writes the requested report, and the data that a failure needs.
+    /// Writes the report if `--report` asks for it. For an unexpected result, also writes the files that reproduce it.
     fn write_files(&self, job: &Job, finished: &Finished) -> Result<(), String> {
         let Ok(report) = &finished.result else { return Ok(()) };
         if let Some(folder) = &self.report {
@@ -301,9 +302,9 @@ impl Run {
         }
         let folder = self.bundle.join(&finished.name);
         write_report(&folder, &job.checked, report)?;
-        // Without the change of --broken, because the command in again.txt makes this change again.
+        // Write the unchanged scenario, because the command in again.txt applies the change of --broken itself.
         write(&folder, "scenario.toml", &job.source.text)?;
-        // Custom programs are beside the original.
+        // A scenario with custom programs must run from its original file, because the programs are in that folder.
         let original =
             fs::canonicalize(&job.source.name).ok().filter(|_| job.checked.scenario.setup().has_programs());
         let file = original.unwrap_or_else(|| "scenario.toml".into());
@@ -313,7 +314,7 @@ impl Run {
         report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))
     }
 
-    /// Writes the page that lists the reports, if they are requested.
+    /// Writes the page that lists the reports, if `--report` is given.
     fn write_index(&self, all: &[Finished], output: Output) -> Result<(), String> {
         let Some(folder) = &self.report else { return Ok(()) };
         let runs = all.iter().map(|one| (&*one.name, &*one.about, one.result.as_ref().map(Report::held)));
@@ -322,7 +323,7 @@ impl Run {
         Ok(())
     }
 
-    /// The command that runs a scenario in the same way.
+    /// The command that repeats this run of a scenario.
     fn again(&self, file: &str, report: &Report) -> String {
         let broken = if self.broken { " --broken" } else { "" };
         let (program, file) = (quoted(&program()), quoted(file));
@@ -330,7 +331,7 @@ impl Run {
     }
 }
 
-/// The values behind an assertion: `height = 3`.
+/// Formats the values that an assertion has read: `height = 3`.
 fn facts(finding: &CheckResult, separator: &str) -> String {
     let facts = finding.facts.iter().map(|(fact, value)| format!("{fact} = {value}"));
     facts.collect::<Vec<_>>().join(separator)
@@ -366,7 +367,8 @@ impl Finished {
     }
 }
 
-/// The scenarios that files, folders or names mean; without any, all bundled ones.
+/// Reads the scenarios in the given files and folders, or the bundled scenarios with the given names. If `which` is
+/// empty, returns all bundled scenarios.
 fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
     if which.is_empty() {
         let source = |(name, text): &(&str, &str)| Source::new(name, text);
@@ -410,7 +412,7 @@ fn cannot_write(path: &Path, error: &io::Error) -> String {
     format!("cannot write {}: {error}", path.display())
 }
 
-/// A word for the shell.
+/// Quotes a word for the shell, if necessary.
 fn quoted(word: &str) -> String {
     let plain = |sign: char| sign.is_alphanumeric() || "-_./:@%+,=".contains(sign);
     if !word.is_empty() && word.chars().all(plain) {

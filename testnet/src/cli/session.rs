@@ -1,10 +1,13 @@
-//! Running commands that talk to a node: connecting, signing, submitting and waiting.
+//! Signs and submits the transaction of a command, and waits for its receipt.
 //!
 //! Rules:
-//! 1. A transaction is tried before it is sent. Its price, and a large price impact, are shown first.
-//! 2. The error of a call is completed with the numbers of the state: the blocks to wait, the limits of a value.
-//! 3. A command that waits for a block says so if none will come by itself.
-//! 4. Others can move a price after it was shown. So a trade needs a limit, except on development networks.
+//! 1. A dry run precedes every transaction. Before signing, the user sees the transaction's price and any large price
+//!    impact.
+//! 2. If a call fails, the remedy gets concrete numbers from the state, such as the blocks to wait or the limits of a
+//!    value.
+//! 3. A command that waits for a block warns the user if blocks are made only on request.
+//! 4. Other traders can move a price after the user has seen it. So a trade needs a price limit, except on development
+//!    networks.
 
 use super::{
     keys, names, screens,
@@ -32,7 +35,7 @@ use taonet_subnets::amount::Tao;
 /// The account that signs on development networks if no key is given.
 const DEFAULT_KEY: &str = "//Alice";
 
-/// A trade that loses more than this part to its price impact and the pool's fee needs a warning.
+/// The user is warned if price impact and the pool's fee cost more than this share of a trade.
 const NOTABLE_LOSS: f64 = 0.03;
 
 /// A connection to a node, and how the command prints and signs.
@@ -42,7 +45,7 @@ pub(super) struct Session {
     access: Access,
     /// Sign without asking.
     yes: bool,
-    /// Make the next block where blocks are made manually.
+    /// Whether the command mines the block for its transaction if blocks are made manually.
     makes_blocks: bool,
     /// The transaction that the command waits for.
     submitted: Rc<OnceCell<Hash>>,
@@ -63,7 +66,7 @@ pub(super) struct Signing {
         hide_env_values = true
     )]
     key: Option<String>,
-    /// Pay this in addition to the fee, to go before transactions that wait
+    /// Pay this amount in addition to the fee, to go ahead of other pending transactions
     #[arg(long, value_name = "TAO")]
     tip: Option<Tao>,
     /// Show what would happen on the current state, without sending the transaction
@@ -81,9 +84,9 @@ pub(super) struct Signing {
 #[derive(Debug)]
 pub(super) struct PlannedCall {
     pub(super) call: Call,
-    /// Stored before the call is submitted.
+    /// The secret of a commit. It is stored before the call is submitted.
     pub(super) secret: Option<SecretFile>,
-    /// Files that are removed once the call is executed.
+    /// The files of the secrets that the call reveals. They are removed once the call is executed.
     pub(super) revealed: Vec<PathBuf>,
 }
 
@@ -115,7 +118,7 @@ impl SecretFile {
     }
 }
 
-/// The key that the user named, or else the name of the default one.
+/// Returns the key that the user named, or else the default key.
 pub(super) fn key_name(named: Option<String>, status: &Status, output: Output) -> Result<String, ApiError> {
     match named.or_else(keys::of_neuron) {
         Some(text) => Ok(text),
@@ -145,7 +148,7 @@ pub(super) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
     }
 }
 
-/// The option that sets a limit, if a call trades with a pool at any price.
+/// If a call would trade with a pool at any price, returns the option that sets a limit.
 fn missing_limit(call: &Call) -> Option<&'static str> {
     match call {
         Call::AddStake { netuid, .. }
@@ -207,7 +210,7 @@ impl Session {
         }
     }
 
-    /// Runs a function of the chain on the node's last state, with its height.
+    /// Calls `read` with the node's latest state and the height of that state.
     pub(super) async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&dyn StateRead, u64) -> T + Send + 'static,
@@ -223,7 +226,8 @@ impl Session {
         done.await.map_err(|_| ApiError::stopping())?
     }
 
-    /// The error of a call with the numbers that the user needs, if the node still answers.
+    /// Adds concrete numbers to the remedy of a call's error (rule 2). If the node no longer answers, the remedy stays
+    /// as it is.
     pub(super) async fn with_advice(&self, error: ApiError, origin: AccountId, call: Call) -> ApiError {
         let Some(known) = u16::try_from(error.number).ok().and_then(CallError::from_number) else {
             return error;
@@ -233,7 +237,7 @@ impl Session {
         ApiError { remedy: advice.unwrap_or(error.remedy), ..error }
     }
 
-    /// Shows what a transaction will do, and submits it unless that is all the user wants.
+    /// Shows what a transaction will do, and then submits it unless `--dry-run` is given.
     async fn send(
         &self,
         signer: &Signer,
@@ -242,7 +246,8 @@ impl Session {
         status: &Status,
     ) -> Result<(), ApiError> {
         let call = &plan.call;
-        // Work expires within three blocks, which can be less than a second, and it has no price to show.
+        // Skip the dry run for proof of work. The work expires within three blocks, which can be less than a second,
+        // and there is no price to show.
         if matches!(call, Call::Register { .. }) && status.dev && !signing.dry_run {
             return self.submit(signer, plan, signing, status).await;
         }
@@ -254,7 +259,7 @@ impl Session {
         if let Ok(forecast) = &mut forecast {
             screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
         }
-        // A call that fails now may succeed after the transactions that wait.
+        // A failed dry run does not stop the command, because the call may succeed after the pending transactions.
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
             let hint = "Name the hotkey with -H; `taonet stake list ACCOUNT` shows the stakes.";
@@ -296,7 +301,7 @@ impl Session {
     ) -> Result<(), ApiError> {
         let PlannedCall { call, secret, revealed } = plan;
         let stored = secret.map(SecretFile::store).transpose()?.flatten();
-        // A leftover file does no harm, because no commit has its name.
+        // Ignore a failure to remove the file: it is never read, because no commit on the chain has its hash.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
         let submitted = signer.submit(call).await.inspect_err(|error| {
             // The node may have accepted the call before the connection was lost.
@@ -334,7 +339,8 @@ impl Session {
         Ok(())
     }
 
-    /// Warns if the trades among these events lose much, compared with the current prices; returns whether they do.
+    /// Warns if the trades in these events lose more than [`NOTABLE_LOSS`] compared with the current prices. Returns
+    /// whether it has warned.
     async fn warn_of_price_impact(&self, events: &[Event]) -> Result<bool, ApiError> {
         let (mut lost, mut spent, mut sold) = (0.0, 0.0, 0.0);
         for event in events {
@@ -347,7 +353,7 @@ impl Session {
             lost += (tao - worth).abs();
             if event.name == "StakeAdded" { spent += tao } else { sold += worth }
         }
-        // A move sells and buys, and its value counts once.
+        // Moving stake is a sale and a purchase, but its value must count only once.
         let whole = f64::max(spent, sold);
         let loses_much = lost > whole * NOTABLE_LOSS;
         if loses_much {
@@ -361,7 +367,7 @@ impl Session {
         Ok(loses_much)
     }
 
-    /// Warns if the block at `height` comes only on request.
+    /// Warns if the block at `height` will not be made until somebody requests it.
     pub(super) async fn warn_if_no_block_comes(&self, height: u64) {
         let Ok(now) = self.client.control().await else { return };
         if now.production() != Production::Interval && now.horizon.max(now.height) < height {
@@ -372,7 +378,7 @@ impl Session {
         }
     }
 
-    /// Waits until a transaction is executed. Where blocks are made manually, it makes one or tells the user to.
+    /// Waits until a transaction is executed. If blocks are made manually, mines a block or tells the user to mine one.
     async fn wait(&self, submitted: Submitted, status: &Status) -> Result<ExecutedTransaction, ApiError> {
         let _ = self.submitted.set(submitted.id);
         let control = if status.dev { self.client.control().await.ok() } else { None };
@@ -422,7 +428,7 @@ impl Session {
         Ok(())
     }
 
-    /// Warns governance before it dissolves a subnet by the public network's rule.
+    /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`, as on the public network.
     async fn warn_of_unfair_payout(&self, call: &Call) -> Result<(), ApiError> {
         let dissolves = |call: &Call| matches!(call, Call::DissolveNetwork { .. });
         let proposes =

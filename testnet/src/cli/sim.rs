@@ -1,7 +1,8 @@
-//! `taonet sim`: storms of faults over simulated networks, and the replay of one. Also the shards into which
-//! storms and experiments are divided.
+//! `taonet sim`: runs and replays storms, which are simulations of a network with random faults. This file also defines
+//! the shards into which storms and experiments are split.
 //!
-//! Exit codes: 0 no rule was broken; 1 one was, and the error has the command that reproduces it.
+//! The exit code is 1 if a storm fails one of its checks. The error then contains the command that reproduces the
+//! storm.
 
 use super::ui::{CliError, Outcome, Output};
 use crate::screen::Screen;
@@ -30,7 +31,8 @@ use taonet_simulator::{
     },
 };
 
-/// The number of nodes in a storm. With fewer, none may fail; with more, the work grows with their square.
+/// The allowed numbers of nodes. Fewer than 4 nodes tolerate no fault, and the work grows with the square of the
+/// number.
 const NODES: RangeInclusive<i64> = 4..=32;
 
 /// The width of the progress bar.
@@ -46,10 +48,10 @@ pub(super) enum Sim {
 
 #[derive(Debug, Args)]
 pub(super) struct Storms {
-    /// The number of nodes: one number, or the first and the last
+    /// The number of nodes, or a range that includes its end
     #[arg(long, default_value = "4..10", value_name = "N..N", value_parser = nodes)]
     nodes: (u16, u16),
-    /// The seeds: one, or the first and the end, which is not included
+    /// One seed, or a range that excludes its end
     #[arg(long, default_value = "0..100", value_name = "S..S", value_parser = seeds)]
     seeds: Range<u64>,
     #[command(flatten)]
@@ -67,7 +69,7 @@ struct Length {
     /// The length of a storm in hours of virtual time, with 12-second slots
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     hours: u64,
-    /// A few seconds of virtual time with quarter-second slots instead
+    /// Simulate only a few seconds of virtual time, with quarter-second slots
     #[arg(long, conflicts_with = "hours")]
     short: bool,
     /// How authorities are chosen: `authority` by governance, `stake` by elections among changing stakes
@@ -98,7 +100,7 @@ pub(super) struct Replay {
     trace: bool,
 }
 
-/// `4..10` or `4`; the last is included.
+/// Parses `4..10` or `4`. The range includes its end.
 fn nodes(text: &str) -> Result<(u16, u16), &'static str> {
     let (first, last) = text.split_once("..").unwrap_or((text, text));
     let number = |text: &str| text.parse::<u16>().ok().filter(|nodes| NODES.contains(&i64::from(*nodes)));
@@ -106,7 +108,7 @@ fn nodes(text: &str) -> Result<(u16, u16), &'static str> {
     range.ok_or("expected a number or a range from 4 to 32, such as 4..10")
 }
 
-/// `0..1000` or `7`; the end is not included.
+/// Parses `0..1000` or `7`. The range excludes its end.
 fn seeds(text: &str) -> Result<Range<u64>, &'static str> {
     let range = match text.split_once("..") {
         Some((first, end)) => first.parse().ok().zip(end.parse().ok()),
@@ -128,10 +130,10 @@ impl Sim {
 impl Storms {
     fn run(self, output: Output) -> Outcome {
         let (first, last) = self.nodes;
-        // Seeds go through the numbers of nodes in turn.
+        // Consecutive seeds cycle through the numbers of nodes.
         let nodes = |seed| first + (seed % u64::from(last - first + 1)) as u16;
         let Shard { index, count } = self.shard.unwrap_or(Shard { index: 0, count: 1 });
-        // Neighboring seeds, so that every shard has small and large networks.
+        // A shard takes consecutive seeds, so that every shard has both small and large networks.
         let size = self.seeds.clone().count().div_ceil(count);
         let seeds = self.seeds.clone().skip(index * size).take(size);
         let storms: Vec<Storm> = seeds.map(|seed| self.length.storm(seed, nodes(seed))).collect();
@@ -175,7 +177,7 @@ impl Replay {
     }
 }
 
-/// ` [########............] 412 of 1000 storms   1893 x real time   23 minutes to go`.
+/// Formats a progress bar: ` [########............] 412 of 1000 storms   1893 x real time   23 minutes to go`.
 fn progress(report: &Report, all: usize, seconds: f64) -> String {
     let done = report.runs as usize;
     let filled = done * BAR / all.max(1);
@@ -191,7 +193,7 @@ fn speed(report: &Report, seconds: f64) -> f64 {
 
 fn print_trace(trace: &[impl Display]) {
     let mut out = io::stdout().lock();
-    // It is not an error if the reader has gone.
+    // A closed stdout is not an error.
     let _ = writeln!(out, "{COLUMNS}");
     let _ = trace.iter().try_for_each(|line| writeln!(out, "{line}"));
 }
@@ -239,7 +241,7 @@ pub(super) fn print(report: &Report, seconds: f64, output: Output) {
     });
 }
 
-/// Runs storms on many threads. Returns the sum of their reports, or the failure of the lowest seed that failed.
+/// Runs storms on many threads. Returns the sum of their reports, or else the failure with the lowest seed.
 fn run_all(
     storms: &[Storm],
     threads: Option<usize>,

@@ -28,7 +28,7 @@ use tokio::{
     signal::unix::{Signal, SignalKind, signal},
 };
 
-/// The error as people read it. Log lines below its first line stay as they are.
+/// Formats the error for the terminal. Only its first line is wrapped; the log lines below it stay unchanged.
 impl Display for CliError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ApiError { number, name, code, sentence, remedy, paid } = &self.error;
@@ -63,7 +63,7 @@ impl From<&Global> for Output {
 }
 
 impl Output {
-    /// Prints a result: `value` for programs, `text` for people.
+    /// Prints `value` with `--json`, and `text` otherwise.
     pub(super) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         if self.json {
             print(&serde_json::to_string_pretty(&as_json(value)).unwrap_or_default());
@@ -77,7 +77,7 @@ impl Output {
         print(&if self.json { as_json(value).to_string() } else { text() });
     }
 
-    /// Prints a note that only people need.
+    /// Prints a note on stderr, except with `--json`.
     pub(super) fn note(self, text: impl Display) {
         if !self.json {
             self.warn(text);
@@ -105,21 +105,21 @@ impl Output {
         ExitCode::from(error.exit_code)
     }
 
-    /// The progress of a command.
+    /// Creates the screen that shows the progress of a command.
     pub(super) fn screen(self) -> Screen {
         Screen::new(self.quiet || self.json)
     }
 }
 
-/// Runs a command that waits for nodes or signals.
+/// Runs async work on a new single-threaded runtime.
 pub(super) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.map_err(|error| system("cannot start the runtime", &error))?.block_on(work)
 }
 
-/// Ends when nobody reads stdout any more, as after `| head`. Only a pipe can lose its reader.
+/// Completes when stdout is a pipe whose reader has closed it, as `| head` does. Never completes for other files.
 pub(super) async fn reader_gone() {
-    // Unchecked, because a check would make writing to the pipe non-blocking. Other files cannot be watched.
+    // The checked constructor would make writes to the pipe non-blocking.
     let out = io::stdout().as_fd().try_clone_to_owned().and_then(Sender::from_owned_fd_unchecked);
     if let Ok(out) = out
         && out.ready(Interest::ERROR).await.is_ok()
@@ -129,13 +129,14 @@ pub(super) async fn reader_gone() {
     std::future::pending::<()>().await;
 }
 
-/// Prints a text as lines. It is not an error if the reader has gone.
+/// Prints a text with a final newline. A closed stdout is not an error.
 fn print(text: &str) {
     let end = if text.ends_with('\n') { "" } else { "\n" };
     let _ = write!(io::stdout().lock(), "{text}{end}");
 }
 
-/// A value as JSON. Fields that carry JSON as text (`fields_json`) become fields that are JSON (`fields`).
+/// Converts a value to JSON. A field that holds JSON as a string, such as `fields_json`, is parsed and loses its
+/// suffix.
 fn as_json(value: &impl Serialize) -> Value {
     unfold(serde_json::to_value(value).unwrap_or_default())
 }
@@ -158,11 +159,11 @@ fn unfold(value: Value) -> Value {
 /// How the cells of a column are aligned and shortened.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ColumnKind {
-    /// To the left; cut at the end.
+    /// Left-aligned, and cut at the end.
     Text,
-    /// To the right; never cut.
+    /// Right-aligned, and never cut.
     Number,
-    /// To the left; cut in the middle, so that both ends can be compared.
+    /// Left-aligned, and cut in the middle, so that both ends can be compared.
     Address,
 }
 
@@ -173,14 +174,14 @@ struct Column {
 }
 
 impl Column {
-    /// The least width of a column of addresses: eight characters of each, and all of a name.
+    /// The minimum width of an address column. An address keeps at least eight characters, and a name is never cut.
     fn least(&self) -> usize {
         self.cells.iter().map(|cell| length(cell)).filter(|length| *length < 40).fold(8, usize::max)
     }
 }
 
-/// A table with a row for each value. If it is too wide, the widest address is shortened first, and when those are
-/// short, the widest text. Names and numbers stay whole.
+/// A table with a row for each value. If the table is too wide, its widest address columns are shortened first, and
+/// then its widest text columns. Names and numbers are never cut.
 pub(super) struct Table<'r, T> {
     rows: &'r [T],
     columns: Vec<Column>,
@@ -188,14 +189,14 @@ pub(super) struct Table<'r, T> {
 }
 
 impl<'r, T> Table<'r, T> {
-    /// No column is narrower.
+    /// A text column is never shortened below this width.
     const MIN_COLUMN: usize = 5;
 
     pub(super) fn new(rows: &'r [T]) -> Table<'r, T> {
         Table { rows, columns: Vec::new(), max_width: WIDTH }
     }
 
-    /// The same table without a limit of its width, for cells that people type again.
+    /// Removes the limit on the width, for tables whose cells people copy into commands.
     pub(super) fn uncut(self) -> Table<'r, T> {
         Table { max_width: usize::MAX, ..self }
     }
@@ -210,7 +211,7 @@ impl<'r, T> Table<'r, T> {
         self.column(ColumnKind::Number, title, cell)
     }
 
-    /// Adds a column with addresses or hashes. An account that has a name is shown by it.
+    /// Adds a column with addresses or hashes. If an account has a name, the column shows the name.
     pub(super) fn address<C: ToString>(self, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
         self.column(ColumnKind::Address, title, |row| names::of(&cell(row).to_string()).to_owned())
     }
@@ -266,12 +267,12 @@ impl<T> Display for Table<'_, T> {
     }
 }
 
-/// Lines of names and values.
+/// Text with one label and one value on each line.
 #[derive(Default)]
 pub(super) struct Fields(pub(super) String);
 
 impl Fields {
-    /// Adds a line. A value that is an address gets its name.
+    /// Adds a line. If the value is an address with a name, the line shows both.
     pub(super) fn add(self, name: &str, value: impl Display) -> Fields {
         Fields(self.0 + &format!("{name:<14}{}\n", names::with_address(&value.to_string())))
     }
@@ -281,7 +282,7 @@ impl Fields {
         Fields(self.0 + &wrap(&format!("{name:<14}"), 14, text))
     }
 
-    /// Adds the fields of a JSON object that are not empty.
+    /// Adds a line for each non-empty string in a JSON object.
     pub(super) fn add_texts(self, json: &str) -> Fields {
         let fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
         let texts = fields.iter().filter_map(|(name, text)| Some((name, text.as_str()?)));
@@ -291,7 +292,7 @@ impl Fields {
     }
 }
 
-/// A text from the network on one line, without control codes for the terminal.
+/// Escapes the control characters in an untrusted text, so that it stays on one line and cannot control the terminal.
 pub(super) fn printable(text: &str) -> String {
     let shown = |one: char| match one.is_control() {
         true => one.escape_default().collect::<String>(),
@@ -304,7 +305,7 @@ fn length(text: &str) -> usize {
     text.chars().count()
 }
 
-/// A text of at most `width` characters: its beginning, or both ends.
+/// Shortens a text to `width` characters. Keeps its beginning, or both of its ends.
 pub(super) fn shorten(text: &str, width: usize, both_ends: bool) -> String {
     let all = length(text);
     if all <= width {
@@ -322,10 +323,10 @@ pub(super) fn prefix(hash: &str) -> &str {
     hash.get(..8).unwrap_or("-")
 }
 
-/// Decimals of an amount.
+/// The minimum number of decimals in an amount.
 const DECIMALS: usize = 4;
 
-/// An amount with all its decimals, but at least [`DECIMALS`].
+/// Formats an amount without rounding, and with at least [`DECIMALS`] decimals.
 pub(super) fn exact(units: u64) -> String {
     let decimals = format!("{:09}", units % 1_000_000_000);
     let shown = decimals.trim_end_matches('0').len().max(DECIMALS);
@@ -342,18 +343,18 @@ pub(super) fn compact(units: u64) -> String {
     }
 }
 
-/// A share of 65,535 as a decimal: `0.5000`.
+/// Formats `value` / 65,535 as a decimal: `0.5000`.
 pub(super) fn share(value: u32) -> String {
     ratio(value.into(), u16::MAX.into())
 }
 
-/// A share of `whole` as a decimal, rounded to four places.
+/// Formats `part` / `whole` as a decimal, rounded to four places.
 pub(super) fn ratio(part: u64, whole: u64) -> String {
     let ten_thousandths = (u128::from(part) * 10_000 + u128::from(whole) / 2) / u128::from(whole.max(1));
     format!("{}.{:04}", ten_thousandths / 10_000, ten_thousandths % 10_000)
 }
 
-/// The signals that end a command. While this value exists, they do not end the process, so it can clean up.
+/// Catches the signals that normally end the process, so that a command can clean up first.
 pub(super) struct Signals([(Signal, &'static str); 3]);
 
 impl Signals {
@@ -377,12 +378,12 @@ impl Signals {
     }
 }
 
-/// A stranger's text without the characters that control a terminal.
+/// Replaces the control characters in an untrusted text with spaces.
 pub(super) fn without_control_codes(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
-/// Whether the user answers yes; `None` without a terminal.
+/// Asks a yes-or-no question. Returns `None` if there is no terminal.
 pub(super) fn ask(question: &str) -> Option<bool> {
     (io::stdin().is_terminal() && io::stderr().is_terminal()).then(|| {
         let _ = write!(io::stderr(), "{question} [y/N] ");

@@ -1,8 +1,8 @@
 //! `taonet up` starts a network and watches it. `taonet fork` writes the genesis file for `taonet up --fork`.
 //!
 //! The network is up when every node has the same block and the same state root. Otherwise the error names the node and
-//! the failed check. In the foreground the command watches until Ctrl-C and then removes everything; with `--detach`
-//! the network keeps running; with `--until-epoch` it ends with a report on the economy.
+//! the failed check. By default the command watches the network until Ctrl-C, and then removes it. With `--detach` the
+//! network keeps running after the command ends. With `--until-epoch` the command ends with a report on the economy.
 
 use super::{
     lookup::Source,
@@ -38,7 +38,7 @@ use taonet_node::{fork_subnet, proto::Production};
 use taonet_simulator::harness::setup::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
-/// The hint for an error in a description.
+/// The remedy for an invalid network file.
 const CORRECT: &str = "Correct the description and run it again.";
 
 #[derive(Debug, Args)]
@@ -46,7 +46,8 @@ pub(super) struct Up {
     /// The genesis to start from
     #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
     preset: plan::Preset,
-    /// The built-in subnets to start [default: text,hear,see; tour with --bare, or if --run names only its neurons]
+    /// The built-in subnets to start [default: text,hear,see; but tour with --bare, or if --run names only neurons of
+    /// tour]
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
@@ -63,8 +64,8 @@ pub(super) struct Up {
     /// How authorities are chosen: `authority` by a list, `stake` by an election at the end of every era
     #[arg(long, value_name = "MODE", default_value_t)]
     consensus: ConsensusMode,
-    /// When blocks are made: manual (by taonet dev), instant (for each transaction), an interval [default: 250ms], or
-    /// sdk: every second, with tempo 100, which suits programs that use the official SDK
+    /// When blocks are made: manual (by taonet dev), instant (for each transaction), an interval, or sdk (every second
+    /// and with tempo 100, for programs that use the official SDK) [default: 250ms]
     #[arg(long, value_name = "WHEN", value_parser = Pace::parse)]
     blocks: Option<Pace>,
     /// Start nodes only, without miners and validators
@@ -79,16 +80,17 @@ pub(super) struct Up {
     /// Start the network of a network file or a scenario; its programs start in the folder of the file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
     setup: Option<PathBuf>,
-    /// Continue a subnet of another network: a node of it, such as wss://entrypoint-finney.opentensor.ai:443 with
+    /// Continue a subnet of another network. Give a node's URL, such as wss://entrypoint-finney.opentensor.ai:443 with
     /// --netuid 64, or a file that `taonet fork` printed. --run then takes UIDs: 12=COMMAND
     #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["preset", "setup", "until_epoch", "consensus"])]
     fork: Option<String>,
-    /// The subnet to fork [default: that of the file]
+    /// The subnet to fork [default: the subnet in the file]
     #[arg(long, short = 'u', value_name = "N", requires = "fork")]
     netuid: Option<u16>,
-    /// Run your own program as a neuron (text-1, m1), in any language; it gets TAONET_RPC, TAONET_KEY_FILE and
-    /// TAONET_NETUID in its environment, and `taonet` signs as that neuron there. A Python file that imports bittensor
-    /// runs without flags: it gets the SDK's variables (BT_…) and a wallet with the neuron's keys, which are sr25519
+    /// Run your own program, in any language, in place of a neuron such as text-1 or m1. The program gets TAONET_RPC,
+    /// TAONET_KEY_FILE and TAONET_NETUID in its environment, and any `taonet` command that it runs signs as the neuron.
+    /// A Python file that imports bittensor needs no flags: it gets the SDK's variables (BT_…) and a wallet with the
+    /// neuron's sr25519 keys
     #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
     run: Vec<(String, String)>,
 }
@@ -118,7 +120,7 @@ impl Pace {
     }
 }
 
-/// A neuron and its program: `m1=python3 miner.py`.
+/// Parses the name of a neuron and its command: `m1=python3 miner.py`.
 fn own_program(text: &str) -> Result<(String, String), &'static str> {
     let parts = text.split_once('=').filter(|(name, command)| !name.is_empty() && !command.trim().is_empty());
     let (name, command) = parts.ok_or("use the neuron's name and a command: m1='python3 miner.py'")?;
@@ -274,7 +276,8 @@ impl Up {
         }
     }
 
-    /// What Ethereum's tools need; `None` without funded keys.
+    /// The endpoint, chain id and funded keys for Ethereum tools. Returns `None` if the genesis does not fund these
+    /// keys.
     fn ethereum(&self, record: &Record) -> Option<serde_json::Value> {
         let first = record
             .nodes
@@ -284,7 +287,7 @@ impl Up {
         Some(json!({ "url": first.rpc, "chain_id": DEV_CHAIN_ID, "accounts": accounts }))
     }
 
-    /// Shows what to do with the new network.
+    /// Prints the accounts and endpoints of the new network, and some commands to try.
     fn introduce(&self, record: &Record, netuid: u16, subnets: &[String], screen: &mut Screen) {
         let Some(first) = record.nodes.first() else { return };
         let program = program();
@@ -317,7 +320,8 @@ impl Up {
             .max_by_key(|name| *name == "see")
             .map(|name| format!("ask {name}\n       {program} "));
         screen.line(format!("\n Try:  {program} {}{subnet}", ask.unwrap_or_default()));
-        // On a localnet, //Alice means another account here than in the SDK.
+        // A localnet funds the SDK's //Alice, which is not the account that `taonet` derives from this URI. So show the
+        // address.
         let alice = record.accounts.first().map_or("", |alice| match self.preset {
             plan::Preset::Localnet => alice.address.as_str(),
             _ => alice.uri.as_str(),
@@ -341,7 +345,7 @@ fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
 
 #[derive(Debug, Args)]
 pub(super) struct ForkCommand {
-    /// A node of that network, such as wss://entrypoint-finney.opentensor.ai:443
+    /// A node of the other network, such as wss://entrypoint-finney.opentensor.ai:443
     url: String,
     /// The subnet
     #[arg(long, short = 'u')]
@@ -366,8 +370,8 @@ async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, Cl
     Ok(genesis)
 }
 
-/// The fork of a subnet, from a node or from a file.
-pub(super) async fn open(source: &str, netuid: Option<u16>, screen: &mut Screen) -> Result<Fork, CliError> {
+/// Reads the subnet to fork from a node or from a file.
+async fn open(source: &str, netuid: Option<u16>, screen: &mut Screen) -> Result<Fork, CliError> {
     let genesis = match (source.contains("://"), netuid) {
         (true, Some(netuid)) => read(source, netuid, screen).await?,
         (true, None) => {

@@ -1,11 +1,12 @@
-//! `taonet wait`: ends as soon as the chain shows something.
+//! `taonet wait`: waits for an axon, for weights, for an epoch or for a block.
 //!
 //! Rules:
-//! 1. It makes no blocks.
-//! 2. It fails at once if the neuron for which it waits has ended. Outside a neuron's program, waiting for an epoch
-//!    fails if any neuron has ended by itself. A neuron that is restarted meanwhile has not ended.
-//! 3. After its time limit it fails with the error `Timeout`.
-//! 4. A node that `--rpc` names may start later, within that time.
+//! 1. The command never mines blocks.
+//! 2. The command fails immediately if the neuron that it waits for has ended. While it waits for an epoch, it fails if
+//!    any neuron has ended by itself, unless a neuron's program runs the command. A neuron that is being restarted does
+//!    not count as ended.
+//! 3. After `--timeout` seconds the command fails with the error `Timeout`.
+//! 4. If `--rpc` names a node that has not started yet, the command waits for the node within the same time limit.
 
 use super::{
     keys,
@@ -29,7 +30,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct Wait {
     #[command(subcommand)]
     goal: Goal,
-    /// The subnet [default: that of the neuron, or TAONET_NETUID, or 1]
+    /// The subnet [default: the neuron's subnet, or TAONET_NETUID, or 1]
     #[arg(long, short = 'u', global = true)]
     netuid: Option<u16>,
     /// Fail after this many seconds
@@ -41,22 +42,22 @@ pub(super) struct Wait {
 enum Goal {
     /// Wait until a miner has published an axon that accepts connections
     Axon {
-        /// Its name or hotkey
+        /// The name or hotkey of the neuron
         neuron: String,
     },
     /// Wait until a validator has set weights since the last epoch
     Weights {
-        /// Its name or hotkey
+        /// The name or hotkey of the neuron
         neuron: String,
     },
     /// Wait until an epoch has run
     Epoch {
-        /// Its number [default: the next]
+        /// The number of the epoch [default: the next]
         number: Option<u64>,
     },
     /// Wait until a block is final
     Block {
-        /// Its height [default: the next]
+        /// The height of the block [default: the next]
         height: Option<u64>,
     },
 }
@@ -112,7 +113,7 @@ impl Wait {
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Rule 4.
+    /// Connects to the node, and waits for it if it has not started yet (rule 4).
     async fn connect(&self, global: &Global, screen: &mut Screen) -> Result<Client, ApiError> {
         loop {
             let address = address(global)?;
@@ -137,7 +138,8 @@ impl Wait {
     }
 }
 
-/// The subnet of the program that runs this command, or 1, unless the hotkey is registered only on others.
+/// Returns `TAONET_NETUID`, or 1 if that variable is not set. If the hotkey is registered only on other subnets,
+/// returns the first of them instead.
 async fn default_netuid(client: &Client, hotkey: Option<AccountId>) -> Result<u16, ApiError> {
     let own = env::var("TAONET_NETUID").ok().and_then(|text| text.parse().ok()).unwrap_or(1);
     let Some(hotkey) = hotkey else { return Ok(own) };
@@ -164,7 +166,8 @@ impl Goal {
         }
     }
 
-    /// The result as JSON and as text, if the goal is reached. The first call decides which epoch or block is the next.
+    /// Returns the result as JSON and as text if the goal is reached. If the user gave no number, the first call sets
+    /// the goal to the next epoch or block.
     async fn reached(
         &mut self,
         client: &Client,

@@ -1,4 +1,5 @@
-//! The screen of a running network: a line for each epoch and for each process that ends or returns, and a status line.
+//! What `taonet up` shows while its network runs: a status line, a line for each epoch, and a line whenever a process
+//! ends or restarts.
 
 use super::{
     ask::collections,
@@ -21,10 +22,10 @@ use taonet_node::{
 };
 use tokio::time::{sleep, timeout};
 
-/// After this many slots without a block, the status line says that there are none.
+/// After this many slots without a block, the status line reports that blocks have stopped.
 const SLOTS_WITHOUT_BLOCK: u64 = 4;
 
-/// Shows what happens until no node runs any more, which is an error.
+/// Shows the network's progress until all nodes have ended, and returns that as an error.
 pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) -> CliError {
     let (nodes, record) = (&network.nodes, &mut network.record);
     let mut watch = Watch {
@@ -59,7 +60,7 @@ struct Watch<'a> {
     ended_neurons: BTreeSet<String>,
     /// The last epoch that was shown, by subnet.
     epochs: BTreeMap<u16, u64>,
-    /// What the miners of each subnet have collected since that epoch, in RAO by hotkey.
+    /// The payments that each miner has collected since that epoch, in RAO, by subnet and hotkey.
     revenue: BTreeMap<u16, BTreeMap<String, u64>>,
     /// The height of the last block.
     height: u64,
@@ -71,7 +72,7 @@ impl Watch<'_> {
         (0..self.record.nodes.len()).filter(|index| !self.ended.contains(index))
     }
 
-    /// Prints which processes have ended or returned.
+    /// Prints which processes have ended or restarted since the last call.
     fn report_processes(&mut self) {
         self.record.find_restarted();
         for (index, node) in self.record.nodes.iter().enumerate() {
@@ -95,7 +96,7 @@ impl Watch<'_> {
         }
     }
 
-    /// The node with the highest block; of several, the first.
+    /// The index of the first node that has the highest block.
     async fn highest_node(&self) -> usize {
         let statuses = statuses(self.record).await;
         let heights = statuses.iter().enumerate().filter_map(|(index, s)| Some((s.as_ref()?.height, index)));
@@ -136,7 +137,7 @@ impl Watch<'_> {
         }
         let mut subnets = Vec::new();
         for netuid in netuids {
-            // A network without the subnet shows its blocks too.
+            // Ignore a missing subnet, so that the status line still shows the blocks.
             let metagraph = client.metagraph(netuid).await.unwrap_or_default();
             let subnet = metagraph.subnet.clone().unwrap_or_default();
             if subnet.epochs > self.epochs.insert(netuid, subnet.epochs).unwrap_or_default() {
@@ -158,8 +159,8 @@ impl Watch<'_> {
     }
 }
 
-/// ` epoch 3   see   α 1.2511 τ  see-3 nearest .58  …`: the miners with their methods, best paid first. A second line
-/// shows what they collected from customers.
+/// Formats an epoch: ` epoch 3   see   α 1.2511 τ  see-3 nearest .58  …`. The line lists the miners with their methods
+/// and incentives, highest first. A second line shows what the miners collected from customers.
 fn epoch_line(
     metagraph: &Metagraph,
     subnet: &Subnet,

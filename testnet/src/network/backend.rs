@@ -1,14 +1,16 @@
 //! The backend that runs a scenario on real nodes and neurons.
 //!
 //! Rules:
-//! 1. The network's time is held. The nodes may start one more height ([`Production::Manual`]), agree on it as usual,
-//!    and then wait. So an action follows the same block as on the other backends. Timeouts, votes and links are real.
-//! 2. Facts are read from the node that had the block first. Its whole state is read and must have the state root of
-//!    the block.
-//! 3. Neurons are processes that react to blocks as they arrive, so the block of their transactions differs from run to
-//!    run, and so do state roots.
-//! 4. Before block 1, as on the other backends, miners have seen block 0: their addresses wait in the mempool.
-//! 5. Blocks wait until custom programs work, and a neuron that ends stops the scenario ([`time`]).
+//! 1. The nodes make blocks only on request ([`Production::Manual`]). For each block the backend lets them start one
+//!    height, on which they agree as usual. So an action happens after the same block as on the other backends.
+//!    Timeouts, votes and links are real.
+//! 2. Assertions read from the node that had the block first. The backend downloads that node's whole state, and checks
+//!    it against the state root of the block.
+//! 3. Neurons are processes that react to blocks as they arrive. So their transactions land in different blocks from
+//!    run to run, and the state roots differ too.
+//! 4. As on the other backends, the miners have submitted their axons before block 1 is made.
+//! 5. Blocks wait for the axons and the first weights of custom programs. If a neuron ends, the scenario stops (see
+//!    [`time`]).
 
 use crate::network::{
     Options, Running, epochs,
@@ -47,19 +49,19 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// How long the nodes may take for one block, besides its slot: many times what a busy computer needs.
+/// How long the nodes may take for one block, in addition to its slot. Even a busy computer needs far less.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How often nodes are asked whether the miners have published their addresses.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Entries of a state that are read at a time.
+/// The number of state entries in one request.
 const PAGE: u32 = 4_096;
 
 /// The largest number of events in the trace.
 const TRACE_LINES: usize = 1_000;
 
-/// The last bytes of each log that belong to the report of a failure.
+/// How many bytes from the end of each log go into the report of a failure.
 const LOG_BYTES: usize = 1 << 20;
 
 /// Checks that a scenario can run on the backend that it names.
@@ -92,13 +94,13 @@ pub struct ProcessBackend {
     chain: RemoteChain,
     network: Running,
     runtime: Runtime,
-    /// The links at the start, and now.
+    /// The link faults at the start of the scenario, which `heal` restores.
     initial_links: Faults,
     links: Faults,
     head: Head,
     /// The time of block 1, in milliseconds since the Unix epoch.
     started_ms: u64,
-    /// The last block of each node.
+    /// The height of each node.
     heights: Vec<u64>,
     trace: VecDeque<String>,
 }
@@ -149,7 +151,7 @@ impl ProcessBackend {
         Ok(backend)
     }
 
-    /// The client of the node from which facts are read; if it is down, of the first running node.
+    /// The client of the node that had the last block first, or of the first running node if that node is down.
     fn client(&self) -> &Client {
         let nodes = &self.network.nodes;
         let index = if self.is_up(self.head.node) { self.head.node } else { self.up().next().unwrap_or(0) };
@@ -168,7 +170,7 @@ impl ProcessBackend {
         self.runtime.block_on(self.network.set_links(&self.links)).map_err(HarnessError::backend)
     }
 
-    /// Rule 4.
+    /// Waits until the built-in miners have submitted their axons (rule 4).
     fn wait_for_miners(&self) -> Result<(), HarnessError> {
         let expected = first_miners(self.chain.setup());
         let waiting = async {
@@ -186,7 +188,8 @@ impl ProcessBackend {
             .unwrap_or(Err(HarnessError::Backend(late)))
     }
 
-    /// Whether a transaction of each miner waits at the node that it uses, which changes its next nonce there.
+    /// Whether every miner has a pending transaction at some node. A pending transaction raises the miner's next nonce
+    /// at that node.
     async fn have_published(&self, miners: &[AccountId]) -> Result<bool, ApiError> {
         for miner in miners {
             let mut nonce = 0;
@@ -207,7 +210,7 @@ impl ProcessBackend {
             let mut waiting = JoinSet::new();
             for node in self.up() {
                 let client = self.network.nodes[node].client.clone();
-                // A node that goes down now is left out; the block shows whether the others can continue without it.
+                // Skip a node that has just gone down. If the others have no quorum without it, the block times out.
                 if client.produce(Production::Manual, height).await.is_ok() {
                     waiting.spawn(async move { client.wait_for_height(height).await.map(|_| node) });
                 }
@@ -235,7 +238,7 @@ impl ProcessBackend {
         HarnessError::Backend(format!("block {height} was not made in {BLOCK_TIMEOUT:?}: {quorum}"))
     }
 
-    /// Rule 2: reads the block, and the state after it.
+    /// Reads a block and the state after it, and checks the state root (rule 2).
     fn read_block(&mut self, node: usize, height: u64) -> Result<(), HarnessError> {
         let client = &self.network.nodes[node].client;
         let read = async {
@@ -267,7 +270,7 @@ impl ProcessBackend {
         Ok(())
     }
 
-    /// Sends the registrations and trades that are due now. One that is refused has no effect, as on other backends.
+    /// Sends the registrations and trades that are due now. A refused transaction has no effect, as on other backends.
     fn send_for_participants(&mut self) {
         for (key, call) in self.chain.due_calls(&self.head.state, self.head.height) {
             if let Err(error) = self.submit(key, call, Tao::ZERO) {
@@ -321,7 +324,7 @@ fn first_miners(setup: &Setup) -> Vec<AccountId> {
 
 /// The settings of a link in the form that nodes accept.
 fn link_of(link: &Link) -> LinkFaults {
-    // More than 100 % is refused like 100 %.
+    // A value that overflows becomes the maximum, which the nodes refuse like any other loss that is too high.
     let loss_ppm = u32::try_from(link.loss_percent.saturating_mul(10_000)).unwrap_or(u32::MAX);
     let (latency, jitter) = (Duration::from_millis(link.latency_ms), Duration::from_millis(link.jitter_ms));
     LinkFaults { latency, jitter, loss_ppm, ..LinkFaults::default() }

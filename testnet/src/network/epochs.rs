@@ -1,11 +1,11 @@
 //! Checks the economy of a network after some epochs, and whether its neurons work.
 //!
 //! Rules of [`until`]:
-//! 1. It waits until the requested epoch of every subnet has run, and all nodes have the block of this epoch. With
-//!    custom programs, which may start slowly, the epochs count from when they work.
-//! 2. In a working economy, TAO went into the pool or bought alpha, at least two miners earn different amounts, and the
-//!    chain's buys have changed the price. Custom programs have earned something. Each condition that does not hold is
-//!    a problem in the [`Report`]. In a network from a file, one miner that earns is enough.
+//! 1. It waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch. Custom
+//!    programs may start slowly, so if there are any, the epochs are counted from the time when all neurons work.
+//! 2. It checks four conditions, and lists each one that fails in the [`Report`]: TAO went into the pool or bought
+//!    alpha; the chain's purchases have changed the price; every custom miner has earned something; and at least two
+//!    miners earn different amounts. In a network from a file, one miner that earns is enough.
 
 use super::{
     neurons::VALIDATOR,
@@ -32,13 +32,13 @@ use tokio::{
     time::{Instant, sleep, timeout, timeout_at},
 };
 
-/// How long a neuron may take until it works, besides the blocks that it needs.
+/// How long a neuron may take to start working, in addition to the blocks that it needs.
 pub(super) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Blocks until a miner has published its address.
+/// The number of blocks that a miner gets to publish its axon.
 pub(super) const BLOCKS_TO_SERVE: u64 = 4;
 
-/// Epochs until a validator has set weights.
+/// The number of epochs that a validator gets to set its first weights.
 const EPOCHS_TO_WEIGHTS: u64 = 3;
 
 /// How often the processes of neurons are checked.
@@ -47,7 +47,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long an axon may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long an epoch may take on a busy computer, besides its blocks.
+/// How long an epoch may take on a busy computer, in addition to the time of its blocks.
 const EPOCH_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The report of `taonet up --until-epoch`.
@@ -65,7 +65,7 @@ pub struct Report {
     pub names: BTreeMap<String, String>,
     /// The first subnet.
     pub subnet: SubnetReport,
-    /// The others.
+    /// The other subnets.
     pub more_subnets: Vec<SubnetReport>,
     /// The problems; empty if the economy works.
     pub problems: Vec<String>,
@@ -83,10 +83,10 @@ pub struct NodeReport {
     pub rss_bytes: u64,
 }
 
-/// The subnet before and after.
+/// A subnet at the start of the network and after the epoch.
 #[derive(Debug, Serialize)]
 pub struct SubnetReport {
-    /// Its number.
+    /// The number of the subnet.
     pub netuid: u32,
     /// How many epochs have run.
     pub epochs: u64,
@@ -122,8 +122,8 @@ impl From<&Subnet> for Pool {
     }
 }
 
-/// Waits until every neuron works: a miner has published its address, unless it has offline times, and a validator that
-/// is a custom program has set weights.
+/// Waits until every neuron works. A miner works once it has published its axon; a miner whose policy takes it offline
+/// is not awaited. A custom validator works once it has set weights.
 ///
 /// # Errors
 /// The first neuron that has ended, or does not work in time.
@@ -157,11 +157,12 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
     }
 }
 
-/// Waits until a restarted neuron works: it has submitted the transaction with this nonce, or its axon accepts
-/// connections. A validator may need blocks for that, so it is not awaited while blocks are made on request.
+/// Waits until a restarted neuron works, which means that it has submitted the transaction with `nonce` or that its
+/// axon accepts connections. A custom validator may need new blocks first, so it is not awaited while blocks are made
+/// on request.
 ///
 /// # Errors
-/// If it ends, or does not work in time.
+/// If the neuron ends, or does not work in time.
 pub async fn serving_again(
     client: &Client,
     neuron: &NeuronRecord,
@@ -204,7 +205,7 @@ fn too_late(neuron: &NeuronRecord, limit: Duration) -> ApiError {
     of_program(neuron, format!("it has {missing} after {limit:?}"))
 }
 
-/// Whether a neuron has done what the other neurons need.
+/// Whether a neuron works, as [`serving`] defines it.
 fn works(neuron: &NeuronRecord, metagraph: &Metagraph) -> bool {
     let is_own = neuron.program.is_some();
     let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey);
@@ -214,7 +215,7 @@ fn works(neuron: &NeuronRecord, metagraph: &Metagraph) -> bool {
     has_offline_times(neuron) || on_chain.is_some_and(|one| one.axon.is_some())
 }
 
-/// How long a neuron may take; a validator needs some epochs before it sets weights.
+/// How long a neuron may take to start working. A validator needs some epochs before it sets weights.
 fn time_limit(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Duration {
     let tempo = metagraph.subnet.as_ref().map_or(0, |subnet| u64::from(subnet.tempo));
     let blocks = if neuron.role == VALIDATOR { EPOCHS_TO_WEIGHTS * tempo } else { BLOCKS_TO_SERVE };
@@ -226,12 +227,14 @@ pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
     record.neurons.iter().filter(|neuron| !neuron.is_running())
 }
 
-/// Checks that no neuron that `counts` has ended. One that another command restarts gets its new process in `record`.
+/// Checks that none of the neurons that `counts` selects has ended. If another command has restarted a neuron, stores
+/// the new process in `record`.
 ///
 /// # Errors
 /// The first neuron that has ended and is not restarted.
 pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), ApiError> {
-    // The order matters: a restart writes its file before the old process ends, and removes it when the new one runs.
+    // Check the process first and the restart marker second. A restart writes its marker before the old process ends,
+    // and removes the marker once the new process runs.
     let gone: Vec<_> = ended(record).filter(|one| counts(one) && !one.is_restarting()).cloned().collect();
     if !gone.is_empty() {
         record.find_restarted();
@@ -269,16 +272,16 @@ pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Api
     ApiError { remedy, ..error }
 }
 
-/// Whether a miner has offline times, in which it may not publish its address.
+/// Whether a miner's policy takes it offline for some blocks. Such a miner may publish no axon.
 fn has_offline_times(miner: &NeuronRecord) -> bool {
     let policy = miner.policy.as_deref().and_then(|text| text.parse::<MinerPolicy>().ok());
     policy.is_some_and(|policy| policy.offline.is_some())
 }
 
-/// Waits until the epoch with this number is final on all nodes, and reports.
+/// Waits until the epoch with this number is final on all nodes, and returns the report.
 ///
 /// # Errors
-/// A node that is gone, late, or has another block.
+/// If a node has stopped, is late, or has a different block.
 pub async fn until(
     nodes: &[Node],
     record: &Record,
@@ -398,7 +401,7 @@ fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
         let own = miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some());
         problems.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
     }
-    // An injection alone keeps the price.
+    // Adding TAO and alpha to the pool does not change the price; only purchases do.
     if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
         problems
             .push(format!("the price has not moved: {:.9} τ per α", subnet.pool_after.price as f64 / 1e9));

@@ -1,11 +1,13 @@
-//! One node or neuron of a network that runs on several computers.
+//! Starts one node or neuron of a network that runs on several computers.
 //!
 //! Rules:
-//! 1. The genesis and all keys follow from the network file alone. So the computers exchange no other files.
+//! 1. The genesis and all keys are derived from the network file, so the computers need to share no other file.
 //! 2. The first host runs `n0`, the next `n1`, and so on. All nodes use the same ports.
 //! 3. The folder is named after the genesis. So a changed file starts a new chain, and the old one stays on the disk.
-//! 4. A node without a folder may have lost its earlier votes. If another node has a block, it observes first. If more
-//!    than two thirds of the nodes have none, it votes at once. Until it knows, it sends `NO_BLOCKS` to its peers.
+//! 4. A node without a folder may have lost votes that it signed earlier, so it first asks the other nodes for their
+//!    heights. If any of them has a block, the node starts as an observer. If more than two thirds of the nodes have no
+//!    block, the network is new and the node votes immediately. While it waits for these answers, it answers its peers
+//!    with `NO_BLOCKS`.
 //! 5. A miner listens at the address from which its computer reaches the nodes.
 
 use super::{
@@ -39,24 +41,25 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// The port for other nodes.
+/// The port for connections between nodes.
 pub(super) const P2P_PORT: u16 = 30_333;
 /// The port of the API.
 pub(super) const RPC_PORT: u16 = 9_850;
 
-/// The variable with the path of the network file.
+/// The environment variable that holds the path of the network file.
 pub const SETUP: &str = "TAONET_SETUP";
 
-/// What a node that waits sends on its port for peers.
+/// What a node sends on its peer-to-peer port while it waits for the others (rule 4).
 const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
 
 /// How long a host may take to answer, and the pause before all hosts are asked again.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
-/// The options of a network file, with keys that do not depend on the programs on this computer (rule 1).
+/// Converts a network file to options. The keys must not depend on the programs on this computer (rule 1), so the file
+/// must declare which programs use the official SDK.
 ///
 /// # Errors
-/// What processes cannot run, or a program of the official SDK that is not declared as one.
+/// If real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
 pub fn options(setup: Setup, folder: PathBuf) -> Result<Options, String> {
     let declared = neurons::of_setup(&setup, false)?;
     let options = Options { folder, ..Options::of(setup) };
@@ -103,7 +106,7 @@ pub async fn command(
     Ok(command)
 }
 
-/// Writes the genesis, and describes the network.
+/// Writes the genesis, and returns the record of the network.
 fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record> {
     if hosts.len() != usize::from(options.nodes) {
         let (nodes, hosts) = (options.nodes, hosts.len());
@@ -115,7 +118,7 @@ fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record
     let id = format!("lab-{}", hex::encode(&genesis.hash().0[..4]));
     let dir = home.create(&id).or_else(|error| home.path().join(&id).canonicalize().map_err(|_| error))?;
     files::check_own_folder(&dir)?;
-    // Several members may start on this computer at the same time.
+    // Write and then rename, because several nodes and neurons may start on this computer at the same time.
     let written = dir.join(format!("genesis.{}", std::process::id()));
     fs::write(&written, genesis.to_toml())?;
     fs::rename(written, dir.join("genesis.toml"))?;
@@ -166,7 +169,7 @@ async fn node_command(
         screen.line(format!("{} has no data yet, and waits for the other nodes", node.name));
         let tell = async {
             while let Ok((mut peer, _)) = listener.accept().await {
-                // A peer that has gone asks again.
+                // If the write fails, the peer asks again.
                 let _ = peer.write_all(&NO_BLOCKS).await;
             }
             pending().await
@@ -175,7 +178,8 @@ async fn node_command(
             create_never_signed(&node.dir)?;
         }
     }
-    // At every start, because Kubernetes makes the files of a volume readable for a group, and a node refuses that.
+    // Write the key at every start: Kubernetes makes the files of a volume group-readable, and a node refuses such a
+    // key file.
     files::replace(&node.dir.join("key"), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
     let (address, substrate) = (at(RPC_PORT), Some(at(sdk::PORT)));
     let file = NodeFile {

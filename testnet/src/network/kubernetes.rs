@@ -1,8 +1,9 @@
-//! Kubernetes manifests: of a network file, and of a command that is split into shards.
+//! Generates Kubernetes manifests for a network file, or for a command that is split into shards.
 //!
 //! Rules:
 //! 1. Every node and neuron is a Deployment of one pod, which runs `taonet start` on the file in a ConfigMap.
-//! 2. A node has a volume, and a Service by whose name the others find it. Its old pod ends before a new one starts.
+//! 2. Each node has a volume, and a Service under whose name the other nodes find it. A node's old pod ends before its
+//!    new pod starts.
 //! 3. No pod runs as root. Only custom programs may write outside their volume.
 
 use super::{
@@ -25,7 +26,7 @@ const USER: u32 = 65_532;
 /// The settings of all manifests.
 #[derive(Debug)]
 pub struct Manifests {
-    /// The beginning of the name of every object.
+    /// The prefix of the name of every object.
     pub name: String,
     /// The image with `taonet`.
     pub image: String,
@@ -34,7 +35,7 @@ pub struct Manifests {
 }
 
 impl Manifests {
-    /// The objects of a network; `text` is its file.
+    /// The objects of a network. `text` is the contents of the network file.
     ///
     /// # Errors
     /// If a custom program has no image, or a name is not valid in Kubernetes.
@@ -71,7 +72,8 @@ impl Manifests {
 
     fn node(&self, node: &str, hosts: &str) -> [Value; 3] {
         let name = self.name_of(node);
-        // At half of this a node accepts no more strangers, and those that are connected may still need memory.
+        // A node refuses unknown peers once it uses `memory_bytes`. Allow twice as much, because the connected peers
+        // may need more.
         let memory = format!("{}Mi", 2 * (Limits::default().memory_bytes >> 20));
         let mut container = container(&name, &self.image, &start(node, hosts), ("1", &memory));
         let probe = |period: u32, failures: u32| {
@@ -80,7 +82,7 @@ impl Manifests {
                 "periodSeconds": period, "timeoutSeconds": 5, "failureThreshold": failures,
             })
         };
-        // A new node has no API until enough others have started, so it gets an hour.
+        // A new node has no API until enough others have started, so the startup probe allows an hour.
         container["startupProbe"] = probe(2, 1_800);
         container["readinessProbe"] = probe(2, 3);
         container["livenessProbe"] = probe(10, 3);
@@ -176,7 +178,7 @@ fn pod(container: Value) -> Value {
     })
 }
 
-/// Checks that every name is a DNS label, and unique in its kind.
+/// Checks that every name is a DNS label, and unique among the objects of its kind.
 fn checked(objects: Vec<Value>) -> Result<Vec<Value>, String> {
     let mut seen = BTreeSet::new();
     for object in &objects {
@@ -194,12 +196,12 @@ fn checked(objects: Vec<Value>) -> Result<Vec<Value>, String> {
     Ok(objects)
 }
 
-/// Objects as YAML documents. Scalars and lists of them are written as JSON, which is YAML too.
+/// Formats objects as YAML documents. Scalars and lists of scalars are written as JSON, which is valid YAML.
 pub fn yaml(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---{}\n", block(object, ""))).collect()
 }
 
-/// What follows the colon of a key.
+/// Formats a value as the YAML text that follows the colon of its key.
 fn block(value: &Value, indent: &str) -> String {
     let inner = |value| block(value, &format!("{indent}  "));
     match value {

@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. Both ends of a link apply its faults: each node delays what it sends, and closes a link that is cut.
 //! 2. Each node's folder has the settings of its links (`links.toml`), which it reads when it starts; running nodes are
-//!    also told about changes. For a node that is paused or stopped, the other ends are enough.
+//!    also told about changes. A paused or stopped node misses the change, but the other ends of its links still apply
+//!    it.
 //! 3. A partition replaces the cuts of the previous one; latency, jitter and loss do not change.
 //! 4. A block needs connected authorities with more than two thirds of the voting power.
 
@@ -21,12 +22,12 @@ use tokio::time::timeout;
 /// How long a node may take to apply new settings.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The faults of all links; nodes by index.
+/// The faults of all links. Nodes are identified by their index.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Faults {
-    /// The seed of jitter and loss.
+    /// The random seed for jitter and loss.
     pub seed: u64,
-    /// The faults of what the first node sends to the second; links without faults are left out.
+    /// The faults of each direction, by sender and receiver. Links without faults are left out.
     links: BTreeMap<(usize, usize), LinkFaults>,
 }
 
@@ -44,7 +45,7 @@ pub struct Change {
 }
 
 impl Faults {
-    /// The same change for all links.
+    /// Applies the same change to all links between `nodes` nodes.
     pub fn uniform(seed: u64, nodes: usize, change: &Change) -> Faults {
         let mut faults = Faults { seed, ..Faults::default() };
         faults.change_all(nodes, change);
@@ -82,7 +83,7 @@ impl Faults {
         Ok(())
     }
 
-    /// Sends the settings to all running nodes, and returns the names of the others.
+    /// Sends the settings to all running nodes, and returns the names of the paused and stopped nodes.
     ///
     /// # Errors
     /// The first running node that does not apply them.
@@ -108,7 +109,7 @@ impl Faults {
         self.links.values().try_for_each(LinkFaults::check)
     }
 
-    /// The faults of what one node sends to another.
+    /// The faults of the direction from one node to another.
     pub fn link(&self, from: usize, to: usize) -> LinkFaults {
         self.links.get(&(from, to)).copied().unwrap_or_default()
     }
@@ -136,7 +137,7 @@ impl Faults {
         pairs(nodes).for_each(|(from, to)| self.change(from, to, change));
     }
 
-    /// Changes what one node sends to another.
+    /// Changes the faults of the direction from one node to another.
     pub fn change(&mut self, from: usize, to: usize, change: &Change) {
         let link = self.link(from, to);
         let changed = LinkFaults {
@@ -169,7 +170,7 @@ fn pairs(nodes: usize) -> impl Iterator<Item = (usize, usize)> {
     (0..nodes).flat_map(move |from| (0..nodes).filter(move |&to| to != from).map(move |to| (from, to)))
 }
 
-/// The accounts of the nodes, by which they know each other.
+/// The authority accounts of the nodes. Nodes identify their peers by these accounts.
 fn accounts(record: &Record) -> io::Result<Vec<AccountId>> {
     record.nodes.iter().map(|node| node.authority.parse().map_err(io::Error::other)).collect()
 }
@@ -179,10 +180,11 @@ async fn send_to(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), ApiE
     node.connect().await.map_err(failed)?.set_links(link_faults).await.map_err(failed)
 }
 
-/// The authorities that the best-connected node reaches, including itself: if they are not a quorum, no node has one.
+/// The authorities that the best-connected node reaches, including itself. If they are not a quorum, then no node
+/// reaches a quorum.
 ///
-/// Nodes report their connections. The known state of processes and links overrides them: a paused node seems connected
-/// until its peers have missed a ping. A cut link seems open until its ends have closed it.
+/// The count starts from the connections that the nodes report, and leaves out paused nodes and cut links. The reports
+/// lag behind: a paused node seems connected until it misses a ping, and a cut link seems open until its ends close it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Quorum {
     /// The reached authorities.
@@ -196,14 +198,15 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// From the answers of all nodes, in the order of the record; `None` for a node without an answer.
+    /// Computes the quorum from the status of each node, in the order of the record. A node that did not answer has
+    /// `None`.
     pub fn of(record: &Record, statuses: &[Option<Status>]) -> Quorum {
         let is_running = |account: &str| {
-            // A connected node that is not in the record is running.
+            // Assume that a node which is not in the record runs, because a peer reports a connection to it.
             let known = record.nodes.iter().find(|node| node.authority == account);
             known.is_none_or(|node| NodeState::of(node.process) == NodeState::Running)
         };
-        // If the settings cannot be read, the reports of the nodes decide.
+        // If the link settings cannot be read, rely on the reports of the nodes.
         let faults = Faults::read(record).unwrap_or_default();
         let position = |account: &str| record.nodes.iter().position(|node| node.authority == account);
         let is_cut = |one: &str, other: &str| {
@@ -234,13 +237,13 @@ impl Quorum {
         all.unwrap_or(Quorum { all_authorities: record.nodes.len(), ..Quorum::default() })
     }
 
-    /// Whether it is a quorum, so that blocks can be made.
+    /// Whether the reached authorities have enough power to make blocks.
     pub fn suffices(&self) -> bool {
         u128::from(self.power) * 3 > u128::from(self.all_power) * 2
     }
 }
 
-/// `2 of 4 authorities reachable, 3 needed`; with different powers, in percent.
+/// Prints `2 of 4 authorities reachable, 3 needed`. If the authorities have different powers, prints percentages too.
 impl fmt::Display for Quorum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (reached, all) = (self.authorities, self.all_authorities);

@@ -1,8 +1,8 @@
 //! A network of real processes on this computer.
 //!
 //! [`Running`] starts a network and stops it: `plan` writes its folder, [`process`] and [`neurons`] start its
-//! processes, and [`node`] checks that all nodes agree. [`record`] describes what runs where, for tools. [`epochs`]
-//! checks the economy epoch by epoch.
+//! processes, and [`node`] checks that all nodes agree. [`record`] stores the endpoints and processes, so that other
+//! commands can find them. [`epochs`] checks the economy epoch by epoch.
 //!
 //! [`node`] also kills, pauses and restarts nodes, [`links`] makes links slow, lossy or cut, and [`time`] controls the
 //! blocks of a development network.
@@ -12,11 +12,11 @@
 //! Rules:
 //! 1. [`Running::start`] returns when every node has the same block and state root. Otherwise its error names the node
 //!    and the failed check, and nothing is left running.
-//! 2. All processes end when the value is dropped, and even when the program is killed, except after
-//!    [`Running::detach`].
-//! 3. The network is the development preset, or a description of the harness ([`Options::of`] a
-//!    [`Setup`](taonet_simulator::harness::Setup)), which also runs in memory, or a [`Fork`] of another
-//!    network.
+//! 2. All processes end when the [`Running`] value is dropped or the program is killed, unless [`Running::detach`] was
+//!    called.
+//! 3. A network comes from a preset, from a [`Fork`] of another network, or from a
+//!    [`Setup`](taonet_simulator::harness::Setup) (see [`Options::of`]). The test harness can run the same `Setup` in
+//!    memory.
 //! 4. A neuron is a built-in program, or a custom program in any language ([`Options::programs`]). Both get their
 //!    settings from the environment:
 //!
@@ -72,7 +72,7 @@ use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
 use taonet_node::{ApiError, proto::Block};
 
-/// How often a network is planned if another program takes one of its ports before it starts.
+/// The maximum number of attempts to start a network. A new attempt follows if another program takes a planned port.
 const PLANS: usize = 3;
 
 /// A running network. It is stopped and removed when this value is dropped.
@@ -81,9 +81,9 @@ pub struct Running {
     pub record: Record,
     /// The nodes and the connections to them.
     pub nodes: Vec<Node>,
-    /// The common block of all nodes at the start.
+    /// The block on which all nodes agreed at the start.
     pub agreement: Block,
-    /// The other processes end with this lock; `None` if they must continue.
+    /// The network's processes end when this lock is released. `None` after [`Running::detach`].
     lock: Option<OwnerLock>,
     keep_folder: bool,
 }
@@ -102,8 +102,8 @@ impl Drop for Running {
 }
 
 impl Running {
-    /// Starts a network and waits until all nodes have the same block 2 and all neurons work. A held network
-    /// ([`Options::held`]) is started without a block.
+    /// Starts a network and waits until all nodes have the same block 2 and all neurons work. With [`Options::held`],
+    /// waits only until the nodes are connected.
     ///
     /// # Errors
     /// The first node or neuron that fails.
@@ -152,7 +152,7 @@ impl Running {
             node::connected(&self.nodes).await?;
             return Ok(());
         }
-        // Tests wait for block 1 of a localnet, which may come twelve seconds before the next.
+        // A localnet is up at block 1, because tests wait for that block and block 2 may come twelve seconds later.
         let blocks = if options.preset == Preset::Localnet { 1 } else { node::HEIGHT };
         let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * self.record.slot_ms);
         let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;
@@ -164,7 +164,7 @@ impl Running {
         Ok(())
     }
 
-    /// A network with a folder and without processes.
+    /// Creates the folder and the record of a network, without starting any process.
     fn plan(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, ApiError> {
         let mut entropy = [0; 4];
         getrandom::fill(&mut entropy)
@@ -172,7 +172,8 @@ impl Running {
         let id = plan::id_from(entropy);
         let mut record = plan::make(home, &id, options).map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
-        // The record exists before any process starts, so that `taonet down` finds them whenever this process ends.
+        // Write the record before any process starts, so that `taonet down` can find the processes even if this process
+        // is killed.
         let lock = OwnerLock::take(&record.dir).and_then(|lock| record.write().map(|()| lock));
         let lock = lock.map_err(|error| {
             let _ = fs::remove_dir_all(&record.dir);
@@ -203,7 +204,7 @@ impl Running {
     /// The neuron with this name.
     ///
     /// # Errors
-    /// If there is none.
+    /// If the network has no such neuron.
     pub fn neuron(&self, name: &str) -> Result<&NeuronRecord, ApiError> {
         self.record.neurons.iter().find(|neuron| neuron.name == name).ok_or_else(|| {
             let known: Vec<&str> = self.record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
@@ -233,7 +234,7 @@ impl Running {
     }
 }
 
-/// The error of invalid options, or of the operating system.
+/// Converts an error from planning. Its cause is either an invalid option or the file system.
 fn planning_error(home: &Home, error: &io::Error) -> ApiError {
     let (what, remedy) = match error.kind() {
         io::ErrorKind::InvalidInput => {

@@ -1,22 +1,22 @@
-//! The miners and validators of a network: planned from a description, started, paused and killed.
+//! Plans, starts, pauses, kills and restarts the miners and validators of a network.
 //!
 //! Rules:
 //! 1. A description ([`Setup`]) gives each neuron its name, keys, subnet and policy, as on all backends.
-//! 2. A neuron may be a custom program, also one of the official SDK ([`super::sdk`]). Accounts that trade and miners
-//!    that join later need a scenario. Outside a scenario, the network refuses a description that has them.
-//! 3. Each neuron has a folder with its key (mode 0600) and its log. A name that is used on two subnets gets the number
-//!    of the subnet.
+//! 2. A neuron may be a custom program, including a program that uses the official SDK ([`super::sdk`]). Only a
+//!    scenario can run accounts that trade and miners that join later; otherwise such a description is refused.
+//! 3. Each neuron has a folder with its key (mode 0600) and its log. If two subnets use the same name, the netuid is
+//!    appended to it.
 //! 4. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. When the
 //!    wrapper is stopped, or its supervisor ends ([`super::process::follow_supervisor`]), the whole group gets SIGTERM,
 //!    and SIGKILL after [`STOP_TIMEOUT`]. When the program ends by itself, its group ends too, and the wrapper returns
 //!    its exit code.
-//! 5. A wrapper cannot pass on SIGSTOP and SIGKILL. So SIGUSR1 pauses the group and the wrapper, SIGCONT resumes both,
-//!    and SIGUSR2 kills the group.
+//! 5. A wrapper cannot catch SIGSTOP and SIGKILL, so it cannot forward them. Instead, SIGUSR1 pauses the group and the
+//!    wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
 //!
 //! Rules for the development preset:
 //! 1. `tour` has the validators `val-a` to `val-c`, and the miners `m1` to `m5`.
 //! 2. Every other subnet has two validators with the next free letters, and one miner for each of its first three
-//!    methods: `see-1` to `see-3`. Its validators ask every eighth round as paying customers.
+//!    methods: `see-1` to `see-3`. In every eighth round, its validators pay for their queries like customers.
 //! 3. The hotkey of `NAME` is `//NAME`, and a development account owns it.
 
 use super::{
@@ -59,14 +59,15 @@ use tokio::{
     time::timeout,
 };
 
-/// The roles of neurons, also their commands.
+/// The roles of neurons. Each is also the name of the subcommand that runs the role.
 pub(super) const VALIDATOR: &str = "validator";
 pub(super) const MINER: &str = "miner";
 
-/// How long a program may take to end: less than its wrapper has ([`super::process::STOP_TIMEOUT`]).
+/// How long a custom program may take to stop. This is less than the wrapper's own limit,
+/// [`super::process::STOP_TIMEOUT`].
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A neuron before it has a folder. `keys` are the URIs of its hotkey and its coldkey.
+/// Creates the record of a neuron that has no folder yet. `keys` are the URIs of its hotkey and its coldkey.
 pub(super) fn neuron(
     name: &str,
     keys: (String, String),
@@ -79,7 +80,7 @@ pub(super) fn neuron(
     Ok(NeuronRecord { name, role, netuid, hotkey, uri, coldkey_uri, ..NeuronRecord::default() })
 }
 
-/// The neurons of a description; `in_scenario` as in rule 2.
+/// Lists the neurons of a description. Unless `in_scenario` is set, refuses what only a scenario can run (rule 2).
 pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
     let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
     if let Some(account) = trader.filter(|_| !in_scenario) {
@@ -168,7 +169,8 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     Ok(NeuronRecord { scores: port.map(|port| format!("http://127.0.0.1:{port}/scores")), ..neuron })
 }
 
-/// Identifies the folder of a custom program by what a copy cannot keep: the inode of a file, and its change time.
+/// Identifies the folder of a custom program by the inode and the change time of one of its files. A copy of the folder
+/// has different values.
 fn origin(neuron: &NeuronRecord) -> io::Result<String> {
     let file = fs::symlink_metadata(neuron.log.with_file_name("coldkeypub.txt"))?;
     Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
@@ -182,13 +184,13 @@ pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
 }
 
 /// The command of a neuron. Its settings are environment variables, the same for built-in neurons and custom programs.
-/// Each neuron gets a different node first in its list, which spreads the load.
+/// The list of nodes is rotated for each neuron, to spread the load.
 pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process::Command> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
     let (rpc, access): (Vec<String>, Vec<Access>) =
         from.iter().chain(before).map(NodeRecord::api_access).unzip();
-    // Neurons get one token and one certificate: all nodes of a network have the same.
+    // A neuron gets only one token and one certificate, because all nodes of a network use the same ones.
     let access = access.into_iter().next().unwrap_or_default();
     let dir = neuron.log.parent().ok_or(io::ErrorKind::NotFound)?;
     let mut command = taonet(network)?;
@@ -197,7 +199,8 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
             if let Some(path) = path_with(Path::new(command.get_program())) {
                 command.env("PATH", path);
             }
-            // Otherwise Python keeps its output until it ends, and the user's key would sign instead of the neuron's.
+            // Make Python write its log immediately. Remove the user's key, so that the program signs with the neuron's
+            // key.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
             command.envs(sdk::environment(network, neuron)).arg("wrap").arg(&neuron.workdir).arg(program)
         }
@@ -223,8 +226,8 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
     Ok(command)
 }
 
-/// The search path with the folder of this program, so that a custom program can call `taonet`. In a virtual
-/// environment that is not activated, it also finds the Python of that environment.
+/// Adds the folder of this program to `PATH`, so that a custom program can call `taonet`. If that folder belongs to a
+/// Python virtual environment, the program also finds that environment's Python.
 fn path_with(taonet: &Path) -> Option<OsString> {
     let folder = std::path::absolute(taonet.parent()?).ok()?;
     let mut all: Vec<PathBuf> = env::split_paths(&env::var_os("PATH").unwrap_or_default()).collect();
@@ -234,7 +237,7 @@ fn path_with(taonet: &Path) -> Option<OsString> {
     env::join_paths(all).ok()
 }
 
-/// Sends a signal to a built-in neuron, or the signal of rule 5 to a wrapper.
+/// Sends `signal` to a built-in neuron, or `to_wrapper` to the wrapper of a custom program (rule 5).
 fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Process, ApiError> {
     let process =
         neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))?;
@@ -242,13 +245,14 @@ fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Pro
     Ok(process)
 }
 
-/// Writes [`KILLED`] or [`RESTARTING`].
+/// Writes the marker file [`KILLED`] or [`RESTARTING`] into the neuron's folder.
 fn mark(neuron: &NeuronRecord, name: &str) -> Result<(), ApiError> {
     files::replace(&neuron.log.with_file_name(name), &[])
         .map_err(|error| system_failure("the neuron's folder cannot be written", &error))
 }
 
-/// The neuron counts as restarting until the file is closed, so not after this command is interrupted.
+/// Marks a neuron as restarting for as long as the returned file is open. So an interrupted command does not leave the
+/// neuron marked.
 fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
     mark(neuron, RESTARTING)?;
     fs::File::open(neuron.log.with_file_name(RESTARTING))
@@ -256,7 +260,7 @@ fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
         .map_err(|error| system_failure("the neuron's folder cannot be locked", &error))
 }
 
-/// Ends a neuron immediately, and notes that it did not end by itself.
+/// Ends a neuron immediately, and marks it as killed.
 ///
 /// # Errors
 /// If it does not run, or does not end.
@@ -273,14 +277,15 @@ pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
 /// If it does not run.
 pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
     let is_paused = || neuron.process.is_some_and(|process| process.is_paused());
-    // A paused wrapper would get the signal when it is resumed.
+    // Do not signal a paused wrapper: it would handle the signal when it is resumed, and pause again.
     if !is_paused() {
         send(neuron, Signal::STOP, Signal::USR1)?;
     }
     if wait_until(is_paused) { Ok(()) } else { Err(not_running(&neuron.name, &neuron.log)) }
 }
 
-/// Stops a neuron if it runs, and starts it again. Returns a node, and the neuron's next nonce there.
+/// Stops a neuron if it runs, and starts it again. Returns the client of a node, and the neuron's next nonce at that
+/// node.
 ///
 /// # Errors
 /// If it does not end or start, if no node runs, or if its folder is a copy.
@@ -297,13 +302,13 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
     let _lock = lock_for_restart(neuron)?;
     let nonce = replace_process(network, index, &client).await;
     for name in [KILLED, RESTARTING] {
-        // Only a killed neuron has both.
+        // The file `KILLED` may be missing.
         let _ = fs::remove_file(network.neurons[index].log.with_file_name(name));
     }
     Ok((client, nonce?))
 }
 
-/// Returns the first nonce of the new process.
+/// Stops the old process and starts a new one. Returns the nonce of the new process's first transaction.
 async fn replace_process(network: &mut Record, index: usize, client: &Client) -> Result<u64, ApiError> {
     let neuron = &network.neurons[index];
     if !stop_all(neuron.process.as_slice()).is_empty() {
@@ -337,7 +342,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
     }
 }
 
-/// The exit status of a program that ended by itself; `None` if the wrapper was stopped.
+/// Runs the program, and forwards signals to it. Returns its exit status, or `None` if the wrapper was stopped first.
 async fn run(folder: &Path, command: &str) -> io::Result<Option<ExitStatus>> {
     let all = [Signal::TERM, Signal::INT, Signal::HUP, Signal::USR1, Signal::CONT, Signal::USR2];
     let [terminate, interrupt, hangup, pause, resume, kill] =
@@ -391,10 +396,10 @@ async fn received(signal: &mut io::Result<tokio::signal::unix::Signal>) {
     }
 }
 
-/// The subnet of round trips.
+/// The name of the built-in subnet whose miners search for short round trips.
 pub const TOUR: &str = "tour";
 
-/// How long validators wait for beliefs, in milliseconds: most of a tempo, because language models are slow.
+/// How long validators wait for answers, in milliseconds. This is most of a tempo, because language models are slow.
 const TIMEOUT_MS: u64 = 4_000;
 
 /// The neurons of these subnets, in the order of their netuids and UIDs.
@@ -420,7 +425,7 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
         let methods = AnyTask::methods_of(subnet).1.into_iter().take(if is_tour { 5 } else { 3 });
         for ((number, method), (_, coldkey)) in (1..).zip(methods).zip(DEV_MINERS) {
             let name = if is_tour { format!("m{number}") } else { format!("{subnet}-{number}") };
-            // It buys two answers for each one that it sells.
+            // A mixture miner buys two answers for each answer that it sells, so it charges more.
             let policy = (method == "mixture").then(|| "mixture+price:0.003".to_owned());
             all.push(NeuronRecord {
                 method: Some(method.to_owned()),

@@ -1,14 +1,15 @@
 //! Starts the nodes of a network, connects to them, compares them, and kills, pauses or restarts them.
 //!
 //! Rules:
-//! 1. A network is up when every node answers, and at height [`HEIGHT`] all have the same block and state root. If its
-//!    blocks are held, it is up when its nodes are connected.
+//! 1. A network is up when every node answers, and at height [`HEIGHT`] all have the same block and state root. A
+//!    network that a scenario controls is up as soon as its nodes are connected.
 //! 2. If a node does not pass a check within [`TIMEOUT`], the error names the node and the check, and shows the node's
 //!    last log lines.
 //! 3. Only processes that are known to be this network's are signaled ([`super::process`], rule 1).
-//! 4. A function returns when its effect is complete: a killed node is gone, a paused one is stopped, a resumed or
-//!    restarted one answers.
-//! 5. A node is not started where another process answers: clients would take that process for the node.
+//! 4. A function returns only when its effect is complete: a killed node has exited, a paused node has stopped, and a
+//!    resumed or restarted node answers.
+//! 5. A node is not started if another process answers at its address, because clients would mistake that process for
+//!    the node.
 
 use super::{
     process::{Process, stop_all},
@@ -25,16 +26,16 @@ use taonet_chain::Code;
 use taonet_node::{ApiError, client::Client, error::EXIT_IN_USE, proto::Block, telemetry::last_lines};
 use tokio::time::{sleep, timeout};
 
-/// Two blocks show that the chain continues, not only that it started.
+/// The height at which a new network is up. A second block shows that the chain continues after its start.
 pub const HEIGHT: u64 = 2;
 
-/// How long a node may take for one check; many times what a busy computer needs.
+/// How long a node may take to pass one check. Even a busy computer needs far less.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The time between attempts to connect to a node that does not listen yet.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// How long one attempt may take: another process at the address may never answer.
+/// The time limit of one attempt to connect. It is needed because another process at the address may never answer.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// The number of log lines in an error.
@@ -125,7 +126,8 @@ pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> 
 pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
     let answer = timeout(TIMEOUT, async {
         loop {
-            // A node listens before it opens its database and its port for peers, which can still fail.
+            // Ask for the status as well. A node listens before it opens its database and its peer-to-peer port, and
+            // these steps can still fail.
             let asked = async {
                 let client = record.connect().await?;
                 client.status().await.map(|_| client)
@@ -150,7 +152,7 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
 /// Waits until every node is connected to all others.
 ///
 /// # Errors
-/// The first node that is not, in time.
+/// If a node is not connected in time.
 pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
     for node in nodes {
         let failed = |error: ApiError| node.record.failure(format!("request for its peers: {error}"));
@@ -169,7 +171,7 @@ pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
 /// Waits until every node has the block at `height`, and checks that it is the same one.
 ///
 /// # Errors
-/// The first node that is late, gone, or has another block.
+/// If a node is late, has stopped, or has a different block.
 pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<Block, ApiError> {
     let mut first: Option<Block> = None;
     for node in nodes {
@@ -198,7 +200,7 @@ async fn block_of(node: &Node, height: u64, time_limit: Duration) -> Result<Bloc
     node.client.block_at(height).await.map_err(failed)
 }
 
-/// The error of a node or a neuron without a process.
+/// The error for a node or a neuron that is not running.
 pub fn not_running(name: &str, log: &Path) -> ApiError {
     let remedy = format!("start it again: taonet net restart {name}");
     ApiError { remedy, ..failure_with_log(name, "it does not run", log) }
@@ -213,7 +215,7 @@ fn process(node: &NodeRecord) -> Result<Process, ApiError> {
     node.process.filter(Process::is_running).ok_or_else(|| not_running(&node.name, &node.log))
 }
 
-/// Ends a node immediately (SIGKILL): it can write nothing more.
+/// Kills a node (SIGKILL), so that it cannot write anything more.
 ///
 /// # Errors
 /// If it does not run, or does not end.

@@ -1,11 +1,11 @@
 //! Plans a network before anything runs: its name, keys, ports, folders and files.
 //!
-//! A plan is complete: every node's file has its own addresses and those of all others, so a node can be started from
-//! its folder alone at any time.
+//! Every node's configuration file contains its own addresses and those of all other nodes. So a node can be started
+//! from its folder alone at any time.
 //!
-//! A [`Fork`] continues a subnet of another network, so nobody here has the keys of its neurons. A program can run as
-//! one of them: the neuron gets new keys, and keeps its stake, weights and bonds. It is named by its UID, and its role
-//! follows from its validator permit.
+//! A [`Fork`] continues a subnet of another network, so the user does not have the keys of its neurons. A custom
+//! program can still replace one of these neurons. The neuron then gets new keys, and keeps its stake, weights and
+//! bonds. Its name is its UID, and it is a validator if it has a validator permit.
 
 use super::{
     neurons::{self, MINER, VALIDATOR, neuron},
@@ -59,27 +59,28 @@ impl Preset {
 
 /// The name of the preset in the record of a fork.
 pub(super) const FORK: &str = "fork";
-/// The same for a network from a network file.
+/// The name of the preset in the record of a network from a network file.
 pub(super) const FILE: &str = "file";
 
 /// The options of a new network. The default is a development network of four nodes and eight built-in neurons.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Its defaults.
+    /// The preset that provides the defaults.
     pub preset: Preset,
     /// The built-in subnets of the development preset, by name.
     pub subnets: Vec<String>,
-    /// A description that replaces the preset.
+    /// A description of the network, from a network file or a scenario. It replaces the preset.
     pub setup: Option<Setup>,
     /// A genesis that continues a subnet of another network, instead of the preset.
     pub fork: Option<Fork>,
-    /// The number of nodes, all of them authorities; with a description, the number in it.
+    /// The number of nodes. Every node is an authority. With a description, this must equal the description's number of
+    /// authorities.
     pub nodes: u16,
     /// Keep all history.
     pub archive: bool,
-    /// Milliseconds between two blocks, if not the preset's.
+    /// Milliseconds between two blocks, to override the preset.
     pub slot_ms: Option<u64>,
-    /// Blocks between two epochs of a subnet, if not the preset's.
+    /// Blocks between two epochs of a subnet, to override the preset.
     pub tempo: Option<u16>,
     /// Only nodes, no miners and validators.
     pub bare: bool,
@@ -87,16 +88,17 @@ pub struct Options {
     pub consensus: ConsensusMode,
     /// Shell commands of custom programs that replace built-in neurons, by the neuron's name.
     pub programs: BTreeMap<String, String>,
-    /// The folder in which the commands of the description start; those of `programs` start in the current one.
+    /// The folder in which the custom programs of the description start. The commands in `programs` start in the
+    /// current folder.
     pub folder: PathBuf,
     /// The port for the official SDK if it is free; 0 for any.
     pub sdk_port: u16,
-    /// A scenario controls the network: nodes start a block only on request, and the scenario trades for accounts and
-    /// registers miners that join later.
+    /// Whether a scenario controls the network. If so, nodes make blocks only on request, and the scenario sends the
+    /// trades of accounts and registers the miners that join later.
     pub held: bool,
-    /// The processes continue when [`super::Running`] is dropped.
+    /// Whether the processes outlive the program that starts them.
     pub detached: bool,
-    /// The program `taonet`, if the network is started by another program.
+    /// The path of the program `taonet`. It is needed only if another program starts the network.
     pub binary: PathBuf,
 }
 
@@ -134,14 +136,14 @@ impl Options {
         self.preset == Preset::Dev && self.fork.is_none() && self.setup.is_none()
     }
 
-    /// The names of the subnets of a description or of the development preset, by netuid from 1.
+    /// The names of the subnets in the description or in the development preset, in the order of their netuids from 1.
     pub fn subnet_names(&self) -> Vec<String> {
         let described =
             self.setup.as_ref().map(|setup| setup.subnets.iter().map(|one| one.name.clone()).collect());
         described.unwrap_or_else(|| self.subnets.clone())
     }
 
-    /// The names of the neurons, which programs can replace.
+    /// The names of the neurons that a custom program can replace.
     pub fn neuron_names(&self) -> Vec<String> {
         self.neurons().unwrap_or_default().into_iter().map(|neuron| neuron.name).collect()
     }
@@ -171,7 +173,7 @@ impl Options {
     /// Checks that processes can run this network, and that every program replaces an existing neuron.
     ///
     /// # Errors
-    /// What processes cannot run, or the unknown neuron.
+    /// If real processes cannot run the network, or if a program names an unknown neuron.
     pub fn check(&self) -> Result<(), String> {
         let neurons = self.neurons()?;
         match self.programs.keys().find(|name| neurons.iter().all(|neuron| neuron.name != **name)) {
@@ -186,7 +188,7 @@ impl Options {
         self
     }
 
-    /// Sets the program `taonet`; tests need it, because they are programs of their own.
+    /// Sets the path of the program `taonet`. Tests must set it, because their own executable is not `taonet`.
     pub fn binary(mut self, file: impl Into<PathBuf>) -> Options {
         self.binary = file.into();
         self
@@ -227,7 +229,7 @@ pub(super) fn make(home: &Home, id: &str, options: &Options) -> io::Result<Recor
     })
 }
 
-/// The names and URIs of the keys in the genesis, also of neurons that are not started.
+/// The names and URIs of the keys in the genesis, including the keys of neurons that are not started.
 pub(crate) fn names(options: &Options) -> Vec<(String, String)> {
     let mut names = Vec::new();
     for neuron in (Options { bare: false, ..options.clone() }).neurons().unwrap_or_default() {
@@ -287,7 +289,7 @@ fn write(
     })
 }
 
-/// The genesis of a fork, of a description or of a preset; the development accounts have money in all of them.
+/// Builds the genesis of a fork, a description or a preset. The development accounts are funded in each case.
 pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> io::Result<Genesis> {
     let (authorities, consensus, preset) = (options.nodes, options.consensus, options.preset);
     if preset != Preset::Dev && consensus == ConsensusMode::Stake {
@@ -311,7 +313,7 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
             addresses.map(|one| GenesisAccount { account: one.account(), balance: Tao::whole(10_000) }),
         );
     }
-    // Two networks of one description must not connect to each other.
+    // Give the genesis a unique id, so that two networks from the same description cannot connect to each other.
     id.clone_into(&mut genesis.id);
     if preset == Preset::Mainnet {
         return Ok(Genesis::mainnet(MainnetOptions {
@@ -324,7 +326,8 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     if preset == Preset::Dev {
         sdk::add_to(&mut genesis, neurons, options.held).map_err(invalid)?;
     }
-    // The delay of a localnet is for fast blocks. With slow ones, tools start a subnet in the next block.
+    // A localnet's `start_call_delay` is meant for fast blocks. With slower blocks, the SDK's tests expect to start a
+    // subnet in the next block.
     if preset == Preset::Localnet && options.slot_ms > Some(genesis.timing.slot_ms) {
         genesis.params.remove("start_call_delay");
     }
@@ -448,7 +451,7 @@ impl Fork {
         subnet.neurons.get(uid.parse::<usize>().ok()?)
     }
 
-    /// The neurons that have programs.
+    /// The neurons that custom programs replace.
     pub(super) fn neurons(&self, programs: &BTreeMap<String, String>) -> Result<Vec<NeuronRecord>, String> {
         let known = programs.keys().filter_map(|uid| Some((uid, self.neuron(uid)?)));
         let record = |(uid, one): (&String, &GenesisNeuron)| {
@@ -459,7 +462,7 @@ impl Fork {
         known.map(record).collect()
     }
 
-    /// The genesis with these authorities, and with the keys of these neurons.
+    /// Copies the genesis, with local authorities and with the new keys of `neurons`.
     pub(super) fn genesis(&self, authorities: u16, neurons: &[NeuronRecord]) -> Result<Genesis, String> {
         let account = |uri: &str| sdk::account(uri).map_err(|error| error.to_string());
         let mut genesis = self.genesis.clone();

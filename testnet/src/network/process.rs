@@ -1,16 +1,17 @@
-//! Processes: started with a log file, and stopped only if they belong to the network.
+//! Starts processes with a log file, and stops only the processes that belong to a network.
 //!
 //! Rules:
-//! 1. A process is identified by its number and its start time, because numbers are reused. It is signaled through a
-//!    handle (pidfd), which never refers to another process.
-//! 2. A number in a file proves nothing: a process belongs to a network if it writes to the log, the database or the
+//! 1. A process is identified by its PID and its start time, because PIDs are reused. Signals are sent through a pidfd,
+//!    which never refers to another process.
+//! 2. A PID in a file is not trusted. A process belongs to a network only if it writes to a log, a database or the
 //!    owner lock in the network's folder ([`Writers`]).
-//! 3. Each process has its own group, so that Ctrl-C reaches only the supervisor, which stops the others in order.
-//! 4. The processes of a supervisor in the foreground end with it, even if it is killed: it holds a file lock
-//!    ([`OwnerLock`]), and each process waits for this lock ([`follow_supervisor`]).
-//! 5. A process is stopped with SIGTERM, and after [`STOP_TIMEOUT`] with SIGKILL. If it still runs after the same time
-//!    again, it is reported: it waits in the kernel, or cannot be signaled.
-//! 6. Systems other than Linux have neither such handles nor `/proc`. There `ps` and `lsof` are asked.
+//! 3. The supervisor is the process that started the network. Every other process has its own process group, so Ctrl-C
+//!    reaches only the supervisor, which then stops the others in order.
+//! 4. If the supervisor runs in the foreground, the other processes end with it, even if it is killed. The supervisor
+//!    holds a file lock ([`OwnerLock`]), and each process ends when this lock is released ([`follow_supervisor`]).
+//! 5. A process is stopped with SIGTERM, and after [`STOP_TIMEOUT`] with SIGKILL. A process that still runs after twice
+//!    that time is reported to the caller; it is blocked in the kernel, or cannot be signaled.
+//! 6. Systems other than Linux have neither pidfds nor `/proc`, so this file uses `ps` and `lsof` there.
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, waitid};
 use serde::{Deserialize, Serialize};
@@ -30,7 +31,7 @@ use std::{
 };
 use taonet_node::{files, telemetry::LOG_FILE_VARIABLE};
 
-/// The variable that makes processes end with their supervisor; its value is the path of the owner lock.
+/// The environment variable that makes a process end with its supervisor. Its value is the path of the owner lock.
 pub(super) const SUPERVISOR_VARIABLE: &str = "TAONET_SUPERVISOR";
 
 /// How long a process may take to stop; a node needs well under a second.
@@ -48,7 +49,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// A process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Process {
-    /// Its number (PID).
+    /// The process id.
     pub pid: u32,
     /// Its start time; on Linux in clock ticks since the boot.
     pub started: u64,
@@ -67,7 +68,7 @@ impl Process {
         Ok(Process::of(pid).unwrap_or(Process { pid, started: 0 }))
     }
 
-    /// The running process with this number.
+    /// The running process with this PID.
     fn of(pid: u32) -> Option<Process> {
         Some(Process { pid, started: stat(pid)?.started })
     }
@@ -78,7 +79,8 @@ impl Process {
         Process::of(pid).unwrap_or(Process { pid, started: 0 })
     }
 
-    /// Whether it runs. A zombie runs until its last thread has ended: until then its ports and files are in use.
+    /// Whether the process runs. A zombie counts as running until its last thread has ended, because its ports and
+    /// files are in use until then.
     pub fn is_running(&self) -> bool {
         let is_left = |stat: Stat| stat.state != 'Z' || stat.threads > 1;
         stat(self.pid).is_some_and(|stat| stat.started == self.started && is_left(stat))
@@ -89,19 +91,19 @@ impl Process {
         stat(self.pid).is_some_and(|stat| stat.started == self.started && stat.state == 'T')
     }
 
-    /// Its exit code, if the current process started it.
+    /// The exit code, if the process has exited and is a child of the current process.
     pub fn exit_code(&self) -> Option<i32> {
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         waitid(WaitId::Pid(self.number()?), options).ok()??.exit_status()
     }
 
-    /// Kills it (SIGKILL). `false` if it still runs after [`STOP_TIMEOUT`].
+    /// Kills the process (SIGKILL). Returns `false` if it still runs after [`STOP_TIMEOUT`].
     pub fn kill(&self) -> bool {
         self.signal(Signal::KILL);
         wait_until(|| !self.is_running())
     }
 
-    /// Pauses it (SIGSTOP) and waits until it is paused. `false` if it ended before.
+    /// Pauses the process (SIGSTOP) and waits until it is paused. Returns `false` if it ended first.
     pub fn pause(&self) -> bool {
         self.signal(Signal::STOP);
         wait_until(|| self.is_paused() || !self.is_running());
@@ -125,23 +127,24 @@ impl Process {
         kilobytes.unwrap_or(0) * 1_024
     }
 
-    /// Sends a signal, if it is still the same process.
+    /// Sends a signal, unless the PID now belongs to another process.
     #[cfg(not(target_os = "linux"))]
     pub fn signal(&self, signal: Signal) {
         if let Some(pid) = self.number().filter(|_| self.is_running()) {
-            // It may have ended just now.
+            // Ignore an error, because the process may have just ended.
             let _ = rustix::process::kill_process(pid, signal);
         }
     }
 
-    /// Sends a signal, if it is still the same process.
+    /// Sends a signal, unless the PID now belongs to another process.
     #[cfg(target_os = "linux")]
     pub fn signal(&self, signal: Signal) {
         use rustix::process::{PidfdFlags, pidfd_open, pidfd_send_signal};
         let handle = self.number().and_then(|pid| pidfd_open(pid, PidfdFlags::empty()).ok());
-        // A handle never changes its process. So open the handle first, and then check that the process is this one.
+        // Open the pidfd first, and check the start time afterwards. The pidfd keeps referring to the process that was
+        // checked.
         if let Some(handle) = handle.filter(|_| self.is_running()) {
-            // It may have ended just now.
+            // Ignore an error, because the process may have just ended.
             let _ = pidfd_send_signal(handle, signal);
         }
     }
@@ -151,13 +154,13 @@ impl Process {
     }
 }
 
-/// The processes that write to the files of rule 2, as reported by the kernel.
+/// The processes that have a log, a database or an owner lock open for writing (rule 2), as the kernel reports them.
 #[derive(Clone, Debug, Default)]
 pub struct Writers(Vec<(PathBuf, Process)>);
 
 impl Writers {
-    /// Finds the writers of all networks below a folder. Its path must be absolute and without symbolic links, as the
-    /// kernel reports it.
+    /// Finds the writers of all networks below a folder. The path must be absolute and free of symbolic links, like the
+    /// paths that the kernel reports.
     pub fn below(folder: &Path) -> Writers {
         let is_own = |file: &Path| {
             let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
@@ -186,13 +189,13 @@ impl Writers {
         Writers(all)
     }
 
-    /// The process that writes to one of these files; of several, the oldest.
+    /// The oldest process that writes to one of these files.
     pub fn of(&self, files: &[PathBuf]) -> Option<Process> {
         let writers = self.0.iter().filter(|(file, _)| files.contains(file)).map(|(_, process)| *process);
         writers.min_by_key(|process| (process.started, process.pid))
     }
 
-    /// All of them except the current process.
+    /// All writers except the current process.
     pub fn others(&self) -> Vec<Process> {
         let mut all: Vec<Process> = self.0.iter().map(|(_, process)| *process).collect();
         all.sort_unstable_by_key(|process| process.pid);
@@ -245,7 +248,7 @@ pub fn follow_supervisor() {
     thread::spawn(wait);
 }
 
-/// Waits until `reached` is true, for [`STOP_TIMEOUT`] at most; `false` if it is not.
+/// Waits until `reached` returns true. Returns `false` if that takes longer than [`STOP_TIMEOUT`].
 pub fn wait_until(reached: impl Fn() -> bool) -> bool {
     let deadline = Instant::now() + STOP_TIMEOUT;
     while !reached() {
@@ -283,7 +286,8 @@ struct Stat {
     started: u64,
 }
 
-/// The state of a process. Its name may contain spaces and parentheses, so fields are counted from the last `)`.
+/// Reads the state of a process. In `/proc/PID/stat` the name may contain spaces and parentheses, so the fields are
+/// counted from the last `)`.
 fn stat(pid: u32) -> Option<Stat> {
     if !cfg!(target_os = "linux") {
         return stat_of_ps(&output_of("ps", &["-o", "state=", "-o", "lstart=", "-p", &pid.to_string()]));
@@ -309,7 +313,8 @@ fn stat_of_ps(line: &str) -> Option<Stat> {
     Some(Stat { state: state.chars().next()?, threads: 1, started })
 }
 
-/// Reads the output of `lsof`. The first letter of a line tells its field: process, access mode, or name.
+/// Reads the output of `lsof`. The first letter of a line says what the line holds: a PID, an access mode, or a file
+/// name.
 fn written_files(output: &str) -> Vec<(PathBuf, u32)> {
     let (mut all, mut pid, mut writes) = (Vec::new(), None, false);
     for field in output.lines().filter_map(|line| line.split_at_checked(1)) {
@@ -329,8 +334,9 @@ fn written_files(output: &str) -> Vec<(PathBuf, u32)> {
 pub(super) struct Ports(Vec<TcpListener>);
 
 impl Ports {
-    /// The wanted port if it is free, otherwise any free one; port 0 means any. A closed connection stays on it for a
-    /// minute (`TIME_WAIT`), so that the system does not give it to a process that asks for any port.
+    /// Reserves the wanted port, or any free port if the wanted port is taken or 0. Also leaves a closed connection on
+    /// the port. That connection stays in `TIME_WAIT` for a minute, during which the system does not give the port to a
+    /// process that asks for any free port.
     pub(super) fn reserve(&mut self, wanted: u16) -> io::Result<u16> {
         let port = self.reserve_plain(wanted)?;
         let _client = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
@@ -338,7 +344,8 @@ impl Ports {
         Ok(port)
     }
 
-    /// The same without that connection, for programs that may listen without `SO_REUSEADDR`.
+    /// Like [`Ports::reserve`], but leaves no connection behind. Custom programs need this, because they may listen
+    /// without `SO_REUSEADDR`.
     pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = bind(wanted).or_else(|_| bind(0))?;

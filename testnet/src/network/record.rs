@@ -1,12 +1,14 @@
-//! The networks on this computer: one folder each below `~/.taonet` (or `TAONET_HOME`), with a record in
-//! `network.json`.
+//! The records of the networks on this computer. Each network has a folder below `~/.taonet` (or `TAONET_HOME`), and
+//! its record is the file `network.json` in that folder.
 //!
 //! The record has all endpoints, keys and processes, so that tools need not guess ports. Its keys are development keys,
 //! which are public.
 //!
 //! Folders can be copied or come from others, so the file is not trusted:
-//! 1. It is read only from a folder of the current user, and all paths are replaced by those below that folder.
-//! 2. The operating system tells which processes belong to the network ([`Writers`]), not the file.
+//! 1. The file is read only from a folder that the current user owns. The paths in the file are ignored, and rebuilt
+//!    from that folder.
+//! 2. The process ids in the file are not trusted either. The operating system reports which processes belong to the
+//!    network ([`Writers`]).
 //! 3. A custom program that the file names is started only in the folder for which it was planned, not in a copy.
 
 use super::process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, stop_all};
@@ -33,18 +35,18 @@ pub const SCHEMA: u32 = 1;
 
 const FILE: &str = "network.json";
 
-/// The names of accounts: on each line a name, a space, and the URI of its key.
+/// The file with the names of accounts. Each line has a name, a space, and the URI of the account's key.
 const NAMES: &str = "names";
 
-/// Empty files in a neuron's folder, which `taonet kill` and `taonet restart` write before they end its process. They
-/// are not in the record, because commands that already run must see them.
+/// Empty marker files in a neuron's folder. `taonet kill` and `taonet restart` write them before they end the neuron's
+/// process. They are not fields of the record, because commands that have already read the record must see them too.
 pub(super) const KILLED: &str = "killed";
 pub(super) const RESTARTING: &str = "restarting";
 
 /// A network on this computer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Record {
-    /// [`SCHEMA`].
+    /// The version of the file format: [`SCHEMA`].
     pub schema: u32,
     /// The unique id, also the name of the folder.
     pub id: String,
@@ -54,7 +56,7 @@ pub struct Record {
     pub genesis: String,
     /// Its folder.
     pub dir: PathBuf,
-    /// The program `taonet` for its processes; empty for the current program.
+    /// The path of the program `taonet` that runs the network's processes; empty for the current program.
     #[serde(skip)]
     pub binary: PathBuf,
     /// The supervisor in the foreground, if there is one.
@@ -101,10 +103,12 @@ impl NodeRecord {
         self.process.is_some_and(|process| process.is_running())
     }
 
-    /// The node's address and credentials for clients, from its own configuration: an operator may have set a token or
-    /// a certificate since the network was planned. If it cannot be read, the address is the planned one.
+    /// The address and the credentials with which clients reach the node. They come from the node's configuration file,
+    /// because an operator may have added a token or a certificate since the network was planned. If that file cannot
+    /// be read, returns the planned address.
     ///
-    /// The configuration may name any file as the token, so a token is sent only to an address of this computer.
+    /// A configuration could name any secret file as its token, so it is used only if its address belongs to this
+    /// computer.
     pub fn api_access(&self) -> (String, Access) {
         let is_here = |file: &NodeFile| UdpSocket::bind((file.rpc.address.ip(), 0)).is_ok();
         let settings = NodeFile::load(&self.dir.join(FILE_NAME)).ok().filter(is_here);
@@ -138,16 +142,16 @@ pub struct NeuronRecord {
     /// The secret URI of the coldkey.
     #[serde(default)]
     pub coldkey_uri: String,
-    /// Whether its hotkey is the sr25519 key of its URI, for a program of the official SDK.
+    /// Whether the hotkey is the sr25519 key of its URI, as a program of the official SDK needs.
     #[serde(default)]
     pub sdk: Option<bool>,
-    /// The same for its coldkey.
+    /// Whether the coldkey is the sr25519 key of its URI.
     #[serde(default)]
     pub sdk_coldkey: bool,
     /// A free port for the axon of a custom program.
     #[serde(default)]
     pub axon_port: Option<u16>,
-    /// The method of a built-in miner; the first one, if its policy changes it.
+    /// The method of a built-in miner. If the miner's policy changes the method later, this is the initial method.
     pub method: Option<String>,
     /// The behavior policy of a built-in neuron.
     #[serde(default)]
@@ -155,7 +159,7 @@ pub struct NeuronRecord {
     /// How long a built-in validator waits for an answer, in milliseconds.
     #[serde(default)]
     pub timeout_ms: Option<u64>,
-    /// The own questions of a validator, until they are written into its folder.
+    /// The custom questions of a validator. They are written into its folder, not into the record.
     #[serde(skip)]
     pub questions: Option<String>,
     /// The shell command of the custom program that replaces it.
@@ -164,7 +168,7 @@ pub struct NeuronRecord {
     /// The folder in which that program starts.
     #[serde(default)]
     pub workdir: PathBuf,
-    /// What identifies the folder for which that program was planned (rule 3).
+    /// The identity of the folder for which that program was planned (rule 3).
     #[serde(default)]
     pub origin: String,
     /// The page with a validator's scores and their reasons, an `http://` URL.
@@ -186,7 +190,8 @@ impl NeuronRecord {
         self.log.with_file_name(KILLED).exists()
     }
 
-    /// Whether `taonet restart` is replacing its process: that command locks its file.
+    /// Whether `taonet restart` is replacing the neuron's process. That command holds a lock on the marker file
+    /// meanwhile.
     pub fn is_restarting(&self) -> bool {
         let path = self.log.with_file_name(RESTARTING);
         path.is_file() && fs::File::open(path).is_ok_and(|file| file.try_lock_shared().is_err())
@@ -213,7 +218,7 @@ pub struct AccountRecord {
     pub seed: String,
     /// The balance in block 0, rao.
     pub balance_rao: u64,
-    /// Its purpose.
+    /// What the account is for, such as `sudo`.
     pub purpose: String,
 }
 
@@ -245,10 +250,10 @@ impl Record {
         files::check_own_folder(dir)?;
         let text = files::read_own(&dir.join(FILE))?;
         let mut record: Record = serde_json::from_str(&text).map_err(invalid)?;
-        // A process in the file only tells that there was one (rule 2).
+        // Keep only the processes that have ended. `find_processes` asks the system for the running ones (rule 2).
         let ended = |process: &Process| !process.is_running();
         record.dir = dir.canonicalize()?;
-        // A copied folder has another name, and the id in its file is that of the original.
+        // Use the folder's name as the id, because the file in a copied folder still has the id of the original.
         if let Some(name) = record.dir.file_name() {
             record.id = name.to_string_lossy().into_owned();
         }
@@ -283,7 +288,7 @@ impl Record {
         pairs.map(|(name, uri)| (name.to_owned(), uri.to_owned())).collect()
     }
 
-    /// Stores the names that are new.
+    /// Adds the names that are not stored yet.
     ///
     /// # Errors
     /// If they cannot be written.
@@ -317,7 +322,7 @@ impl Record {
     pub fn stop(&mut self) -> Vec<Process> {
         self.find_processes(&Writers::below(&self.dir));
         stop_all(&self.processes());
-        // Other processes that write to its logs were started by custom programs.
+        // Also stop any other process that writes to the logs. These are children of custom programs.
         stop_all(&Writers::below(&self.dir).others())
     }
 
@@ -333,7 +338,7 @@ impl Record {
     }
 }
 
-/// The folder of a node or a neuron below that of its network.
+/// The folder of a node or a neuron. Fails if the name or a symbolic link leads out of the network's folder.
 fn part(dir: &Path, name: &str) -> io::Result<PathBuf> {
     let part = dir.join(name);
     if !Path::new(name).components().eq([Component::Normal(name.as_ref())]) {
@@ -406,7 +411,7 @@ impl Home {
     }
 }
 
-/// A command of the program `taonet` for a process of this network, which ends with the network's supervisor.
+/// Prepares a `taonet` command for a process of this network. The process will end with the network's supervisor.
 pub(crate) fn taonet(network: &Record) -> io::Result<Command> {
     let own = network.binary == PathBuf::new();
     let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });

@@ -1,17 +1,19 @@
-//! What programs of the official SDK (`bittensor`) and `btcli` need: funded accounts, a wallet, and settings in the
-//! environment.
+//! Provides what `btcli` and programs that use the official SDK (`bittensor`) need: funded accounts, a wallet, and
+//! environment variables.
 //!
 //! Rules:
-//! 1. The folder of a neuron with a custom program is also its wallet, as the SDK reads it: `coldkey`, `coldkeypub.txt`
-//!    and `hotkeys/default`, not encrypted, with mode 0600. The path of the wallets is the folder of the network.
-//! 2. The keys of a neuron are ed25519, with which `taonet` and the programs that read `TAONET_KEY_FILE`
-//!    sign. A program of the SDK gets the sr25519 keys of the same URIs instead: `Axon` and `Dendrite` accept no
-//!    others, and older releases have no others. The genesis registers the keys that the program has.
+//! 1. The folder of a neuron with a custom program is also a wallet in the SDK's format. It has the unencrypted files
+//!    `coldkey`, `coldkeypub.txt` and `hotkeys/default`, with mode 0600. The SDK's wallet path is the folder of the
+//!    network.
+//! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets the sr25519 keys of the same URIs instead,
+//!    because `Axon` and `Dendrite` accept only sr25519, and older SDK releases support nothing else. The genesis
+//!    registers whichever keys the program has.
 //! 3. A program uses the SDK if its description has `sdk = true`. Without that setting, it uses the SDK if its command
 //!    names a Python file that imports `bittensor`.
-//! 4. The SDK derives other keys from `//Alice` than `taonet`: sr25519 ones. Their accounts have the same balances.
-//! 5. A scenario signs for the owners of its neurons, so there only the hotkey is sr25519. It has no accounts of
-//!    rule 4, so that the issuance is the same on all backends.
+//! 4. The SDK derives an sr25519 key from `//Alice`, whereas `taonet` derives an ed25519 key. The genesis gives both
+//!    accounts the same balance, and does so for every development account.
+//! 5. In a scenario only the hotkey is sr25519, because the scenario itself signs for the coldkeys. A scenario also
+//!    omits the extra accounts of rule 4, so that the issuance is the same on all backends.
 
 use super::record::{NeuronRecord, Record};
 use serde_json::json;
@@ -42,7 +44,7 @@ fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), KeyError> {
     Keypair::from_uri(uri).map(|key| (key.account(), key.seed().to_vec()))
 }
 
-/// The account of a URI for `taonet`.
+/// The ed25519 account of a URI, which is the account that `taonet` uses.
 pub(super) fn account(uri: &str) -> Result<AccountId, KeyError> {
     Ok(key(uri, false)?.0)
 }
@@ -60,7 +62,7 @@ fn imports_sdk(command: &str, folder: &Path) -> bool {
     texts.into_iter().any(|text| text.lines().any(imports))
 }
 
-/// Writes the result of rule 3 into a description whose commands start in `folder`.
+/// Sets `sdk` for every custom program in a description (rule 3). The programs start in `folder`.
 pub(super) fn declared(mut setup: Setup, folder: &Path) -> Setup {
     for subnet in &mut setup.subnets {
         let validators = subnet.validators.iter_mut().map(|one| (&one.command, &mut one.sdk));
@@ -73,7 +75,7 @@ pub(super) fn declared(mut setup: Setup, folder: &Path) -> Setup {
     setup
 }
 
-/// Decides which keys the neurons have (rules 2, 3 and 5).
+/// Chooses ed25519 or sr25519 keys for each neuron (rules 2, 3 and 5).
 pub(super) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result<(), String> {
     for index in 0..all.len() {
         let neuron = &mut all[index];
@@ -103,7 +105,7 @@ pub(super) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
     Ok(())
 }
 
-/// Gives the genesis what the SDK needs: the accounts of rule 4, and the keys of the neurons with its programs.
+/// Adds the sr25519 accounts of rule 4 to the genesis, and registers the sr25519 keys of the neurons that use the SDK.
 pub(super) fn add_to(
     genesis: &mut Genesis,
     neurons: &[NeuronRecord],
@@ -121,7 +123,8 @@ pub(super) fn add_to(
     Ok(())
 }
 
-/// Replaces a hotkey everywhere, and its owner's coldkey where both are named together. Nominators keep their coldkeys.
+/// Replaces a hotkey everywhere in the genesis. Also replaces the owner's coldkey in the entries of that hotkey.
+/// Nominators keep their coldkeys.
 pub(super) fn change_keys(
     genesis: &mut Genesis,
     (old_hotkey, new_hotkey): (AccountId, AccountId),
@@ -145,7 +148,7 @@ pub(super) fn change_keys(
     }
 }
 
-/// Gives a new account as much as another one has.
+/// Gives a new account the same balance as the account `from`.
 fn copy_balance(genesis: &mut Genesis, from: AccountId, account: AccountId) {
     let find = |wanted| genesis.accounts.iter().find(|one| one.account == wanted);
     if let (Some(&GenesisAccount { balance, .. }), None) = (find(from), find(account)) {
@@ -168,7 +171,7 @@ pub(super) fn write_wallet(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> 
         let mut value =
             json!({ "accountId": public, "publicKey": public, "ss58Address": account.to_string() });
         if !of_sdk {
-            // ed25519. Without this field the key is sr25519. Older releases refuse files that have it.
+            // Type 0 is ed25519. An sr25519 key omits the field, because older SDK releases refuse files that have it.
             value["cryptoType"] = json!(0);
         }
         if name == "coldkey" {
@@ -180,7 +183,7 @@ pub(super) fn write_wallet(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> 
     Ok(())
 }
 
-/// What to do if the log of a program shows that the SDK failed to reach the internet.
+/// Returns a remedy if a program's log shows that the SDK could not reach the internet.
 pub(super) fn remedy(log: &str) -> Option<&'static str> {
     ["checkip.amazonaws.com", "ExternalIPNotFound"].iter().any(|words| log.contains(words)).then_some(
         "the SDK asks the internet for the address of this computer; to run without internet, add the file \
@@ -188,7 +191,7 @@ pub(super) fn remedy(log: &str) -> Option<&'static str> {
     )
 }
 
-/// The hotkey in a wallet.
+/// The path of the hotkey's file inside a wallet.
 pub(super) const HOTKEY_FILE: &str = "hotkeys/default";
 
 /// The variables from which all releases of the SDK, and btcli, take their settings.
@@ -206,7 +209,7 @@ pub(super) fn environment(network: &Record, neuron: &NeuronRecord) -> Vec<(&'sta
         ("BT_AXON_IP", LOCALHOST.into()),
         ("BT_AXON_EXTERNAL_IP", LOCALHOST.into()),
         ("BT_LOGGING_LOGGING_DIR", network.dir.join(&neuron.name).into()),
-        // Newer releases otherwise ignore the arguments of a program, and their defaults.
+        // Without this variable, newer releases ignore a program's command-line arguments and their defaults.
         ("BT_NO_PARSE_CLI_ARGS", "false".into()),
         ("BT_NETUID", neuron.netuid.to_string().into()),
         ("NETUID", neuron.netuid.to_string().into()),

@@ -1,4 +1,4 @@
-//! Records, processes, plans, links and time, without a running network.
+//! Tests records, processes, plans, links and block production without a running network.
 
 use super::{
     links::{Change, Faults, Quorum},
@@ -40,7 +40,7 @@ async fn stranger() -> (TcpListener, String) {
     (listener, address)
 }
 
-/// A network of one node that does not run, at an address.
+/// The record of a network with one stopped node at the address `rpc`.
 fn record(rpc: &str) -> Record {
     let node = json!({
         "name": "n0", "process": null, "dir": "nowhere", "rpc": rpc, "metrics": "", "p2p": [],
@@ -151,7 +151,7 @@ fn folder(record: &Record) -> TempDir {
     fs::create_dir(folder.path().join("n0")).expect("a folder");
     Record { dir: folder.path().into(), ..record.clone() }.write().expect("written");
     let text = fs::read_to_string(folder.path().join("network.json")).expect("readable");
-    // Another user may have written this.
+    // Pretend that another user has written the file, with paths that lead elsewhere.
     let text = text.replace(&folder.path().display().to_string(), "/somewhere/else");
     fs::write(folder.path().join("network.json"), text).expect("written");
     folder

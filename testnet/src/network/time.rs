@@ -1,13 +1,13 @@
-//! Control over the blocks of a whole development network (see `taonet_consensus::control`).
+//! Controls block production on all nodes of a development network (see `taonet_consensus::control`).
 //!
 //! Rules:
-//! 1. *Holding.* All nodes stop starting heights. Then all may continue up to the highest height that any node has
-//!    started. Afterward all have the same last block, and no vote is in transit.
+//! 1. *Holding* pauses the network. First all nodes stop starting new heights. Then they finish the highest height that
+//!    any node has started. Afterwards all nodes have the same last block, and no vote is in transit.
 //! 2. *Mining.* The first node builds the blocks, and the others fetch them. A node that is down fetches them later.
-//! 3. *Checkpoints* are made by every node at the same block. *Reverting* puts every node back into that state, on a
-//!    branch with a new number and with the clock of that moment.
-//! 4. The production mode from before is restored afterwards, also after an error or a signal. It must be the same on
-//!    all nodes: the mode of one is never applied to the others.
+//! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node,
+//!    and starts a new branch.
+//! 4. A command restores the previous production mode when it ends, even after an error or a signal. It refuses to
+//!    start if the nodes have different modes, so it never applies one node's mode to another.
 //! 5. The production mode changes on all nodes or on none, because a node that is down would not learn of it.
 //!
 //! Scenarios and `--with-neurons` make each block wait for the neurons, so that they take part in every epoch:
@@ -39,13 +39,14 @@ use taonet_node::{
 use taonet_subnets::neurons::Policy;
 use tokio::time::{Instant, sleep, timeout};
 
-/// How long all nodes may take to get to the same block, and a node to restart: many times what they need.
+/// How long the nodes may take to reach the same block, and how long a node may take to restart. They normally need far
+/// less.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How long a node may take to answer before it counts as absent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The same for a question whose answer is only shown.
+/// How long a node may take to answer if its answer is only displayed.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often a node is asked for its height.
@@ -54,7 +55,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How often the mempool is polled. The API has no stream of pending transactions.
 const MEMPOOL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Blocks per second that even the slowest computer fetches.
+/// The number of blocks per second that even the slowest computer can fetch.
 const SLOWEST_SYNC: u64 = 50;
 
 /// The name of a production mode in `taonet dev blocks`.
@@ -71,7 +72,7 @@ pub fn mode_name(production: Production) -> &'static str {
 pub struct Productions(pub Vec<(String, Production)>);
 
 impl Productions {
-    /// Asks all running nodes. Only those of a development network have a mode.
+    /// Asks all running nodes for their modes. Only the nodes of a development network have a mode.
     pub async fn ask(record: &Record) -> Productions {
         let mode =
             async |node: &NodeRecord| Some(node.connect().await.ok()?.control().await.ok()?.production());
@@ -95,7 +96,7 @@ impl Productions {
         self.0.iter().any(|(_, production)| *production != Production::Interval)
     }
 
-    /// Why blocks are not made automatically, and how to get one; `None` if they are.
+    /// A line that says how blocks are made and how to change that. Returns `None` if blocks come automatically.
     pub fn sentence(&self) -> Option<String> {
         let how = match self.common() {
             _ if !self.is_held() => return None,
@@ -106,23 +107,23 @@ impl Productions {
         Some(format!("blocks: {how}"))
     }
 
-    /// `n0 interval, n1 manual`.
+    /// Lists the mode of each node: `n0 interval, n1 manual`.
     pub fn each(&self) -> String {
         let one = |(name, production): &(String, Production)| format!("{name} {}", mode_name(*production));
         self.0.iter().map(one).collect::<Vec<_>>().join(", ")
     }
 }
 
-/// A node that does not take part.
+/// A node that is stopped, paused, or does not answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Absent {
     pub(super) name: String,
-    /// The state of its process; a running one does not answer.
+    /// The state of its process. `Running` means that the process runs but does not answer.
     pub(super) state: NodeState,
 }
 
 impl Absent {
-    /// The command that brings it back.
+    /// The command that resumes or restarts the node.
     pub fn remedy(&self) -> String {
         let back = if self.state == NodeState::Paused { "resume" } else { "restart" };
         format!("taonet net {back} {}", self.name)
@@ -140,7 +141,7 @@ impl fmt::Display for Absent {
     }
 }
 
-/// All nodes of a development network.
+/// The connections to all nodes of a development network.
 ///
 /// Every method fails if a node cannot be reached.
 #[allow(clippy::missing_errors_doc)]
@@ -173,7 +174,7 @@ impl TimeControl {
         Err(ApiError::not_found(sentence, &remedy))
     }
 
-    /// The nodes that do not take part.
+    /// The nodes that are stopped, paused, or do not answer.
     pub fn absent(&self) -> &[Absent] {
         &self.absent
     }
@@ -183,7 +184,7 @@ impl TimeControl {
         &self.nodes[0].client
     }
 
-    /// The number of nodes that take part.
+    /// The number of connected nodes.
     pub fn count(&self) -> usize {
         self.nodes.len()
     }
@@ -197,7 +198,8 @@ impl TimeControl {
         Ok(all)
     }
 
-    /// Sets the production mode of all nodes that take part; `horizon` is the last height that may start by hand.
+    /// Sets the production mode of all connected nodes. In manual mode, the nodes may start the heights up to
+    /// `horizon`.
     pub async fn produce(&self, production: Production, horizon: u64) -> Result<Vec<Control>, ApiError> {
         let mut all = Vec::new();
         for node in &self.nodes {
@@ -212,7 +214,7 @@ impl TimeControl {
         self.produce(production, 0).await.map(drop)
     }
 
-    /// The production mode of all nodes. Also fails if it differs.
+    /// The common production mode of all nodes. Also fails if their modes differ.
     pub async fn production(&self) -> Result<Production, ApiError> {
         let all = self.controls().await?;
         let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
@@ -223,8 +225,8 @@ impl TimeControl {
         })
     }
 
-    /// Holds the network (rule 1), and returns the last block of all nodes. [`TimeControl::release`] must follow, also
-    /// after an error.
+    /// Holds the network (rule 1), and returns the height at which all nodes have stopped. The caller must call
+    /// [`TimeControl::release`] afterwards, even after an error.
     pub async fn hold(&self) -> Result<u64, ApiError> {
         let held = self.produce(Production::Manual, 0).await?;
         if held.windows(2).any(|pair| pair[0].branch != pair[1].branch) {
@@ -255,7 +257,7 @@ impl TimeControl {
         Err(ApiError::new(Code::Internal, "StillHeld", sentence, &remedy))
     }
 
-    /// Mines on a held network; `progress` gets the state of the work.
+    /// Mines blocks on a held network, and calls `progress` with each progress report of the node.
     pub async fn mine(&self, until: Until, mut progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
         let mut stream = self.client().mine(until, &self.validators).await?;
         while let Some(mined) = stream.message().await? {
@@ -315,7 +317,7 @@ impl TimeControl {
     }
 
     async fn compare(&self, height: u64) -> Result<(), ApiError> {
-        // The handshake has compared block 0, the genesis.
+        // The nodes have compared block 0, the genesis, when they connected.
         if height == 0 {
             return Ok(());
         }
@@ -345,7 +347,8 @@ impl TimeControl {
         Err(ApiError::new(Code::PolicyViolation, "NodesMissing", sentence, &remedies(&self.absent)))
     }
 
-    /// Makes a checkpoint on every node of a held network. It replaces one with this name that only some nodes have.
+    /// Makes a checkpoint on every node of a held network. If only some nodes have a checkpoint with this name, it is
+    /// replaced.
     pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
         let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
@@ -367,8 +370,8 @@ impl TimeControl {
         Ok(common)
     }
 
-    /// Reverts every node to a checkpoint, regardless of its state. This also reunites nodes on different branches. If
-    /// a node cannot open the checkpoint, none is reverted.
+    /// Reverts every node to a checkpoint, whatever state the node is in. This also reunites nodes on different
+    /// branches. If a node cannot open the checkpoint, no node is reverted.
     pub async fn revert(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
         let known = self.checkpoints().await?;
@@ -409,7 +412,7 @@ pub(super) fn stays_online(policy: Option<&str>, height: u64) -> bool {
     offline.is_none_or(|blocks| blocks.end <= height)
 }
 
-/// A connection to a node that answers, or the state of the process of one that does not.
+/// Connects to a node. If the node does not answer, returns the state of its process instead.
 async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiError> {
     if NodeState::of(node.process) == NodeState::Paused {
         return Ok(Err(NodeState::Paused));
@@ -445,14 +448,14 @@ async fn restarted(node: &Node, branch: u32) -> Result<Control, ApiError> {
     }
 }
 
-/// The difference between a clock that shows `clock_ms` and the system's clock, now.
+/// The offset to add to the system clock so that it shows `clock_ms` now.
 fn clock_offset(clock_ms: u64) -> i64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let wall = i64::try_from(since.as_millis()).unwrap_or(i64::MAX);
     i64::try_from(clock_ms).unwrap_or(i64::MAX).saturating_sub(wall)
 }
 
-/// An error of one node, with its name.
+/// Adds the name of a node to its error.
 fn of_node(node: &Node, error: ApiError) -> ApiError {
     ApiError { sentence: format!("{}: {}", node.record.name, error.sentence), ..error }
 }
@@ -476,7 +479,8 @@ pub(super) fn remedies(absent: &[Absent]) -> String {
     absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
 }
 
-/// Waits until the next block may be made. The blocks of a scenario wait for their slots anyway.
+/// Waits until the next block may be made (rules 6 to 9). A scenario skips rule 6, because its blocks wait for their
+/// slots anyway.
 pub(super) async fn before_block(
     client: &Client,
     record: &mut Record,
@@ -488,7 +492,7 @@ pub(super) async fn before_block(
     let counts = |one: &NeuronRecord| !one.is_killed();
     let is_excused = |one: &NeuronRecord| one.is_killed() || NodeState::of(one.process) == NodeState::Paused;
     for (index, neuron) in record.neurons.clone().iter().enumerate() {
-        // A subnet that is dissolved needs nothing.
+        // If the subnet was dissolved, there is no metagraph and nothing to wait for.
         let metagraph =
             if neuron.program.is_some() { client.metagraph(neuron.netuid).await.ok() } else { None };
         let missing = metagraph.and_then(|metagraph| missing(neuron, &metagraph, in_scenario));
@@ -513,7 +517,7 @@ pub(super) async fn before_block(
     none_ended(record, counts)
 }
 
-/// What the next block needs from a custom program (rules 7 and 8).
+/// Says what a custom program must still submit before the next block (rules 7 and 8).
 fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> Option<&'static str> {
     let subnet = metagraph.subnet.as_ref()?;
     let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey)?;
@@ -523,7 +527,7 @@ fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> O
     }
     let since = if in_scenario { 0 } else { subnet.last_epoch_block };
     let has_weights = on_chain.last_update >= since.max(on_chain.registered_at + 1);
-    // An epoch runs before the transactions of its block.
+    // An epoch runs before the transactions of its block, so the weights must be in the block before it.
     let is_due = subnet.next_epoch_block == Some(subnet.height + 2);
     (is_due && on_chain.validator_permit && !has_weights).then_some("set no weights for the next epoch")
 }

@@ -13,7 +13,7 @@ use std::{fs, path::Path};
 use taonet_conformance::{Report, econ, yuma};
 use taonet_simulator::scenario::{LIBRARY, broken, expr, read, read_setup};
 
-/// Words of TOML and of the languages inside it.
+/// Tokens of TOML, and of the expressions and policies that the files contain.
 const WORDS: [&str; 14] = [
     "=",
     "[",
@@ -31,7 +31,7 @@ const WORDS: [&str; 14] = [
     "\n\n[[act]]\n",
 ];
 
-/// The number of cases that are kept of each list of vectors, so that a mutation is not lost among thousands.
+/// How many cases of each list of vectors are kept. With thousands of cases, a mutation would rarely matter.
 const KEPT: usize = 2;
 
 #[test]
@@ -102,7 +102,7 @@ fn fuzzed_vectors(kind: &str, run: impl Fn(&Path) -> Report) {
     });
 }
 
-/// All files of a folder that hold lists of cases, each list cut short.
+/// Reads the files of a folder that hold lists of cases, and shortens each list.
 fn shortened(dir: &Path) -> Vec<String> {
     let mut paths: Vec<_> = fs::read_dir(dir)
         .expect("the vectors are part of the project")

@@ -1,4 +1,5 @@
-//! The questions that people come with, each asked on a real node in a situation in which the answer is hard.
+//! Tests that the command line answers the common questions of users. Each test asks a real node in a situation in
+//! which the answer is not obvious.
 
 use crate::home::{Home, TAONET, number};
 use serde_json::Value;
@@ -40,7 +41,7 @@ impl Net {
         (Net(home), node)
     }
 
-    /// Runs a command and looks for phrases in its output, in which all white space is one space.
+    /// Runs a command and looks for phrases in its output. Any run of white space counts as one space.
     #[track_caller]
     fn check(&self, line: &str, succeeds: bool, phrases: &[&str]) -> String {
         let output = self.0.taonet(&line.split(' ').collect::<Vec<_>>());
@@ -447,12 +448,12 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
         refuses(&format!("{line} --amount 1"), "secret is public");
     }
     net.refuses(&format!("ask 1 -k bob -y {rpc}"), &["secret is public"]);
-    // The invalid option ends a role that starts by mistake.
+    // If the miner or validator starts by mistake, the invalid option makes it exit.
     for role in ["miner --method none", "validator --questions none"] {
         net.refuses(&format!("{role} -u 1 -k val-a {rpc}"), &["secret is public"]);
         refuses(&format!("{role} -u tour"), "any owner can name a subnet `tour`");
     }
-    // A neuron of the official SDK has a name, but no key here.
+    // A neuron that uses the official SDK has a name, but `taonet` does not have its key.
     let setup = net.0.0.path().join("subnet.toml");
     let text = include_str!("../../sdk/neurons/subnet.toml").replace("command =", "sdk = true, command =");
     fs::write(&setup, text).expect("a file");

@@ -1,7 +1,9 @@
-//! What authors of subnets use: `taonet init`, their own programs, one network file, and several computers.
+//! Tests what the authors of subnets use: `taonet init`, custom programs, network files, and networks on several
+//! computers.
 //!
-//! Cargo builds the crate of `taonet init` below this workspace's target folder, so that only the first run compiles
-//! the harness; a file that did not change is not written again. Nothing is downloaded: it needs what taonet needs.
+//! Cargo builds the crate that `taonet init` writes below this workspace's target folder, and unchanged files are not
+//! written again. So only the first run compiles the harness. Cargo downloads nothing, because the crate needs only
+//! packages that taonet needs.
 
 use crate::home::{Home, TAONET, has_python, number, text};
 use serde_json::Value;
@@ -68,7 +70,7 @@ fn runs(pid: &str) -> bool {
     stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with('Z'))
 }
 
-/// The command line inside a program: without flags it finds the node and the neuron's key.
+/// A command for a custom program. It needs no flags, because the environment names the node and the neuron's key.
 const SERVES: &str = "taonet --quiet axon set 1 --ip 127.0.0.1 --port 9 >/dev/null";
 
 #[test]
@@ -234,7 +236,7 @@ fn neurons_are_paused_killed_and_restarted_like_nodes() {
     ] {
         json(&home, line);
         assert_eq!(state(), then);
-        // The program follows its wrapper.
+        // The program is in the same state as its wrapper.
         let others = || Writers::below(&dir.join("own")).others().into_iter();
         assert!(wait_until(|| others().all(|process| NodeState::of(Some(process)).name() == then)), "{line}");
     }
@@ -264,7 +266,7 @@ fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
     fails(&home, "wait weights judge", &["has ended"]);
     fails(&home, "wait epoch --timeout 0", &["only on request"]);
     json(&home, "dev mine 2");
-    // The next block is the last that can take its weights.
+    // The next block is the last one in which the validator's weights count for this epoch.
     write(&home, "judge.sh", "exec tail -f /dev/null");
     json(&home, "restart judge");
     let mut mining = Background::start(&home, "dev mine 1 --with-neurons");
@@ -273,7 +275,7 @@ fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
     for command in [&mut mining, &mut epoch, &mut weights] {
         command.says("waiting for");
     }
-    // Neither of these is a failure for the commands that wait.
+    // Neither of these commands makes the waiting commands fail.
     json(&home, "kill own");
     write(&home, "judge.sh", JUDGE);
     json(&home, "restart judge");
@@ -301,7 +303,7 @@ fn a_transaction_that_waits_is_told_of_a_revert() {
     home.up(&["--bare", "--nodes", "1", "--blocks", "manual"]);
     json(&home, "dev checkpoint start");
     let mut sender = Background::start(&home, "--json wallet transfer --dest //Bob --amount 1");
-    // It says that it waits for a block.
+    // The command reports that it waits for a block.
     BufReader::new(sender.0.stderr.as_mut().expect("piped")).read_line(&mut String::new()).expect("a line");
     json(&home, "dev revert start");
     let mut printed = String::new();
@@ -329,7 +331,7 @@ fn one_file_serves_scenarios_and_up_from_any_folder() {
     fails(&home, &format!("--json scenario check {file}"), &["subnet.toml: line 6, column 1"]);
 }
 
-/// This test is also the program of its neurons.
+/// The neurons run this test's own executable as their program.
 #[test]
 fn a_task_in_rust_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
@@ -353,7 +355,8 @@ fn a_task_in_rust_earns_on_real_nodes() {
     assert_eq!(report["names"][text(good, "hotkey")], "good");
 }
 
-/// This test is also the program of its neurons. `make test-neuron` builds the real one, which takes minutes.
+/// The neurons run this test's own executable as their program. `make test-neuron` builds the real program, which takes
+/// minutes.
 #[test]
 fn a_new_rust_subnet_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
@@ -393,7 +396,7 @@ impl Background {
         assert!(lines.any(|line| line.expect("text").contains(text)), "it ended without `{text}`");
     }
 
-    /// Waits until it has succeeded, and returns its stdout.
+    /// Waits until the command has succeeded, and returns its stdout.
     fn result(mut self) -> String {
         let talk = read_to_string(self.0.stderr.take().expect("piped")).expect("text");
         let result = read_to_string(self.0.stdout.take().expect("piped")).expect("text");
@@ -494,7 +497,7 @@ fn checkout() -> &'static str {
     concat!(env!("CARGO_MANIFEST_DIR"), "/..")
 }
 
-/// A crate that was just written, in a folder that lasts from run to run.
+/// A crate that `taonet init` has just written, in a folder that is kept between test runs.
 struct Subnet(PathBuf);
 
 impl Subnet {
@@ -559,12 +562,12 @@ fn taonet(at: &Path, words: &[&str]) -> Output {
     Command::new(TAONET).args(words).current_dir(at).stdin(Stdio::null()).output().expect("taonet runs")
 }
 
-/// A folder that lasts from run to run.
+/// A folder that is kept between test runs.
 fn lasting(name: &str) -> PathBuf {
     Path::new(env!("CARGO_TARGET_TMPDIR")).join("init").join(name)
 }
 
-/// The files below a folder; paths in order.
+/// The sorted paths of the files below a folder.
 fn files(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut folders = vec![folder.to_path_buf()];
@@ -586,7 +589,7 @@ fn a_new_subnet_passes_its_tests_and_its_scenario_holds() {
     let subnet = Subnet::written("checkout", &["--path", checkout()]);
     subnet.passes_its_tests();
     subnet.builds_nothing_heavy();
-    // Formatted as rustfmt does it by itself, not as this workspace does.
+    // The files must follow rustfmt's default style, not the style of this workspace.
     subnet.cargo(&["fmt", "--", "--check", "--config", "max_width=100,use_small_heuristics=Default"]);
     for (way, held) in [(&[][..], true), (&["--broken"][..], false)] {
         let told = taonet(&subnet.0, &[&["--json", "scenario", "run", "scenarios"], way].concat());

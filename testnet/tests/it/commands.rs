@@ -82,7 +82,7 @@ fn stake_is_moved_and_locked() {
     let locks = user.succeeds("lock show //Bob")["locks"].clone();
     assert_eq!(locks[0]["hotkey"], user.address("//val-a").as_str());
     assert_eq!(locks[0]["perpetual"], true);
-    // It had decayed for a block or two.
+    // The lock has decayed for a block or two.
     assert!((999_000_000..=1_000_000_000).contains(&number(&locks[0], "mass")), "{locks}");
     assert_eq!(user.succeeds("lock list 1")["locks"][0]["coldkey"], user.address("//Bob").as_str());
 }
@@ -193,7 +193,7 @@ fn explanations_of_a_running_network_are_exact() {
     let rpc = text(&network["nodes"][0], "rpc").to_owned();
     let ask = |words: &[&str]| home.json(&[words, &["--json", "--rpc", &rpc]].concat());
 
-    // The second epoch: everybody has set weights by then.
+    // Use the second epoch, because all validators have set weights by then.
     ask(&["query", "block", "41", "--wait"]);
     let epoch = ask(&["explain", "epoch", "--block", "40"]);
     let sums = &epoch["sums"];
@@ -300,7 +300,7 @@ fn collected(home: &Home, netuid: u16, miner: &str) -> u64 {
     number(&run(home, &format!("channel show -u {netuid} -H //{miner}")), "collected")
 }
 
-/// Each network has its own genesis, and so its own seeds.
+/// Uses two networks. Each has its own genesis, and therefore its own random seeds.
 #[test]
 fn incentive_follows_skill_on_every_subnet() {
     let homes = [Home::new(), Home::new()];
@@ -330,7 +330,7 @@ fn a_customer_pays_for_answers_before_and_after_a_revert_and_gets_the_rest_back(
     run(&home, "dev checkpoint unpaid");
     run(&home, "ask see");
     run(&home, "dev revert unpaid");
-    // The miners find their nodes again, which a purchase by a validator shows.
+    // Wait until a miner collects a validator's payment. This shows that the miners have reconnected to their nodes.
     let mut events = Command::new(TAONET);
     events.args(["query", "events", "--name", "PaymentCollected"]).env("TAONET_HOME", home.0.path());
     let mut events = events.stdout(Stdio::piped()).spawn().expect("taonet runs");

@@ -30,7 +30,7 @@ const LICENCES: [&str; 15] = [
     "MPL-2.0",
     "0BSD",
     "BSL-1.0",
-    // The list of certificate authorities, which is data.
+    // The licence of the list of certificate authorities, which is data and not code.
     "CDLA-Permissive-2.0",
 ];
 
@@ -54,7 +54,8 @@ const USERS: [(&str, &[&str]); 11] = [
 const PURE: [&str; 3] = ["taonet-subnets", "taonet-chain", "taonet-consensus"];
 const SHELL_ONLY: [&str; 5] = ["libp2p", "rocksdb", "tonic", "tokio", "clap"];
 
-/// What cargo knows of the workspace: packages by id, and what each resolved package needs outside its tests.
+/// Cargo's metadata of the workspace: the packages by id, and the dependencies of each package without its
+/// dev-dependencies.
 struct Metadata {
     packages: BTreeMap<String, Value>,
     needs: BTreeMap<String, Vec<String>>,

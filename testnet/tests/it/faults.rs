@@ -1,9 +1,9 @@
-//! Real processes under faults: killed, paused, restarted, disconnected, partitioned, slow and lossy; one at a time and
-//! in a random sequence.
+//! Tests real nodes that are killed, paused, restarted, disconnected or partitioned, or that have slow and lossy links.
+//! The faults come one at a time, and in a random sequence.
 //!
-//! Each ends with the checks of the simulator: every node has the same block and state root at every height that all
-//! have, no block accuses anybody of voting twice, and the network goes on. No test sleeps: the blocks of the majority
-//! measure how long the minority has been stopped.
+//! Each test ends with the same checks as the simulator: the nodes agree on the block and the state root at every
+//! height, no block contains evidence of a double vote, and the network makes new blocks. The tests never sleep; they
+//! measure how long the minority was stopped in blocks of the majority.
 //!
 //! The last two tests inject the faults with `taonet net`, and check what the command prints.
 
@@ -22,7 +22,7 @@ use taonet_testnet::network::{
 use tempfile::TempDir;
 use tokio::time::timeout;
 
-/// How long anything may take; many times what a busy computer needs.
+/// The time limit of every step. Even a busy computer needs far less.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A network of four nodes without neurons.
@@ -62,7 +62,7 @@ impl Fixture {
         top
     }
 
-    /// Waits until these nodes have made `blocks` more blocks, the same ones.
+    /// Waits until these nodes agree on `blocks` more blocks.
     async fn go_on(&self, nodes: &[usize], blocks: u64) {
         let height = self.top(nodes).await + blocks;
         let agreed = agree(&self.nodes(nodes), height, TIMEOUT).await;
@@ -103,7 +103,8 @@ impl Fixture {
         restarted.unwrap_or_else(|failure| panic!("{failure}"));
     }
 
-    /// What must hold when every fault is over: progress, one history, no evidence.
+    /// Asserts what must hold after all faults have ended: the nodes make progress, share one history, and record no
+    /// evidence.
     async fn holds(&self) {
         let all = [0, 1, 2, 3];
         self.go_on(&all, 2).await;

@@ -9,14 +9,15 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// The binary.
+/// The path of the binary `taonet`.
 pub(crate) const TAONET: &str = env!("CARGO_BIN_EXE_taonet");
 
-/// A home folder with the networks of one test; what still runs is stopped when the test ends, however it ends.
+/// A home folder for the networks of one test. Dropping it stops the networks that still run, even if the test has
+/// failed.
 pub(crate) struct Home(pub(crate) TempDir);
 
-/// A network takes the SDK's default port if that port is free. Tests run in parallel, and a node cannot
-/// restart if another network has taken its port. So no test network gets that port.
+/// A network takes the SDK's default port if that port is free. Tests run in parallel, and a node cannot restart if
+/// another network has taken its port. So this listener occupies the port, and no test network gets it.
 static SDK_PORT: LazyLock<io::Result<TcpListener>> = LazyLock::new(|| TcpListener::bind("127.0.0.1:9944"));
 
 impl Home {
@@ -61,7 +62,7 @@ impl Drop for Home {
     }
 }
 
-/// What Ctrl-C does.
+/// Sends SIGINT, as Ctrl-C does.
 pub(crate) fn interrupt(command: &Child) {
     use rustix::process::{Pid, Signal, kill_process};
     kill_process(Pid::from_child(command), Signal::INT).expect("it runs");

@@ -1,4 +1,4 @@
-//! Everything that is tested from outside: style, dependencies, whole processes.
+//! Integration tests: the style of the sources, the dependencies, and whole processes.
 
 mod answers;
 mod authors;
@@ -13,7 +13,7 @@ mod tidy;
 mod time;
 mod whole_network;
 
-// The library and the program that `taonet init` writes, under the names by which they know each other.
+// Compile the library and the program that `taonet init` writes, under the names by which they import each other.
 extern crate self as my_subnet;
 use skeleton::{registry, task};
 #[rustfmt::skip]

@@ -1,4 +1,4 @@
-//! The server of the live page, and `taonet top`, from outside. `tests/browser.js` tests the page itself.
+//! Tests the server of the live page and `taonet top` as processes. `tests/browser.js` tests the page itself.
 
 use crate::home::{Home, TAONET, number, text};
 use rustix::{

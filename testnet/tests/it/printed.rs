@@ -1,8 +1,8 @@
 //! Runs every command of the README and the tutorials as it is printed, in the order of its page.
 //!
 //! Rules:
-//! 1. A command is a line of a block of `sh`, and code in a sentence or a table that begins with `taonet `. So none can
-//!    be added without being run.
+//! 1. Every line of an `sh` code block is a command, and so is any inline code that begins with `taonet `. So nobody
+//!    can add a command that this test does not run.
 //! 2. The commands of a page share one home and one folder, which looks like the root of the repository. Each must end
 //!    with exit code 0, or with another one where the line says `# refused`. A command that runs until Ctrl-C is
 //!    interrupted after it has printed something, or at the end of the page if it is `# in a second window`.
@@ -31,7 +31,7 @@ const BUILDERS: [&str; 3] = ["make", "cargo", "export"];
 /// The name by which the pages call their network.
 const ID: &str = "quiet-falcon-7f3a12";
 
-/// Commands, and what they show.
+/// Commands, and their expected output.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Step {
     lines: Vec<String>,
@@ -66,7 +66,7 @@ fn steps(page: &str) -> Vec<Step> {
     steps
 }
 
-/// The commands among the code of sentences and tables. Code may continue on the next line.
+/// Finds the commands in the inline code of sentences and tables. Inline code may continue on the next line.
 fn in_sentences(prose: &str) -> Vec<Step> {
     let code = prose.split('`').skip(1).step_by(2).map(|code| code.replace('\n', " "));
     let commands = code.filter(|code| code.starts_with("taonet "));
@@ -84,7 +84,7 @@ fn is_endless(line: &str) -> bool {
         || line.starts_with("taonet logs") && has("-f")
 }
 
-/// A line without what differs from run to run.
+/// Removes the parts of a line that differ from run to run.
 fn plain(line: &str) -> String {
     let words: Vec<String> = line.split_whitespace().map(without_numbers).collect();
     words.join(" ")
@@ -112,7 +112,7 @@ fn without_numbers(word: &str) -> String {
     text
 }
 
-/// Whether a line is as it is shown.
+/// Whether a line of output matches the line that the page shows.
 fn fits(shown: &str, line: &str) -> bool {
     let (shown, line) = (plain(shown), plain(line));
     let mut parts = shown.split('…');

@@ -1,4 +1,4 @@
-//! Style that a machine can check, so that reviewers can look at the rest.
+//! Checks the rules of style that a machine can check, so that reviewers can concentrate on the rest.
 //!
 //! Rules: every source file starts with module docs; lines, functions and files are short; the pure crates name nothing
 //! impure; no work is marked as unfinished; links in the documents are valid; the tables in the chapter on limits match
@@ -212,7 +212,7 @@ const TABLES: [(&str, &str); 4] = [
     ("What a node, a miner and a validator take from clients", "node/src"),
 ];
 
-/// Bounds by other names than `MAX_…`.
+/// The bounds whose names do not begin with `MAX_`.
 const OTHERS: [&str; 15] = [
     "STREAM_BUFFER",
     "CONCURRENT_READS",
@@ -231,7 +231,8 @@ const OTHERS: [&str; 15] = [
     "SHOWN_NAME",
 ];
 
-/// These folders limit screens, local files and economic rules, which remote input cannot fill.
+/// The chapter leaves out these folders. Their bounds concern screens, local files and economic rules, not remote
+/// input.
 const ELSEWHERE: [&str; 4] = ["/cli/", "/store/", "/params/", "/calls/tests"];
 
 /// The source files below a folder whose bounds the chapter lists.
@@ -242,7 +243,7 @@ fn files_with_bounds(dir: &str) -> impl Iterator<Item = String> {
     files(&root().join(dir), "rs").into_iter().map(name).filter(is_listed)
 }
 
-/// The rows of one file: each bound with its value, its comment and its place.
+/// The table rows for one source file: each bound with its value, its comment and its file.
 fn rows(file: &str) -> Vec<String> {
     let text = fs::read_to_string(root().join(file)).expect("a source file");
     let (mut comment, mut rows) = (String::new(), Vec::new());
@@ -274,7 +275,7 @@ fn is_bound(file: &str, name: &str) -> bool {
     name.starts_with("MAX_") || OTHERS.contains(&name) || file == "p2p/src/config.rs"
 }
 
-/// A comment without the links of its documentation.
+/// Removes rustdoc's link brackets from a comment.
 fn unlinked(text: &str) -> String {
     text.replace("[`", "`").replace("`]", "`")
 }

@@ -1,4 +1,4 @@
-//! The control of time on networks of real processes.
+//! Tests `taonet dev`, which controls time, on networks of real processes.
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, text};
 use serde_json::Value;
@@ -107,7 +107,7 @@ fn a_revert_reunites_nodes_that_diverged() {
     assert!(standing(&home).iter().all(|node| number(node, "branch") == 2));
     mine(&home, 2);
 
-    // A name that only some nodes have can be given again.
+    // A checkpoint's name can be reused if only some nodes have that checkpoint.
     fs::remove_dir_all(kept("b")).expect("removed");
     home.json(&["--json", "dev", "checkpoint", "b"]);
     refused(&home, &["dev", "checkpoint", "b"], "already");

@@ -1,4 +1,4 @@
-//! Whole networks of real processes, through the binary, as a user would.
+//! Tests whole networks of real processes through the binary, as a user would run them.
 //!
 //! Every test has a home of its own, so tests run side by side and never touch a user's networks.
 //!
@@ -10,7 +10,7 @@
 //! blocks. `make soak` runs it with the default history for 100,000 blocks and prints what it samples; the suite runs
 //! it with a shorter history and fewer blocks.
 //!
-//! The database grows with its log and its young tables, and shrinks again whenever it merges them: by several MiB in
+//! The database grows with its write-ahead log and its new tables, and shrinks at each compaction, by several MiB over
 //! thousands of blocks. So a slope is meaningful only over many compactions.
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, text};
@@ -43,7 +43,7 @@ pub(crate) fn kill(node: &Value) {
     process.kill();
 }
 
-/// A node started again from its folder; it is ended with the test.
+/// A node that was restarted from its folder. Its process is killed when the test ends.
 struct Restarted(std::process::Child);
 
 impl Restarted {
@@ -280,7 +280,7 @@ fn a_copied_folder_does_not_affect_the_original_network() {
 /// The variable that overrides the number of blocks.
 const BLOCKS: &str = "TAONET_SOAK_BLOCKS";
 const FEW: u64 = 500;
-/// A short run has a shorter history than nodes have by default, so that it becomes full as well.
+/// A short run uses a shorter history than the default, so that the history fills up in that run too.
 const BLOCKS_PER_HISTORY: u64 = 25;
 /// The number of samples.
 const SAMPLES: u64 = 50;
@@ -440,7 +440,7 @@ fn a_mixed_load_arrives_at_the_requested_rate() {
     assert!(!round["limited_by"].as_str().expect("a sentence").is_empty());
 }
 
-/// A small one: `make load` sends a hundred thousand.
+/// A small flood. `make load` sends a hundred thousand transactions.
 #[test]
 fn a_flood_arrives_whole_and_the_chain_goes_on() {
     let home = Home::new();
@@ -449,7 +449,7 @@ fn a_flood_arrives_whole_and_the_chain_goes_on() {
     let report: Value = serde_json::from_slice(&flood.stdout).expect("a report");
     let round = &report["round"];
     assert_eq!(number(round, "lost"), 0, "{report:#}");
-    // What arrived in the first block, where the clock starts, is not counted.
+    // The clock starts with the first block, so the transactions in that block are not counted.
     assert!(number(round, "transactions") <= 3_000 && number(round, "blocks") > 0, "{report:#}");
     // Whether blocks are on time depends on the computer; `make load` measures that.
     assert_eq!(report["on_time"], flood.status.success(), "{report:#}");

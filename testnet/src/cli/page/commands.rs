@@ -1,10 +1,11 @@
 //! The commands behind the buttons of the page and the keys of `taonet top`.
 //!
 //! Rules:
-//! 1. This program runs them as a process, without a shell. So a button does exactly what its command does.
-//! 2. Only the listed forms run. In them `_` is a word that is neither an option nor a path, and `//_` is a development
-//!    key. So no request can choose a file, another node, or a stored key to sign with.
-//! 3. Commands that change something run only if the genesis is that of a development network.
+//! 1. Each command runs as a new `taonet` process, without a shell. So a button does exactly what its command does.
+//! 2. A command must match a pattern in [`READS`] or [`CHANGES`]. In a pattern, `_` stands for a word that is neither
+//!    an option nor a path, and `//_` for a development key. So a request cannot choose a file, another node, or a
+//!    stored key.
+//! 3. The commands in [`CHANGES`] run only on a development network.
 
 use super::read::Live;
 use crate::{
@@ -60,19 +61,19 @@ const CHANGES: [&str; 17] = [
     "dev impersonate //_ -- remove-stake -H _ -u _ --amount _",
 ];
 
-/// After this time a command gets Ctrl-C, and after the same time again it is killed.
+/// A command that runs longer than this gets SIGINT. After twice this time it is killed.
 const COMMAND_TIME: Duration = Duration::from_secs(50);
 
 /// The result of a command.
 #[derive(Debug, Serialize)]
 pub(super) struct Printed {
-    /// Whether its exit code was 0.
+    /// Whether the exit code was 0.
     ok: bool,
-    /// Its stderr, then its stdout.
+    /// The command's stderr, followed by its stdout.
     pub(super) text: String,
 }
 
-/// Makes a command of this program use this network, whatever the environment says.
+/// Makes a `taonet` command use the network of `record`, whatever the environment variables say.
 pub(super) fn for_network<'c>(command: &'c mut Command, record: &Record) -> &'c mut Command {
     command.current_dir(&record.dir).envs(record.dir.parent().map(|home| ("TAONET_HOME", home)));
     for name in ["TAONET_RPC", "TAONET_KEY", "TAONET_KEY_FILE"] {

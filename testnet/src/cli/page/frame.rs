@@ -1,10 +1,11 @@
-//! The screen of `taonet top`, without I/O.
+//! Renders the screen of `taonet top`, with its header and its tabs. This file does no I/O.
 //!
 //! Rules:
-//! 1. It is made for 80 columns and 24 rows. What does not fit scrolls.
-//! 2. Names come from the chain, so every line loses its control characters.
-//! 3. While the reader looks at a past epoch or follows the story, the epochs stay as they are.
-//! 4. A row that the reader can select carries the command that Enter runs.
+//! 1. The layout is designed for 80 columns and 24 rows. Content that does not fit can be scrolled.
+//! 2. Control characters are removed from every line, because anybody can put a name on the chain.
+//! 3. The story explains one epoch in five steps. While the user follows it or looks at a past epoch, new epochs are
+//!    not added.
+//! 4. A row that the user can select carries the command that Enter runs.
 //! 5. Color is never the only signal: each state also has a symbol or a word.
 
 use super::read::{Network, Proposal, Subnet};
@@ -42,7 +43,7 @@ t, T         buy or sell alpha
 s            set a parameter
 b, g, p, s, t and T show their command first. Edit it, and run it with Enter.";
 
-/// Where the rest of a long line begins: below the text of an explanation.
+/// The indentation of a wrapped line. It aligns the line with the text of an explanation.
 const INDENT: usize = 14;
 
 /// What is on the screen.
@@ -50,11 +51,11 @@ const INDENT: usize = 14;
 pub(super) struct View {
     pub(super) seen: Overview,
     pub(super) tab: usize,
-    /// The chosen column of a matrix, and the chosen one of the rows that have a command.
+    /// The selected column of a matrix, and the selected row. Only rows that have a command are counted.
     pub(super) cursor: (usize, usize),
     /// A text that covers the tab, with its first visible column and row.
     pub(super) pager: Option<(String, (usize, usize))>,
-    /// The step of the story, and the chosen answer to its question.
+    /// The current step of the story, and the answer that the user chose for its final question.
     pub(super) step: Option<(usize, Option<usize>)>,
     pub(super) prompt: Option<String>,
     result: String,
@@ -74,7 +75,7 @@ impl View {
         }
     }
 
-    /// Shows an earlier or a later epoch. After the last one comes the live view.
+    /// Shows an earlier or a later epoch. After the last epoch, returns to the live view.
     pub(super) fn move_epoch(&mut self, by: isize) {
         let Some(shown) = self.seen.past().len().checked_sub(1) else { return };
         self.seen.chosen =
@@ -85,7 +86,8 @@ impl View {
         self.seen.past().last()?.story.as_ref()
     }
 
-    /// Shows a step of the story below the tab with its numbers. After the last step comes the live view.
+    /// Shows a step of the story, and opens the tab that has the numbers for this step. After the last step, returns to
+    /// the live view.
     pub(super) fn show_step(&mut self, step: usize) {
         let Some(story) = self.story() else {
             return "The story needs an epoch that paid two miners differently.".clone_into(&mut self.result);
@@ -142,7 +144,7 @@ impl View {
         *row = row.saturating_add_signed(down).min(rows.saturating_sub(1));
     }
 
-    /// Shows what a command printed: below the tab if it is short.
+    /// Shows the output of a command: below the tab if the output is short, otherwise in the pager.
     pub(super) fn show_result(&mut self, command: &str, text: &str) {
         self.result = format!("$ taonet {command}\n{text}");
         if text.lines().count() > 2 {
@@ -150,7 +152,7 @@ impl View {
         }
     }
 
-    /// The header and the tab, for a pipe.
+    /// The header and the current tab as plain text, for output that is not a terminal.
     pub(super) fn text(&self) -> String {
         let lines = header(&self.seen).into_iter().chain(self.body());
         lines.map(|line| without_control_codes(line.text.trim_end()) + "\n").collect()
@@ -202,7 +204,7 @@ impl View {
         lines.into_iter().chain(footer).take(height).map(cut).collect()
     }
 
-    /// The codes that draw the whole screen.
+    /// The text and the escape codes that draw the whole screen.
     pub(super) fn screen(&self, has_colors: bool) -> String {
         let mut codes = String::new();
         for (row, line) in (1..=u16::MAX).zip(self.lines()) {
@@ -232,7 +234,7 @@ fn colored(text: &str) -> String {
     codes
 }
 
-/// A line in parts that are narrower than `width`. The spaces within each part stay, so tables keep their columns.
+/// Wraps a line into parts that are narrower than `width`. Keeps repeated spaces, so that tables stay aligned.
 fn wrapped(line: &str, width: usize, indent: usize) -> Vec<String> {
     let mut parts: Vec<String> = Vec::new();
     for word in line.split(' ') {
@@ -245,7 +247,7 @@ fn wrapped(line: &str, width: usize, indent: usize) -> Vec<String> {
     parts
 }
 
-/// The name of a tab, and its lines if a given column is chosen.
+/// The name of a tab, and the function that renders its lines for a selected column.
 pub(super) type Tab = (&'static str, fn(&Overview, usize) -> Vec<Line>);
 
 pub(super) const TABS: [Tab; 8] = [
@@ -259,7 +261,7 @@ pub(super) const TABS: [Tab; 8] = [
     ("Governance", |seen, _| governance(seen)),
 ];
 
-/// The columns of a name, and of a cell of a matrix.
+/// The width of a name and of a matrix cell, in characters.
 const COLUMN: usize = 12;
 
 /// The network, and the recent past of one subnet.
@@ -279,7 +281,7 @@ pub(super) struct Overview {
 pub(super) struct Line {
     text: String,
     is_heading: bool,
-    /// What Enter runs.
+    /// The command that Enter runs.
     command: Option<String>,
     /// In a matrix, the column that the command explains.
     cell: Option<usize>,
@@ -298,7 +300,7 @@ impl Overview {
         self.network.subnets.iter().find(|subnet| subnet.netuid == self.netuid)
     }
 
-    /// The epochs up to the shown one.
+    /// The epochs up to and including the epoch on the screen.
     fn past(&self) -> &[EpochRecord] {
         self.chosen.and_then(|chosen| self.epochs.get(..=chosen)).unwrap_or(&self.epochs)
     }
@@ -329,7 +331,7 @@ impl Overview {
         Line { command, ..plain(cell(&neuron.name) + text) }
     }
 
-    /// A value of a neuron, epoch by epoch, on one scale for all neurons.
+    /// Returns a function that draws a neuron's `value` as one bar per epoch. All neurons share the same scale.
     fn history(&self, value: fn(&NeuronRecord) -> f64) -> impl Fn(&NeuronRecord) -> String {
         let high = self.past().iter().flat_map(|epoch| &epoch.neurons).map(value).fold(0.0, f64::max);
         move |neuron| {
@@ -515,7 +517,8 @@ fn governance(seen: &Overview) -> Vec<Line> {
 pub(super) mod tests {
     use super::{super::read::Node, *};
 
-    /// A subnet with a hostile name, one validator, and 255 miners that earn as much as their UIDs.
+    /// A subnet with escape codes in its name, one validator, and 255 miners. Each miner earns an amount equal to its
+    /// UID.
     pub(in crate::cli::page) fn view() -> View {
         let neuron =
             |uid| NeuronRecord { uid, name: format!("m{uid}"), mined: uid as f64, ..Default::default() };

@@ -1,4 +1,4 @@
-//! What the page and `taonet top` show, read through the public API of the nodes.
+//! Reads the data for the live page and for `taonet top` through the public API of the nodes.
 //!
 //! Rules:
 //! 1. The chain is read from the node with the highest block.
@@ -33,11 +33,11 @@ use tokio::time::timeout;
 
 /// A node that does not answer in this time is shown as silent.
 const ANSWER_TIME: Duration = Duration::from_secs(2);
-/// The blocks of one answer.
+/// The maximum number of blocks in one answer.
 pub(super) const MAX_BLOCKS: u64 = 240;
-/// The marks of one answer.
+/// The maximum number of marks in one answer. A mark is a notable event that the price chart shows.
 const MAX_MARKS: usize = 20;
-/// The price is read after every block with a multiple of this height, and around marks.
+/// The price is read at every height that is a multiple of this number, and before and after each mark.
 const PRICE_STEP: u64 = 20;
 
 /// A running network of this computer.
@@ -87,7 +87,7 @@ pub(super) struct Link {
 pub(super) struct Subnet {
     pub(super) netuid: u16,
     pub(super) name: String,
-    /// What the miners of a built-in subnet answer.
+    /// The question that the miners answer, if the subnet is built in.
     pub(super) question: Option<&'static str>,
     pub(super) registered_at: u64,
     pub(super) price: f64,
@@ -106,7 +106,7 @@ pub(super) struct Proposal {
     pub(super) nays: f64,
 }
 
-/// Some blocks, with the prices and marks of one subnet.
+/// A range of blocks, with the prices and marks of one subnet.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Blocks {
     blocks: Vec<Block>,
@@ -130,13 +130,13 @@ struct Reached {
 
 impl Live {
     pub(super) fn new(mut record: Record) -> Result<Live, ApiError> {
-        // After a new build, the system no longer tells the path of this program.
+        // Store the path now: once a rebuild replaces the binary, the system no longer reports a usable path.
         record.binary =
             std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
         Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new() })
     }
 
-    /// The record, with the processes that run now.
+    /// The record of the network, updated with any processes that were restarted.
     pub(super) fn record(&self) -> Record {
         let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
         record.find_restarted();
@@ -229,7 +229,7 @@ impl Live {
         Ok(all)
     }
 
-    /// The epoch of a block, as `taonet explain epoch` finds it.
+    /// Explains the epoch that ran in `block`, as `taonet explain epoch` does.
     pub(super) fn epoch(&self, netuid: u16, block: u64) -> Result<EpochRecord, ApiError> {
         let client = self.client()?;
         let (before, trace) = execute(&client, block).map_err(|error| error.error)?;
@@ -244,14 +244,16 @@ impl Live {
     }
 }
 
-/// Keeps the last [`MAX_MARKS`]. Contract calls are dropped first, so that they do not displace trades and events.
+/// Reduces the marks to [`MAX_MARKS`]. Drops contract calls first, so that they do not displace trades and events, and
+/// then the oldest marks.
 fn shorten(marks: &mut Vec<Mark>) {
     let surplus = marks.len().saturating_sub(MAX_MARKS);
     let calls = marks.extract_if(.., |mark| mark.kind == "call").take(surplus).count();
     marks.drain(..surplus - calls);
 }
 
-/// The marks of a block for one subnet, each with a command. Every Ethereum transaction has at least one.
+/// The marks of a block for one subnet. Each mark has a command that shows its details. Every Ethereum transaction gets
+/// at least one mark.
 fn block_marks(
     netuid: u16,
     block: u64,
@@ -298,7 +300,8 @@ fn highest(reached: Vec<Option<Reached>>) -> Result<BlockingClient, ApiError> {
     Ok(best.ok_or_else(|| ApiError::new(Code::Unknown, "NetworkDown", "no node answers", remedy))?.client)
 }
 
-/// A link is open if both ends answer, are connected, and let bytes pass.
+/// The state of the link between two nodes. It is open if both nodes answer, are connected, and neither cut nor mute
+/// the link.
 fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usize) -> Link {
     let ends = [(from, to), (to, from)].map(|(own, other)| {
         let (own, peer) = (reached[own].as_ref()?, &nodes[other].authority);

@@ -1,9 +1,11 @@
 //! `taonet top`: the live page in a terminal.
 //!
 //! Rules:
-//! 1. Keys, polls and commands have their own threads, so a node that hangs never blocks the keyboard.
-//! 2. A key that destroys something or needs a value writes its command into the prompt; Enter runs it.
-//! 3. Without a terminal, or with `--json`, it prints what it sees once.
+//! 1. Reading keys, polling the nodes and running commands happen on separate threads, so a node that hangs never
+//!    blocks the keyboard.
+//! 2. If the command of a key is destructive or needs a value, the key only writes the command into the prompt. Enter
+//!    then runs it.
+//! 3. Without a terminal, or with `--json`, the command prints the current state once and exits.
 
 use super::{
     commands,
@@ -51,7 +53,7 @@ enum Update {
     End,
 }
 
-/// What a key asks for, besides changing the view.
+/// What a key press requests, apart from changes to the view.
 #[derive(Debug, PartialEq, Eq)]
 enum KeyAction {
     Run(String),
@@ -80,7 +82,7 @@ impl Top {
     }
 }
 
-/// Adds what is new, and forgets what is old or was reverted.
+/// Adds new blocks and epochs to `seen`, and drops those that are old or were reverted.
 fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
     let before = std::mem::replace(&mut seen.network, live.network());
     let Some(subnet) = seen.subnet().or(seen.network.subnets.first()).cloned() else { return Ok(()) };
@@ -90,7 +92,7 @@ fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
         *seen = Overview { netuid, network: seen.network.clone(), ..Overview::default() };
     }
     if is_far && before.height > 0 {
-        // Reading would slow the warp that is running.
+        // The height has jumped, so a warp is running. Reading blocks now would slow it down.
         return Ok(());
     }
     let from = seen.prices.last().map_or(0, |(block, _)| *block).max(height.saturating_sub(MAX_BLOCKS)) + 1;

@@ -1,4 +1,4 @@
-//! Accounts: balances and stakes, the settings of coldkeys and hotkeys, locks, claims and commits.
+//! Formats accounts: their balances, stakes, locks, claims and commits, and the settings of coldkeys and hotkeys.
 
 use crate::cli::{
     names,
@@ -122,7 +122,7 @@ fn on_subnet(subnet: &proto::HotkeyOnSubnet) -> String {
     lines.0
 }
 
-/// The fields of a commitment: text as it is, other bytes in hexadecimal.
+/// Formats the fields of a commitment. Printable text stays text, and other bytes become hexadecimal.
 fn published(json: &str) -> String {
     let value: Value = serde_json::from_str(json).unwrap_or_default();
     let bytes = |field: &Value| -> Option<Vec<u8>> { serde_json::from_value(field["raw"].clone()).ok() };

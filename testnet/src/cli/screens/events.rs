@@ -1,4 +1,4 @@
-//! Events as text: accounts by their names, amounts in τ and α, and a sentence for those that move money or slots.
+//! Formats events. Accounts appear by name, and amounts in τ and α. Events that move money or UIDs become sentences.
 
 use crate::cli::{
     names,
@@ -11,8 +11,8 @@ use taonet_node::{Client, proto};
 
 const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
 
-/// The sentences of events, with their fields in braces. Other events, and those with an empty field, list their
-/// fields.
+/// The sentence for each event, with its fields in braces. An event is shown as a list of fields if it has no sentence,
+/// or if a field in its sentence is empty.
 const SENTENCES: [(&str, &str); 13] = [
     ("Transfer", "{from} sent {amount} to {to}"),
     (
@@ -48,12 +48,12 @@ pub(in crate::cli) fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> 
     amount(["tao_in", "tao_out"]).zip(amount(["alpha_out", "alpha_in"]))
 }
 
-/// Whether an event is a claim of nothing. Most blocks have some.
+/// Whether an event is a root claim whose amounts are all 0. Most blocks have such events.
 pub(in crate::cli) fn is_empty_claim(event: &proto::Event) -> bool {
     event.name == "RootClaimed" && fields(event).values().filter_map(Value::as_u64).all(|amount| amount == 0)
 }
 
-/// The events of a transaction, with the Ethereum addresses that they name in the place of their accounts.
+/// Replaces each account in a transaction's events with its Ethereum address, if one of the events names that address.
 pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
     let values = events.iter().flat_map(|event| fields(event).into_values());
     let addresses = values.filter_map(|value| Address::from_hex(value.as_str()?));
@@ -67,8 +67,9 @@ pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
     events
 }
 
-/// Adds hotkeys to the events of a block that have only UIDs, unless the output is JSON. Without a height, they are
-/// those of a dry run. A UID stays a number if its hotkey changed in the block, or if the state is no longer kept.
+/// Adds hotkeys to the events that name neurons only by UID, unless the output is JSON. `height` is `None` for the
+/// events of a dry run. A UID gets no hotkey if its hotkey changed in the block, or if the node no longer keeps the
+/// state.
 pub(in crate::cli) async fn add_hotkeys(
     client: &Client,
     output: Output,
@@ -92,7 +93,7 @@ pub(in crate::cli) async fn add_hotkeys(
     }
 }
 
-/// The hotkeys that had the same UID before and after a block.
+/// The hotkeys by UID, for each UID whose hotkey did not change in the block.
 async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BTreeMap<u64, String>> {
     let neurons = async |height: Option<u64>| {
         let client = height.map_or_else(|| client.clone(), |height| client.at(height));
@@ -115,7 +116,7 @@ fn earnings(fields: &Map<String, Value>) -> Option<String> {
     Some(paid.reduce(|all, next| all + ", " + &next).unwrap_or_else(|| "no miner earned anything".into()))
 }
 
-/// The text of a log that is the `Transfer` of ERC-20.
+/// Describes a contract's log, if the log is an ERC-20 `Transfer`.
 fn token_transfer(log: &Map<String, Value>) -> Option<String> {
     let [kind, from, to] = log.get("topics")?.as_array()?.as_slice() else { return None };
     let units = u128::from_str_radix(log.get("data")?.as_str()?.strip_prefix("0x")?, 16).ok()?;
@@ -124,7 +125,7 @@ fn token_transfer(log: &Map<String, Value>) -> Option<String> {
     is_transfer.then(|| format!("reports {units} units of its token from 0x{from} to 0x{to}"))
 }
 
-/// The symbol of a field that is an amount.
+/// The token symbol of a field, if the field is an amount.
 fn unit(event: &str, field: &str) -> Option<char> {
     match (event, field) {
         // The calls of a proposal are shown like events.
@@ -145,10 +146,11 @@ fn unit(event: &str, field: &str) -> Option<char> {
     }
 }
 
-/// Keeps a number and its unit on one line. No printable text has it.
+/// Stands for a space at which a line must not wrap, such as between a number and its unit. Printable text never
+/// contains this character.
 const JOINER: &str = "\0";
 
-/// The value of a field. Shares are shown as parts of 1.
+/// Formats the value of a field. Shares become decimals from 0 to 1.
 fn text(event: &str, field: &str, value: &Value) -> String {
     match (value, value.as_u64()) {
         (_, Some(number)) => match (field, unit(event, field)) {
@@ -166,7 +168,7 @@ fn text(event: &str, field: &str, value: &Value) -> String {
     }
 }
 
-/// An event behind a label.
+/// Formats an event, with `label` at the start of its line.
 pub(in crate::cli) fn event(label: &str, event: &proto::Event) -> String {
     let fields = fields(event);
     let field = |name: &str| match (name, traded(&fields)) {

@@ -1,4 +1,4 @@
-//! Governance, proposals, safe mode and guards.
+//! Formats governance, proposals, safe mode and guards.
 
 use super::events::{event, events};
 use crate::cli::{
@@ -8,7 +8,7 @@ use crate::cli::{
 use serde_json::Value;
 use taonet_node::proto;
 
-/// A later block, and how far it is from `height`.
+/// Formats a future block with its distance from `height`.
 fn later(block: u64, height: u64) -> String {
     format!("block {} (in {})", grouped(block), grouped(block.saturating_sub(height)))
 }
@@ -53,7 +53,7 @@ pub(super) fn safe_mode_state(until: Option<u64>, height: u64) -> String {
     until.map_or_else(|| "off".into(), |until| format!("on: no value moves until {}", later(until, height)))
 }
 
-/// A line for the screens about a whole network.
+/// The line that `taonet status` and `taonet top` show during safe mode.
 pub(in crate::cli) fn safe_mode_notice(until: u64) -> String {
     format!("safe mode: no value moves until block {}", grouped(until))
 }
@@ -97,7 +97,7 @@ pub(in crate::cli) fn proposal(answer: &proto::Proposal) -> String {
     format!("{text}\n{delegates}")
 }
 
-/// A proposed call. Its texts come from the proposer, who must not control the terminal.
+/// Formats a proposed call. The proposer chose its texts, so control characters are escaped.
 fn call(index: usize, call: &proto::ProposedCall) -> String {
     let arguments: Value = serde_json::from_str(&call.arguments_json).unwrap_or_default();
     if let Some(bytes) = arguments["bytes"].as_str().and_then(|digits| hex::decode(digits).ok()) {
@@ -117,7 +117,7 @@ fn failure(failed: &proto::FailedCall) -> String {
     wrap(&format!("  call {} fails with {}: ", failed.index, error.name), 6, &error.sentence)
 }
 
-/// What a proposal would change.
+/// Formats what a proposal would change.
 pub(super) fn preview(preview: &proto::Preview) -> String {
     if let Some(failed) = &preview.failure {
         return format!("\nIf it were executed now, nothing would change.\n{}", failure(failed));

@@ -1,4 +1,4 @@
-//! Answers of nodes as text. `--json` prints the answers themselves.
+//! Formats the answers of nodes as text. With `--json`, commands print the answers unformatted instead.
 
 mod accounts;
 mod events;
@@ -48,7 +48,7 @@ pub(super) fn status(status: &proto::Status) -> String {
 }
 
 fn date(timestamp_ms: u64) -> String {
-    /// The last second of the year 9999: the format has no later one.
+    /// The last second of the year 9999. The date format cannot show a later time.
     const LAST: u64 = 253_402_300_799;
     httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs((timestamp_ms / 1_000).min(LAST)))
 }
@@ -106,7 +106,7 @@ pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {
         + &forecast.preview.as_ref().map(governance::preview).unwrap_or_default()
 }
 
-/// What the events of a transaction cost in addition to its fee.
+/// The price that a transaction paid in addition to its fee, according to its events.
 pub(super) fn price_paid(events: &[proto::Event]) -> Option<u64> {
     let paid = events.iter().filter(|event| event.name == "PricePaid");
     paid.filter_map(|event| fields(event).get("amount")?.as_u64()).reduce(u64::saturating_add)

@@ -1,4 +1,4 @@
-//! Subnets: their pools, neurons, weights and parameters.
+//! Formats subnets: their pools, neurons, weights and parameters.
 
 use crate::cli::{
     names,
@@ -8,7 +8,7 @@ use taonet_node::{proto, roles::MinerScore};
 use taonet_simulator::explain::screen::SLOW_MOVING_PRICE;
 
 pub(in crate::cli) fn subnets(answer: &proto::Subnets) -> String {
-    // Root has members, but no emission of its own.
+    // The root network has no emission of its own.
     let emission = |subnet: &proto::Subnet| match (subnet.netuid, subnet.emits, subnet.emission_enabled) {
         (0, ..) => "",
         _ if gets_little_tao(subnet) => "little TAO",
@@ -32,7 +32,8 @@ pub(in crate::cli) fn subnets(answer: &proto::Subnets) -> String {
     format!("{table}{}", note.unwrap_or_default())
 }
 
-/// Whether a subnet's moving price is far below its price. The moving price follows a price only up to 1.
+/// Whether a subnet's moving price is far below its price. The moving price never rises above 1 TAO, so the comparison
+/// caps the price there too.
 fn gets_little_tao(subnet: &proto::Subnet) -> bool {
     let pool = pool(subnet);
     subnet.emits && subnet.emission_enabled && pool.moving_price < pool.price.min(1_000_000_000) / 2
@@ -42,7 +43,7 @@ fn name(subnet: &proto::Subnet) -> String {
     format!("{} {}", subnet.name, subnet.symbol).trim().to_owned()
 }
 
-/// The pool of a subnet, which nodes always send.
+/// The pool of a subnet. Nodes always send this field.
 fn pool(subnet: &proto::Subnet) -> proto::Pool {
     subnet.pool.clone().unwrap_or_default()
 }
@@ -89,7 +90,7 @@ fn epochs(subnet: &proto::Subnet) -> String {
     format!("{} run, tempo {}, {next}, which has {pending} α to pay so far", subnet.epochs, subnet.tempo)
 }
 
-/// Everything that keeps a subnet from emitting, and the command that changes it.
+/// Lists the reasons why a subnet does not emit, each with the command that removes the reason.
 fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
     let netuid = subnet.netuid;
     let sudo = |name| format!("sudo can run `taonet hparams set {name} true --netuid {netuid}`");
@@ -104,7 +105,7 @@ fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
 
 pub(in crate::cli) fn metagraph(metagraph: &proto::Metagraph) -> String {
     let height = metagraph.subnet.as_ref().map_or(0, |subnet| subnet.height);
-    // On this computer only the port matters.
+    // For an axon on this computer, show only the port.
     let axon = |axon: &proto::Axon| match axon.ip.as_str() {
         "127.0.0.1" => format!(":{}", axon.port),
         ip => format!("{ip}:{}", axon.port),
@@ -129,7 +130,7 @@ pub(in crate::cli) fn metagraph(metagraph: &proto::Metagraph) -> String {
     format!("{table}{}", note.unwrap_or_default())
 }
 
-/// A neuron's share of the miners' pay in all mechanisms, in 65,535ths.
+/// A neuron's share of the miners' pay over all mechanisms, where 65,535 means 1.
 pub(in crate::cli) fn incentive(neuron: &proto::Neuron, split: &[u32]) -> u32 {
     let parts = neuron.mechanism_incentives.iter().zip(split);
     let parts = parts.map(|(incentive, part)| incentive.saturating_mul(*part)).reduce(u32::saturating_add);
@@ -156,7 +157,8 @@ pub(in crate::cli) fn weights((weights, neurons): &(proto::Weights, Vec<proto::N
     }
 }
 
-/// Why the validators rate a miner as they do, given their scores of all miners; `None` if they have not asked it.
+/// Explains a miner's score, given the validators' scores of all miners. Returns `None` if no validator has queried the
+/// miner.
 pub(in crate::cli) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String> {
     let of = |uid| scores.iter().map(|(_, miner)| miner).filter(move |miner| miner.uid == uid);
     let mean = |uid| of(uid).map(|miner| miner.score).sum::<f64>() / of(uid).count() as f64;
@@ -177,7 +179,7 @@ pub(in crate::cli) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Optio
     Some(format!("Its score with the validators is {own:.4}{rank}.{cause}"))
 }
 
-/// What validators, by their names, saw of miners.
+/// Formats the scores of miners as a table. Each score comes with the name of its validator.
 pub(in crate::cli) fn scores(scores: &[(String, MinerScore)]) -> String {
     let name = |miner: &MinerScore| miner.hotkey.and_then(|hotkey| names::get(&hotkey.to_string()));
     let table = Table::new(scores)

@@ -1,4 +1,4 @@
-//! The screens as people see them. None is wider than a terminal.
+//! Tests the text of the screens, and that no screen is wider than a terminal.
 
 use super::*;
 use crate::screen::WIDTH;

@@ -1,4 +1,4 @@
-//! What accounts publish about themselves, the replacement of keys (peripherals.md), and payment channels.
+//! Transactions that publish data about an account, swap keys (peripherals.md), or use payment channels.
 
 use super::arguments::Subnet;
 use crate::cli::{
@@ -61,7 +61,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
     ]
 }
 
-/// An address for others.
+/// A network address that a neuron publishes.
 #[derive(Args)]
 struct Endpoint {
     #[command(flatten)]
@@ -78,7 +78,7 @@ struct Endpoint {
 }
 
 impl Endpoint {
-    /// The address as a number, and 4 or 6.
+    /// The IP address as a number, and its version: 4 or 6.
     fn ip(&self) -> (u128, u8) {
         match self.ip {
             IpAddr::V4(ip) => (u32::from(ip).into(), 4),
@@ -94,7 +94,7 @@ struct Axon {
     /// The protocol of the axon; each subnet defines its own numbers
     #[arg(long, default_value_t = 0)]
     protocol: u8,
-    /// The certificate of its key, as hex digits: a byte for the algorithm, then the public key
+    /// The axon's certificate, as hex digits: one byte for the algorithm, then the public key
     #[arg(long, value_name = "HEX", value_parser = bytes)]
     certificate: Option<Bytes>,
 }
@@ -117,7 +117,7 @@ struct Commitment {
     reset_bonds: bool,
 }
 
-/// The bytes of one argument. Clap would take a vector for several arguments.
+/// The bytes of one argument. The wrapper is needed because clap reads a `Vec` as a list of arguments.
 #[derive(Clone)]
 struct Bytes(Vec<u8>);
 

@@ -20,7 +20,7 @@ pub(super) struct Subnet {
 
 impl Subnet {
     pub(super) fn netuid(&self) -> u16 {
-        // One of the two is required.
+        // Clap requires one of the two arguments.
         self.positional.or(self.named).unwrap_or_default()
     }
 }
@@ -46,7 +46,7 @@ pub(super) struct HotkeyOnSubnet {
     pub(super) hotkey: Hotkey,
 }
 
-/// The account with a name; without one, the signer.
+/// Resolves `name` to an account. Without a name, returns the signer.
 pub(super) fn account_or(name: Option<&String>, signer: AccountId) -> Result<AccountId, ApiError> {
     name.map_or(Ok(signer), |name| names::account(name))
 }
@@ -57,18 +57,18 @@ pub(super) enum Switch {
     Off,
 }
 
-/// A part of a whole in billionths: `0.18` or `18%`.
+/// A fraction from 0 to 1, stored in billionths. It is written as `0.18` or `18%`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Fraction(pub(super) u64);
 
 impl Fraction {
-    /// The part of `whole`, rounded down.
+    /// This fraction of `whole`, rounded down.
     pub(super) fn of(self, whole: u64) -> u64 {
-        // A part is at most one, so the result is at most `whole`.
+        // A fraction is at most 1, so the result is at most `whole`.
         (u128::from(whole) * u128::from(self.0) / u128::from(RAO_PER_TAO)) as u64
     }
 
-    /// The part in 65,535ths, rounded down.
+    /// This fraction of 65,535, rounded down.
     pub(super) fn of_u16(self) -> u16 {
         self.of(u16::MAX.into()) as u16
     }
@@ -85,11 +85,11 @@ impl FromStr for Fraction {
     }
 }
 
-/// Whole numbers in the proportions of `parts` that sum to exactly `whole`: the remainder of the rounding goes to the
-/// first parts above 0. `None` if all parts are 0.
+/// Splits `whole` in the proportions of `parts`, so that the shares add up to exactly `whole`. The rounding remainder
+/// goes to the first parts that are not 0. Returns `None` if all parts are 0.
 pub(super) fn divide(parts: &[Fraction], whole: u16) -> Option<Vec<u16>> {
     let sum = parts.iter().fold(0u64, |sum, part| sum.saturating_add(part.0));
-    // Each is at most `whole`, as no part is more than the sum.
+    // Each share is at most `whole`, because no part is larger than the sum.
     let share =
         |part: &Fraction| Some((u128::from(whole) * u128::from(part.0)).checked_div(sum.into())? as u16);
     let mut shares: Vec<u16> = parts.iter().map(share).collect::<Option<_>>()?;

@@ -1,8 +1,7 @@
-//! Parameters, authorities, handovers, proposals, safe mode, guards, and the calls of development networks.
+//! Transactions for parameters, authorities, governance, safe mode, guards and development networks.
 
 use super::arguments::Hotkey;
 use crate::cli::{
-    chain_commands,
     commands::{self, ChainCommand, plan_tx, tx, typed},
     names::{self, account},
     session::{PlannedCall, Session},
@@ -16,10 +15,10 @@ use taonet_chain::{
 use taonet_node::ApiError;
 use taonet_subnets::amount::Tao;
 
-/// The word for the whole network where a subnet could be named.
+/// The argument that selects the whole network instead of a subnet.
 const WHOLE_NETWORK: &str = "network";
 
-/// All of them.
+/// The commands for parameters, authorities and development networks.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx("set-param|set-hyperparameter", |SetParam { name, value, netuid }, _| {
@@ -71,10 +70,10 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 
 #[derive(Args)]
 struct SetParam {
-    /// Its name, as in `taonet hparams list`
+    /// The name of the parameter, as in `taonet hparams list`
     #[arg(value_name = "NAME")]
     name: String,
-    /// Its new value
+    /// The new value
     #[arg(allow_hyphen_values = true)]
     value: String,
     /// The subnet, for a parameter of a subnet
@@ -111,17 +110,17 @@ struct AlphaValues {
     /// The subnet
     #[arg(long, short = 'u')]
     netuid: u16,
-    /// The lowest rate, in 65,535ths
+    /// The lowest rate, where 65535 means 1
     #[arg(long)]
     low: u16,
-    /// The highest rate, in 65,535ths
+    /// The highest rate, where 65535 means 1
     #[arg(long)]
     high: u16,
 }
 
 #[derive(Args)]
 struct SetAuthorities {
-    /// An authority, with its power if that is not 1; repeat it for each
+    /// An authority and its voting power, which is 1 by default; repeat the option for each authority
     #[arg(long = "authority", value_name = "ACCOUNT[=POWER]", required = true)]
     authorities: Vec<String>,
 }
@@ -152,7 +151,7 @@ struct Fund {
 struct DevSetParam {
     #[command(flatten)]
     setting: SetParam,
-    /// The value in the short form, which begins with the subnet or with `network`
+    /// The value, if the command is written as `SUBNET NAME VALUE` or `network NAME VALUE`
     #[arg(hide = true, allow_negative_numbers = true, conflicts_with = "netuid")]
     third: Option<String>,
 }
@@ -177,7 +176,7 @@ fn dev_set_param(DevSetParam { setting, third }: DevSetParam, _: AccountId) -> R
 pub(super) struct Impersonate {
     /// The account to act as; its key is not needed
     account: String,
-    /// The transaction, as after `taonet tx`
+    /// The transaction, written as it would be after `taonet tx`
     #[arg(last = true, required = true, value_name = "TRANSACTION")]
     words: Vec<String>,
 }
@@ -192,13 +191,13 @@ async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Res
     Ok(PlannedCall { call: Call::DevImpersonate { account, call }, ..plan })
 }
 
-/// The call that the words of a transaction mean for another account.
+/// Parses the words of a transaction, and makes its call as if `account` were the signer.
 pub(super) async fn inner_plan(
     session: &Session,
     words: &[String],
     account: AccountId,
 ) -> Result<PlannedCall, ApiError> {
-    let commands = chain_commands();
+    let commands = super::commands();
     let line = inner_line(&commands, words)?;
     let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
     command.plan(session, matches, account).await
@@ -229,7 +228,7 @@ pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<
 /// The word between the transactions of a proposal.
 const AND: &str = "and";
 
-/// Who governs, and proposals.
+/// The commands for proposals, votes and the handover of governance.
 pub(super) fn proposal_commands() -> Vec<ChainCommand> {
     vec![
         plan_tx("propose", propose)
@@ -291,10 +290,10 @@ pub(super) fn protection() -> Vec<ChainCommand> {
 
 #[derive(Args)]
 struct Propose {
-    /// Words for the voters, added as a remark; only the transactions have an effect
+    /// A note for the voters; it is added as a remark and has no effect
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
-    /// The transactions, as after `taonet tx`, with `and` between them
+    /// The transactions, written as they would be after `taonet tx`, with `and` between them
     #[arg(last = true, required = true, value_name = "TRANSACTION")]
     words: Vec<String>,
 }
@@ -316,10 +315,10 @@ async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Result<P
 struct Vote {
     /// The number of the proposal
     proposal: u32,
-    /// For it or against it
+    /// A vote for or against the proposal
     #[arg(value_name = "VOTE")]
     side: Choice,
-    /// Vote for the lockers of this hotkey, instead of with the signer's own lock
+    /// Vote with the stake that is locked to this hotkey, instead of with the signer's own lock
     #[arg(long, short = 'H', value_name = "ACCOUNT")]
     hotkey: Option<String>,
 }
@@ -340,7 +339,7 @@ struct Number {
 
 #[derive(Args)]
 struct HandOver {
-    /// An account, or `holders`; the signer's own account withdraws an offer
+    /// An account, or `holders`; name the signer's own account to withdraw an offer
     to: String,
 }
 
@@ -358,10 +357,10 @@ struct Guardian {
 #[derive(Args)]
 #[group(required = true)]
 struct SetGuard {
-    /// The most that can leave in a day, trades, fees and tips included [default: as it is]
+    /// The most that can leave the account in a day, including trades, fees and tips [default: unchanged]
     #[arg(long, value_name = "TAO")]
     daily: Option<Tao>,
-    /// A second key that can only freeze the signer [default: as it is]
+    /// A second key that can only freeze the signer [default: unchanged]
     #[arg(long, value_name = "ACCOUNT")]
     rescuer: Option<String>,
     /// Remove the limit

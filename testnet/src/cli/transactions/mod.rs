@@ -1,7 +1,7 @@
-//! The transactions: which arguments they take, and the calls that they become.
+//! Declares the transaction commands: their arguments, and the calls that they make.
 //!
-//! Every call of the chain has a command with its public name (`tx add-stake`). Calls that differ only by an option,
-//! such as a price limit, share one.
+//! Every call of the chain has a command that is named after the call, such as `tx add-stake`. Calls that differ only
+//! by an option, such as a price limit, share one command.
 
 mod accounts;
 mod arguments;
@@ -66,7 +66,7 @@ struct Transfer {
     /// The amount, in TAO
     #[arg(long, value_name = "TAO")]
     amount: Tao,
-    /// Fail if too little would be left for the signer's account to exist
+    /// Fail if the remaining balance would be too low to keep the signer's account alive
     #[arg(long)]
     keep_alive: bool,
 }
@@ -76,7 +76,7 @@ struct TransferAll {
     /// The receiver
     #[arg(long, alias = "dest", value_name = "ACCOUNT")]
     to: String,
-    /// Leave what the signer's account needs to exist
+    /// Leave the minimum balance that keeps the signer's account alive
     #[arg(long)]
     keep_alive: bool,
 }

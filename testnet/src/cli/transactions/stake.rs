@@ -1,4 +1,4 @@
-//! Stake, locks and delegation (staking.md, emission.md section 9).
+//! Transactions for stake, locks and delegation (staking.md, emission.md section 9).
 
 use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, account_or};
 use crate::cli::{
@@ -11,7 +11,7 @@ use taonet_chain::{AccountId, Call, RootClaimType};
 use taonet_node::ApiError;
 use taonet_subnets::amount::{Alpha, RAO_PER_TAO, Tao};
 
-/// Stake into and out of subnets.
+/// The commands that add and remove stake.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx("add-stake|add-stake-limit", |AddStake { netuid, hotkey, amount, limit }, signer| {
@@ -61,7 +61,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
     ]
 }
 
-/// Stake that moves to other hotkeys, subnets and accounts, and alpha that is destroyed.
+/// The commands that move stake to other hotkeys, subnets and accounts, or destroy alpha.
 pub(super) fn moves() -> Vec<ChainCommand> {
     vec![
         tx("move-stake", |to: MoveStake, signer| {
@@ -192,7 +192,7 @@ struct RemoveStakeFull {
     netuid: u16,
     #[command(flatten)]
     hotkey: Hotkey,
-    /// The lowest price, in TAO per alpha: everything is sold above it, or nothing
+    /// The lowest price, in TAO per alpha; nothing is sold unless the whole stake can be sold above it
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -201,7 +201,7 @@ struct RemoveStakeFull {
 struct UnstakeAll {
     #[command(flatten)]
     hotkey: Hotkey,
-    /// Sell nothing if everything together yields less
+    /// Sell nothing if all sales together would yield less than this amount
     #[arg(long, value_name = "TAO", default_value = "0", hide_default_value = true)]
     min_received: Tao,
 }
@@ -216,7 +216,7 @@ struct AddStakeBurn {
     /// The amount, in TAO
     #[arg(long, value_name = "TAO")]
     amount: Tao,
-    /// The highest price, in TAO per alpha: everything is bought below it, or nothing
+    /// The highest price, in TAO per alpha; nothing is bought unless the whole amount can be spent below it
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -226,13 +226,13 @@ struct Route {
     /// The subnet that the stake leaves
     #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
-    /// The subnet that receives it [default: the same]
+    /// The subnet that receives the stake [default: the origin subnet]
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: Option<u16>,
-    /// The amount, in alpha of the origin
+    /// The amount, in alpha of the origin subnet
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
-    /// Move nothing if it yields less alpha of the destination
+    /// Move nothing if the move would yield less than this amount of the destination's alpha
     #[arg(long, value_name = "ALPHA", default_value = "0", hide_default_value = true)]
     min_received: Alpha,
     /// The lowest average price of the origin's alpha, in alpha of the destination, fee included
@@ -258,7 +258,7 @@ struct MoveStake {
     /// The hotkey that the stake leaves [default: the signer]
     #[arg(long, value_name = "ACCOUNT")]
     origin_hotkey: Option<String>,
-    /// The hotkey that receives it
+    /// The destination hotkey
     #[arg(long = "dest-hotkey", visible_alias = "destination-hotkey", value_name = "ACCOUNT")]
     destination_hotkey: String,
     #[command(flatten)]
@@ -283,10 +283,10 @@ struct SwapStake {
     /// The subnet that the stake leaves
     #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
-    /// The subnet that receives it
+    /// The subnet that receives the stake
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: u16,
-    /// The amount, in alpha of the origin
+    /// The amount, in alpha of the origin subnet
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
     /// The lowest price of the origin's alpha, in alpha of the destination
@@ -297,7 +297,7 @@ struct SwapStake {
     allow_partial: bool,
 }
 
-/// Stake that is locked for conviction.
+/// The commands that lock stake for conviction.
 pub(super) fn locks() -> Vec<ChainCommand> {
     vec![
         tx("lock-stake", |LockStake { on, amount }, signer| {
@@ -337,14 +337,14 @@ struct LockStake {
 struct MoveLock {
     #[command(flatten)]
     subnet: Subnet,
-    /// The hotkey that receives it
+    /// The destination hotkey
     #[arg(long, visible_alias = "dest-hotkey", alias = "hotkey", short = 'H', value_name = "ACCOUNT")]
     destination_hotkey: String,
 }
 
 #[derive(Args)]
 struct LockMode {
-    /// Whether they decay
+    /// Whether the locks decay
     #[arg(value_name = "MODE")]
     mode: Decay,
     /// The subnet
@@ -354,19 +354,19 @@ struct LockMode {
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Decay {
-    /// They stay as they are
+    /// The locks keep their amount
     Perpetual,
-    /// They decay, and what has decayed can be unstaked
+    /// The locks decay, and the released stake can be unstaked
     Decaying,
 }
 
 #[derive(Args)]
 struct RejectLocked {
-    /// Whether such stake is rejected
+    /// Whether locked stake from other accounts is rejected
     enabled: Switch,
 }
 
-/// Takes, child hotkeys, automatic stake and root dividends.
+/// The commands for takes, child hotkeys, automatic stake and root dividends.
 pub(super) fn delegation() -> Vec<ChainCommand> {
     vec![
         plan_tx("set-take", set_take)
@@ -432,7 +432,7 @@ async fn set_take(session: &Session, to: Take, signer: AccountId) -> Result<Plan
     Ok(change_take(hotkey, present, to.take.of_u16()).into())
 }
 
-/// The call that changes the take of a hotkey, whether that raises or lowers it.
+/// Chooses the call that raises or lowers a hotkey's take, depending on its current take.
 pub(super) fn change_take(hotkey: AccountId, present: Option<u32>, take: u16) -> Call {
     match present {
         Some(present) if u32::from(take) < present => Call::DecreaseTake { hotkey, take },
@@ -444,10 +444,10 @@ pub(super) fn change_take(hotkey: AccountId, present: Option<u32>, take: u16) ->
 struct Children {
     #[command(flatten)]
     on: HotkeyOnSubnet,
-    /// The child hotkeys, separated by commas; they replace all former ones
+    /// The child hotkeys, separated by commas; they replace the current children
     #[arg(long, value_delimiter = ',', required = true, value_name = "KEY")]
     children: Vec<String>,
-    /// The part for each child, such as 0.25 or 25%
+    /// The proportion for each child, such as 0.25 or 25%
     #[arg(long, visible_alias = "prop", value_delimiter = ',', required = true, value_name = "PART")]
     proportions: Vec<Fraction>,
 }
@@ -474,7 +474,7 @@ struct ChildkeyTake {
 
 #[derive(Args)]
 struct AutoParent {
-    /// Whether it delegates
+    /// Whether the hotkey delegates to the owners of new subnets
     enabled: Switch,
     #[command(flatten)]
     hotkey: Hotkey,
@@ -501,16 +501,16 @@ struct ClaimType {
     /// What happens to dividends that are claimed
     #[arg(value_name = "TYPE")]
     choice: ClaimChoice,
-    /// Keep them only on these subnets, and sell them on the others
+    /// Keep the dividends only on these subnets, and sell them on the others
     #[arg(long, short = 'u', value_delimiter = ',')]
     netuids: Vec<u16>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum ClaimChoice {
-    /// Sell them, and stake the TAO on root
+    /// Sell the dividends, and stake the TAO on root
     Swap,
-    /// Keep them as stake on their subnet
+    /// Keep the dividends as stake on their subnet
     Keep,
 }
 

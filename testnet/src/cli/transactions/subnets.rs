@@ -1,4 +1,4 @@
-//! Subnets and registrations (registration.md).
+//! Transactions that create and manage subnets, and register neurons (registration.md).
 //!
 //! To register by proof of work (section 5), all cores search for a nonce whose seal meets the difficulty:
 //! 1. The chain accepts only solutions for its latest blocks, so all threads switch to each new block immediately.
@@ -226,8 +226,8 @@ pub(super) struct Register {
 }
 
 impl Register {
-    /// The call at a price. Others can raise the price a hundredfold in the same block, so the current price is also
-    /// the limit.
+    /// Makes the call. Its limit is the current `price` by default, because other registrations can raise the price a
+    /// hundredfold within the same block.
     pub(super) fn at(&self, signer: AccountId, price: Tao) -> Result<Call, ApiError> {
         let (netuid, hotkey) = (self.on.subnet.netuid(), self.on.hotkey.or(signer)?);
         Ok(match self.limit {
@@ -260,7 +260,7 @@ pub(super) struct RegisterPow {
 }
 
 impl RegisterPow {
-    /// The call with a solution.
+    /// Makes the call that submits `solution`.
     pub(super) fn with(&self, signer: AccountId, solution: &Solution) -> Result<Call, ApiError> {
         let Solution { block_number, nonce, seal } = *solution;
         let (netuid, coldkey) = (self.subnet.netuid(), account_or(self.coldkey.as_ref(), signer)?);
@@ -293,18 +293,18 @@ async fn register_pow(
         let hint = "Check that the node has the same version as this program.";
         ApiError::invalid(format!("invalid difficulty `{difficulty}`"), hint)
     })?;
-    // An invalid name is found before the work is done.
+    // Reject an invalid coldkey now, before the search begins.
     account_or(on.coldkey.as_ref(), signer)?;
     let threads = on.threads.or(thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
     let solution = solve(session, signer, difficulty, threads).await?;
     Ok(on.with(signer, &solution)?.into())
 }
 
-/// Nonces that a thread tries before it looks for a new block: a few milliseconds.
+/// How many nonces a thread tries before it checks for a new block. This takes a few milliseconds.
 const NONCES: u64 = 4_096;
 /// How often progress is shown.
 const PROGRESS: Duration = Duration::from_secs(1);
-/// Solutions that can wait to be read; one is enough.
+/// The capacity of the channel for solutions. Further solutions are dropped, because only one is needed.
 const WAITING: usize = 16;
 
 /// What the threads work on.
@@ -331,7 +331,7 @@ struct Shared {
     stop: AtomicBool,
 }
 
-/// Threads that search for solutions until this is dropped.
+/// The threads that search for solutions. They stop when the solver is dropped.
 struct Solver {
     shared: Arc<Shared>,
     threads: Vec<JoinHandle<()>>,
@@ -369,7 +369,7 @@ impl Drop for Solver {
     fn drop(&mut self) {
         self.shared.stop.store(true, Relaxed);
         for thread in self.threads.drain(..) {
-            // A thread that panicked has printed why.
+            // A thread that panicked has already printed its message.
             let _ = thread.join();
         }
     }
@@ -431,7 +431,7 @@ async fn solve(
     Ok(solution)
 }
 
-/// The speed and the expected time. On average, the difficulty is the number of hashes that are needed.
+/// Formats the hash rate and the expected time. The difficulty is the average number of hashes per solution.
 fn progress(tried: u64, elapsed: Duration, difficulty: u64, threads: usize, head: u64) -> String {
     let rate = tried as f64 / elapsed.as_secs_f64().max(1e-3);
     let expected = match rate > 0.0 {

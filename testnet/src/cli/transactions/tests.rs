@@ -1,4 +1,4 @@
-//! From the words of a command line to the exact call.
+//! Tests that each command line becomes exactly the expected call.
 
 use super::{
     arguments::{Fraction, divide},
@@ -54,7 +54,7 @@ fn call(words: &str) -> Result<Call, ApiError> {
     call(matches, signer())
 }
 
-/// Asserts that words become calls.
+/// Asserts that each command line becomes the given call.
 fn become_calls<'w>(table: impl IntoIterator<Item = (&'w str, Call)>) {
     for (words, expected) in table {
         assert_eq!(call(words), Ok(expected), "{words}");

@@ -1,14 +1,16 @@
-//! Weights: set openly, committed by hash and revealed, or time-locked (yuma.md section 10).
+//! Transactions that set weights openly, commit and reveal them, or commit them with a time lock (yuma.md section 10).
 //!
-//! The weights and the salt of a commit are stored until they are revealed:
-//! 1. They are stored before the commit is submitted, so they cannot be lost, and removed if the commit fails.
-//! 2. The name of their file is the committed hash, by which the node lists open commits.
+//! The weights and the salt of a commit are its secret. A file stores the secret until it is revealed:
+//! 1. The file is written before the commit is submitted, so the secret cannot be lost. It is removed if the commit
+//!    fails.
+//! 2. The file is named after the committed hash, because the node lists open commits by their hashes.
 //! 3. Only the user can read the file.
 //!
 //! The chain checks hidden weights only when they are revealed, which is too late to correct them. So:
 //! 4. Weights are checked before they are committed.
-//! 5. A reveal opens the newest commit that is due and valid, which ends the older ones. Invalid ones are skipped.
-//! 6. Where weights must be hidden, `weights set` commits them with a time lock, as the official SDK does.
+//! 5. `weights reveal` reveals the newest commit that is due and valid, and the chain then drops the older commits.
+//!    Invalid commits are skipped.
+//! 6. If a subnet requires commit-reveal, `weights set` commits the weights with a time lock, as the official SDK does.
 
 use super::arguments::Subnet;
 use crate::{
@@ -35,10 +37,10 @@ use taonet_subnets::yuma::{
     submission::{Commitment, WeightsPayload},
 };
 
-/// Numbers of 16 bits in a random salt.
+/// The length of a random salt, in 16-bit numbers.
 const SALT_NUMBERS: usize = 8;
 
-/// All of them.
+/// The commands that set, commit and reveal weights.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         plan_tx("set-weights|set-mechanism-weights", set)
@@ -98,7 +100,7 @@ async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Resu
 }
 
 impl Weights {
-    /// Finds the UIDs, and warns of weights that mean nothing.
+    /// Resolves names to UIDs, and warns if all weights are 0.
     async fn prepare(&mut self, session: &Session) -> Result<(), ApiError> {
         if self.weights.iter().all(|weight| *weight == 0.0) {
             session.output.warn("warning: all weights are 0, so this validator's stake supports no miner");
@@ -106,11 +108,11 @@ impl Weights {
         find_uids(session, self.subnet.netuid(), &mut self.uids).await
     }
 
-    /// The same for a commit, which is refused if it could not be revealed.
+    /// Like [`Weights::prepare`], and also refuses weights that the chain would reject when they are revealed.
     async fn prepare_commit(&mut self, session: &Session, signer: AccountId) -> Result<(), ApiError> {
         check_enabled(session, self.subnet.netuid()).await?;
         self.prepare(session).await?;
-        // These can change before the reveal.
+        // These errors cause only a warning, because their causes can disappear before the reveal.
         let may_pass = [
             CallError::UidVecContainInvalidOne,
             CallError::NeuronNoValidatorPermit,
@@ -141,7 +143,7 @@ impl Weights {
             .collect()
     }
 
-    /// The scores as parts of the best one, which gets 65,535.
+    /// Scales the scores so that the highest becomes 65,535.
     fn values(&self) -> Result<Vec<u16>, ApiError> {
         let (uids, weights) = (self.uids.len(), self.weights.len());
         if uids != weights {
@@ -149,7 +151,7 @@ impl Weights {
             return Err(ApiError::invalid(sentence, "Give one weight for each UID."));
         }
         let best = self.weights.iter().copied().fold(f64::MIN_POSITIVE, f64::max);
-        // Each part is from 0 to 65,535.
+        // Each value is from 0 to 65,535, so the cast loses nothing.
         Ok(self.weights.iter().map(|weight| (weight / best * f64::from(u16::MAX)).round() as u16).collect())
     }
 }
@@ -194,7 +196,7 @@ impl Secret {
         Ok(Secret { hash, hotkey, netuid, mechanism, uids, values, salt, version_key })
     }
 
-    /// The stored secret of a commit, if it was made here.
+    /// Reads the secret of a commit, if the commit was made on this computer.
     fn find(hash: &Hash) -> Result<Option<(Secret, PathBuf)>, ApiError> {
         let file = file(hash);
         let text = match fs::read_to_string(&file) {
@@ -209,7 +211,7 @@ impl Secret {
         Ok(Some((secret, file)))
     }
 
-    /// Why the chain would refuse these weights now.
+    /// Returns the error with which the chain would refuse these weights now, if any.
     async fn refusal(&self, session: &Session, signer: AccountId) -> Result<Option<ApiError>, ApiError> {
         let (mechanism, reveal) =
             (Mechanism { netuid: self.netuid, number: self.mechanism }, self.clone().into_reveal());
@@ -297,7 +299,7 @@ pub(super) struct RevealArgs {
 }
 
 impl RevealArgs {
-    /// The secret, if it is given in full.
+    /// Builds the secret from the arguments. Returns `None` if the arguments contain no weights.
     pub(super) fn secret(self, signer: AccountId) -> Option<Result<Secret, ApiError>> {
         let RevealArgs { subnet, mechanism, uids, weights, salt, version_key } = self;
         let is_given = !uids.is_empty();
@@ -334,7 +336,8 @@ async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Res
     Ok(PlannedCall { revealed, ..Call::BatchRevealWeights { netuid, reveals }.into() })
 }
 
-/// The secrets whose weights the chain accepts. If there is none, the error of the newest one.
+/// Returns the secrets whose weights the chain would accept. If it would accept none, returns the error of the newest
+/// secret.
 async fn valid(
     session: &Session,
     all: &[(Secret, PathBuf)],
@@ -353,7 +356,7 @@ async fn valid(
     Ok(valid)
 }
 
-/// The stored secrets of all commits that can be revealed now, oldest first; at least one.
+/// Reads the secrets of all commits that can be revealed now, oldest first. Fails if there is none.
 fn stored(commits: &proto::Commits) -> Result<Vec<(Secret, PathBuf)>, ApiError> {
     let found = due(commits)?.into_iter().filter_map(|hash| Secret::find(&hash).transpose());
     let found: Vec<_> = found.collect::<Result<_, ApiError>>()?;
@@ -405,14 +408,14 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
 pub(super) struct Timelocked {
     #[command(flatten)]
     weights: Weights,
-    /// The height from which the weights can be decrypted [default: the epoch in which they count]
+    /// The height from which the weights can be decrypted [default: the block of the epoch in which they take effect]
     #[arg(long, value_name = "HEIGHT")]
     round: Option<u64>,
 }
 
 impl Timelocked {
-    /// The call with the encrypted weights. They can be decrypted from `round` on, unless the arguments name another
-    /// one.
+    /// Makes the call with the encrypted weights. The chain can decrypt them from the height `round` on, unless
+    /// `--round` gives another height.
     pub(super) fn encrypt(
         self,
         signer: AccountId,
