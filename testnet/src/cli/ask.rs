@@ -1,8 +1,8 @@
 //! `taonet ask` buys answers from miners, and `taonet gateway` lets other programs do so.
 
 use super::{
-    keys, names, networks, session,
-    ui::{Outcome, Output, Signals, Table, amount, block_on, exact, harmless, shorten},
+    keys, lookup, names, session,
+    ui::{Outcome, Output, Signals, Table, amount, block_on, exact, shorten, without_control_codes},
 };
 use crate::network::neurons::TOUR;
 use clap::Args;
@@ -23,7 +23,7 @@ use taonet_subnets::neurons::{
     tour::{Challenge, Point, Tour},
 };
 
-/// The places of a round trip. Each is dictated as four digits.
+/// The number of places in a round trip. Four written or spoken digits give the coordinates of each place.
 const PLACES: usize = 12;
 
 const EXAMPLES: &str = "\
@@ -71,9 +71,9 @@ struct Buyer {
 
 impl Buyer {
     async fn connect(&self, global: &Global) -> Result<(Client, Market, AccountId), ApiError> {
-        let client = global.access.connect(&networks::address(global)?).await?;
+        let client = global.access.connect(&lookup::address(global)?).await?;
         let (status, output) = (client.status().await?, Output::from(global));
-        let key = super::keys::key(&session::key_name(self.key.clone(), &status, output)?)?;
+        let key = names::key(&session::key_name(self.key.clone(), &status, output)?)?;
         let payer = key.account();
         names::require_trusted(&status)?;
         session::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;
@@ -126,13 +126,14 @@ struct Trip {
     challenge: Challenge,
 }
 
-/// What the payments do to a subnet. Amounts are in base units.
+/// The effect of the payments on a subnet. Amounts are in base units.
 #[derive(Default, Serialize)]
 struct Effect {
     netuid: u16,
     name: String,
     paid: u64,
-    /// The alpha that the payments will buy at the current price, or with `collected_at` what they have bought.
+    /// The alpha that the payments will buy at the current price. If `collected_at` is set, the alpha that they have
+    /// bought.
     alpha: u64,
     alpha_price: u64,
     collected_at: Option<u64>,
@@ -204,7 +205,8 @@ fn random(end: usize) -> Result<usize, ApiError> {
     Ok(keys::entropy()?.iter().fold(0, |number, byte| number << 8 | usize::from(*byte)) % end)
 }
 
-/// Random examples from the test sets. With several subnets, each adds an input with the same right answer.
+/// Draws random examples from the test sets. If there are several subnets, an example joins one input from each subnet,
+/// and all these inputs have the same right answer.
 fn examples(subnets: &[(u16, String)], count: usize) -> Result<Vec<Example>, ApiError> {
     let none = || ApiError::invalid("taonet has no example for this", "Add an input, or ask see+hear.");
     let sets: Option<Vec<_>> =
@@ -236,7 +238,8 @@ fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u1
 }
 
 impl Effect {
-    /// Forecasts the effect. With `wait_from`, waits up to two tempos for the collections after that block.
+    /// Estimates how much alpha the payments will buy. If `wait_from` is a height, also waits up to two tempos for the
+    /// miners to collect after that height, and records the real amount.
     async fn measure(
         &mut self,
         client: &Client,
@@ -321,7 +324,7 @@ impl Report {
                 Some(block) => format!("by block {block} the miners collected, and bought {alpha} α"),
                 None => format!("the miners will collect it, and buy about {alpha} α at {price} τ"),
             };
-            lines.push(format!("paid       {} τ to {}; {effect}", exact(*paid), harmless(name)));
+            lines.push(format!("paid       {} τ to {}; {effect}", exact(*paid), without_control_codes(name)));
         }
         let deposits: u64 = self.purchases.iter().map(|purchase| purchase.deposit.units()).sum();
         if deposits > 0 {
@@ -341,7 +344,7 @@ impl Report {
         }
     }
 
-    /// The best guesses for one question, or the number of right answers for several.
+    /// Shows the best guesses if there is one question, and the number of right answers if there are several.
     fn summary(&self, beliefs: &[Belief]) -> String {
         if self.truths.len() > 1 {
             let right =
@@ -351,13 +354,14 @@ impl Report {
         let mut shares: Vec<(&str, u64)> = beliefs.iter().take(1).flat_map(Belief::shares).collect();
         shares.sort_by_key(|(_, share)| Reverse(*share));
         let likely = shares.iter().take(3).filter(|(_, share)| share * 100 >= WHOLE);
-        let shown: Vec<String> =
-            likely.map(|(guess, share)| format!("{} ({} %)", harmless(guess), share * 100 / WHOLE)).collect();
+        let shown: Vec<String> = likely
+            .map(|(guess, share)| format!("{} ({} %)", without_control_codes(guess), share * 100 / WHOLE))
+            .collect();
         if shown.is_empty() { "no guess".to_owned() } else { shown.join("  ") }
     }
 }
 
-/// An input for people: measurements as shades of grey, and a text as it is.
+/// Formats an input for the terminal: images and measurements become shades of gray, and text stays text.
 fn picture(subnet: &str, input: &str) -> String {
     let width = match (subnet, input.split_once(' ')) {
         ("see-hear", Some((see, hear))) => return [picture("see", see), picture("hear", hear)].join("\n"),

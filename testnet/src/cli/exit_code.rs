@@ -3,13 +3,13 @@
 //! A command that succeeds exits with 0. An error exits with 1, unless the command chooses one of the codes below.
 //! Nodes, miners and validators have more codes: see [`taonet_node::Error::exit_code`].
 
-use std::{fmt::Display, process::ExitCode};
+use std::{fmt::Display, io, process::ExitCode};
 use taonet_chain::Code;
 use taonet_node::ApiError;
 
-/// The exit code of a command that was used in a wrong way, or that could not do its work.
+/// The exit code of a command whose arguments or input files are invalid.
 pub(super) const EXIT_USAGE: u8 = 2;
-/// The exit code of a command that Ctrl-C ended: 128 and the number of the signal, as in shells.
+/// The exit code after Ctrl-C: 128 plus the number of the signal, as in shells.
 pub(super) const EXIT_INTERRUPTED: u8 = 130;
 
 /// The result of a command: its exit code, or an error.
@@ -28,8 +28,9 @@ impl CliError {
         ApiError::new(Code::Unknown, "CommandFailed", message, hint).into()
     }
 
-    pub(super) fn exit_code(self, exit_code: u8) -> CliError {
-        CliError { exit_code, ..self }
+    /// An error with the exit code [`EXIT_USAGE`].
+    pub(super) fn usage(message: impl Display, hint: &str) -> CliError {
+        CliError { exit_code: EXIT_USAGE, ..CliError::new(message, hint) }
     }
 }
 
@@ -37,4 +38,10 @@ impl From<ApiError> for CliError {
     fn from(error: ApiError) -> CliError {
         CliError { error, exit_code: 1 }
     }
+}
+
+/// An error of the operating system.
+pub(super) fn system(what: impl Display, error: &io::Error) -> ApiError {
+    let hint = "Check the permissions and limits (`ulimit -a`) of this user.";
+    ApiError::new(Code::Internal, "System", format!("{what}: {error}"), hint)
 }

@@ -2,35 +2,31 @@
 //!
 //! Rules for shards:
 //! 1. A command with `--shard` does its part of the work, and prints one line of JSON.
-//! 2. `join` prints what the command prints without `--shard`. It needs every shard, all of the same command.
-//! 3. It ignores other lines, and a shard that occurs again: it reads the logs of pods, which may be repeated.
+//! 2. `join` adds up these lines, and prints what the command would print without `--shard`. It needs the line of every
+//!    shard, and all lines must come from the same command.
+//! 3. `join` ignores other lines and duplicate shards, because its input may be the logs of pods that ran twice.
 
 use super::{
-    Taonet, offline,
-    scenario::files::network,
+    lookup::network_file,
+    offline,
     sim::{self, Partial, ShardResult},
-    ui::{CliError, EXIT_USAGE, Outcome, Output, block_on, system},
+    ui::{CliError, Outcome, Output, block_on, system},
 };
 use crate::network::{
     hosts,
     kubernetes::{Manifests, yaml},
     record::Home,
 };
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{
-    collections::BTreeMap, env, fmt::Display, fs, io, os::unix::process::CommandExt, path::PathBuf,
-    process::ExitCode,
+    collections::BTreeMap, env, fs, io, os::unix::process::CommandExt, path::PathBuf, process::ExitCode,
 };
 use taonet_simulator::lab;
 
-fn usage(message: impl Display, hint: &str) -> CliError {
-    CliError::new(message, hint).exit_code(EXIT_USAGE)
-}
-
 #[derive(Debug, Args)]
 pub(super) struct Start {
-    /// A node (n0, n1, …) or a neuron of the file
+    /// The name of a node (n0, n1, …) or of a neuron in the network file
     name: String,
     /// The network file, the same on every computer
     #[arg(long, value_name = "FILE", env = hosts::SETUP, hide_env_values = true)]
@@ -41,10 +37,10 @@ pub(super) struct Start {
     /// The port of a miner [default: a free one]
     #[arg(long)]
     port: Option<u16>,
-    /// The folder in which a program of your own starts [default: that of the file]
+    /// The folder in which your own program starts [default: the folder of the network file]
     #[arg(long, value_name = "FOLDER")]
     workdir: Option<PathBuf>,
-    /// Accept that everybody who reaches a node controls the network, because its keys are public
+    /// Accept that anyone who can reach a node controls the network, because the network's keys are public
     #[arg(long)]
     insecure: bool,
 }
@@ -57,33 +53,27 @@ fn host(text: &str) -> Result<String, &'static str> {
 }
 
 impl Start {
-    /// Becomes the process of the node or neuron.
+    /// Replaces this process with the process of the node or neuron.
     pub(super) fn run(self, output: Output) -> Outcome {
         if !self.insecure {
             let message =
                 "everybody who reaches these nodes controls the network, because its keys are public";
-            return Err(usage(
+            return Err(CliError::usage(
                 message,
                 "Use it only in a private network, and confirm that with --insecure.",
             ));
         }
-        let (options, _) = network(&self.setup, self.workdir)?;
+        let (options, _) = network_file(&self.setup, self.workdir)?;
         let file = self.setup.canonicalize().unwrap_or(self.setup);
         let (home, member) = (Home::find(), (self.name.as_str(), self.port.unwrap_or(0)));
         block_on(async {
             let command = hosts::command(&home, &options, &self.hosts, member, &mut output.screen()).await;
-            Err(
-                match command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec())
-                {
-                    error if error.kind() == io::ErrorKind::InvalidInput => {
-                        usage(error, "See `taonet start --help`.")
-                    }
-                    error => {
-                        system(format!("cannot start {} in {}", self.name, home.path().display()), &error)
-                            .into()
-                    }
-                },
-            )
+            let error =
+                command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec());
+            if error.kind() == io::ErrorKind::InvalidInput {
+                return Err(CliError::usage(error, "See `taonet start --help`."));
+            }
+            Err(system(format!("cannot start {} in {}", self.name, home.path().display()), &error).into())
         })
     }
 }
@@ -99,7 +89,7 @@ pub(super) struct Kubernetes {
     /// The network file
     #[arg(long, value_name = "FILE", required_unless_present = "shards", conflicts_with_all = ["shards", "words"])]
     setup: Option<PathBuf>,
-    /// The beginning of the name of every object
+    /// The prefix of the name of every Kubernetes object
     #[arg(long, default_value = "taonet")]
     name: String,
     /// The image with taonet
@@ -117,25 +107,27 @@ pub(super) struct Kubernetes {
 }
 
 impl Export {
-    pub(super) fn run(self, output: Output) -> Outcome {
+    /// Prints the manifests. `parser` is the whole command line, which must accept the command of a Job.
+    pub(super) fn run(self, parser: clap::Command, output: Output) -> Outcome {
         let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
         let manifests = Manifests { name, image, programs_image };
         let objects = if let Some(file) = setup {
-            let (options, text) = network(&file, None)?;
+            let (options, text) = network_file(&file, None)?;
             manifests.network(&options, &text)
         } else {
             let line = ["taonet"].into_iter().chain(words.iter().map(String::as_str)).chain(["--shard=0/1"]);
-            Taonet::try_parse_from(line).map_err(|error| {
+            parser.try_get_matches_from(line).map_err(|error| {
                 let text = error.to_string();
                 let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
-                usage(
+                CliError::usage(
                     format!("the Job could not run: {why}"),
                     "After --, write sim storm or lab consensus-map.",
                 )
             })?;
             manifests.job(&words, shards.unwrap_or(1))
         };
-        let objects = objects.map_err(|what| usage(what, "See `taonet export kubernetes --help`."))?;
+        let objects =
+            objects.map_err(|what| CliError::usage(what, "See `taonet export kubernetes --help`."))?;
         output.result(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || yaml(&objects));
         Ok(ExitCode::SUCCESS)
     }
@@ -169,9 +161,9 @@ impl Join {
     }
 }
 
-/// The sum of all shards in a text, or the first that failed.
+/// Adds up the results of all shards in `text`. If a shard failed, returns the first failure.
 fn joined(text: &str) -> Result<Partial, CliError> {
-    let wrong = |message: String| usage(message, "Pass the output of every shard of one command.");
+    let wrong = |message: String| CliError::usage(message, "Pass the output of every shard of one command.");
     let lines: Vec<ShardResult> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     if let Some(pair) = lines.windows(2).find(|pair| pair[0].work != pair[1].work) {
         return Err(wrong(format!(

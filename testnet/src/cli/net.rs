@@ -1,38 +1,43 @@
 //! `taonet net`: injects faults into a running network and removes them.
 //!
 //! Rules:
-//! 1. Commands work on any running network, through its `network.json`.
+//! 1. The commands find a running network through its `network.json`.
 //! 2. A fault has taken effect when its command ends. Every command says whether the nodes can still make blocks.
-//! 3. `heal` waits until all running nodes have the same next block, or the same last one where blocks are made on
-//!    request.
-
-mod nodes;
+//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made on request, it waits until they
+//!    agree on the last block.
+//!
+//! Rules for `kill`, `pause`, `resume` and `restart`:
+//! 4. Before it changes anything, the command checks that the action is possible for every named process.
+//! 5. `all` selects the processes whose state the action would change. The command lists the others as unchanged.
+//! 6. If the action fails for one process, the command continues with the others.
+//! 7. The command starts all restarted neurons before it waits for any of them, because a validator needs its miners.
 
 use super::{
-    networks::{find_only, standstill, statuses},
+    lookup::find_only,
+    networks::{statuses, why_no_blocks},
     ui::{CliError, Outcome, Output, Table, block_on, prefix, system},
 };
 use crate::network::{
+    epochs,
     links::{Change, Faults, Quorum},
-    node::{self, NetworkError, Node, NodeState},
+    neurons,
+    node::{self, Node, NodeState},
+    process::Process,
     record::{NodeRecord, Record},
-    time::{Productions, word},
+    time::{Productions, mode_name},
 };
+use crate::screen::Screen;
 use clap::{Args, Subcommand};
-use nodes::{Action, named, partition, select};
 use serde_json::{Value, json};
-use std::{process::ExitCode, time::Duration, time::Instant};
+use std::{
+    process::ExitCode,
+    time::{Duration, Instant},
+};
 use taonet_node::{cli::Global, proto::Status};
 use taonet_p2p::{LinkFaults, LinkStatus};
 
-#[derive(Debug, Args)]
-pub(super) struct Net {
-    #[command(subcommand)]
-    command: Command,
-}
-
 #[derive(Debug, Subcommand)]
-enum Command {
+pub(super) enum Net {
     /// Show the nodes and every link with a fault
     Show,
     #[command(flatten)]
@@ -69,14 +74,14 @@ pub(super) enum Processes {
 
 #[derive(Debug, Args)]
 pub(super) struct Names {
-    /// Their names (n0 val-a …), or all; in `taonet net`, all means the nodes
+    /// The names of nodes or neurons (n0 val-a …), or all; in `taonet net`, all selects only the nodes
     #[arg(required = true)]
     names: Vec<String>,
 }
 
 #[derive(Debug, Args)]
-struct LinkArgs {
-    /// One end: a node, or all
+pub(super) struct LinkArgs {
+    /// The first end of the link: a node, or all
     from: String,
     /// The other end
     #[arg(default_value = "all")]
@@ -93,21 +98,21 @@ struct LinkArgs {
     /// Cut the connection
     #[arg(long, group = "status")]
     cut: bool,
-    /// Hold back what the first end sends; it still receives
+    /// Hold back the messages that the first end sends; that end still receives messages
     #[arg(long, group = "status")]
     mute: bool,
-    /// Neither cut nor mute
+    /// Reopen a link that is cut or muted
     #[arg(long, group = "status")]
     open: bool,
     /// Change only the direction from the first end to the other
     #[arg(long)]
     one_way: bool,
-    /// The seed of jitter and loss
+    /// The random seed for jitter and loss
     #[arg(long)]
     seed: Option<u64>,
 }
 
-/// A time with its unit: `40ms`, `0.5s`.
+/// Parses a duration with its unit: `40ms`, `0.5s`.
 fn time(text: &str) -> Result<Duration, &'static str> {
     let (number, unit_ms) = match text.strip_suffix("ms") {
         Some(number) => (number, 1.0),
@@ -119,7 +124,7 @@ fn time(text: &str) -> Result<Duration, &'static str> {
         .ok_or("expected a time up to a minute, such as 40ms or 0.5s")
 }
 
-/// A loss in millionths, from `1%` or `1`.
+/// Parses a percentage such as `1%` or `1`, and returns it in millionths.
 fn loss(text: &str) -> Result<u32, &'static str> {
     let percent = text.trim_end_matches('%').trim().parse().ok().filter(|p: &f64| (0.0..=100.0).contains(p));
     percent
@@ -127,18 +132,11 @@ fn loss(text: &str) -> Result<u32, &'static str> {
         .ok_or("expected a loss from 0% to 100%, such as 0.5%")
 }
 
-impl Net {
-    pub(super) fn run(self, global: &Global) -> Outcome {
-        let record = find_only(global.network.as_deref())?;
-        block_on(self.command.run(record, Output::from(global), false)).map(|()| ExitCode::SUCCESS)
-    }
-}
-
 impl Processes {
-    /// The command outside `taonet net`, where `all` includes the neurons.
+    /// Runs `taonet kill`, `pause`, `resume` or `restart`. Unlike in `taonet net`, `all` includes the neurons.
     pub(super) fn run(self, global: &Global) -> Outcome {
-        let (record, command) = (find_only(global.network.as_deref())?, Command::Processes(self));
-        block_on(command.run(record, Output::from(global), true)).map(|()| ExitCode::SUCCESS)
+        let (record, command) = (find_only(global.network.as_deref())?, Net::Processes(self));
+        block_on(command.execute(record, Output::from(global), true)).map(|()| ExitCode::SUCCESS)
     }
 
     async fn apply(
@@ -155,31 +153,36 @@ impl Processes {
         };
         let done = action.run(record, &names.names, with_neurons, &mut output.screen()).await;
         if action == Action::Resume {
-            // A paused node could not be told about changes of its links.
-            read(record)?.tell(record).await?;
+            // Send the link settings again, because a paused node has missed any changes.
+            read(record)?.send(record).await?;
         }
         done
     }
 }
 
-impl Command {
-    async fn run(self, mut record: Record, output: Output, with_neurons: bool) -> Result<(), CliError> {
+impl Net {
+    pub(super) fn run(self, global: &Global) -> Outcome {
+        let record = find_only(global.network.as_deref())?;
+        block_on(self.execute(record, Output::from(global), false)).map(|()| ExitCode::SUCCESS)
+    }
+
+    async fn execute(self, mut record: Record, output: Output, with_neurons: bool) -> Result<(), CliError> {
         // A node that was just started has no connections yet.
-        let starts_nodes = matches!(self, Command::Processes(Processes::Resume(_) | Processes::Restart(_)));
+        let starts_nodes = matches!(self, Net::Processes(Processes::Resume(_) | Processes::Restart(_)));
         let done = match self {
-            Command::Show => String::new(),
-            Command::Processes(processes) => processes.apply(&mut record, with_neurons, output).await?,
-            Command::Partition { groups } => cut(&record, &groups).await?,
-            Command::Heal { all } => heal(&record, all, output).await?,
-            Command::Link(link) => change(&record, link).await?,
+            Net::Show => String::new(),
+            Net::Processes(processes) => processes.apply(&mut record, with_neurons, output).await?,
+            Net::Partition { groups } => cut(&record, &groups).await?,
+            Net::Heal { all } => heal(&record, all, output).await?,
+            Net::Link(link) => change(&record, link).await?,
         };
         let (faults, statuses) = (read(&record)?, statuses(&record).await);
-        let (reach, productions) = (Quorum::of(&record, &statuses), Productions::ask(&record).await);
-        let mut value = as_json(&record, &faults, &statuses, reach, &done);
-        value["blocks"] = json!(productions.common().map(word));
+        let (quorum, productions) = (Quorum::of(&record, &statuses), Productions::ask(&record).await);
+        let mut value = as_json(&record, &faults, &statuses, quorum, &done);
+        value["blocks"] = json!(productions.common().map(mode_name));
         output.result(&value, || {
             let what = if done.is_empty() { show(&record, &faults, &statuses) } else { done.clone() + "\n" };
-            what + &standstill((!starts_nodes).then_some(reach), &productions)
+            what + &why_no_blocks((!starts_nodes).then_some(quorum), &productions)
         });
         Ok(())
     }
@@ -189,10 +192,10 @@ fn read(record: &Record) -> Result<Faults, CliError> {
     Ok(Faults::read(record).map_err(|error| system("links.toml", &error))?)
 }
 
-/// Stores the links and tells the nodes. Returns a line about the nodes that could not be told.
+/// Stores the link settings and sends them to the running nodes. Returns a line that names the other nodes.
 async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
     faults.write(record).map_err(|error| system("links.toml", &error))?;
-    let absent = faults.tell(record).await?;
+    let absent = faults.send(record).await?;
     if absent.is_empty() {
         return Ok(String::new());
     }
@@ -215,7 +218,7 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
     let later = apply(record, &faults).await?;
     let mut nodes = Vec::new();
     for node in record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
-        let client = node.connect().await.map_err(|error| NetworkError::of(node, error))?;
+        let client = node.connect().await.map_err(|error| node.failure(error))?;
         nodes.push(Node { record: node.clone(), client });
     }
     if nodes.len() * 3 <= record.nodes.len() * 2 {
@@ -223,7 +226,7 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
     }
     let mut height = 0;
     for node in &nodes {
-        let status = node.client.status().await.map_err(|error| NetworkError::of(&node.record, error))?;
+        let status = node.client.status().await.map_err(|error| node.record.failure(error))?;
         height = height.max(status.height);
     }
     let agreed = if Productions::ask(record).await.is_held() {
@@ -295,7 +298,7 @@ fn show(record: &Record, faults: &Faults, statuses: &[Option<Status>]) -> String
     table.to_string() + &links.collect::<String>()
 }
 
-/// A line for each link with a fault; one line for both directions if they are the same.
+/// Returns a line for each link with a fault. Two directions with the same faults share a line.
 fn links(record: &Record, faults: &Faults) -> Vec<String> {
     let line = |((from, to), link): ((usize, usize), LinkFaults)| {
         let both = faults.link(to, from) == link;
@@ -306,10 +309,10 @@ fn links(record: &Record, faults: &Faults) -> Vec<String> {
         let (from, to) = (&record.nodes.get(from)?.name, &record.nodes.get(to)?.name);
         Some(format!("{from} {arrow} {to}  {}", describe(&link)))
     };
-    faults.broken().filter_map(line).collect()
+    faults.faulty_links().filter_map(line).collect()
 }
 
-/// `latency 40 ms ± 10 ms, loss 1 %`.
+/// Describes the faults of a link: `latency 40 ms ± 10 ms, loss 1 %`.
 fn describe(link: &LinkFaults) -> String {
     let (latency, jitter) = (link.latency.as_millis(), link.jitter.as_millis());
     let parts = [
@@ -332,7 +335,7 @@ fn as_json(
     record: &Record,
     faults: &Faults,
     statuses: &[Option<Status>],
-    reach: Quorum,
+    quorum: Quorum,
     done: &str,
 ) -> Value {
     let node = |(node, status): (&NodeRecord, &Option<Status>)| {
@@ -355,15 +358,176 @@ fn as_json(
         "done": done,
         "seed": faults.seed,
         "nodes": record.nodes.iter().zip(statuses).map(node).collect::<Vec<_>>(),
-        "links": faults.broken().map(link).collect::<Vec<_>>(),
-        "reach": reach,
-        "moving": reach.suffices(),
+        "links": faults.faulty_links().map(link).collect::<Vec<_>>(),
+        "reach": quorum,
+        "moving": quorum.suffices(),
     })
+}
+
+/// What a command does to the processes of nodes and neurons.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Action {
+    Kill,
+    Pause,
+    Resume,
+    Restart,
+}
+
+impl Action {
+    fn past(self) -> &'static str {
+        match self {
+            Action::Kill => "killed",
+            Action::Pause => "paused",
+            Action::Resume => "resumed",
+            Action::Restart => "restarted",
+        }
+    }
+
+    /// Whether the action changes a process that is in this state.
+    fn changes(self, state: NodeState) -> bool {
+        match self {
+            Action::Kill => state != NodeState::Ended,
+            Action::Pause => state == NodeState::Running,
+            Action::Resume => state == NodeState::Paused,
+            Action::Restart => true,
+        }
+    }
+
+    /// Applies the action and returns a summary. An error contains the summary too. If `with_neurons` is set, `all`
+    /// includes the neurons.
+    async fn run(
+        self,
+        record: &mut Record,
+        names: &[String],
+        with_neurons: bool,
+        screen: &mut Screen,
+    ) -> Result<String, CliError> {
+        let (chosen, unchanged) = self.choose(record, names, with_neurons)?;
+        let (mut done, mut failed, mut starting) = (Vec::new(), None, Vec::new());
+        for index in chosen {
+            let result = match (self, index.checked_sub(record.nodes.len())) {
+                (Action::Kill, None) => node::kill(&record.nodes[index]),
+                (Action::Pause, None) => node::pause(&record.nodes[index]),
+                (Action::Resume, None) => node::resume(&record.nodes[index]).await.map(drop),
+                (Action::Restart, None) => node::restart(record, index).await.map(drop),
+                (Action::Kill, Some(neuron)) => neurons::kill(&record.neurons[neuron]),
+                (Action::Pause, Some(neuron)) => neurons::pause(&record.neurons[neuron]),
+                (Action::Resume, Some(neuron)) => {
+                    record.neurons[neuron].process.iter().for_each(Process::resume);
+                    Ok(())
+                }
+                (Action::Restart, Some(neuron)) => {
+                    neurons::restart(record, neuron).await.map(|started| starting.push((neuron, started)))
+                }
+            };
+            match result {
+                Ok(()) => done.push(index),
+                Err(failure) => failed = failed.or(Some(failure)),
+            }
+        }
+        for (index, (client, nonce)) in starting {
+            let neuron = &record.neurons[index];
+            screen.status(&format!(" waiting until {} works", neuron.name));
+            if let Err(failure) = epochs::serving_again(&client, neuron, nonce, record.slot_ms).await {
+                done.retain(|one| *one != record.nodes.len() + index);
+                failed = failed.or(Some(failure));
+            }
+            screen.end_status();
+        }
+        let done = if done.is_empty() { "none".to_owned() } else { named(record, &done) };
+        let summary = format!("{}: {done}{}", self.past(), left_as_they_are(record, &unchanged));
+        let Some(mut error) = failed else { return Ok(summary) };
+        // The summary goes between the message and the log lines below it.
+        let end = error.sentence.find('\n').unwrap_or(error.sentence.len());
+        error.sentence.insert_str(end, &format!("\n{summary}"));
+        Err(error.into())
+    }
+
+    /// Returns the indices of the processes to change, and of those to leave unchanged (rules 4 and 5). An index counts
+    /// the nodes first, and then the neurons.
+    fn choose(
+        self,
+        record: &Record,
+        names: &[String],
+        with_neurons: bool,
+    ) -> Result<(Vec<usize>, Vec<usize>), CliError> {
+        let members: Vec<_> = record.members().collect();
+        let all = if with_neurons { members.len() } else { record.nodes.len() };
+        let chosen = select_of(record, names, members.len(), all)?;
+        let state = |index: &usize| NodeState::of(members[*index].1);
+        if split(names).any(|name| name == "all") {
+            return Ok(chosen.into_iter().partition(|index| self.changes(state(index))));
+        }
+        match chosen.iter().find(|index| self != Action::Restart && state(index) == NodeState::Ended) {
+            Some(&ended) => Err(node::not_running(members[ended].0, members[ended].2).into()),
+            None => Ok((chosen, Vec::new())),
+        }
+    }
+}
+
+fn left_as_they_are(record: &Record, indices: &[usize]) -> String {
+    let left = indices.iter().filter_map(|index| record.members().nth(*index));
+    let left: Vec<_> =
+        left.map(|(name, process, _)| format!("{name} ({})", NodeState::of(process).name())).collect();
+    if left.is_empty() { String::new() } else { format!("\nleft as they are: {}", left.join(" ")) }
+}
+
+fn split(names: &[String]) -> impl Iterator<Item = &str> {
+    names.iter().flat_map(|names| names.split(',')).filter(|name| !name.is_empty())
+}
+
+/// Resolves a list of node names, which may contain `all`, to indices.
+fn select(record: &Record, names: &[String]) -> Result<Vec<usize>, CliError> {
+    select_of(record, names, record.nodes.len(), record.nodes.len())
+}
+
+/// Resolves names among the first `known` members of the network. The name `all` selects the first `all` members.
+fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Result<Vec<usize>, CliError> {
+    let kind = if known > record.nodes.len() { "node or neuron" } else { "node" };
+    let mut selected = Vec::new();
+    for name in split(names) {
+        if name == "all" {
+            selected.extend(0..all);
+            continue;
+        }
+        let index = record.member_names().take(known).position(|one| one == name);
+        selected.push(index.ok_or_else(|| {
+            let all = named(record, &(0..known).collect::<Vec<_>>());
+            CliError::new(format!("{} has no {kind} {name}", record.id), &format!("Name one of: {all} all"))
+        })?);
+    }
+    selected.sort_unstable();
+    selected.dedup();
+    Ok(selected)
+}
+
+/// Parses groups of nodes such as `n0,n1 / n2,n3`. Nodes that are not named form one more group.
+fn partition(record: &Record, words: &[String]) -> Result<Vec<Vec<usize>>, CliError> {
+    let mut groups = Vec::new();
+    for group in words.join(" ").split('/') {
+        let names: Vec<String> = group.split_whitespace().map(str::to_owned).collect();
+        groups.push(select(record, &names)?);
+    }
+    let named = groups.concat();
+    groups.push((0..record.nodes.len()).filter(|node| !named.contains(node)).collect());
+    groups.retain(|group| !group.is_empty());
+    let twice = groups.concat().len() != record.nodes.len();
+    if twice || groups.len() < 2 {
+        let message = if twice { "a node is in two groups" } else { "a partition needs at least two groups" };
+        return Err(CliError::new(message, "Example: taonet net partition n0,n1 / n2,n3"));
+    }
+    Ok(groups)
+}
+
+/// Joins the names of the nodes and neurons with these indices.
+fn named(record: &Record, nodes: &[usize]) -> String {
+    nodes.iter().filter_map(|&index| record.member_names().nth(index)).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::lookup::tests::record;
 
     #[test]
     fn times_and_losses_are_read_with_their_units() {
@@ -380,5 +544,49 @@ mod tests {
         let slow = LinkFaults { latency, jitter, loss_ppm: 5_000, ..LinkFaults::default() };
         assert_eq!(describe(&slow), "latency 40 ms ± 10 ms, loss 0.5 %");
         assert_eq!(describe(&LinkFaults { status: LinkStatus::Cut, ..LinkFaults::default() }), "cut");
+    }
+
+    fn words(text: &str) -> Vec<String> {
+        text.split(' ').map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn groups_are_read_however_they_are_spaced() {
+        let record = record("quiet-falcon", 4);
+        let read = |text: &str| partition(&record, &words(text)).map_err(|error| error.error.sentence);
+        let halves = Ok(vec![vec![0, 1], vec![2, 3]]);
+        for text in ["n0,n1 / n2,n3", "n0,n1/n2,n3", "n0 n1 / n2 n3", "n1,n0 /", "n0,n1", "/ n0 n1 / n3 n2"] {
+            assert_eq!(read(text), halves, "{text}");
+        }
+        assert_eq!(read("n3"), Ok(vec![vec![3], vec![0, 1, 2]]));
+        assert_eq!(read("n0 / n1 / n2 / n3").map(|groups| groups.len()), Ok(4));
+        for (text, why) in [
+            ("all", "a partition needs at least two groups"),
+            ("n0 / n0,n1", "a node is in two groups"),
+            ("n0 / n9", "quiet-falcon has no node n9"),
+        ] {
+            assert_eq!(read(text), Err(why.to_owned()), "{text}");
+        }
+    }
+
+    #[test]
+    fn all_selects_the_nodes_that_the_command_would_change() {
+        let mut record = record("quiet-falcon", 3);
+        record.nodes[1].process = Some(Process::this());
+        let choose = |action: Action| action.choose(&record, &words("all"), false).expect("some");
+        assert_eq!(choose(Action::Kill), (vec![1], vec![0, 2]));
+        assert_eq!(choose(Action::Pause), (vec![1], vec![0, 2]));
+        assert_eq!(choose(Action::Resume), (vec![], vec![0, 1, 2]));
+        assert_eq!(choose(Action::Restart), (vec![0, 1, 2], vec![]));
+        assert_eq!(left_as_they_are(&record, &[0, 1]), "\nleft as they are: n0 (stopped) n1 (running)");
+    }
+
+    #[test]
+    fn a_named_node_that_does_not_run_is_an_error_before_anything_happens() {
+        let mut record = record("quiet-falcon", 3);
+        record.nodes[1].process = Some(Process::this());
+        let error = Action::Pause.choose(&record, &words("n1 n2"), false).expect_err("n2 does not run").error;
+        assert_eq!(error.sentence, "n2: it does not run");
+        assert_eq!(Action::Pause.choose(&record, &words("n1"), false).expect("it runs"), (vec![1], vec![]));
     }
 }

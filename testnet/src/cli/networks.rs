@@ -1,134 +1,39 @@
-//! The networks on this computer: which one a command means, and `taonet ls`, `status`, `logs`, `accounts` and `down`.
+//! The commands that show and stop the networks on this computer: `taonet ls`, `status`, `logs`, `accounts` and `down`.
 
-use super::ui::{CliError, Outcome, Output, Table, block_on, grouped, prefix, reader_gone};
+use super::{
+    lookup::{find, find_only},
+    ui::{CliError, Outcome, Output, Table, block_on, grouped, prefix, reader_gone},
+};
 use crate::network::{
     links::Quorum,
-    node::{NetworkError, NodeState},
+    node::NodeState,
     plan::Preset,
     process::stop_all,
     record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record},
-    time::{Productions, word},
+    time::{Productions, mode_name},
 };
 use clap::Args;
 use serde_json::{Value, json};
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom, Write, stdout},
-    net::{TcpStream, ToSocketAddrs},
-    path::PathBuf,
     process::ExitCode,
     time::Duration,
 };
-use taonet_chain::Code;
-use taonet_node::{ApiError, cli::Global, proto, telemetry::last_lines};
+use taonet_node::{cli::Global, proto, telemetry::last_lines};
 use tokio::{
     signal::ctrl_c,
     time::{sleep, timeout},
 };
 
-/// A node on this computer accepts a connection immediately, or not at all.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
-
 /// A node that does not answer in this time is shown as silent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// On a terminal, `taonet down` asks before it deletes an older network.
+/// On a terminal, `taonet down` asks before it deletes a network that is older than this.
 const WORTH_KEEPING: Duration = Duration::from_secs(600);
 
 /// How often `taonet logs --follow` reads the files.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
-
-impl From<NetworkError> for CliError {
-    fn from(failure: NetworkError) -> CliError {
-        let hint = failure
-            .remedy
-            .as_deref()
-            .unwrap_or("Run the command again; `taonet status` and `taonet logs` show more.");
-        CliError::new(&failure, hint)
-    }
-}
-
-/// What to do if no network runs.
-const START: &str =
-    "See `taonet ls`, start one with `taonet up -d`, or name a node with --rpc http://host:port.";
-
-/// The network with the id `name`, or whose id begins with it. If several match, it is the one that runs.
-pub(super) fn find(name: Option<&str>) -> Result<Record, ApiError> {
-    find_by(name, choose)
-}
-
-/// The same for commands that stop or remove a network: if several match, none is chosen, even if only one runs.
-pub(super) fn find_only(name: Option<&str>) -> Result<Record, ApiError> {
-    find_by(name, only)
-}
-
-fn find_by(
-    name: Option<&str>,
-    choose: fn(Vec<Record>, &str) -> Result<Record, Vec<String>>,
-) -> Result<Record, ApiError> {
-    let home = Home::find();
-    choose(home.records(), name.unwrap_or_default()).map_err(|fitting| {
-        if fitting.is_empty() {
-            let what = name.map_or("no network".to_owned(), |name| format!("no network `{name}`"));
-            let sentence = format!("{what} in {}", home.path().display());
-            return ApiError::new(Code::NotFound, "NetworkDown", sentence, START);
-        }
-        let sentence = format!("several networks fit: {}", fitting.join(", "));
-        ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, "Name one with --network.")
-    })
-}
-
-/// The only network that matches, or the ids of all that do. If some of them run, the others do not count.
-fn choose(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
-    records.retain(|record| record.id.starts_with(name));
-    if records.iter().all(|record| record.id != name) && records.iter().any(Record::is_running) {
-        records.retain(Record::is_running);
-    }
-    only(records, name)
-}
-
-/// The only network that matches, running or not, or the ids of all that do.
-fn only(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
-    if let Some(exact) = records.iter().position(|record| record.id == name) {
-        return Ok(records.swap_remove(exact));
-    }
-    records.retain(|record| record.id.starts_with(name));
-    match records.len() {
-        1 => Ok(records.remove(0)),
-        _ => Err(records.into_iter().map(|record| record.id).collect()),
-    }
-}
-
-/// The address of the node that a command asks: from --rpc, or of the first node of the network that can answer.
-pub(super) fn address(global: &Global) -> Result<String, ApiError> {
-    if let Some(first) = global.rpc.first() {
-        return Ok(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first).clone());
-    }
-    match &global.network {
-        Some(address) if address.contains(':') => Ok(address.clone()),
-        name => address_in(&find(name.as_deref())?),
-    }
-}
-
-fn address_in(record: &Record) -> Result<String, ApiError> {
-    // The system accepts connections for a paused node, which answers none.
-    let is_paused = |node: &&NodeRecord| NodeState::of(node.process) == NodeState::Paused;
-    let mut others = record.nodes.iter().filter(|node| !is_paused(node));
-    if let Some(node) = others.find(|node| accepts_connections(&node.rpc)) {
-        return Ok(node.rpc.clone());
-    }
-    let (name, state, hint) = match record.nodes.iter().any(|node| is_paused(&node)) {
-        true => ("NetworkPaused", "paused", "Resume it with `taonet net resume all`."),
-        false => ("NetworkDown", "not running", START),
-    };
-    Err(ApiError::new(Code::NotFound, name, format!("{} is {state}", record.id), hint))
-}
-
-fn accepts_connections(address: &str) -> bool {
-    let socket = address.split_once("://").map_or(address, |(_, socket)| socket).trim_end_matches('/');
-    let mut sockets = socket.to_socket_addrs().into_iter().flatten();
-    sockets.any(|socket| TcpStream::connect_timeout(&socket, CONNECT_TIMEOUT).is_ok())
-}
 
 /// Lists every network that has a `network.json`.
 pub(super) fn list(output: Output) -> Outcome {
@@ -170,7 +75,7 @@ pub(super) fn list(output: Output) -> Outcome {
 pub(super) struct Down {
     /// The network's id, or the beginning of it; not needed if there is only one
     id: Option<String>,
-    /// Keep its folder with databases, logs and network.json
+    /// Keep the network's folder with its databases, logs and network.json
     #[arg(long)]
     keep: bool,
 }
@@ -190,7 +95,7 @@ impl Down {
         }
         let stopped = record.processes().iter().filter(|process| process.is_running()).count();
         if let Some(supervisor) = record.supervisor {
-            // It stops what it started. Anything else is stopped below.
+            // The supervisor stops the processes that it started. `Record::stop` below stops any others.
             stop_all(&[supervisor]);
         }
         let left: Vec<String> = record.stop().iter().map(|process| process.pid.to_string()).collect();
@@ -262,7 +167,7 @@ impl Status {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
         let (statuses, productions) =
             block_on(async { Ok((statuses(&record).await, Productions::ask(&record).await)) })?;
-        let reach = Quorum::of(&record, &statuses);
+        let quorum = Quorum::of(&record, &statuses);
         let state = |node: &NodeRecord, status: &Option<proto::Status>| match NodeState::of(node.process) {
             _ if status.is_some() => "running",
             NodeState::Running => "silent",
@@ -271,12 +176,12 @@ impl Status {
         let nodes = record.nodes.iter().zip(statuses);
         let nodes: Vec<_> =
             nodes.map(|(node, status)| (node, state(node, &status), status.unwrap_or_default())).collect();
-        let well = nodes.iter().all(|(_, state, _)| *state == "running")
+        let is_healthy = nodes.iter().all(|(_, state, _)| *state == "running")
             && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running");
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
-        let value = json!({ "id": record.id, "well": well, "moving": reach.suffices(), "reach": reach,
-            "blocks": productions.common().map(word), "nodes": nodes.iter().map(node_json).collect::<Vec<_>>(),
+        let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
+            "blocks": productions.common().map(mode_name), "nodes": nodes.iter().map(node_json).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode });
         Output::from(global).result(&value, || {
             let nodes = Table::new(&nodes)
@@ -296,18 +201,18 @@ impl Status {
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
             let (id, genesis) = (&record.id, prefix(&record.genesis));
-            let standstill = standstill(Some(reach), &productions);
+            let why_no_blocks = why_no_blocks(Some(quorum), &productions);
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice =
                 safe_mode.map(|until| super::screens::safe_mode_notice(until) + "\n").unwrap_or_default();
-            format!("network {id}   genesis {genesis}…{sdk}\n{notice}{tables}{standstill}")
+            format!("network {id}   genesis {genesis}…{sdk}\n{notice}{tables}{why_no_blocks}")
         });
-        Ok(ExitCode::from(u8::from(!well)))
+        Ok(ExitCode::from(u8::from(!is_healthy)))
     }
 }
 
-/// Where the official SDK and btcli connect.
+/// The address to which the official SDK and btcli connect.
 pub(super) fn substrate(record: &Record) -> Option<&str> {
     record.nodes.iter().find_map(|node| node.substrate.as_deref())
 }
@@ -339,15 +244,15 @@ fn resident_bytes(neuron: &NeuronRecord) -> u64 {
     neuron.process.map_or(0, |process| process.resident_bytes())
 }
 
-/// Why no blocks are made, or only on request.
-pub(super) fn standstill(reach: Option<Quorum>, productions: &Productions) -> String {
-    let reach = reach.filter(|reach| !reach.suffices());
-    let missing = reach.map(|reach| format!("no quorum: {reach}\n"));
+/// Lines that say why the network makes no blocks, or makes them only on request. Empty if blocks come normally.
+pub(super) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -> String {
+    let quorum = quorum.filter(|quorum| !quorum.suffices());
+    let missing = quorum.map(|quorum| format!("no quorum: {quorum}\n"));
     let manual = productions.sentence().map(|sentence| sentence + "\n");
     missing.into_iter().chain(manual).collect()
 }
 
-/// The status of every node; `None` for those that do not answer.
+/// Asks every node for its status. A node that does not answer gives `None`.
 pub(super) async fn statuses(record: &Record) -> Vec<Option<proto::Status>> {
     let mut statuses = Vec::new();
     for node in &record.nodes {
@@ -366,18 +271,18 @@ fn megabytes(bytes: u64) -> String {
 
 #[derive(Debug, Args)]
 pub(super) struct Logs {
-    /// Only of these processes: n0, val-a, m1, …
+    /// Show only the logs of these processes: n0, val-a, m1, …
     names: Vec<String>,
     /// Keep showing new lines
     #[arg(long, short)]
     follow: bool,
-    /// Show at most the last N lines of each
+    /// Show at most the last N lines of each log
     #[arg(long, short = 'l', default_value_t = 20)]
     lines: usize,
 }
 
 impl Logs {
-    /// Prints the last lines of each log; with `--follow` also new ones until the network stops.
+    /// Prints the last lines of each log. With `--follow`, also prints new lines until the network stops.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let record = find(global.network.as_deref())?;
         let mut logs = self.open(&record);
@@ -403,15 +308,13 @@ impl Logs {
     }
 
     fn open(&self, record: &Record) -> Vec<(String, File)> {
-        let nodes = record.nodes.iter().map(|node| (&node.name, &node.log));
-        let neurons = record.neurons.iter().map(|neuron| (&neuron.name, &neuron.log));
-        let is_wanted = |(name, _): &(&String, &PathBuf)| self.names.is_empty() || self.names.contains(name);
-        let all = nodes.chain(neurons).filter(is_wanted);
-        all.filter_map(|(name, log)| Some((name.clone(), File::open(log).ok()?))).collect()
+        let is_wanted = |name: &str| self.names.is_empty() || self.names.iter().any(|wanted| wanted == name);
+        let wanted = record.members().filter(|(name, ..)| is_wanted(name));
+        wanted.filter_map(|(name, _, log)| Some((name.to_owned(), File::open(log).ok()?))).collect()
     }
 }
 
-/// Prints new lines until the network stops or the reader has gone.
+/// Prints new lines until the network stops or stdout is closed.
 async fn follow(record: &Record, logs: &mut [(String, File)], json: bool) {
     while record.is_running() {
         sleep(FOLLOW_INTERVAL).await;
@@ -421,7 +324,7 @@ async fn follow(record: &Record, logs: &mut [(String, File)], json: bool) {
     }
 }
 
-/// The lines that were added since the last call. A log that became too long starts again at its beginning.
+/// Reads the lines that were added since the last call. If the log was truncated, reads it from the beginning.
 fn new_lines(log: &mut File) -> io::Result<Vec<String>> {
     if log.metadata()?.len() < log.stream_position()? {
         log.seek(SeekFrom::Start(0))?;
@@ -431,7 +334,7 @@ fn new_lines(log: &mut File) -> io::Result<Vec<String>> {
     Ok(String::from_utf8_lossy(&added).lines().map(str::to_owned).collect())
 }
 
-/// Prints lines; `false` if the reader has gone.
+/// Prints lines. Returns `false` if stdout is closed.
 fn print_log(name: &str, lines: &[String], json: bool) -> bool {
     let mut out = stdout().lock();
     lines.iter().all(|line| {
@@ -442,85 +345,4 @@ fn print_log(name: &str, lines: &[String], json: bool) -> bool {
         };
         writeln!(out, "{text}").is_ok()
     })
-}
-
-#[cfg(test)]
-pub(super) mod tests {
-    use super::*;
-    use crate::network::{process::Process, record::SCHEMA};
-    use std::{net::TcpListener, process::Command};
-
-    /// A network with nodes that do not run.
-    pub(in crate::cli) fn record(id: &str, nodes: usize) -> Record {
-        let node = |index: usize| NodeRecord {
-            name: format!("n{index}"),
-            process: None,
-            dir: PathBuf::new(),
-            rpc: "http://127.0.0.1:1".into(),
-            metrics: String::new(),
-            substrate: None,
-            p2p: Vec::new(),
-            authority: String::new(),
-            uri: String::new(),
-            log: PathBuf::new(),
-        };
-        Record {
-            schema: SCHEMA,
-            id: id.into(),
-            preset: "dev".into(),
-            genesis: String::new(),
-            dir: PathBuf::new(),
-            binary: PathBuf::new(),
-            supervisor: None,
-            slot_ms: 250,
-            nodes: (0..nodes).map(node).collect(),
-            neurons: Vec::new(),
-            accounts: Vec::new(),
-        }
-    }
-
-    #[test]
-    fn a_network_is_found_by_the_beginning_of_its_id_and_the_running_one_first() {
-        let up = |id: &str| {
-            let mut record = record(id, 1);
-            record.nodes[0].process = Some(Process::this());
-            record
-        };
-        let found = |name: &str, records: Vec<Record>| choose(records, name).map(|record| record.id);
-        assert_eq!(found("", vec![up("a")]), Ok("a".into()));
-        assert_eq!(found("", vec![up("a"), record("b", 1)]), Ok("a".into()), "only one runs");
-        assert_eq!(found("", vec![record("b", 1)]), Ok("b".into()), "a stopped one can be removed");
-        assert_eq!(found("", vec![]), Err(vec![]));
-        assert_eq!(found("b", vec![up("a")]), Err(vec![]));
-        assert_eq!(found("", vec![up("a"), up("b")]), Err(vec!["a".into(), "b".into()]));
-        assert_eq!(found("quiet-f", vec![up("loud-owl"), up("quiet-falcon")]), Ok("quiet-falcon".into()));
-        assert_eq!(found("dev", vec![up("dev"), up("dev-2")]), Ok("dev".into()));
-        let only_one = only(vec![up("a"), record("b", 1)], "").map(|record| record.id);
-        assert_eq!(only_one, Err(vec!["a".into(), "b".into()]), "only a named network is removed");
-    }
-
-    #[test]
-    fn the_first_node_that_accepts_connections_and_is_not_paused_is_asked() {
-        let listen = || TcpListener::bind("127.0.0.1:0").expect("a port");
-        let address =
-            |listener: &TcpListener| format!("http://{}", listener.local_addr().expect("an address"));
-        let (first, second) = (listen(), listen());
-        let global = Global { rpc: vec!["http://127.0.0.1:1".into(), address(&first)], ..Global::default() };
-        assert_eq!(super::address(&global), Ok(address(&first)));
-
-        let log = tempfile::NamedTempFile::new().expect("a file");
-        let paused =
-            Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path()).expect("it runs");
-        assert!(paused.pause());
-        let mut network = record("dev", 2);
-        (network.nodes[0].process, network.nodes[0].rpc) = (Some(paused), address(&first));
-        network.nodes[1].rpc = address(&second);
-        assert_eq!(address_in(&network), Ok(address(&second)));
-        drop(second);
-        assert_eq!(address_in(&network).expect_err("no node answers").name, "NetworkPaused");
-        network.nodes[0].process = None;
-        drop(first);
-        assert_eq!(address_in(&network).expect_err("no node runs").name, "NetworkDown");
-        assert!(paused.kill());
-    }
 }

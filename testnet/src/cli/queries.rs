@@ -1,4 +1,4 @@
-//! The queries: what a node can be asked, and with which arguments.
+//! Declares the queries and their arguments.
 
 use super::{
     commands::{ChainCommand, query, query_part, stream},
@@ -21,13 +21,9 @@ use taonet_node::{
     proto,
 };
 
-/// All of them.
+/// The commands of all queries.
 pub(super) fn commands() -> Vec<ChainCommand> {
-    let mut all = about_the_chain();
-    all.extend(about_accounts());
-    all.extend(about_subnets());
-    all.extend(about_governance());
-    all
+    [about_the_chain(), about_accounts(), about_subnets(), about_governance()].into_iter().flatten().collect()
 }
 
 fn about_the_chain() -> Vec<ChainCommand> {
@@ -96,7 +92,9 @@ fn about_accounts() -> Vec<ChainCommand> {
         .about("The stakes of an account")
         .also("stake list"),
         query("channel", screens::channel, async |client, ChannelOf { payer, hotkey, netuid }| {
-            client.channel(&Channel { payer: payer.account()?, payee: keys::account(&hotkey)?, netuid }).await
+            client
+                .channel(&Channel { payer: payer.account()?, payee: names::account(&hotkey)?, netuid })
+                .await
         })
         .about("The payment channel from an account to a miner")
         .also("channel show"),
@@ -144,7 +142,7 @@ fn about_subnets() -> Vec<ChainCommand> {
             .about("The weights of a subnet")
             .also("weights show"),
         query("commits", screens::commits, async |client, of: Commits| {
-            let hotkey = of.hotkey.as_deref().map(keys::account).transpose()?;
+            let hotkey = of.hotkey.as_deref().map(names::account).transpose()?;
             client.commits(of.subnet.netuid(), of.mechanism, hotkey.as_ref()).await
         })
         .about("Weight commits that are not revealed yet")
@@ -211,7 +209,7 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
 
 #[derive(Args)]
 struct TransactionId {
-    /// Its id: 64 hex digits
+    /// The id of the transaction: 64 hex digits
     #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("an id has 64 hex digits"))]
     id: Hash,
 }
@@ -230,7 +228,7 @@ struct Events {
     /// Stop after this height
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
-    /// Only events with this name; can be repeated [default: all; as text, all but claims of nothing]
+    /// Only events with this name; can be repeated [default: all events; text output leaves out empty claims]
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
     /// Only events of this subnet
@@ -257,7 +255,7 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
         return Ok(());
     }
     session.warn_if_no_block_comes(last).await;
-    // This follows blocks: the event stream skips blocks without events, so it could miss the last height.
+    // Follow blocks rather than events: the event stream skips blocks without events, so it could miss the last height.
     let mut blocks = session.client.blocks(wanted.from).await?;
     while let Some(block) = blocks.message().await?.filter(|block| block.height <= last) {
         let height = block.height;
@@ -279,7 +277,7 @@ struct Account {
     /// An address, or a key's name, URI or file [default: the neuron that runs this program, or //Alice]
     #[arg(value_name = "ACCOUNT")]
     account: Option<String>,
-    /// The same as an option
+    /// The same value, given as an option
     #[arg(long, short, alias = "ss58-address", value_name = "KEY", conflicts_with = "account", hide = true)]
     key: Option<String>,
 }
@@ -299,7 +297,7 @@ struct ChannelOf {
 impl Account {
     fn account(self) -> Result<AccountId, ApiError> {
         let name = self.account.or(self.key).or_else(keys::of_neuron);
-        keys::account(name.as_deref().unwrap_or("//Alice"))
+        names::account(name.as_deref().unwrap_or("//Alice"))
     }
 }
 
@@ -308,7 +306,7 @@ struct Hotkey {
     /// An address, or a key's name, URI or file
     #[arg(value_name = "HOTKEY", required_unless_present = "hotkey")]
     positional: Option<String>,
-    /// The same as an option
+    /// The same value, given as an option
     #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
     #[arg(conflicts_with = "positional", hide = true)]
     hotkey: Option<String>,
@@ -319,8 +317,8 @@ struct Hotkey {
 
 impl Hotkey {
     fn account(&self) -> Result<AccountId, ApiError> {
-        // One of the two is required.
-        keys::account(self.positional.as_ref().or(self.hotkey.as_ref()).map_or("", String::as_str))
+        // Clap requires one of the two arguments.
+        names::account(self.positional.as_ref().or(self.hotkey.as_ref()).map_or("", String::as_str))
     }
 }
 
@@ -388,7 +386,7 @@ struct Weights {
     uid: Option<String>,
 }
 
-/// The weights, and the neurons that have their UIDs.
+/// Fetches the weights, and the neurons that held the UIDs at the same height.
 async fn weights(client: &Client, of: Weights) -> Result<(proto::Weights, Vec<proto::Neuron>), ApiError> {
     let netuid = of.subnet.netuid();
     let uid = match &of.uid {
@@ -430,7 +428,7 @@ impl Parameters {
 
 #[derive(Args)]
 struct Parameter {
-    /// Its name
+    /// The name of the parameter
     name: String,
     #[command(flatten)]
     of: Parameters,
@@ -447,24 +445,24 @@ async fn parameter(client: &Client, wanted: Parameter) -> Result<proto::Paramete
     Ok(answer)
 }
 
-/// The word that stands for the key of an account's balance.
+/// The argument that selects the storage key of an account's balance.
 const BALANCE: &str = "balance";
 
 #[derive(Args)]
-pub(super) struct Proof {
+struct Proof {
     /// A raw key of the state in hexadecimal, or the word `balance`
     #[arg(value_name = "KEY|balance")]
     what: String,
     /// The account of the balance: an address, or a key's name, URI or file
     #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
     account: Option<String>,
-    /// The value after this block; one of the last 1,000 [default: the last one]
+    /// Prove the value after this block, one of the last 1,000 [default: the last one]
     #[arg(long = "block", alias = "height")]
     height: Option<u64>,
     /// The trusted genesis file [default: the genesis that the node sends, whose hash is printed]
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
-    /// A trusted block, instead of all authorities since the genesis
+    /// Trust this block, instead of verifying every change of authorities since the genesis
     #[arg(long, value_name = "HEIGHT:HASH")]
     trust: Option<TrustedBlock>,
 }
@@ -472,7 +470,7 @@ pub(super) struct Proof {
 #[derive(Serialize)]
 struct Report {
     key: String,
-    /// In hexadecimal; none if the key has no value.
+    /// In hexadecimal; `None` if the key has no value.
     value: Option<String>,
     /// In RAO, if a balance was asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -482,14 +480,14 @@ struct Report {
     timestamp_ms: u64,
     state_root: String,
     genesis: String,
-    /// What was trusted in addition to the authorities.
+    /// The genesis or the block from which the verification started.
     trusted: String,
 }
 
 /// Fetches the value, verifies its proof and prints it.
-pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
+async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
     let key = match (wanted.what.as_str(), &wanted.account) {
-        (BALANCE, Some(account)) => accounts::balance_key(&keys::account(account)?),
+        (BALANCE, Some(account)) => accounts::balance_key(&names::account(account)?),
         (text, _) => hex::decode(text.trim_start_matches("0x")).map_err(|error| {
             let hint = "Write it in hexadecimal, or use `balance` and an account.";
             ApiError::invalid(format!("invalid key `{text}`: {error}"), hint)

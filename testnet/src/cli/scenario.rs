@@ -1,36 +1,42 @@
-//! `taonet scenario`: networks with events and assertions, described in files.
+//! `taonet scenario`: runs scenarios and writes their reports. A scenario is a file that describes a network, events
+//! and assertions.
 //!
-//! Exit codes: 0 all assertions held; 1 one failed; 2 a scenario could not run. With `--broken` every scenario must
-//! fail: 0 if it did, 1 if all its assertions held.
+//! The exit code is 0 if all assertions held, 1 if an assertion failed, and 2 if a scenario could not run. With
+//! `--broken` every scenario must fail, so the exit code is 1 if all assertions of a scenario held.
 
-pub(super) mod files;
-
-use super::ui::{CliError, EXIT_USAGE, Outcome, Output};
-use crate::{network::backend, screen::Screen};
+use super::{
+    lookup::{Source, cannot_read},
+    ui::{CliError, EXIT_USAGE, Outcome, Output},
+};
+use crate::{
+    network::backend,
+    screen::{Screen, program},
+};
 use clap::{Args, Subcommand};
-use files::{Source, cannot_write, sources};
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, fs, io::Write, path::PathBuf, process::ExitCode, time::Instant};
+use std::{
+    collections::BTreeSet,
+    fs,
+    io::{self, Write},
+    path::{Path, PathBuf},
+    process::ExitCode,
+    time::Instant,
+};
 use taonet_simulator::scenario::{
     BackendKind, Checked, LIBRARY, Report, ScenarioError, broken, bundled,
     read::{of_change, read},
-    report::{Case, junit},
+    report::{Case, Page, csv, html, index, junit},
+    requests::nearest,
     run::{CheckResult, distinct},
 };
 
-#[derive(Debug, Args)]
-pub(super) struct Scenario {
-    #[command(subcommand)]
-    command: Command,
-}
-
 #[derive(Debug, Subcommand)]
-enum Command {
+pub(super) enum Scenario {
     /// List the bundled scenarios
     List,
-    /// Write a scenario to start from
+    /// Create a scenario file from a bundled scenario
     New {
-        /// Its name: lower-case letters, digits and dashes; the file is NAME.toml
+        /// The name of the scenario: lower-case letters, digits and dashes; the file is NAME.toml
         name: String,
         /// The bundled scenario to copy
         #[arg(long, default_value = "first-epoch")]
@@ -42,7 +48,7 @@ enum Command {
         #[arg(required = true)]
         which: Vec<String>,
         /// The backend, instead of the one in the file
-        #[arg(long, value_name = "BACKEND", value_parser = layer)]
+        #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
         on: Option<BackendKind>,
     },
     /// Run scenarios and check their assertions
@@ -50,17 +56,17 @@ enum Command {
 }
 
 #[derive(Debug, Args)]
-struct Run {
+pub(super) struct Run {
     /// Files, folders, or names of bundled scenarios [default: all bundled ones]
     which: Vec<String>,
     /// The backend, instead of the one in the file: sim (one chain in this process), cluster (many replicas over a
     /// simulated network) or processes (real nodes)
-    #[arg(long, value_name = "BACKEND", value_parser = layer)]
+    #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
     on: Option<BackendKind>,
     /// The seed, instead of the one in the file
     #[arg(long)]
     seed: Option<u64>,
-    /// Run each with the change that must make it fail
+    /// Apply the change in each scenario's `fails_if` table, which must make the scenario fail
     #[arg(long)]
     broken: bool,
     /// Write a JUnit report for continuous integration to this file
@@ -69,22 +75,22 @@ struct Run {
     /// Write a page and tables for each scenario to this folder, and an index.html
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
-    /// The folder for data about failures
+    /// The folder for the reports and logs of failed scenarios
     #[arg(long, value_name = "FOLDER", default_value = "scenario-failures")]
     bundle: PathBuf,
 }
 
-fn layer(name: &str) -> Result<BackendKind, serde_json::Error> {
+fn backend_kind(name: &str) -> Result<BackendKind, serde_json::Error> {
     serde_json::from_value(name.into())
 }
 
 impl Scenario {
     pub(super) fn run(self, output: Output) -> Outcome {
-        match self.command {
-            Command::List => Ok(list(output)),
-            Command::New { name, like } => new(&name, &like, output),
-            Command::Check { which, on } => check(&which, on, output),
-            Command::Run(run) => run.run(output),
+        match self {
+            Scenario::List => Ok(list(output)),
+            Scenario::New { name, like } => new(&name, &like, output),
+            Scenario::Check { which, on } => check(&which, on, output),
+            Scenario::Run(run) => run.run(output),
         }
     }
 }
@@ -150,7 +156,7 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
     Ok(ExitCode::from(if errors.is_empty() { 0 } else { EXIT_USAGE }))
 }
 
-/// Checks that a scenario can run on its backend, as it is and with the change that must make it fail.
+/// Checks that a scenario can run on its backend, both unchanged and with the change of its `fails_if`.
 fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), ScenarioError> {
     let check = |mut checked: Checked| {
         checked.scenario.on = on.unwrap_or(checked.scenario.on);
@@ -190,7 +196,7 @@ impl Run {
             if !output.json {
                 output.result(&(), || self.summary(&job, &finished));
             }
-            // An error of a report file is returned at the end, so that no result is lost.
+            // Return an error from writing a report only at the end, so that the other scenarios still run.
             unwritten = unwritten.or(self.write_files(&job, &finished).err());
             all.push(finished);
         }
@@ -206,7 +212,7 @@ impl Run {
         if let Some(message) = unwritten {
             let hint =
                 "Choose another place with --report, --junit or --bundle. Everything else was written.";
-            return Err(CliError::new(message, hint).exit_code(EXIT_USAGE));
+            return Err(CliError::usage(message, hint));
         }
         let as_expected =
             |one: &Finished| one.result.as_ref().is_ok_and(|report| report.held() != self.broken);
@@ -225,7 +231,7 @@ impl Run {
                     let hint =
                         "Add [fails_if] with `path`, `to` and `about` to the file, or leave out --broken.";
                     let message = format!("{} has no change that must make it fail", source.name);
-                    CliError::new(message, hint).exit_code(EXIT_USAGE)
+                    CliError::usage(message, hint)
                 })?;
                 checked = changed.map_err(|error| source.invalid(&error))?;
             }
@@ -233,9 +239,8 @@ impl Run {
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
             jobs.push(Job { source, checked });
         }
-        distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str())).map_err(|error| {
-            CliError::new(error, "Give each file a different `name`, or run one.").exit_code(EXIT_USAGE)
-        })?;
+        distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str()))
+            .map_err(|error| CliError::usage(error, "Give each file a different `name`, or run one."))?;
         Ok(jobs)
     }
 
@@ -266,10 +271,10 @@ impl Run {
             (false, true) => ('✔', "fails, as it must"),
             (false, false) => ('✘', "FAILED"),
         };
-        let (layer, height) = (report.layer.to_string(), report.height);
+        let (backend, height) = (report.layer.to_string(), report.height);
         let root: String = report.root.to_string().chars().take(8).collect();
         let mut text = format!(
-            "{mark} {name:<30} {word:<7} {layer:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
+            "{mark} {name:<30} {word:<7} {backend:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
         );
         if report.held()
             && self.broken
@@ -285,9 +290,48 @@ impl Run {
         }
         text
     }
+
+    /// Writes the report if `--report` asks for it. For an unexpected result, also writes the files that reproduce it.
+    fn write_files(&self, job: &Job, finished: &Finished) -> Result<(), String> {
+        let Ok(report) = &finished.result else { return Ok(()) };
+        if let Some(folder) = &self.report {
+            write_report(&folder.join(&finished.name), &job.checked, report)?;
+        }
+        if report.held() != self.broken {
+            return Ok(());
+        }
+        let folder = self.bundle.join(&finished.name);
+        write_report(&folder, &job.checked, report)?;
+        // Write the unchanged scenario, because the command in again.txt applies the change of --broken itself.
+        write(&folder, "scenario.toml", &job.source.text)?;
+        // A scenario with custom programs must run from its original file, because the programs are in that folder.
+        let original =
+            fs::canonicalize(&job.source.name).ok().filter(|_| job.checked.scenario.setup().has_programs());
+        let file = original.unwrap_or_else(|| "scenario.toml".into());
+        write(&folder, "again.txt", &(self.again(&file.to_string_lossy(), report) + "\n"))?;
+        write(&folder, "trace.txt", &(report.trace.join("\n") + "\n"))?;
+        let logs = folder.join("logs");
+        report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))
+    }
+
+    /// Writes the page that lists the reports, if `--report` is given.
+    fn write_index(&self, all: &[Finished], output: Output) -> Result<(), String> {
+        let Some(folder) = &self.report else { return Ok(()) };
+        let runs = all.iter().map(|one| (&*one.name, &*one.about, one.result.as_ref().map(Report::held)));
+        write(folder, "index.html", &index(runs.collect()))?;
+        output.note(format!("reports: {}", folder.join("index.html").display()));
+        Ok(())
+    }
+
+    /// The command that repeats this run of a scenario.
+    fn again(&self, file: &str, report: &Report) -> String {
+        let broken = if self.broken { " --broken" } else { "" };
+        let (program, file) = (quoted(&program()), quoted(file));
+        format!("{program} scenario run {file} --on {} --seed {}{broken}", report.layer, report.seed)
+    }
 }
 
-/// The values behind an assertion: `height = 3`.
+/// Formats the values that an assertion has read: `height = 3`.
 fn facts(finding: &CheckResult, separator: &str) -> String {
     let facts = finding.facts.iter().map(|(fact, value)| format!("{fact} = {value}"));
     facts.collect::<Vec<_>>().join(separator)
@@ -323,10 +367,76 @@ impl Finished {
     }
 }
 
+/// Reads the scenarios in the given files and folders, or the bundled scenarios with the given names. If `which` is
+/// empty, returns all bundled scenarios.
+fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
+    if which.is_empty() {
+        let source = |(name, text): &(&str, &str)| Source::new(name, text);
+        return Ok(LIBRARY.iter().map(source).collect());
+    }
+    let mut found = Vec::new();
+    for name in which {
+        match (bundled(name), Path::new(name)) {
+            (_, path) if path.is_dir() => found.extend(folder(path)?),
+            (_, path) if path.is_file() => found.push(Source::read(path)?),
+            (Some(text), _) => found.push(Source::new(name, text)),
+            (None, path) if path.with_extension("toml").is_file() => {
+                found.push(Source::read(&path.with_extension("toml"))?);
+            }
+            (None, _) => {
+                let hint = format!("Use a file, a folder, or a name from `{} scenario list`.", program());
+                let hint = match nearest(name, LIBRARY.iter().map(|(name, _)| *name)) {
+                    Some(right) => format!("Did you mean `{right}`? {hint}"),
+                    None => hint,
+                };
+                return Err(CliError::usage(format!("no scenario `{name}`"), &hint));
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
+    let entries = fs::read_dir(path).map_err(|error| cannot_read(path, &error))?;
+    let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
+    files.sort();
+    if files.is_empty() {
+        let message = format!("no scenario in {}", path.display());
+        return Err(CliError::usage(message, "Name a folder with .toml files."));
+    }
+    files.iter().map(|file| Source::read(file)).collect()
+}
+
+fn cannot_write(path: &Path, error: &io::Error) -> String {
+    format!("cannot write {}: {error}", path.display())
+}
+
+/// Quotes a word for the shell, if necessary.
+fn quoted(word: &str) -> String {
+    let plain = |sign: char| sign.is_alphanumeric() || "-_./:@%+,=".contains(sign);
+    if !word.is_empty() && word.chars().all(plain) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', r"'\''"))
+}
+
+fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
+    let page = serde_json::to_string(&Page::new(&checked.scenario, report)).unwrap_or_default();
+    write(folder, "report.html", &html(&page))?;
+    write(folder, "report.json", &(serde_json::to_string_pretty(report).unwrap_or_default() + "\n"))?;
+    csv(&report.recording).iter().try_for_each(|(name, table)| write(folder, name, table))
+}
+
+fn write(folder: &Path, name: &str, text: &str) -> Result<(), String> {
+    let file = folder.join(name);
+    let written = fs::create_dir_all(folder).and_then(|()| fs::write(&file, text));
+    written.map_err(|error| cannot_write(&file, &error))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::path::Path;
 
     const VALID: &str = "schema = 1\nname = \"true\"\ntime = { until = { blocks = 2 } }\n\
                          network = { authorities = 1 }\n\
@@ -390,5 +500,32 @@ mod tests {
             VALID.replace("\"seed\"\nto = 9", "\"subnet.0.miners.0.policy\"\nto = \"oropt\"") + &change;
         let error = check_one(&text).expect_err("no such method after the change");
         assert_eq!((error.line, error.column), (9, 6), "{error}");
+    }
+
+    #[test]
+    fn a_word_is_quoted_for_the_shell() {
+        let table =
+            [("clipping", "clipping"), ("./a b.toml", "'./a b.toml'"), ("it's", r"'it'\''s'"), ("", "''")];
+        for (word, shell) in table {
+            assert_eq!(quoted(word), shell);
+        }
+    }
+
+    #[test]
+    fn a_file_is_found_without_its_extension() {
+        let folder = tempfile::tempdir().expect("a folder");
+        fs::write(folder.path().join("mine.toml"), "text").expect("written");
+        let found = sources(&[folder.path().join("mine").display().to_string()]).expect("the file");
+        assert_eq!(found[0].text, "text");
+    }
+
+    #[test]
+    fn an_unknown_name_is_answered_with_the_nearest_one() {
+        let error = sources(&["cliping".to_owned()]).expect_err("no such scenario").error;
+        assert_eq!(error.sentence, "no scenario `cliping`");
+        assert!(error.remedy.starts_with("Did you mean `clipping`?"), "{error:?}");
+        let folder = tempfile::tempdir().expect("a folder");
+        let error = sources(&[folder.path().display().to_string()]).expect_err("it is empty").error;
+        assert_eq!(error.remedy, "Name a folder with .toml files.");
     }
 }

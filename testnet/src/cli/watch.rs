@@ -1,9 +1,10 @@
-//! The screen of a running network: a line for each epoch and for each process that ends or returns, and a status line.
+//! What `taonet up` shows while its network runs: a status line, a line for each epoch, and a line whenever a process
+//! ends or restarts.
 
 use super::{
     ask::collections,
     networks::statuses,
-    ui::{CliError, exact, harmless},
+    ui::{CliError, exact, without_control_codes},
 };
 use crate::{
     network::{Running, epochs, links::Quorum, node::NodeState, record::Record},
@@ -21,10 +22,10 @@ use taonet_node::{
 };
 use tokio::time::{sleep, timeout};
 
-/// After this many slots without a block, the status line says that there are none.
+/// After this many slots without a block, the status line reports that blocks have stopped.
 const SLOTS_WITHOUT_BLOCK: u64 = 4;
 
-/// Shows what happens until no node runs any more, which is an error.
+/// Shows the network's progress until all nodes have ended, and returns that as an error.
 pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) -> CliError {
     let (nodes, record) = (&network.nodes, &mut network.record);
     let mut watch = Watch {
@@ -37,11 +38,11 @@ pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
         height: 0,
     };
     loop {
-        watch.look();
+        watch.report_processes();
         if watch.running().next().is_none() {
             break;
         }
-        let best = watch.best().await;
+        let best = watch.highest_node().await;
         watch.follow(best, &nodes[best].client).await;
     }
     let names: Vec<&str> = nodes.iter().map(|node| node.record.name.as_str()).collect();
@@ -59,7 +60,7 @@ struct Watch<'a> {
     ended_neurons: BTreeSet<String>,
     /// The last epoch that was shown, by subnet.
     epochs: BTreeMap<u16, u64>,
-    /// What the miners of each subnet have collected since that epoch, in RAO by hotkey.
+    /// The payments that each miner has collected since that epoch, in RAO, by subnet and hotkey.
     revenue: BTreeMap<u16, BTreeMap<String, u64>>,
     /// The height of the last block.
     height: u64,
@@ -71,11 +72,11 @@ impl Watch<'_> {
         (0..self.record.nodes.len()).filter(|index| !self.ended.contains(index))
     }
 
-    /// Prints which processes have ended or returned.
-    fn look(&mut self) {
+    /// Prints which processes have ended or restarted since the last call.
+    fn report_processes(&mut self) {
         self.record.find_restarted();
         for (index, node) in self.record.nodes.iter().enumerate() {
-            let runs = node.process.is_some_and(|process| process.is_running());
+            let runs = node.is_running();
             if !runs && self.ended.insert(index) {
                 let restart = format!("{} net restart {}", program(), node.name);
                 self.screen.line(format!(" ✘ {} has ended; start it again with: {restart}", node.name));
@@ -95,8 +96,8 @@ impl Watch<'_> {
         }
     }
 
-    /// The node with the highest block; of several, the first.
-    async fn best(&self) -> usize {
+    /// The index of the first node that has the highest block.
+    async fn highest_node(&self) -> usize {
         let statuses = statuses(self.record).await;
         let heights = statuses.iter().enumerate().filter_map(|(index, s)| Some((s.as_ref()?.height, index)));
         let best = heights.max_by_key(|&(height, index)| (height, Reverse(index)));
@@ -118,12 +119,12 @@ impl Watch<'_> {
                 Ok(_) => return,
                 Err(_) => {
                     self.no_block().await;
-                    if self.best().await != index {
+                    if self.highest_node().await != index {
                         return;
                     }
                 }
             }
-            self.look();
+            self.report_processes();
         }
     }
 
@@ -136,7 +137,7 @@ impl Watch<'_> {
         }
         let mut subnets = Vec::new();
         for netuid in netuids {
-            // A network without the subnet shows its blocks too.
+            // Ignore a missing subnet, so that the status line still shows the blocks.
             let metagraph = client.metagraph(netuid).await.unwrap_or_default();
             let subnet = metagraph.subnet.clone().unwrap_or_default();
             if subnet.epochs > self.epochs.insert(netuid, subnet.epochs).unwrap_or_default() {
@@ -152,14 +153,14 @@ impl Watch<'_> {
     }
 
     async fn no_block(&mut self) {
-        let reach = Quorum::of(self.record, &statuses(self.record).await);
-        let why = if reach.suffices() { String::new() } else { format!(": {reach}") };
+        let quorum = Quorum::of(self.record, &statuses(self.record).await);
+        let why = if quorum.suffices() { String::new() } else { format!(": {quorum}") };
         self.screen.status(&format!(" no block since block {}{why}", self.height));
     }
 }
 
-/// ` epoch 3   see   α 1.2511 τ  see-3 nearest .58  …`: the miners with their methods, best paid first. A second line
-/// shows what they collected from customers.
+/// Formats an epoch: ` epoch 3   see   α 1.2511 τ  see-3 nearest .58  …`. The line lists the miners with their methods
+/// and incentives, highest first. A second line shows what the miners collected from customers.
 fn epoch_line(
     metagraph: &Metagraph,
     subnet: &Subnet,
@@ -179,8 +180,11 @@ fn epoch_line(
         format!("{name} {method} {}", share.trim_start_matches('0'))
     });
     let shown: Vec<String> = shown.collect();
-    let name =
-        if record.netuids().len() > 1 { format!("{:<5} ", harmless(&subnet.name)) } else { String::new() };
+    let name = if record.netuids().len() > 1 {
+        format!("{:<5} ", without_control_codes(&subnet.name))
+    } else {
+        String::new()
+    };
     let line = format!(" epoch {:<3} {name}α {:.4} τ  {}", subnet.epochs, price(subnet), shown.join("  "));
     let paid = record.neurons.iter().rev().filter_map(|one| Some((&one.name, revenue.get(&one.hotkey)?)));
     let paid: String = paid.map(|(miner, rao)| format!("  {miner} {} τ", exact(*rao))).collect();
@@ -190,7 +194,7 @@ fn epoch_line(
 fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) -> String {
     let left = subnet.next_epoch_block.unwrap_or(height).saturating_sub(height);
     let seconds = (left * record.slot_ms) as f64 / 1_000.0;
-    let neurons = record.neurons.iter().filter(|neuron| neuron.process.is_some_and(|p| p.is_running()));
+    let neurons = record.neurons.iter().filter(|neuron| neuron.is_running());
     let resident: u64 = record.nodes.iter().filter_map(|node| node.process).map(|p| p.resident_bytes()).sum();
     format!(
         " block {height} · epoch {} in {seconds:.1}s · α {:.4} τ · {running}/{} nodes · {}/{} neurons · rss {} MB",

@@ -1,17 +1,18 @@
 //! Checks the economy of a network after some epochs, and whether its neurons work.
 //!
 //! Rules of [`until`]:
-//! 1. It waits until the requested epoch of every subnet has run, and all nodes have the block of this epoch. With
-//!    custom programs, which may start slowly, the epochs count from when they work.
-//! 2. In a working economy, TAO went into the pool or bought alpha, at least two miners earn different amounts, and the
-//!    chain's buys have changed the price. Custom programs have earned something. Each condition that does not hold is
-//!    a problem in the [`Report`]. In a network from a file, one miner that earns is enough.
+//! 1. It waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch. Custom
+//!    programs may start slowly, so if there are any, the epochs are counted from the time when all neurons work.
+//! 2. It checks four conditions, and lists each one that fails in the [`Report`]: TAO went into the pool or bought
+//!    alpha; the chain's purchases have changed the price; every custom miner has earned something; and at least two
+//!    miners earn different amounts. In a network from a file, one miner that earns is enough.
 
 use super::{
     neurons::VALIDATOR,
-    node::{self, NetworkError, Node},
+    node::{self, Node, failure_with_log, request_failure},
     plan,
     record::{AccountRecord, NeuronRecord, Record},
+    sdk,
 };
 use crate::screen::Screen;
 use serde::Serialize;
@@ -31,13 +32,13 @@ use tokio::{
     time::{Instant, sleep, timeout, timeout_at},
 };
 
-/// How long a neuron may take until it works, besides the blocks that it needs.
+/// How long a neuron may take to start working, in addition to the blocks that it needs.
 pub(super) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Blocks until a miner has published its address.
+/// The number of blocks that a miner gets to publish its axon.
 pub(super) const BLOCKS_TO_SERVE: u64 = 4;
 
-/// Epochs until a validator has set weights.
+/// The number of epochs that a validator gets to set its first weights.
 const EPOCHS_TO_WEIGHTS: u64 = 3;
 
 /// How often the processes of neurons are checked.
@@ -46,7 +47,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long an axon may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long an epoch may take on a busy computer, besides its blocks.
+/// How long an epoch may take on a busy computer, in addition to the time of its blocks.
 const EPOCH_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The report of `taonet up --until-epoch`.
@@ -64,7 +65,7 @@ pub struct Report {
     pub names: BTreeMap<String, String>,
     /// The first subnet.
     pub subnet: SubnetReport,
-    /// The others.
+    /// The other subnets.
     pub more_subnets: Vec<SubnetReport>,
     /// The problems; empty if the economy works.
     pub problems: Vec<String>,
@@ -82,10 +83,10 @@ pub struct NodeReport {
     pub rss_bytes: u64,
 }
 
-/// The subnet before and after.
+/// A subnet at the start of the network and after the epoch.
 #[derive(Debug, Serialize)]
 pub struct SubnetReport {
-    /// Its number.
+    /// The number of the subnet.
     pub netuid: u32,
     /// How many epochs have run.
     pub epochs: u64,
@@ -121,19 +122,19 @@ impl From<&Subnet> for Pool {
     }
 }
 
-/// Waits until every neuron works: a miner has published its address, unless it has offline times, and a validator that
-/// is a custom program has set weights.
+/// Waits until every neuron works. A miner works once it has published its axon; a miner whose policy takes it offline
+/// is not awaited. A custom validator works once it has set weights.
 ///
 /// # Errors
 /// The first neuron that has ended, or does not work in time.
-pub async fn serving(node: &Node, record: &Record) -> Result<(), NetworkError> {
-    let fault = |fault: ApiError| NetworkError::of(&node.record, format!("request for the neurons: {fault}"));
+pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
+    let failed = |error: ApiError| node.record.failure(format!("request for the neurons: {error}"));
     let started = Instant::now();
-    let mut blocks = node.client.blocks(None).await.map_err(fault)?;
+    let mut blocks = node.client.blocks(None).await.map_err(failed)?;
     loop {
         let mut metagraphs = BTreeMap::new();
         for netuid in record.netuids() {
-            metagraphs.insert(netuid, node.client.metagraph(netuid).await.map_err(fault)?);
+            metagraphs.insert(netuid, node.client.metagraph(netuid).await.map_err(failed)?);
         }
         if let Some(neuron) = ended(record).next() {
             return Err(has_ended(neuron));
@@ -149,35 +150,38 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), NetworkError> {
             Ok(Ok(Some(_))) => {}
             Ok(_) => {
                 let check = format!("it stopped before {} worked", idle.name);
-                return Err(NetworkError::of(&node.record, check));
+                return Err(node.record.failure(check));
             }
             Err(_) => return Err(too_late(idle, limit)),
         }
     }
 }
 
-/// Waits until a restarted neuron works: it has submitted the transaction with this nonce, or its axon accepts
-/// connections. A validator may need blocks for that, so it is not awaited while blocks are made on request.
+/// Waits until a restarted neuron works, which means that it has submitted the transaction with `nonce` or that its
+/// axon accepts connections. A custom validator may need new blocks first, so it is not awaited while blocks are made
+/// on request.
 ///
 /// # Errors
-/// If it ends, or does not work in time.
+/// If the neuron ends, or does not work in time.
 pub async fn serving_again(
     client: &Client,
     neuron: &NeuronRecord,
     nonce: u64,
     slot_ms: u64,
-) -> Result<(), NetworkError> {
+) -> Result<(), ApiError> {
     let is_held = client.control().await.is_ok_and(|control| control.production() != Production::Interval);
     if has_offline_times(neuron) || neuron.role == VALIDATOR && (is_held || neuron.program.is_none()) {
         return Ok(());
     }
     let started = Instant::now();
-    while neuron.process.is_some_and(|process| process.is_running()) {
-        let metagraph = client.metagraph(neuron.netuid).await?;
+    while neuron.is_running() {
+        let metagraph = client.metagraph(neuron.netuid).await.map_err(request_failure)?;
         let Some(on_chain) = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey) else {
             return Ok(());
         };
-        if client.prepare(&neuron.account()?).await?.nonce > nonce || open_axon(on_chain).await.is_some() {
+        if neuron.next_nonce(client).await.map_err(request_failure)? > nonce
+            || open_axon(on_chain).await.is_some()
+        {
             return Ok(());
         }
         let limit = time_limit(neuron, &metagraph, slot_ms);
@@ -196,12 +200,12 @@ pub async fn open_axon(neuron: &Neuron) -> Option<SocketAddr> {
     timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await.ok()?.ok().map(|_| address)
 }
 
-fn too_late(neuron: &NeuronRecord, limit: Duration) -> NetworkError {
+fn too_late(neuron: &NeuronRecord, limit: Duration) -> ApiError {
     let missing = if neuron.role == VALIDATOR { "set no weights" } else { "published no axon" };
     of_program(neuron, format!("it has {missing} after {limit:?}"))
 }
 
-/// Whether a neuron has done what the other neurons need.
+/// Whether a neuron works, as [`serving`] defines it.
 fn works(neuron: &NeuronRecord, metagraph: &Metagraph) -> bool {
     let is_own = neuron.program.is_some();
     let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey);
@@ -211,7 +215,7 @@ fn works(neuron: &NeuronRecord, metagraph: &Metagraph) -> bool {
     has_offline_times(neuron) || on_chain.is_some_and(|one| one.axon.is_some())
 }
 
-/// How long a neuron may take; a validator needs some epochs before it sets weights.
+/// How long a neuron may take to start working. A validator needs some epochs before it sets weights.
 fn time_limit(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Duration {
     let tempo = metagraph.subnet.as_ref().map_or(0, |subnet| u64::from(subnet.tempo));
     let blocks = if neuron.role == VALIDATOR { EPOCHS_TO_WEIGHTS * tempo } else { BLOCKS_TO_SERVE };
@@ -220,15 +224,17 @@ fn time_limit(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Dur
 
 /// The neurons whose processes have ended.
 pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
-    record.neurons.iter().filter(|neuron| !neuron.process.is_some_and(|process| process.is_running()))
+    record.neurons.iter().filter(|neuron| !neuron.is_running())
 }
 
-/// Checks that no neuron that `counts` has ended. One that another command restarts gets its new process in `record`.
+/// Checks that none of the neurons that `counts` selects has ended. If another command has restarted a neuron, stores
+/// the new process in `record`.
 ///
 /// # Errors
 /// The first neuron that has ended and is not restarted.
-pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), NetworkError> {
-    // The order matters: a restart writes its file before the old process ends, and removes it when the new one runs.
+pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), ApiError> {
+    // Check the process first and the restart marker second. A restart writes its marker before the old process ends,
+    // and removes the marker once the new process runs.
     let gone: Vec<_> = ended(record).filter(|one| counts(one) && !one.is_restarting()).cloned().collect();
     if !gone.is_empty() {
         record.find_restarted();
@@ -240,12 +246,12 @@ pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -
 }
 
 /// The error of a neuron that has ended.
-pub fn has_ended(neuron: &NeuronRecord) -> NetworkError {
+pub fn has_ended(neuron: &NeuronRecord) -> ApiError {
     of_program(neuron, "its program has ended")
 }
 
 /// Waits until a neuron has ended.
-pub async fn until_one_ends(record: &Record) -> NetworkError {
+pub async fn until_one_ends(record: &Record) -> ApiError {
     loop {
         match ended(record).next() {
             Some(neuron) => return has_ended(neuron),
@@ -255,42 +261,40 @@ pub async fn until_one_ends(record: &Record) -> NetworkError {
 }
 
 /// An error of a neuron, with a remedy for the author of its program.
-pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> NetworkError {
+pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> ApiError {
     let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
-    let remedy = Some(match &neuron.program {
-        Some(program) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
+    let error = failure_with_log(&neuron.name, check, &neuron.log);
+    let remedy = match (sdk::remedy(&error.sentence), &neuron.program) {
+        (Some(remedy), _) => remedy.to_owned(),
+        (_, Some(program)) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
         _ => restart,
-    });
-    let error = NetworkError { remedy, ..NetworkError::new(&neuron.name, check, &neuron.log) };
-    match super::sdk::remedy(&error.log_tail.join("\n")) {
-        Some(remedy) => error.with_remedy(remedy),
-        None => error,
-    }
+    };
+    ApiError { remedy, ..error }
 }
 
-/// Whether a miner has offline times, in which it may not publish its address.
+/// Whether a miner's policy takes it offline for some blocks. Such a miner may publish no axon.
 fn has_offline_times(miner: &NeuronRecord) -> bool {
     let policy = miner.policy.as_deref().and_then(|text| text.parse::<MinerPolicy>().ok());
     policy.is_some_and(|policy| policy.offline.is_some())
 }
 
-/// Waits until the epoch with this number is final on all nodes, and reports.
+/// Waits until the epoch with this number is final on all nodes, and returns the report.
 ///
 /// # Errors
-/// A node that is gone, late, or has another block.
+/// If a node has stopped, is late, or has a different block.
 pub async fn until(
     nodes: &[Node],
     record: &Record,
     epoch: u64,
     ready_s: f64,
     screen: &mut Screen,
-) -> Result<Report, NetworkError> {
+) -> Result<Report, ApiError> {
     let first = &nodes[0];
-    let fault = |fault: ApiError| NetworkError::of(&first.record, format!("request for the subnet: {fault}"));
+    let failed = |error: ApiError| first.record.failure(format!("request for the subnet: {error}"));
     let (mut before, mut height, mut last) = (Vec::new(), 0, epoch);
     let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
     for netuid in record.netuids() {
-        before.push((netuid, first.client.subnet(netuid).await.map_err(fault)?));
+        before.push((netuid, first.client.subnet(netuid).await.map_err(failed)?));
     }
     for (_, subnet) in &before {
         let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
@@ -301,7 +305,7 @@ pub async fn until(
     screen.done("finality", format!("epoch {last} is final on {0}/{0} nodes, block {height}", nodes.len()));
     let mut subnets = Vec::new();
     for (netuid, before) in before {
-        let metagraph = first.client.metagraph(netuid).await.map_err(fault)?;
+        let metagraph = first.client.metagraph(netuid).await.map_err(failed)?;
         let after = metagraph.subnet.clone().unwrap_or_default();
         subnets.push(SubnetReport {
             netuid: netuid.into(),
@@ -315,7 +319,7 @@ pub async fn until(
     }
     let mut reports = Vec::new();
     for node in nodes {
-        let status = node.client.status().await.map_err(fault)?;
+        let status = node.client.status().await.map_err(failed)?;
         reports.push(NodeReport {
             name: node.record.name.clone(),
             peers: status.peers,
@@ -327,8 +331,7 @@ pub async fn until(
     }
     let problems = subnets.iter().flat_map(|subnet| problems(subnet, record)).collect();
     let mut subnets = subnets.into_iter();
-    let subnet =
-        subnets.next().ok_or_else(|| NetworkError::of(&first.record, "the network has no neurons"))?;
+    let subnet = subnets.next().ok_or_else(|| first.record.failure("the network has no neurons"))?;
     let accounts = record.accounts.clone();
     Ok(Report {
         id: record.id.clone(),
@@ -349,11 +352,11 @@ async fn follow(
     epoch: u64,
     limit: Duration,
     screen: &mut Screen,
-) -> Result<u64, NetworkError> {
-    let fault = |fault: ApiError| NetworkError::of(&node.record, format!("request for epochs: {fault}"));
+) -> Result<u64, ApiError> {
+    let failed = |error: ApiError| node.record.failure(format!("request for epochs: {error}"));
     let names = vec!["EpochRan".to_owned()];
     let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
-    let mut stream = node.client.events(request).await.map_err(fault)?;
+    let mut stream = node.client.events(request).await.map_err(failed)?;
     let mut seen = 0;
     while seen < epoch {
         match timeout(limit, stream.message()).await {
@@ -368,13 +371,11 @@ async fn follow(
                 }
             }
             Ok(Ok(Some(_))) => {}
-            Ok(_) => return Err(NetworkError::of(&node.record, "it stopped before the epoch ran")),
-            Err(_) => {
-                return Err(NetworkError::of(&node.record, format!("no epoch ran in {limit:?}")));
-            }
+            Ok(_) => return Err(node.record.failure("it stopped before the epoch ran")),
+            Err(_) => return Err(node.record.failure(format!("no epoch ran in {limit:?}"))),
         }
     }
-    Err(NetworkError::of(&node.record, "epochs count from 1"))
+    Err(node.record.failure("epochs count from 1"))
 }
 
 fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
@@ -400,7 +401,7 @@ fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
         let own = miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some());
         problems.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
     }
-    // An injection alone keeps the price.
+    // Adding TAO and alpha to the pool does not change the price; only purchases do.
     if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
         problems
             .push(format!("the price has not moved: {:.9} τ per α", subnet.pool_after.price as f64 / 1e9));

@@ -1,13 +1,49 @@
 //! A network of real processes on this computer.
 //!
 //! [`Running`] starts a network and stops it: `plan` writes its folder, [`process`] and [`neurons`] start its
-//! processes, and [`node`] checks that all nodes agree. [`record`] describes what runs where, for tools. [`epochs`]
-//! checks the economy epoch by epoch.
+//! processes, and [`node`] checks that all nodes agree. [`record`] stores the endpoints and processes, so that other
+//! commands can find them. [`epochs`] checks the economy epoch by epoch.
 //!
 //! [`node`] also kills, pauses and restarts nodes, [`links`] makes links slow, lossy or cut, and [`time`] controls the
-//! blocks of a development network, with [`pacing`] as fast as its neurons work.
+//! blocks of a development network.
 //!
 //! [`hosts`] and [`kubernetes`] run the same network on several computers.
+//!
+//! Rules:
+//! 1. [`Running::start`] returns when every node has the same block and state root. Otherwise its error names the node
+//!    and the failed check, and nothing is left running.
+//! 2. All processes end when the [`Running`] value is dropped or the program is killed, unless [`Running::detach`] was
+//!    called.
+//! 3. A network comes from a preset, from a [`Fork`] of another network, or from a
+//!    [`Setup`](taonet_simulator::harness::Setup) (see [`Options::of`]). The test harness can run the same `Setup` in
+//!    memory.
+//! 4. A neuron is a built-in program, or a custom program in any language ([`Options::programs`]). Both get their
+//!    settings from the environment:
+//!
+//! | variable | value |
+//! |---|---|
+//! | `TAONET_RPC` | the gRPC endpoints of all nodes, with commas between them; the nearest first |
+//! | `TAONET_KEY_FILE` | the file with the hotkey's seed, 64 hex digits, readable by its owner only |
+//! | `TAONET_NETUID` | the subnet |
+//! | `TAONET_TOKEN` | the token of the nodes, if they need one |
+//! | `TAONET_CA` | the certificate of the nodes, if they use TLS |
+//!
+//! Custom programs get the settings of the official SDK as well, and a wallet (`sdk.rs`).
+//!
+//! ```no_run
+//! use taonet_testnet::network::{Options, Running, record::Home};
+//!
+//! # async fn example() -> Result<(), taonet_node::ApiError> {
+//! let options = Options::default()
+//!     .binary("target/release/taonet")
+//!     .program("m1", "python3 neurons/miner.py")
+//!     .program("val-a", "python3 neurons/validator.py --debug");
+//! let network = Running::start(&Home::find(), &options).await?;
+//! let miner = network.neuron("m1")?;
+//! println!("its log is {}", miner.log.display());
+//! # Ok(())
+//! # }
+//! ```
 
 pub mod backend;
 pub mod epochs;
@@ -16,18 +52,214 @@ pub mod kubernetes;
 pub mod links;
 pub mod neurons;
 pub mod node;
-pub mod pacing;
 pub mod plan;
 pub mod process;
 pub mod record;
-mod running;
 mod sdk;
 #[cfg(test)]
 mod tests;
 pub mod time;
 
 pub use neurons::wrap;
-pub use node::NetworkError;
-pub use plan::Fork;
-pub use plan::Options;
-pub use running::Running;
+pub use plan::{Fork, Options};
+
+use crate::screen::Screen;
+use links::Faults;
+use node::{Node, system_failure};
+use plan::Preset;
+use process::{OwnerLock, Process};
+use record::{Home, NeuronRecord, NodeRecord, Record};
+use std::{fs, io, time::Duration};
+use taonet_node::{ApiError, proto::Block};
+
+/// The maximum number of attempts to start a network. A new attempt follows if another program takes a planned port.
+const PLANS: usize = 3;
+
+/// A running network. It is stopped and removed when this value is dropped.
+pub struct Running {
+    /// The record of the network.
+    pub record: Record,
+    /// The nodes and the connections to them.
+    pub nodes: Vec<Node>,
+    /// The block on which all nodes agreed at the start.
+    pub agreement: Block,
+    /// The network's processes end when this lock is released. `None` after [`Running::detach`].
+    lock: Option<OwnerLock>,
+    keep_folder: bool,
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        if self.lock.is_none() {
+            return;
+        }
+        let left = self.record.stop();
+        if !self.keep_folder && left.is_empty() {
+            // If the folder stays, `taonet ls` shows the network as stopped.
+            let _ = fs::remove_dir_all(&self.record.dir);
+        }
+    }
+}
+
+impl Running {
+    /// Starts a network and waits until all nodes have the same block 2 and all neurons work. With [`Options::held`],
+    /// waits only until the nodes are connected.
+    ///
+    /// # Errors
+    /// The first node or neuron that fails.
+    pub async fn start(home: &Home, options: &Options) -> Result<Running, ApiError> {
+        let mut screen = Screen::new(true);
+        let mut network = Running::start_nodes(home, options, &mut screen).await?;
+        network.start_neurons()?;
+        if !options.held {
+            network.serving().await?;
+        }
+        Ok(network)
+    }
+
+    /// Starts the nodes and waits until they agree.
+    pub(crate) async fn start_nodes(
+        home: &Home,
+        options: &Options,
+        screen: &mut Screen,
+    ) -> Result<Running, ApiError> {
+        let mut attempt = 1;
+        loop {
+            let mut network = Running::plan(home, options, screen)?;
+            let Err(error) = network.try_nodes(options, screen).await else { return Ok(network) };
+            let first_unconnected = network.record.nodes.get(network.nodes.len());
+            if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
+                return Err(error);
+            }
+            screen.line("another program has taken a port; planning again");
+            attempt += 1;
+        }
+    }
+
+    async fn try_nodes(&mut self, options: &Options, screen: &mut Screen) -> Result<(), ApiError> {
+        let system = |error| system_failure("a process could not be started", &error);
+        for index in 0..self.record.nodes.len() {
+            let process = node::start(&self.record, &self.record.nodes[index]).map_err(system)?;
+            self.record.nodes[index].process = Some(process);
+        }
+        self.record.write().map_err(system)?;
+        for record in &self.record.nodes {
+            self.nodes.push(node::connect(record).await?);
+        }
+        let names: Vec<&str> = self.nodes.iter().map(|node| node.record.name.as_str()).collect();
+        screen.done("nodes", format!("{} started", names.join(" ")));
+        if options.held {
+            node::connected(&self.nodes).await?;
+            return Ok(());
+        }
+        // A localnet is up at block 1, because tests wait for that block and block 2 may come twelve seconds later.
+        let blocks = if options.preset == Preset::Localnet { 1 } else { node::HEIGHT };
+        let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * self.record.slot_ms);
+        let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;
+        screen.status(&format!(" waiting for block {first} on every node"));
+        self.agreement = node::agree(&self.nodes, first, time_limit).await?;
+        let all = self.nodes.len();
+        let root = self.agreement.state_root.get(..4).unwrap_or_default();
+        screen.done("consensus", format!("{all}/{all} nodes at block {first}, same state root {root}…"));
+        Ok(())
+    }
+
+    /// Creates the folder and the record of a network, without starting any process.
+    fn plan(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, ApiError> {
+        let mut entropy = [0; 4];
+        getrandom::fill(&mut entropy)
+            .map_err(|error| system_failure("no entropy for a name", &io::Error::other(error)))?;
+        let id = plan::id_from(entropy);
+        let mut record = plan::make(home, &id, options).map_err(|error| planning_error(home, &error))?;
+        record.supervisor = (!options.detached).then(Process::this);
+        // Write the record before any process starts, so that `taonet down` can find the processes even if this process
+        // is killed.
+        let lock = OwnerLock::take(&record.dir).and_then(|lock| record.write().map(|()| lock));
+        let lock = lock.map_err(|error| {
+            let _ = fs::remove_dir_all(&record.dir);
+            system_failure("the network's folder cannot be written", &error)
+        })?;
+        announce(&record, options.subnet_names().len(), screen);
+        let (nodes, agreement) = (Vec::new(), Block::default());
+        Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false })
+    }
+
+    /// Starts all neurons.
+    pub(crate) fn start_neurons(&mut self) -> Result<(), ApiError> {
+        let system = |error| system_failure("a neuron could not be started", &error);
+        for index in 0..self.record.neurons.len() {
+            self.record.neurons[index].process = Some(neurons::start(&self.record, index).map_err(system)?);
+        }
+        self.record.write().map_err(system)
+    }
+
+    /// Waits until every neuron works.
+    pub(crate) async fn serving(&self) -> Result<(), ApiError> {
+        match self.nodes.first() {
+            Some(node) if !self.record.neurons.is_empty() => epochs::serving(node, &self.record).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// The neuron with this name.
+    ///
+    /// # Errors
+    /// If the network has no such neuron.
+    pub fn neuron(&self, name: &str) -> Result<&NeuronRecord, ApiError> {
+        self.record.neurons.iter().find(|neuron| neuron.name == name).ok_or_else(|| {
+            let known: Vec<&str> = self.record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
+            let error = system_failure(&format!("no neuron {name}"), &io::ErrorKind::NotFound.into());
+            ApiError { remedy: format!("name one of: {}", known.join(" ")), ..error }
+        })
+    }
+
+    /// Applies faults to all links, also for nodes that start later.
+    ///
+    /// # Errors
+    /// The first running node that does not apply them.
+    pub async fn set_links(&self, faults: &Faults) -> Result<(), ApiError> {
+        faults.write(&self.record).map_err(|error| system_failure("links.toml", &error))?;
+        faults.send(&self.record).await.map(drop)
+    }
+
+    /// Keeps the folder when the network stops.
+    pub fn keep_folder(&mut self) {
+        self.keep_folder = true;
+    }
+
+    /// Lets the network continue after this value is dropped; `taonet down` stops it.
+    pub fn detach(mut self) -> Record {
+        self.lock = None;
+        self.record.clone()
+    }
+}
+
+/// Converts an error from planning. Its cause is either an invalid option or the file system.
+fn planning_error(home: &Home, error: &io::Error) -> ApiError {
+    let (what, remedy) = match error.kind() {
+        io::ErrorKind::InvalidInput => {
+            ("invalid options for a network".to_owned(), "`taonet up --help` lists all options")
+        }
+        _ => (
+            format!("no folder for the network below {}", home.path().display()),
+            "choose another place with TAONET_HOME, or check permissions and free space there",
+        ),
+    };
+    ApiError { remedy: remedy.into(), ..system_failure(&what, error) }
+}
+
+fn announce(record: &Record, subnets: usize, screen: &mut Screen) {
+    let version = env!("CARGO_PKG_VERSION");
+    let name = record.id.rsplit_once('-').map_or("", |(name, _)| name);
+    let title =
+        format!(" taonet {version}   network \"{name}\"   id {}   preset {}", record.id, record.preset);
+    screen.line(format!("{}\n", screen.bold(&title)));
+    let (accounts, neurons) = (record.accounts.len(), record.neurons.len());
+    let subnet = match record.preset.as_str() {
+        plan::FORK => "a forked subnet",
+        preset if preset == Preset::Mainnet.name() => "no subnet",
+        _ if subnets == 1 => "1 subnet",
+        _ => &format!("{subnets} subnets"),
+    };
+    screen.done("genesis", format!("{accounts} accounts, {subnet}, {neurons} neurons"));
+}

@@ -1,18 +1,30 @@
-//! Control over the blocks of a whole development network (see `taonet_consensus::control`).
+//! Controls block production on all nodes of a development network (see `taonet_consensus::control`).
 //!
 //! Rules:
-//! 1. *Holding.* All nodes stop starting heights. Then all may continue up to the highest height that any node has
-//!    started. Afterward all have the same last block, and no vote is in transit.
+//! 1. *Holding* pauses the network. First all nodes stop starting new heights. Then they finish the highest height that
+//!    any node has started. Afterwards all nodes have the same last block, and no vote is in transit.
 //! 2. *Mining.* The first node builds the blocks, and the others fetch them. A node that is down fetches them later.
-//! 3. *Checkpoints* are made by every node at the same block. *Reverting* puts every node back into that state, on a
-//!    branch with a new number and with the clock of that moment.
-//! 4. The production mode from before is restored afterwards, also after an error or a signal. It must be the same on
-//!    all nodes: the mode of one is never applied to the others.
+//! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node,
+//!    and starts a new branch.
+//! 4. A command restores the previous production mode when it ends, even after an error or a signal. It refuses to
+//!    start if the nodes have different modes, so it never applies one node's mode to another.
 //! 5. The production mode changes on all nodes or on none, because a node that is down would not learn of it.
+//!
+//! Scenarios and `--with-neurons` make each block wait for the neurons, so that they take part in every epoch:
+//!
+//! 6. A block waits until every running validator has submitted a transaction, but for one slot at most.
+//! 7. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
+//!    scenario waits only for a validator's first weights, because the scenario may cut the validator's links.
+//! 8. If a custom miner registered [`BLOCKS_TO_SERVE`] blocks ago or earlier, a block waits until the miner has
+//!    submitted its axon.
+//! 9. No block waits for a neuron that is paused or was killed. If a neuron has ended by itself, mining fails.
+//!    Other commands may pause, kill and restart neurons while a block waits.
 
 use super::{
-    node::{Node, NodeState},
-    record::{NodeRecord, Record},
+    epochs::{BLOCKS_TO_SERVE, SERVING_TIMEOUT, none_ended, of_program},
+    neurons::VALIDATOR,
+    node::{Node, NodeState, request_failure},
+    record::{NeuronRecord, NodeRecord, Record},
 };
 use std::{
     fmt,
@@ -22,28 +34,32 @@ use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     client::Client,
-    proto::{Checkpoint, Control, Mined, Production, RevertRequest, mine_request::Until},
+    proto::{Checkpoint, Control, Metagraph, Mined, Production, RevertRequest, mine_request::Until},
 };
 use taonet_subnets::neurons::Policy;
 use tokio::time::{Instant, sleep, timeout};
 
-/// How long all nodes may take to get to the same block, and a node to restart: many times what they need.
+/// How long the nodes may take to reach the same block, and how long a node may take to restart. They normally need far
+/// less.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How long a node may take to answer before it counts as absent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The same for a question whose answer is only shown.
+/// How long a node may take to answer if its answer is only displayed.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often a node is asked for its height.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Blocks per second that even the slowest computer fetches.
+/// How often the mempool is polled. The API has no stream of pending transactions.
+const MEMPOOL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The number of blocks per second that even the slowest computer can fetch.
 const SLOWEST_SYNC: u64 = 50;
 
 /// The name of a production mode in `taonet dev blocks`.
-pub fn word(production: Production) -> &'static str {
+pub fn mode_name(production: Production) -> &'static str {
     match production {
         Production::Interval => "interval",
         Production::Manual => "manual",
@@ -56,7 +72,7 @@ pub fn word(production: Production) -> &'static str {
 pub struct Productions(pub Vec<(String, Production)>);
 
 impl Productions {
-    /// Asks all running nodes. Only those of a development network have a mode.
+    /// Asks all running nodes for their modes. Only the nodes of a development network have a mode.
     pub async fn ask(record: &Record) -> Productions {
         let mode =
             async |node: &NodeRecord| Some(node.connect().await.ok()?.control().await.ok()?.production());
@@ -80,7 +96,7 @@ impl Productions {
         self.0.iter().any(|(_, production)| *production != Production::Interval)
     }
 
-    /// Why blocks are not made automatically, and how to get one; `None` if they are.
+    /// A line that says how blocks are made and how to change that. Returns `None` if blocks come automatically.
     pub fn sentence(&self) -> Option<String> {
         let how = match self.common() {
             _ if !self.is_held() => return None,
@@ -91,23 +107,23 @@ impl Productions {
         Some(format!("blocks: {how}"))
     }
 
-    /// `n0 interval, n1 manual`.
+    /// Lists the mode of each node: `n0 interval, n1 manual`.
     pub fn each(&self) -> String {
-        let one = |(name, production): &(String, Production)| format!("{name} {}", word(*production));
+        let one = |(name, production): &(String, Production)| format!("{name} {}", mode_name(*production));
         self.0.iter().map(one).collect::<Vec<_>>().join(", ")
     }
 }
 
-/// A node that does not take part.
+/// A node that is stopped, paused, or does not answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Absent {
     pub(super) name: String,
-    /// The state of its process; a running one does not answer.
+    /// The state of its process. `Running` means that the process runs but does not answer.
     pub(super) state: NodeState,
 }
 
 impl Absent {
-    /// The command that brings it back.
+    /// The command that resumes or restarts the node.
     pub fn remedy(&self) -> String {
         let back = if self.state == NodeState::Paused { "resume" } else { "restart" };
         format!("taonet net {back} {}", self.name)
@@ -125,7 +141,7 @@ impl fmt::Display for Absent {
     }
 }
 
-/// All nodes of a development network.
+/// The connections to all nodes of a development network.
 ///
 /// Every method fails if a node cannot be reached.
 #[allow(clippy::missing_errors_doc)]
@@ -158,7 +174,7 @@ impl TimeControl {
         Err(ApiError::not_found(sentence, &remedy))
     }
 
-    /// The nodes that do not take part.
+    /// The nodes that are stopped, paused, or do not answer.
     pub fn absent(&self) -> &[Absent] {
         &self.absent
     }
@@ -168,7 +184,7 @@ impl TimeControl {
         &self.nodes[0].client
     }
 
-    /// The number of nodes that take part.
+    /// The number of connected nodes.
     pub fn count(&self) -> usize {
         self.nodes.len()
     }
@@ -182,7 +198,8 @@ impl TimeControl {
         Ok(all)
     }
 
-    /// Sets the production mode of all nodes that take part; `horizon` is the last height that may start by hand.
+    /// Sets the production mode of all connected nodes. In manual mode, the nodes may start the heights up to
+    /// `horizon`.
     pub async fn produce(&self, production: Production, horizon: u64) -> Result<Vec<Control>, ApiError> {
         let mut all = Vec::new();
         for node in &self.nodes {
@@ -197,7 +214,7 @@ impl TimeControl {
         self.produce(production, 0).await.map(drop)
     }
 
-    /// The production mode of all nodes. Also fails if it differs.
+    /// The common production mode of all nodes. Also fails if their modes differ.
     pub async fn production(&self) -> Result<Production, ApiError> {
         let all = self.controls().await?;
         let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
@@ -208,8 +225,8 @@ impl TimeControl {
         })
     }
 
-    /// Holds the network (rule 1), and returns the last block of all nodes. [`TimeControl::release`] must follow, also
-    /// after an error.
+    /// Holds the network (rule 1), and returns the height at which all nodes have stopped. The caller must call
+    /// [`TimeControl::release`] afterwards, even after an error.
     pub async fn hold(&self) -> Result<u64, ApiError> {
         let held = self.produce(Production::Manual, 0).await?;
         if held.windows(2).any(|pair| pair[0].branch != pair[1].branch) {
@@ -219,7 +236,7 @@ impl TimeControl {
         self.produce(Production::Manual, height).await?;
         // After interrupted mining, nodes may be thousands of blocks behind.
         let lowest = held.iter().map(|control| control.height).min().unwrap_or(height);
-        self.gather(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
+        self.wait_for_all(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
         self.produce(Production::Manual, 0).await?;
         Ok(height)
     }
@@ -236,11 +253,11 @@ impl TimeControl {
             return Ok(());
         }
         let sentence = format!("{} could not be set to make blocks as before", left.join(", "));
-        let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", word(before));
+        let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
         Err(ApiError::new(Code::Internal, "StillHeld", sentence, &remedy))
     }
 
-    /// Mines on a held network; `progress` gets the state of the work.
+    /// Mines blocks on a held network, and calls `progress` with each progress report of the node.
     pub async fn mine(&self, until: Until, mut progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
         let mut stream = self.client().mine(until, &self.validators).await?;
         while let Some(mined) = stream.message().await? {
@@ -252,9 +269,30 @@ impl TimeControl {
         Err(ApiError::stopping())
     }
 
+    /// Mines `blocks` on a held network, and waits for the neurons before each (rules 6 to 9). `progress` gets the
+    /// blocks that are mined so far, and what the next block waits for. Also fails if a neuron has ended or is late.
+    pub async fn mine_with_neurons(
+        &self,
+        record: &Record,
+        blocks: u64,
+        mut progress: impl FnMut(&Mined, Option<&str>),
+    ) -> Result<Mined, ApiError> {
+        let (mut mined, mut record) = (Mined::default(), record.clone());
+        for blocks in 1..=blocks {
+            before_block(self.client(), &mut record, false, |text| progress(&mined, Some(text))).await?;
+            mined = Mined { blocks, ..self.mine(Until::Blocks(1), |_| {}).await.map_err(request_failure)? };
+            // Neurons connect to different nodes, so every node needs the block.
+            self.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {})
+                .await
+                .map_err(request_failure)?;
+            progress(&mined, None);
+        }
+        Ok(mined)
+    }
+
     /// Waits until all nodes have the same block at `height`; `progress` gets the lowest height. Also fails if a node
     /// is late or has another block.
-    pub async fn gather(
+    pub async fn wait_for_all(
         &self,
         height: u64,
         time_limit: Duration,
@@ -279,7 +317,7 @@ impl TimeControl {
     }
 
     async fn compare(&self, height: u64) -> Result<(), ApiError> {
-        // The handshake has compared block 0, the genesis.
+        // The nodes have compared block 0, the genesis, when they connected.
         if height == 0 {
             return Ok(());
         }
@@ -309,13 +347,14 @@ impl TimeControl {
         Err(ApiError::new(Code::PolicyViolation, "NodesMissing", sentence, &remedies(&self.absent)))
     }
 
-    /// Makes a checkpoint on every node of a held network. It replaces one with this name that only some nodes have.
+    /// Makes a checkpoint on every node of a held network. If only some nodes have a checkpoint with this name, it is
+    /// replaced.
     pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
         let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
         let mut made = None;
         for node in &self.nodes {
-            let one = node.client.checkpoint(name, replace).await.map_err(|fault| of_node(node, fault))?;
+            let one = node.client.checkpoint(name, replace).await.map_err(|error| of_node(node, error))?;
             made.get_or_insert(one);
         }
         made.ok_or_else(ApiError::stopping)
@@ -331,8 +370,8 @@ impl TimeControl {
         Ok(common)
     }
 
-    /// Reverts every node to a checkpoint, regardless of its state. This also reunites nodes on different branches. If
-    /// a node cannot open the checkpoint, none is reverted.
+    /// Reverts every node to a checkpoint, whatever state the node is in. This also reunites nodes on different
+    /// branches. If a node cannot open the checkpoint, no node is reverted.
     pub async fn revert(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
         let known = self.checkpoints().await?;
@@ -346,7 +385,7 @@ impl TimeControl {
         for dry_run in [true, false] {
             for node in &self.nodes {
                 let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
-                node.client.revert(request).await.map_err(|fault| of_node(node, fault))?;
+                node.client.revert(request).await.map_err(|error| of_node(node, error))?;
             }
         }
         for node in &self.nodes {
@@ -364,8 +403,7 @@ impl TimeControl {
 /// The hotkeys of the validators that run, and that stay online after `height`.
 fn working_validators(record: &Record, height: u64) -> Vec<String> {
     let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
-    let working =
-        running.filter(|one| one.role == "validator" && stays_online(one.policy.as_deref(), height));
+    let working = running.filter(|one| one.role == VALIDATOR && stays_online(one.policy.as_deref(), height));
     working.map(|one| one.hotkey.clone()).collect()
 }
 
@@ -374,7 +412,7 @@ pub(super) fn stays_online(policy: Option<&str>, height: u64) -> bool {
     offline.is_none_or(|blocks| blocks.end <= height)
 }
 
-/// A connection to a node that answers, or the state of the process of one that does not.
+/// Connects to a node. If the node does not answer, returns the state of its process instead.
 async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiError> {
     if NodeState::of(node.process) == NodeState::Paused {
         return Ok(Err(NodeState::Paused));
@@ -385,7 +423,7 @@ async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiErro
     };
     match timeout(ANSWER_TIMEOUT, asked).await {
         Ok(Ok(Some(client))) => Ok(Ok(client)),
-        Ok(Err(fault)) => Err(fault),
+        Ok(Err(error)) => Err(error),
         Ok(Ok(None)) | Err(_) => Ok(Err(NodeState::of(node.process))),
     }
 }
@@ -395,7 +433,7 @@ async fn restarted(node: &Node, branch: u32) -> Result<Control, ApiError> {
     loop {
         match node.client.control().await {
             Ok(control) if control.branch >= branch => return Ok(control),
-            _ if node.record.process.is_some_and(|process| process.is_running()) => {
+            _ if node.record.is_running() => {
                 sleep(POLL_INTERVAL).await;
             }
             _ => {
@@ -410,16 +448,16 @@ async fn restarted(node: &Node, branch: u32) -> Result<Control, ApiError> {
     }
 }
 
-/// The difference between a clock that shows `clock_ms` and the system's clock, now.
+/// The offset to add to the system clock so that it shows `clock_ms` now.
 fn clock_offset(clock_ms: u64) -> i64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let wall = i64::try_from(since.as_millis()).unwrap_or(i64::MAX);
     i64::try_from(clock_ms).unwrap_or(i64::MAX).saturating_sub(wall)
 }
 
-/// An error of one node, with its name.
-fn of_node(node: &Node, fault: ApiError) -> ApiError {
-    ApiError { sentence: format!("{}: {}", node.record.name, fault.sentence), ..fault }
+/// Adds the name of a node to its error.
+fn of_node(node: &Node, error: ApiError) -> ApiError {
+    ApiError { sentence: format!("{}: {}", node.record.name, error.sentence), ..error }
 }
 
 fn disagreement(sentence: impl fmt::Display) -> ApiError {
@@ -439,4 +477,90 @@ pub(super) fn list(absent: &[Absent]) -> String {
 
 pub(super) fn remedies(absent: &[Absent]) -> String {
     absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
+}
+
+/// Waits until the next block may be made (rules 6 to 9). A scenario skips rule 6, because its blocks wait for their
+/// slots anyway.
+pub(super) async fn before_block(
+    client: &Client,
+    record: &mut Record,
+    in_scenario: bool,
+    mut waiting: impl FnMut(&str),
+) -> Result<(), ApiError> {
+    let started = Instant::now();
+    let slot = Duration::from_millis(if in_scenario { 0 } else { record.slot_ms });
+    let counts = |one: &NeuronRecord| !one.is_killed();
+    let is_excused = |one: &NeuronRecord| one.is_killed() || NodeState::of(one.process) == NodeState::Paused;
+    for (index, neuron) in record.neurons.clone().iter().enumerate() {
+        // If the subnet was dissolved, there is no metagraph and nothing to wait for.
+        let metagraph =
+            if neuron.program.is_some() { client.metagraph(neuron.netuid).await.ok() } else { None };
+        let missing = metagraph.and_then(|metagraph| missing(neuron, &metagraph, in_scenario));
+        let is_awaited = || missing.is_some() || neuron.role == VALIDATOR && started.elapsed() < slot;
+        while is_awaited()
+            && !is_excused(&record.neurons[index])
+            && !has_submitted(client, neuron).await.map_err(request_failure)?
+        {
+            none_ended(record, counts)?;
+            if let Some(missing) = missing {
+                if started.elapsed() > SERVING_TIMEOUT {
+                    let check = format!(
+                        "it has {missing} after {SERVING_TIMEOUT:?}, and no block comes until it does"
+                    );
+                    return Err(of_program(neuron, check));
+                }
+                waiting(&format!(" waiting for {}, which has {missing}", neuron.name));
+            }
+            sleep(MEMPOOL_INTERVAL).await;
+        }
+    }
+    none_ended(record, counts)
+}
+
+/// Says what a custom program must still submit before the next block (rules 7 and 8).
+fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> Option<&'static str> {
+    let subnet = metagraph.subnet.as_ref()?;
+    let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey)?;
+    if neuron.role != VALIDATOR {
+        let is_due = subnet.height >= on_chain.registered_at + BLOCKS_TO_SERVE;
+        return (is_due && on_chain.axon.is_none()).then_some("published no axon");
+    }
+    let since = if in_scenario { 0 } else { subnet.last_epoch_block };
+    let has_weights = on_chain.last_update >= since.max(on_chain.registered_at + 1);
+    // An epoch runs before the transactions of its block, so the weights must be in the block before it.
+    let is_due = subnet.next_epoch_block == Some(subnet.height + 2);
+    (is_due && on_chain.validator_permit && !has_weights).then_some("set no weights for the next epoch")
+}
+
+/// Whether a transaction of the neuron is in the node's mempool.
+async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
+    Ok(neuron.next_nonce(client).await? > client.account(&neuron.account()?).await?.nonce)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_node::proto::{Neuron, Subnet};
+
+    #[test]
+    fn only_the_last_block_before_an_epoch_needs_the_weights_of_that_epoch() {
+        let keys = ("//judge".to_owned(), String::new());
+        let judge = crate::network::neurons::neuron("judge", keys, 1, VALIDATOR).expect("a neuron");
+        let table = [
+            (37, 19, false, false),
+            (38, 19, false, true),
+            (38, 20, false, false),
+            (39, 19, false, false),
+            (38, 19, true, false),
+            (38, 0, true, true),
+        ];
+        for (height, last_update, in_scenario, waits) in table {
+            let subnet =
+                Subnet { height, last_epoch_block: 20, next_epoch_block: Some(40), ..Subnet::default() };
+            let hotkey = judge.hotkey.clone();
+            let neuron = Neuron { hotkey, last_update, validator_permit: true, ..Neuron::default() };
+            let metagraph = Metagraph { subnet: Some(subnet), neurons: vec![neuron] };
+            assert_eq!(missing(&judge, &metagraph, in_scenario).is_some(), waits, "{height} {last_update}");
+        }
+    }
 }

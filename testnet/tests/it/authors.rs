@@ -1,14 +1,18 @@
-//! What authors of subnets use: `taonet init`, their own programs, one network file, and several computers.
+//! Tests what the authors of subnets use: `taonet init`, custom programs, network files, and networks on several
+//! computers.
 //!
-//! Cargo builds the crate of `taonet init` below this workspace's target folder, so that only the first run compiles
-//! the harness; a file that did not change is not written again. Nothing is downloaded: it needs what taonet needs.
+//! Cargo builds the crate that `taonet init` writes below this workspace's target folder, and unchanged files are not
+//! written again. So only the first run compiles the harness. Cargo downloads nothing, because the crate needs only
+//! packages that taonet needs.
 
-use crate::home::{Home, TAONET, number, text};
+use crate::home::{Home, TAONET, has_python, number, text};
 use serde_json::Value;
 use std::{
+    collections::BTreeSet,
     env, fs,
     io::{BufRead, BufReader, Read, read_to_string},
     net::TcpStream,
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
 };
@@ -54,6 +58,167 @@ fn fails(home: &Home, line: &str, parts: &[&str]) {
     assert!(!done.status.success() && parts.iter().all(|part| printed.contains(part)), "{line}: {printed}");
 }
 
+/// A neuron of `network.json` by its name.
+fn neuron<'v>(network: &'v Value, name: &str) -> &'v Value {
+    let neurons = network["neurons"].as_array().expect("neurons");
+    neurons.iter().find(|neuron| neuron["name"] == name).expect("it is there")
+}
+
+/// Whether a process runs and is not a zombie.
+fn runs(pid: &str) -> bool {
+    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
+    stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with('Z'))
+}
+
+/// A command for a custom program. It needs no flags, because the environment names the node and the neuron's key.
+const SERVES: &str = "taonet --quiet axon set 1 --ip 127.0.0.1 --port 9 >/dev/null";
+
+#[test]
+fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
+    let home = Home::new();
+    let note = home.0.path().join("note");
+    // The program prints its settings, publishes its address, starts a child, and then waits forever.
+    let own = format!(
+        "echo \"$TAONET_RPC|$TAONET_NETUID|$TAONET_KEY_FILE\"; {SERVES}; tail -f /dev/null & \
+         echo $$ $! > {0}.new; mv {0}.new {0}; wait",
+        note.display()
+    );
+    let run = format!("m1={own}");
+    let mut up = Command::new(TAONET);
+    up.args(["up", "--json", "--nodes", "2", "--run", &run]).env("TAONET_HOME", home.0.path());
+    up.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
+    let mut up = up.spawn().expect("taonet runs");
+    let mut first = String::new();
+    BufReader::new(up.stdout.take().expect("piped")).read_line(&mut first).expect("one line when it is up");
+    let network = &serde_json::from_str::<Value>(&first).expect("JSON")["network"];
+    let miner = neuron(network, "m1");
+
+    let log = fs::read_to_string(text(miner, "log")).expect("its log is kept");
+    let told: Vec<&str> = log.trim().split('|').collect();
+    let all = network["nodes"].as_array().expect("nodes").iter().map(|node| text(node, "rpc"));
+    assert_eq!(told[0].split(',').collect::<BTreeSet<_>>(), all.collect(), "{log}");
+    assert_eq!(told[1], "1", "{log}");
+    let key = Path::new(told[2]);
+    assert_eq!(fs::metadata(key).expect("a key file").permissions().mode() & 0o777, 0o600);
+    assert_eq!(fs::read_to_string(key).expect("readable by its owner").trim().len(), 64);
+
+    let noted = loop {
+        match fs::read_to_string(&note) {
+            Ok(noted) => break noted,
+            Err(_) => std::thread::yield_now(),
+        }
+    };
+    let processes: Vec<&str> = noted.split_whitespace().collect();
+    assert!(processes.len() == 2 && processes.iter().all(|pid| runs(pid)), "{processes:?}");
+    // The supervisor is killed and can stop nothing.
+    up.kill().expect("it runs");
+    up.wait().expect("it ends");
+    let everybody = || processes.iter().map(|pid| (*pid).to_owned()).chain(pids(network)).collect::<Vec<_>>();
+    while everybody().iter().any(|pid| runs(pid)) {
+        std::thread::yield_now();
+    }
+}
+
+/// The ids of all processes of a network.
+fn pids(network: &Value) -> Vec<String> {
+    let all =
+        ["nodes", "neurons"].into_iter().flat_map(|kind| network[kind].as_array().expect("a list").clone());
+    all.map(|one| number(&one["process"], "pid").to_string()).collect()
+}
+
+#[test]
+fn a_program_that_exits_fails_the_network_with_its_exit_code_and_log() {
+    let home = Home::new();
+    let crashes = "m1=echo out of coffee; exit 3".to_owned();
+    let crashes_later = format!("m1={SERVES}; echo out of coffee; exit 3");
+    for (way, run) in [(&["-d"][..], &crashes), (&["--until-epoch", "9"][..], &crashes_later)] {
+        let failed = home.taonet(&[&["up", "--nodes", "1", "--run", run], way].concat());
+        let printed = String::from_utf8_lossy(&failed.stderr);
+        assert_eq!(failed.status.code(), Some(1), "{way:?}: {printed}");
+        for part in ["m1: its program has ended", "out of coffee", "exit status: 3", "correct the program"] {
+            assert!(printed.contains(part), "{way:?}: {part} is missing in\n{printed}");
+        }
+    }
+    assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "nothing is left");
+}
+
+#[test]
+fn a_run_fails_if_a_custom_miner_earns_nothing() {
+    let run = format!("m1={SERVES}; exec tail -f /dev/null");
+    let failed = Home::new().taonet(&["up", "--nodes", "1", "--until-epoch", "2", "--run", &run]);
+    let printed =
+        [failed.stdout, failed.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
+    assert!(failed.status.code() == Some(1) && printed.contains("m1 earned nothing"), "{printed}");
+}
+
+#[test]
+fn the_command_line_signs_for_a_program_with_the_keys_of_the_sdk() {
+    let home = Home::new();
+    let file = home.0.path().join("sdk.toml");
+    let miner = format!("{{ name = \"own\", sdk = true, command = \"{SERVES}; exec tail -f /dev/null\" }}");
+    let subnet = "[[subnet]]\nname = \"tour\"\nvalidators = [{ name = \"judge\", stake = 1000 }]";
+    fs::write(&file, format!("network.authorities = 2\n{subnet}\nminers = [{miner}]")).expect("written");
+    home.up(&["--setup", &file.display().to_string()]);
+    let neurons = &home.json(&["query", "metagraph", "1", "--json"])["neurons"];
+    assert!(neurons[1]["axon"].to_string().contains("127.0.0.1"), "{neurons}");
+}
+
+#[test]
+fn the_miner_in_python_earns() {
+    if !has_python() {
+        return eprintln!("not run: this computer has no python3 of version 3.9 or later");
+    }
+    let home = Home::new();
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/miner.py");
+    let run = format!("m1=python3 -B {}", file.display());
+    let report = home.json(&["up", "--json", "--nodes", "1", "--until-epoch", "3", "--run", &run]);
+    assert_eq!(report["problems"], serde_json::json!([]), "it earned nothing");
+}
+
+#[test]
+fn a_program_for_a_neuron_that_does_not_exist_is_refused() {
+    let home = Home::new();
+    let refused = home.taonet(&["up", "--run", "m9=true"]);
+    assert_eq!(refused.status.code(), Some(1));
+    let talk = String::from_utf8_lossy(&refused.stderr);
+    assert!(talk.contains("no neuron m9") && talk.contains("val-a"), "{talk}");
+    assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "nothing is left");
+}
+
+/// The description of a network with a custom miner program.
+const SETUP: &str = r#"
+seed = 5
+network.authorities = 1
+
+[[subnet]]
+name = "mine"
+tempo = 20
+validators = [{ name = "judge", stake = "1000" }]
+miners = [{ name = "good", policy = "or-opt" }, { name = "slow", policy = "sweep+slow:100" }, { name = "own" }]
+"#;
+
+#[test]
+fn a_description_runs_as_processes() {
+    let home = Home::new();
+    let file = home.0.path().join("lab.toml");
+    fs::write(&file, SETUP).expect("written");
+    let own = format!("{SERVES}; exec tail -f /dev/null");
+    let network = home.up(&["--setup", &file.display().to_string(), "--run", &format!("own={own}")]);
+    let names: Vec<&str> =
+        network["neurons"].as_array().expect("neurons").iter().map(|neuron| text(neuron, "name")).collect();
+    assert_eq!(names, ["judge", "good", "slow", "own"]);
+    assert_eq!(neuron(&network, "good")["method"], "or-opt");
+    assert_eq!(neuron(&network, "slow")["policy"], "sweep+slow:100");
+    assert_eq!(neuron(&network, "own")["program"], own.as_str());
+    let status = home.json(&["--json", "status"]);
+    assert_eq!(status["well"], true, "{status}");
+
+    fs::write(&file, SETUP.replace("or-opt", "or-opt+drift:9=magic")).expect("written");
+    let refused = home.taonet(&["up", "--setup", &file.display().to_string()]);
+    assert_eq!(refused.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("no method `magic`"));
+}
+
 #[test]
 fn neurons_are_paused_killed_and_restarted_like_nodes() {
     let (home, other) = (Home::new(), Home::new());
@@ -71,7 +236,7 @@ fn neurons_are_paused_killed_and_restarted_like_nodes() {
     ] {
         json(&home, line);
         assert_eq!(state(), then);
-        // The program follows its wrapper.
+        // The program is in the same state as its wrapper.
         let others = || Writers::below(&dir.join("own")).others().into_iter();
         assert!(wait_until(|| others().all(|process| NodeState::of(Some(process)).name() == then)), "{line}");
     }
@@ -101,7 +266,7 @@ fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
     fails(&home, "wait weights judge", &["has ended"]);
     fails(&home, "wait epoch --timeout 0", &["only on request"]);
     json(&home, "dev mine 2");
-    // The next block is the last that can take its weights.
+    // The next block is the last one in which the validator's weights count for this epoch.
     write(&home, "judge.sh", "exec tail -f /dev/null");
     json(&home, "restart judge");
     let mut mining = Background::start(&home, "dev mine 1 --with-neurons");
@@ -110,7 +275,7 @@ fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
     for command in [&mut mining, &mut epoch, &mut weights] {
         command.says("waiting for");
     }
-    // Neither of these is a failure for the commands that wait.
+    // Neither of these commands makes the waiting commands fail.
     json(&home, "kill own");
     write(&home, "judge.sh", JUDGE);
     json(&home, "restart judge");
@@ -138,7 +303,7 @@ fn a_transaction_that_waits_is_told_of_a_revert() {
     home.up(&["--bare", "--nodes", "1", "--blocks", "manual"]);
     json(&home, "dev checkpoint start");
     let mut sender = Background::start(&home, "--json wallet transfer --dest //Bob --amount 1");
-    // It says that it waits for a block.
+    // The command reports that it waits for a block.
     BufReader::new(sender.0.stderr.as_mut().expect("piped")).read_line(&mut String::new()).expect("a line");
     json(&home, "dev revert start");
     let mut printed = String::new();
@@ -166,7 +331,7 @@ fn one_file_serves_scenarios_and_up_from_any_folder() {
     fails(&home, &format!("--json scenario check {file}"), &["subnet.toml: line 6, column 1"]);
 }
 
-/// This test is also the program of its neurons.
+/// The neurons run this test's own executable as their program.
 #[test]
 fn a_task_in_rust_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
@@ -190,7 +355,8 @@ fn a_task_in_rust_earns_on_real_nodes() {
     assert_eq!(report["names"][text(good, "hotkey")], "good");
 }
 
-/// This test is also the program of its neurons. `make test-neuron` builds the real one, which takes minutes.
+/// The neurons run this test's own executable as their program. `make test-neuron` builds the real program, which takes
+/// minutes.
 #[test]
 fn a_new_rust_subnet_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
@@ -230,7 +396,7 @@ impl Background {
         assert!(lines.any(|line| line.expect("text").contains(text)), "it ended without `{text}`");
     }
 
-    /// Waits until it has succeeded, and returns its stdout.
+    /// Waits until the command has succeeded, and returns its stdout.
     fn result(mut self) -> String {
         let talk = read_to_string(self.0.stderr.take().expect("piped")).expect("text");
         let result = read_to_string(self.0.stdout.take().expect("piped")).expect("text");
@@ -331,7 +497,7 @@ fn checkout() -> &'static str {
     concat!(env!("CARGO_MANIFEST_DIR"), "/..")
 }
 
-/// A crate that was just written, in a folder that lasts from run to run.
+/// A crate that `taonet init` has just written, in a folder that is kept between test runs.
 struct Subnet(PathBuf);
 
 impl Subnet {
@@ -396,12 +562,12 @@ fn taonet(at: &Path, words: &[&str]) -> Output {
     Command::new(TAONET).args(words).current_dir(at).stdin(Stdio::null()).output().expect("taonet runs")
 }
 
-/// A folder that lasts from run to run.
+/// A folder that is kept between test runs.
 fn lasting(name: &str) -> PathBuf {
     Path::new(env!("CARGO_TARGET_TMPDIR")).join("init").join(name)
 }
 
-/// The files below a folder; paths in order.
+/// The sorted paths of the files below a folder.
 fn files(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut folders = vec![folder.to_path_buf()];
@@ -423,7 +589,7 @@ fn a_new_subnet_passes_its_tests_and_its_scenario_holds() {
     let subnet = Subnet::written("checkout", &["--path", checkout()]);
     subnet.passes_its_tests();
     subnet.builds_nothing_heavy();
-    // Formatted as rustfmt does it by itself, not as this workspace does.
+    // The files must follow rustfmt's default style, not the style of this workspace.
     subnet.cargo(&["fmt", "--", "--check", "--config", "max_width=100,use_small_heuristics=Default"]);
     for (way, held) in [(&[][..], true), (&["--broken"][..], false)] {
         let told = taonet(&subnet.0, &[&["--json", "scenario", "run", "scenarios"], way].concat());

@@ -1,18 +1,19 @@
 //! `taonet top`: the live page in a terminal.
 //!
 //! Rules:
-//! 1. Keys, polls and commands have their own threads, so a node that hangs never blocks the keyboard.
-//! 2. A key that destroys something or needs a value writes its command into the prompt; Enter runs it.
-//! 3. Without a terminal, or with `--json`, it prints what it sees once.
+//! 1. Reading keys, polling the nodes and running commands happen on separate threads, so a node that hangs never
+//!    blocks the keyboard.
+//! 2. If the command of a key is destructive or needs a value, the key only writes the command into the prompt. Enter
+//!    then runs it.
+//! 3. Without a terminal, or with `--json`, the command prints the current state once and exits.
 
 use super::{
     commands,
-    frame::{HELP, View},
+    frame::{HELP, Overview, TABS, View},
     read::{Live, MAX_BLOCKS},
-    tabs::{Overview, TABS},
 };
 use crate::cli::{
-    networks::find,
+    lookup::find,
     ui::{CliError, Outcome, Output, Signals, block_on, system},
 };
 use clap::Args;
@@ -52,7 +53,7 @@ enum Update {
     End,
 }
 
-/// What a key asks for, besides changing the view.
+/// What a key press requests, apart from changes to the view.
 #[derive(Debug, PartialEq, Eq)]
 enum KeyAction {
     Run(String),
@@ -81,7 +82,7 @@ impl Top {
     }
 }
 
-/// Adds what is new, and forgets what is old or was reverted.
+/// Adds new blocks and epochs to `seen`, and drops those that are old or were reverted.
 fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
     let before = std::mem::replace(&mut seen.network, live.network());
     let Some(subnet) = seen.subnet().or(seen.network.subnets.first()).cloned() else { return Ok(()) };
@@ -91,7 +92,7 @@ fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
         *seen = Overview { netuid, network: seen.network.clone(), ..Overview::default() };
     }
     if is_far && before.height > 0 {
-        // Reading would slow the warp that is running.
+        // The height has jumped, so a warp is running. Reading blocks now would slow it down.
         return Ok(());
     }
     let from = seen.prices.last().map_or(0, |(block, _)| *block).max(height.saturating_sub(MAX_BLOCKS)) + 1;
@@ -186,8 +187,8 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
 fn press(view: &mut View, key: Key) -> Option<KeyAction> {
     if let Some((step, answer)) = view.step.as_mut().filter(|_| key != Key::Ctrl('c')) {
         match (key, *step) {
-            (Key::Char('\n') | Key::Right, step) => view.tell(step + 1),
-            (Key::Left, step) => view.tell(step.saturating_sub(1)),
+            (Key::Char('\n') | Key::Right, step) => view.show_step(step + 1),
+            (Key::Left, step) => view.show_step(step.saturating_sub(1)),
             (Key::Char(letter @ 'a'..='c'), _) => *answer = Some(letter as usize - 'a' as usize),
             (Key::Esc | Key::Char('q' | 'l'), _) => view.follow(),
             _ => {}
@@ -211,7 +212,7 @@ fn press(view: &mut View, key: Key) -> Option<KeyAction> {
         _ if view.pager.take().is_some() => {}
         (Key::Char('q'), _) => return Some(KeyAction::Quit),
         (Key::Char('?'), _) => view.pager = Some((HELP.to_owned(), (0, 0))),
-        (Key::Char('i'), _) => view.tell(0),
+        (Key::Char('i'), _) => view.show_step(0),
         (Key::Char(','), _) => view.move_epoch(-1),
         (Key::Char('.'), _) => view.move_epoch(1),
         (Key::Char('l'), _) => view.follow(),

@@ -1,33 +1,33 @@
-//! Governance, proposals, safe mode and guards.
+//! Formats governance, proposals, safe mode and guards.
 
-use super::{Fields, event, events};
+use super::events::{event, events};
 use crate::cli::{
     names,
-    ui::{Table, amount, exact, grouped, wrap},
+    ui::{Fields, Table, amount, exact, grouped, wrap},
 };
 use serde_json::Value;
 use taonet_node::proto;
 
-/// A later block, and how far it is from `height`.
+/// Formats a future block with its distance from `height`.
 fn later(block: u64, height: u64) -> String {
     format!("block {} (in {})", grouped(block), grouped(block.saturating_sub(height)))
 }
 
 pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
-    let mut facts = with_governance(Fields::default(), answer);
+    let mut lines = with_governance(Fields::default(), answer);
     if let Some(block) = answer.next_count {
-        facts = facts
+        lines = lines
             .add("offered to", format!("the holders; voice is counted in {}", later(block, answer.height)));
     } else if let Some(successor) = &answer.successor {
-        facts = facts.add("offered to", successor);
+        lines = lines.add("offered to", successor);
     }
     let (voice, needed) = (amount(answer.voice), amount(answer.needed_voice));
     let needed = (!answer.holders_govern).then(|| format!("; the holders need {needed} τ to take over"));
-    let facts = facts
+    let lines = lines
         .add("voice", format!("{voice} τ{}", needed.unwrap_or_default()))
         .add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
     if answer.proposals.is_empty() {
-        return facts.add("proposals", "none").0;
+        return lines.add("proposals", "none").0;
     }
     let table = Table::new(&answer.proposals)
         .number("#", |one| one.number)
@@ -37,14 +37,14 @@ pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
         .number("NAYS(τ)", |one| amount(one.nays))
         .number("QUORUM(τ)", |one| amount(one.quorum))
         .text("CALLS", |one| one.calls.join(", "));
-    format!("{}\n{table}", facts.0)
+    format!("{}\n{table}", lines.0)
 }
 
-fn with_governance(facts: Fields, answer: &proto::Governance) -> Fields {
+fn with_governance(lines: Fields, answer: &proto::Governance) -> Fields {
     let guardian = answer.guardian.as_ref().zip(answer.guardian_until);
     let guardian =
         guardian.map(|(guardian, until)| format!("{} until block {}", names::of(guardian), grouped(until)));
-    facts
+    lines
         .add("governance", if answer.holders_govern { "the holders" } else { &answer.account })
         .add("guardian", guardian.as_deref().unwrap_or("none"))
 }
@@ -53,19 +53,19 @@ pub(super) fn safe_mode_state(until: Option<u64>, height: u64) -> String {
     until.map_or_else(|| "off".into(), |until| format!("on: no value moves until {}", later(until, height)))
 }
 
-/// A line for the screens about a whole network.
+/// The line that `taonet status` and `taonet top` show during safe mode.
 pub(in crate::cli) fn safe_mode_notice(until: u64) -> String {
     format!("safe mode: no value moves until block {}", grouped(until))
 }
 
 pub(in crate::cli) fn safe_mode(answer: &proto::Governance) -> String {
-    let facts = Fields::default().add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
-    let facts = with_governance(facts, answer);
+    let lines = Fields::default().add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
+    let lines = with_governance(lines, answer);
     match answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
         true => {
-            facts.add("", format!("can enter it again in {}", later(answer.next_safe_mode, answer.height))).0
+            lines.add("", format!("can enter it again in {}", later(answer.next_safe_mode, answer.height))).0
         }
-        false => facts.0,
+        false => lines.0,
     }
 }
 
@@ -97,7 +97,7 @@ pub(in crate::cli) fn proposal(answer: &proto::Proposal) -> String {
     format!("{text}\n{delegates}")
 }
 
-/// A proposed call. Its texts come from the proposer, who must not control the terminal.
+/// Formats a proposed call. The proposer chose its texts, so control characters are escaped.
 fn call(index: usize, call: &proto::ProposedCall) -> String {
     let arguments: Value = serde_json::from_str(&call.arguments_json).unwrap_or_default();
     if let Some(bytes) = arguments["bytes"].as_str().and_then(|digits| hex::decode(digits).ok()) {
@@ -117,7 +117,7 @@ fn failure(failed: &proto::FailedCall) -> String {
     wrap(&format!("  call {} fails with {}: ", failed.index, error.name), 6, &error.sentence)
 }
 
-/// What a proposal would change.
+/// Formats what a proposal would change.
 pub(super) fn preview(preview: &proto::Preview) -> String {
     if let Some(failed) = &preview.failure {
         return format!("\nIf it were executed now, nothing would change.\n{}", failure(failed));
@@ -137,29 +137,29 @@ pub(super) fn preview(preview: &proto::Preview) -> String {
 }
 
 pub(in crate::cli) fn guard(coldkey: &proto::Coldkey) -> String {
-    let facts = with_guard(Fields::default().add("coldkey", &coldkey.coldkey), coldkey);
-    let facts = if coldkey.guard.is_none() { facts.add("guard", "none") } else { facts };
+    let lines = with_guard(Fields::default().add("coldkey", &coldkey.coldkey), coldkey);
+    let lines = if coldkey.guard.is_none() { lines.add("guard", "none") } else { lines };
     match &coldkey.swap {
-        Some(swap) if swap.disputed => facts.add("frozen", "until governance resets or swaps it").0,
+        Some(swap) if swap.disputed => lines.add("frozen", "until governance resets or swaps it").0,
         Some(swap) => {
-            facts.add("swap", format!("announced for {}", later(swap.executable_at, coldkey.height))).0
+            lines.add("swap", format!("announced for {}", later(swap.executable_at, coldkey.height))).0
         }
-        None => facts.0,
+        None => lines.0,
     }
 }
 
 /// Adds the guard of a coldkey, if it has one.
-pub(super) fn with_guard(facts: Fields, coldkey: &proto::Coldkey) -> Fields {
-    let Some(guard) = &coldkey.guard else { return facts };
+pub(super) fn with_guard(lines: Fields, coldkey: &proto::Coldkey) -> Fields {
+    let Some(guard) = &coldkey.guard else { return lines };
     let limit =
         |terms: &proto::GuardTerms| terms.daily.map_or("none".into(), |tao| format!("{} τ", exact(tao)));
     let terms = guard.terms.clone().unwrap_or_default();
     let left = guard.allowance.map(|left| format!("; {} τ can still leave", exact(left)));
-    let facts = facts
+    let lines = lines
         .add("daily limit", limit(&terms) + &left.unwrap_or_default())
         .add("rescuer", terms.rescuer.as_deref().unwrap_or("none"));
-    let Some((pending, from)) = guard.pending.as_ref().zip(guard.pending_from) else { return facts };
-    facts
+    let Some((pending, from)) = guard.pending.as_ref().zip(guard.pending_from) else { return lines };
+    lines
         .add(
             "looser from",
             format!("{}; if you did not ask for it, freeze the coldkey", later(from, coldkey.height)),

@@ -1,4 +1,4 @@
-//! Answers of nodes as text. `--json` prints the answers themselves.
+//! Formats the answers of nodes as text. With `--json`, commands print the answers unformatted instead.
 
 mod accounts;
 mod events;
@@ -15,50 +15,14 @@ pub(super) use subnets::{
 
 use super::{
     names,
-    ui::{Table, amount, exact, grouped, shorten, wrap},
+    ui::{Fields, Table, amount, exact, grouped, shorten},
 };
-use serde_json::{Map, Value};
+use events::events;
 use std::{
-    fmt::{Display, Write},
+    fmt::Write,
     time::{Duration, UNIX_EPOCH},
 };
 use taonet_node::proto;
-
-/// Lines of names and values.
-#[derive(Default)]
-struct Fields(String);
-
-impl Fields {
-    /// Adds a line. A value that is an address gets its name.
-    fn add(mut self, name: &str, value: impl Display) -> Fields {
-        // Writing to a string cannot fail.
-        let _ = writeln!(self.0, "{name:<14}{}", names::with_address(&value.to_string()));
-        self
-    }
-
-    /// Adds a text that may need several lines.
-    fn add_wrapped(self, name: &str, text: &str) -> Fields {
-        Fields(self.0 + &wrap(&format!("{name:<14}"), 14, text))
-    }
-
-    /// Adds the fields of a JSON object that are not empty.
-    fn add_texts(self, json: &str) -> Fields {
-        let fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
-        let texts = fields.iter().filter_map(|(name, text)| Some((name, text.as_str()?)));
-        texts.filter(|(_, text)| !text.is_empty()).fold(self, |facts, (name, text)| {
-            facts.add(&name.trim_start_matches("subnet_").replace('_', " "), printable(text))
-        })
-    }
-}
-
-/// A text from the network on one line, without control codes for the terminal.
-fn printable(text: &str) -> String {
-    let shown = |one: char| match one.is_control() {
-        true => one.escape_default().collect::<String>(),
-        false => one.into(),
-    };
-    text.chars().map(shown).collect()
-}
 
 pub(super) fn status(status: &proto::Status) -> String {
     let proto::Status { network, era, consensus_mode, .. } = status;
@@ -84,7 +48,7 @@ pub(super) fn status(status: &proto::Status) -> String {
 }
 
 fn date(timestamp_ms: u64) -> String {
-    /// The last second of the year 9999: the format has no later one.
+    /// The last second of the year 9999. The date format cannot show a later time.
     const LAST: u64 = 253_402_300_799;
     httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs((timestamp_ms / 1_000).min(LAST)))
 }
@@ -117,22 +81,22 @@ pub(super) fn block(block: &proto::Block) -> String {
 }
 
 pub(super) fn executed(executed: &proto::ExecutedTransaction) -> String {
-    let facts = Fields::default()
+    let lines = Fields::default()
         .add("call", format_args!("{} by {}", executed.call, names::of(&executed.signer)))
         .add("transaction", &executed.id)
         .add("block", format_args!("{} (position {})", grouped(executed.height), executed.position))
         .add("fee", format_args!("{} τ", exact(executed.fee)));
-    let facts = price_paid(&executed.events)
+    let lines = price_paid(&executed.events)
         .iter()
-        .fold(facts, |facts, price| facts.add("price", format_args!("{} τ", exact(*price))));
-    let facts = match &executed.error {
-        None => facts.add("result", "ok"),
-        Some(error) => facts
+        .fold(lines, |lines, price| lines.add("price", format_args!("{} τ", exact(*price))));
+    let lines = match &executed.error {
+        None => lines.add("result", "ok"),
+        Some(error) => lines
             .add("result", format_args!("{} ({}, {})", error.name, error.number, error.code))
             .add("", &error.sentence)
             .add("try", &error.remedy),
     };
-    facts.0 + &events(&events::with_addresses(&executed.events))
+    lines.0 + &events(&events::with_addresses(&executed.events))
 }
 
 pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {
@@ -142,11 +106,7 @@ pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {
         + &forecast.preview.as_ref().map(governance::preview).unwrap_or_default()
 }
 
-fn events(events: &[proto::Event]) -> String {
-    events.iter().map(|one| event("", one)).collect()
-}
-
-/// What the events of a transaction cost in addition to its fee.
+/// The price that a transaction paid in addition to its fee, according to its events.
 pub(super) fn price_paid(events: &[proto::Event]) -> Option<u64> {
     let paid = events.iter().filter(|event| event.name == "PricePaid");
     paid.filter_map(|event| fields(event).get("amount")?.as_u64()).reduce(u64::saturating_add)
@@ -179,7 +139,7 @@ pub(super) fn authorities(answer: &proto::Authorities) -> String {
         false => format!("{}; {} from the next era on", answer.mode, answer.next_mode),
     };
     let (last, left) = (grouped(answer.last_block), answer.last_block.saturating_sub(answer.height));
-    let facts = Fields::default()
+    let lines = Fields::default()
         .add("mode", mode)
         .add("era", format_args!("{}, from block {}", answer.era, grouped(answer.first_block)))
         .add("next era", format_args!("chosen in block {last} (in {left})"));
@@ -194,7 +154,7 @@ pub(super) fn authorities(answer: &proto::Authorities) -> String {
         .number("ROOT STAKE(τ)", |one| amount(one.stake))
         .number("MISSED", |one| one.missed_slots)
         .text("STATUS", standing);
-    format!("{}\n{table}", facts.0)
+    format!("{}\n{table}", lines.0)
 }
 
 fn standing(one: &proto::Standing) -> String {

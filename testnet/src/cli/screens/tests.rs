@@ -1,7 +1,8 @@
-//! The screens as people see them. None is wider than a terminal.
+//! Tests the text of the screens, and that no screen is wider than a terminal.
 
 use super::*;
 use crate::screen::WIDTH;
+use serde_json::Value;
 
 const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 const BOB: &str = "5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E";

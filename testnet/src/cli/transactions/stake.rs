@@ -1,15 +1,17 @@
-//! Stake and locks (staking.md).
+//! Transactions for stake, locks and delegation (staking.md, emission.md section 9).
 
-use super::{Hotkey, HotkeyOnSubnet, Subnet, Switch, account_or};
+use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, account_or};
 use crate::cli::{
-    commands::{ChainCommand, tx},
-    keys::account,
+    commands::{ChainCommand, plan_tx, tx},
+    names::account,
+    session::{PlannedCall, Session},
 };
 use clap::{Args, ValueEnum};
-use taonet_chain::{Call, ledger::subnets::ROOT};
+use taonet_chain::{AccountId, Call, RootClaimType};
+use taonet_node::ApiError;
 use taonet_subnets::amount::{Alpha, RAO_PER_TAO, Tao};
 
-/// Stake into and out of subnets.
+/// The commands that add and remove stake.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx("add-stake|add-stake-limit", |AddStake { netuid, hotkey, amount, limit }, signer| {
@@ -59,7 +61,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
     ]
 }
 
-/// Stake that moves to other hotkeys, subnets and accounts, and alpha that is destroyed.
+/// The commands that move stake to other hotkeys, subnets and accounts, or destroy alpha.
 pub(super) fn moves() -> Vec<ChainCommand> {
     vec![
         tx("move-stake", |to: MoveStake, signer| {
@@ -120,26 +122,6 @@ pub(super) fn moves() -> Vec<ChainCommand> {
         .about("Destroy alpha permanently")
         .also("stake burn"),
     ]
-}
-
-/// The option that sets a limit, if a call trades with a pool at any price.
-pub(in crate::cli) fn missing_limit(call: &Call) -> Option<&'static str> {
-    match call {
-        Call::AddStake { netuid, .. }
-        | Call::RemoveStake { netuid, .. }
-        | Call::RemoveStakeFullLimit { netuid, limit: None, .. }
-        | Call::AddStakeBurn { netuid, limit: None, .. } => (*netuid != ROOT).then_some("--limit-price"),
-        Call::SwapStake { .. } => Some("--limit-price"),
-        Call::MoveStake { origin_netuid, destination_netuid, min_received, .. }
-        | Call::TransferStake { origin_netuid, destination_netuid, min_received, .. } => {
-            (origin_netuid != destination_netuid && min_received.units() == 0).then_some("--min-received")
-        }
-        Call::UnstakeAll { min_received, .. } | Call::UnstakeAllAlpha { min_received, .. } => {
-            (min_received.units() == 0).then_some("--min-received")
-        }
-        Call::Propose { calls } => calls.iter().find_map(|inner| missing_limit(inner.call())),
-        _ => None,
-    }
 }
 
 #[derive(Args)]
@@ -210,7 +192,7 @@ struct RemoveStakeFull {
     netuid: u16,
     #[command(flatten)]
     hotkey: Hotkey,
-    /// The lowest price, in TAO per alpha: everything is sold above it, or nothing
+    /// The lowest price, in TAO per alpha; nothing is sold unless the whole stake can be sold above it
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -219,7 +201,7 @@ struct RemoveStakeFull {
 struct UnstakeAll {
     #[command(flatten)]
     hotkey: Hotkey,
-    /// Sell nothing if everything together yields less
+    /// Sell nothing if all sales together would yield less than this amount
     #[arg(long, value_name = "TAO", default_value = "0", hide_default_value = true)]
     min_received: Tao,
 }
@@ -234,7 +216,7 @@ struct AddStakeBurn {
     /// The amount, in TAO
     #[arg(long, value_name = "TAO")]
     amount: Tao,
-    /// The highest price, in TAO per alpha: everything is bought below it, or nothing
+    /// The highest price, in TAO per alpha; nothing is bought unless the whole amount can be spent below it
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -244,13 +226,13 @@ struct Route {
     /// The subnet that the stake leaves
     #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
-    /// The subnet that receives it [default: the same]
+    /// The subnet that receives the stake [default: the origin subnet]
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: Option<u16>,
-    /// The amount, in alpha of the origin
+    /// The amount, in alpha of the origin subnet
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
-    /// Move nothing if it yields less alpha of the destination
+    /// Move nothing if the move would yield less than this amount of the destination's alpha
     #[arg(long, value_name = "ALPHA", default_value = "0", hide_default_value = true)]
     min_received: Alpha,
     /// The lowest average price of the origin's alpha, in alpha of the destination, fee included
@@ -276,7 +258,7 @@ struct MoveStake {
     /// The hotkey that the stake leaves [default: the signer]
     #[arg(long, value_name = "ACCOUNT")]
     origin_hotkey: Option<String>,
-    /// The hotkey that receives it
+    /// The destination hotkey
     #[arg(long = "dest-hotkey", visible_alias = "destination-hotkey", value_name = "ACCOUNT")]
     destination_hotkey: String,
     #[command(flatten)]
@@ -301,10 +283,10 @@ struct SwapStake {
     /// The subnet that the stake leaves
     #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
-    /// The subnet that receives it
+    /// The subnet that receives the stake
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: u16,
-    /// The amount, in alpha of the origin
+    /// The amount, in alpha of the origin subnet
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
     /// The lowest price of the origin's alpha, in alpha of the destination
@@ -315,7 +297,7 @@ struct SwapStake {
     allow_partial: bool,
 }
 
-/// Stake that is locked for conviction.
+/// The commands that lock stake for conviction.
 pub(super) fn locks() -> Vec<ChainCommand> {
     vec![
         tx("lock-stake", |LockStake { on, amount }, signer| {
@@ -355,14 +337,14 @@ struct LockStake {
 struct MoveLock {
     #[command(flatten)]
     subnet: Subnet,
-    /// The hotkey that receives it
+    /// The destination hotkey
     #[arg(long, visible_alias = "dest-hotkey", alias = "hotkey", short = 'H', value_name = "ACCOUNT")]
     destination_hotkey: String,
 }
 
 #[derive(Args)]
 struct LockMode {
-    /// Whether they decay
+    /// Whether the locks decay
     #[arg(value_name = "MODE")]
     mode: Decay,
     /// The subnet
@@ -372,14 +354,175 @@ struct LockMode {
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Decay {
-    /// They stay as they are
+    /// The locks keep their amount
     Perpetual,
-    /// They decay, and what has decayed can be unstaked
+    /// The locks decay, and the released stake can be unstaked
     Decaying,
 }
 
 #[derive(Args)]
 struct RejectLocked {
-    /// Whether such stake is rejected
+    /// Whether locked stake from other accounts is rejected
     enabled: Switch,
+}
+
+/// The commands for takes, child hotkeys, automatic stake and root dividends.
+pub(super) fn delegation() -> Vec<ChainCommand> {
+    vec![
+        plan_tx("set-take", set_take)
+            .about("Set the share of dividends that a hotkey's owner keeps")
+            .also("root set-take"),
+        tx("increase-take", |Take { hotkey, take }, signer| {
+            Ok(Call::IncreaseTake { hotkey: hotkey.or(signer)?, take: take.of_u16() })
+        })
+        .about("Raise the share of dividends that a hotkey's owner keeps"),
+        tx("decrease-take", |Take { hotkey, take }, signer| {
+            Ok(Call::DecreaseTake { hotkey: hotkey.or(signer)?, take: take.of_u16() })
+        })
+        .about("Lower the share of dividends that a hotkey's owner keeps"),
+        tx("set-children", set_children)
+            .about("Delegate a hotkey's stake weight to child hotkeys on a subnet")
+            .also("stake child set"),
+        tx("revoke-children", |on: HotkeyOnSubnet, signer| {
+            let (hotkey, netuid) = (on.hotkey.or(signer)?, on.subnet.netuid());
+            Ok(Call::SetChildren { hotkey, netuid, children: Vec::new() })
+        })
+        .about("Remove all child hotkeys on a subnet")
+        .also("stake child revoke"),
+        tx("set-childkey-take", |ChildkeyTake { subnet, to }, signer| {
+            let (hotkey, take) = (to.hotkey.or(signer)?, to.take.of_u16());
+            Ok(Call::SetChildkeyTake { hotkey, netuid: subnet.netuid(), take })
+        })
+        .about("Set the share of dividends that a child hotkey keeps")
+        .also("stake child take"),
+        tx("set-auto-parent|set-auto-parent-delegation-enabled", |AutoParent { enabled, hotkey }, signer| {
+            let (hotkey, enabled) = (hotkey.or(signer)?, enabled == Switch::On);
+            Ok(Call::SetAutoParentDelegationEnabled { hotkey, enabled })
+        })
+        .about("Choose whether a root validator delegates its stake weight to the owner of every new subnet")
+        .also("stake child auto-parent"),
+        tx("set-auto-stake|set-coldkey-auto-stake-hotkey", |AutoStake { subnet, hotkey }, _| {
+            Ok(Call::SetColdkeyAutoStakeHotkey { netuid: subnet.netuid(), hotkey: account(&hotkey)? })
+        })
+        .about("Choose the hotkey to which the signer's miners stake their earnings")
+        .also("stake set-auto"),
+        tx("claim-root", |of: ClaimRoot, _| {
+            Ok(Call::ClaimRoot { subnets: of.netuids.into_iter().collect() })
+        })
+        .about("Claim the root dividends of some subnets")
+        .also("root claim, stake process-claim"),
+        tx("set-root-claim-type", set_claim_type)
+            .about("Choose what happens to root dividends")
+            .also("root set-claim-type|set-claim, stake set-claim"),
+    ]
+}
+
+#[derive(Args)]
+struct Take {
+    #[command(flatten)]
+    hotkey: Hotkey,
+    /// The new take, such as 0.18 or 18%
+    #[arg(long, value_name = "PART")]
+    take: Fraction,
+}
+
+async fn set_take(session: &Session, to: Take, signer: AccountId) -> Result<PlannedCall, ApiError> {
+    let hotkey = to.hotkey.or(signer)?;
+    let present = session.client.hotkey(&hotkey, None).await?.take;
+    Ok(change_take(hotkey, present, to.take.of_u16()).into())
+}
+
+/// Chooses the call that raises or lowers a hotkey's take, depending on its current take.
+pub(super) fn change_take(hotkey: AccountId, present: Option<u32>, take: u16) -> Call {
+    match present {
+        Some(present) if u32::from(take) < present => Call::DecreaseTake { hotkey, take },
+        _ => Call::IncreaseTake { hotkey, take },
+    }
+}
+
+#[derive(Args)]
+struct Children {
+    #[command(flatten)]
+    on: HotkeyOnSubnet,
+    /// The child hotkeys, separated by commas; they replace the current children
+    #[arg(long, value_delimiter = ',', required = true, value_name = "KEY")]
+    children: Vec<String>,
+    /// The proportion for each child, such as 0.25 or 25%
+    #[arg(long, visible_alias = "prop", value_delimiter = ',', required = true, value_name = "PART")]
+    proportions: Vec<Fraction>,
+}
+
+fn set_children(to: Children, signer: AccountId) -> Result<Call, ApiError> {
+    let (children, proportions) = (to.children.len(), to.proportions.len());
+    if children != proportions {
+        let sentence = format!("{children} children and {proportions} proportions");
+        return Err(ApiError::invalid(sentence, "Give one proportion for each child."));
+    }
+    let pairs = to.children.iter().zip(&to.proportions);
+    let children = pairs.map(|(child, part)| Ok((part.of(u64::MAX), account(child)?)));
+    let children = children.collect::<Result<_, ApiError>>()?;
+    Ok(Call::SetChildren { hotkey: to.on.hotkey.or(signer)?, netuid: to.on.subnet.netuid(), children })
+}
+
+#[derive(Args)]
+struct ChildkeyTake {
+    #[command(flatten)]
+    subnet: Subnet,
+    #[command(flatten)]
+    to: Take,
+}
+
+#[derive(Args)]
+struct AutoParent {
+    /// Whether the hotkey delegates to the owners of new subnets
+    enabled: Switch,
+    #[command(flatten)]
+    hotkey: Hotkey,
+}
+
+#[derive(Args)]
+struct AutoStake {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The hotkey
+    #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
+    hotkey: String,
+}
+
+#[derive(Args)]
+struct ClaimRoot {
+    /// One to five subnets, separated by commas
+    #[arg(long, visible_alias = "netuid", short = 'u', value_delimiter = ',', required = true)]
+    netuids: Vec<u16>,
+}
+
+#[derive(Args)]
+struct ClaimType {
+    /// What happens to dividends that are claimed
+    #[arg(value_name = "TYPE")]
+    choice: ClaimChoice,
+    /// Keep the dividends only on these subnets, and sell them on the others
+    #[arg(long, short = 'u', value_delimiter = ',')]
+    netuids: Vec<u16>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum ClaimChoice {
+    /// Sell the dividends, and stake the TAO on root
+    Swap,
+    /// Keep the dividends as stake on their subnet
+    Keep,
+}
+
+fn set_claim_type(to: ClaimType, _: AccountId) -> Result<Call, ApiError> {
+    let claim_type = match (to.choice, to.netuids.as_slice()) {
+        (ClaimChoice::Swap, []) => RootClaimType::Swap,
+        (ClaimChoice::Keep, []) => RootClaimType::Keep,
+        (ClaimChoice::Keep, _) => RootClaimType::KeepSubnets { subnets: to.netuids.into_iter().collect() },
+        (ClaimChoice::Swap, _) => {
+            let hint = "Name the subnets where they are kept: `keep --netuids 1,2`.";
+            return Err(ApiError::invalid("`swap` sells the dividends of all subnets", hint));
+        }
+    };
+    Ok(Call::SetRootClaimType { claim_type })
 }
