@@ -37,7 +37,7 @@ const LICENCES: [&str; 15] = [
 const BANNED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen-cli", "protobuf-src"];
 
 /// Heavy dependencies and the crates that may use them directly.
-const USERS: [(&str, &[&str]); 11] = [
+const USERS: [(&str, &[&str]); 12] = [
     ("libp2p", &["taonet-p2p"]),
     ("rocksdb", &["taonet-node"]),
     ("tonic", &["taonet-node"]),
