@@ -1,8 +1,8 @@
 //! Golden vectors: files of recorded inputs and exact results, checked against the pure crates.
 //!
-//! Runs all JSON files of a directory and returns a [`Report`]: the number of cases that agree, and for each difference
-//! the file, the case, the field, the expected and the computed value. Files are read in the order of their names.
-//! Unreadable files, unknown kinds and unknown fields are failures.
+//! This crate runs all JSON files of a directory and returns a [`Report`]: the number of cases that agree, and for each
+//! difference the file, the case, the field, the expected and the computed value. Files are read in the order of their
+//! names. Unreadable files, unknown kinds and unknown fields are failures.
 //!
 //! Every integer must be equal. JSON integers are read as `u64` or `i64`, never as floating point; numbers wider than
 //! 64 bits are decimal strings.
@@ -14,7 +14,7 @@ pub mod yuma;
 pub use econ::econ;
 pub use yuma::yuma;
 
-use record::{Fields, Results};
+use record::{Fields, Outcome, Results};
 use serde_json::Value;
 use std::{fmt, fs, io, path::Path};
 
@@ -72,20 +72,8 @@ impl fmt::Display for Report {
     }
 }
 
-/// Why a case or a file cannot be run; reported as a failure.
-#[derive(Debug)]
-pub(crate) struct InvalidVector(String);
-
-impl<T: fmt::Display> From<T> for InvalidVector {
-    fn from(reason: T) -> Self {
-        Self(reason.to_string())
-    }
-}
-
-type Outcome<T = ()> = Result<T, InvalidVector>;
-
 /// Runs all JSON files of `dir` in the order of their names; `check` runs the cases of one file. With `strict`, a case
-/// that has a field without a meaning fails.
+/// fails if it has a field that no rule reads.
 fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outcome) -> io::Result<Report> {
     let failed = |what| io::Error::other(format!("{what}. Give the directory that holds the JSON files."));
     let unreadable =
@@ -105,8 +93,8 @@ fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outco
     for path in paths {
         let file = path.file_name().unwrap_or_default().to_string_lossy();
         let mut cases = Cases { file: &file, strict, report: &mut report };
-        if let Err(InvalidVector(reason)) = read(&path).and_then(|root| check(&mut cases, &root)) {
-            cases.fail("", "", "a file of golden vectors", reason);
+        if let Err(reason) = read(&path).and_then(|root| check(&mut cases, &root)) {
+            cases.fail("", "", "a file of golden vectors", reason.to_string());
         }
     }
     Ok(report)
@@ -127,8 +115,8 @@ impl Cases<'_> {
     /// Runs one case and returns whether it passed: `body` found no difference and no error.
     fn case(&mut self, name: &str, body: impl FnOnce(&mut Case) -> Outcome) -> bool {
         let mut case = Case::default();
-        if let Err(InvalidVector(reason)) = body(&mut case) {
-            case.differences.push((String::new(), "a case that can be run".into(), reason));
+        if let Err(reason) = body(&mut case) {
+            case.differences.push((String::new(), "a case that can be run".into(), reason.to_string()));
         }
         let passed = case.differences.is_empty();
         self.report.passed += u64::from(passed);
@@ -157,7 +145,7 @@ impl Cases<'_> {
         });
     }
 
-    /// Leaves cases of the file out for a `reason` that the report names.
+    /// Notes in the report that some cases of the file were skipped, and why.
     fn skip(&mut self, reason: &str) {
         self.report.skipped.push(format!("{}: {reason}", self.file));
     }
@@ -171,7 +159,7 @@ impl Cases<'_> {
 /// One running case.
 #[derive(Default)]
 struct Case {
-    /// Field, expected value, computed value.
+    /// For each difference: the field, the expected value, and the computed value.
     differences: Vec<(String, String, String)>,
 }
 

@@ -1,9 +1,13 @@
-//! How files write inputs and results: [`Fields`] reads a JSON object field by field, [`Recorded`] converts each type.
+//! Reads and writes the JSON of vector files. [`Fields`] reads an object field by field, and [`Recorded`] converts
+//! between Rust types and JSON values.
 
-use super::{InvalidVector, Outcome};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::{cell::Cell, collections::BTreeMap, collections::BTreeSet};
+use std::{
+    cell::Cell,
+    collections::{BTreeMap, BTreeSet},
+    error::Error,
+};
 use taonet_chain::{
     AccountId,
     call::{Identity, SubnetIdentity},
@@ -14,7 +18,10 @@ use taonet_subnets::{
     share_pool::SafeFloat,
 };
 
-/// Results of a rule by the names that files give them.
+/// An error says why a case or a file cannot be run. The report lists it as a failure.
+pub(super) type Outcome<T = ()> = Result<T, Box<dyn Error>>;
+
+/// The results of a rule, each with the name of its field in the vector files.
 pub(super) type Results = Vec<(&'static str, Value)>;
 
 /// Results as the JSON object of their names.
@@ -29,8 +36,8 @@ macro_rules! results {
     };
 }
 
-/// `read!(fields, Type { field, field: "name", …; field = value })`: a struct or enum variant from recorded fields of
-/// the same names, or of the given ones, and from fixed values.
+/// `read!(fields, Type { field, field: "name", …; field = value })`: builds a struct or an enum variant. Each field is
+/// read from the recorded field of the same name, or of the name in quotes. The field after `;` gets the given value.
 macro_rules! read {
     (@name $field:ident) => { stringify!($field) };
     (@name $field:ident $name:literal) => { $name };
@@ -48,7 +55,8 @@ macro_rules! read {
 
 pub(super) use {read, results};
 
-/// The fields of a recorded item. It remembers which were used, so that unknown ones are noticed.
+/// The fields of a recorded item. Each field is marked when it is read, so that [`Fields::finish`] can report unknown
+/// fields.
 pub(super) struct Fields<'a> {
     fields: BTreeMap<&'a str, (&'a Value, Cell<bool>)>,
     strict: bool,
@@ -69,7 +77,7 @@ impl<'a> Fields<'a> {
         Ok(Fields { fields: fields.into_iter().map(unused).collect(), strict })
     }
 
-    /// The value of a field as it is; null if the field is missing.
+    /// The JSON value of a field; null if the field is missing.
     pub(super) fn value(&self, name: &str) -> &'a Value {
         static NULL: Value = Value::Null;
         self.fields.get(name).map_or(&NULL, |(value, used)| {
@@ -82,7 +90,7 @@ impl<'a> Fields<'a> {
     pub(super) fn get<T: Recorded>(&self, name: &str) -> Outcome<T> {
         let value = self.value(name);
         let is_missing = !self.fields.contains_key(name);
-        T::read(value).map_err(|InvalidVector(reason)| match value {
+        T::read(value).map_err(|reason| match value {
             _ if is_missing => format!("missing field `{name}`").into(),
             Value::Array(_) | Value::Object(_) => format!("{name}: {reason}").into(),
             _ => format!("{name} is {value}: {reason}").into(),
@@ -107,18 +115,18 @@ impl<'a> Fields<'a> {
         Ok(result)
     }
 
-    /// Fails if a field was not used and the file must have no others.
+    /// In strict mode, fails if a field was never read.
     pub(super) fn finish(&self) -> Outcome {
         let mut unused = self.fields.iter().filter(|(_, (_, used))| self.strict && !used.get());
         unused.next().map_or(Ok(()), |(name, _)| Err(format!("unknown field `{name}`").into()))
     }
 }
 
-/// A type that files can hold.
+/// A type that occurs in vector files.
 pub(super) trait Recorded: Sized {
-    /// The value that a file means.
+    /// Reads a value from the JSON of a vector file.
     fn read(value: &Value) -> Outcome<Self>;
-    /// The value as files write it.
+    /// Writes the value as a vector file would.
     fn write(&self) -> Value;
 }
 
@@ -206,12 +214,14 @@ macro_rules! recorded_tuple {
 recorded_tuple! { A 0, B 1 }
 recorded_tuple! { A 0, B 1, C 2 }
 recorded_tuple! { A 0, B 1, C 2, D 3 }
+recorded_tuple! { A 0, B 1, C 2, D 3, E 4 }
+recorded_tuple! { A 0, B 1, C 2, D 3, E 4, F 5 }
 
 /// The first byte of every account of a run.
 const ACCOUNT_MARK: u8 = 1;
 
-/// The account that a run names by a small number: the number, big endian, so that both have the same order. The first
-/// byte keeps it apart from the zero account.
+/// The account for a number in a recorded run. The account ends with the number in big-endian order, so accounts sort
+/// like their numbers. Its first byte makes it differ from the zero account.
 pub(super) fn account(number: u64) -> AccountId {
     let mut bytes = [0; 32];
     bytes[0] = ACCOUNT_MARK;
@@ -219,7 +229,7 @@ pub(super) fn account(number: u64) -> AccountId {
     AccountId(bytes)
 }
 
-/// The number of an account; the largest number for an account that runs cannot name, such as a subnet's own.
+/// The inverse of [`account`]. Returns `u64::MAX` for an account without a number, such as the account of a subnet.
 fn account_number(named: &AccountId) -> u64 {
     let number = named.0[24..].iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
     if account(number) == *named { number } else { u64::MAX }

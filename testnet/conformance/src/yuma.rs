@@ -1,7 +1,8 @@
-//! Vectors of the Yuma epoch: the rules around it one by one, then whole epochs with their intermediate results.
+//! Checks the vectors of Yuma consensus. Some files test a single rule, and others test whole epochs with their
+//! intermediate results.
 
 use super::{
-    Case, Cases, InvalidVector, Outcome, Report,
+    Case, Cases, Outcome, Report,
     record::{Fields, Recorded, Results, object, read, results},
 };
 use serde_json::{Map, Value, json};
@@ -121,7 +122,7 @@ fn inherited(item: &Fields<'_>) -> Outcome<Results> {
             let parents =
                 links.iter().filter(|(_, child, _)| *child == key).map(|&(parent, _, proportion)| {
                     let stake = base.get(parent).ok_or("a link names a key that does not exist")?;
-                    Ok::<_, InvalidVector>((*stake, proportion))
+                    Outcome::Ok((*stake, proportion))
                 });
             let parents = parents.collect::<Outcome<Vec<_>>>()?;
             Ok(stakes::inherited(own, &children.collect::<Vec<_>>(), &parents))
@@ -215,7 +216,7 @@ fn apply(action: &Fields<'_>, block: u64, subnets: &mut [(u16, Counters)]) -> Ou
     Ok(())
 }
 
-/// Runs the steps of an epoch file, one case each; bonds, permits and the step block carry over.
+/// Runs the epochs of a file, each as one case. Bonds, permits and `last_step_block` carry over to the next epoch.
 fn check_epochs(cases: &mut Cases<'_>, root: &Value) -> Outcome {
     let object =
         |name: &str| root[name].as_object().cloned().ok_or_else(|| format!("{name} is not an object"));
@@ -289,7 +290,7 @@ impl Network {
     }
 }
 
-/// The common part of all mechanisms.
+/// Reads the inputs of an epoch that all mechanisms share.
 fn subnet(params: &Fields<'_>, state: &Fields<'_>) -> Outcome<Subnet> {
     let (alpha_stake, tao_stake): (Vec<u64>, Vec<u64>) = (state.get("alpha_stake")?, state.get("tao_stake")?);
     let registered: Vec<u64> = state.get("block_at_registration")?;
@@ -328,7 +329,7 @@ fn subnet(params: &Fields<'_>, state: &Fields<'_>) -> Outcome<Subnet> {
     })
 }
 
-/// The ballots of one mechanism; commits may be left out.
+/// Reads the weights and bonds of all validators in one mechanism. The field `commit_block` is optional.
 fn ballots(mechanism: &Fields<'_>) -> Outcome<Vec<Ballot>> {
     let last_update: Vec<u64> = mechanism.get("last_update")?;
     let n = last_update.len();
@@ -361,7 +362,7 @@ fn flat(rows: &[Row]) -> Value {
     rows.iter().map(|row| row.iter().flat_map(|&(uid, value)| [uid, value]).collect::<Value>()).collect()
 }
 
-/// Flags as files write them.
+/// Converts flags to 0 and 1, as the vector files have them.
 fn bits(flags: &[bool]) -> Vec<u8> {
     flags.iter().copied().map(u8::from).collect()
 }
@@ -387,7 +388,7 @@ fn find<'r>(results: &'r Results, field: &str) -> Outcome<&'r Value> {
     Ok(&found.ok_or_else(|| format!("the expected field {field:?} is not known"))?.1)
 }
 
-/// Number of pairs, sum of the bonds, and their sum weighted by position, modulo 2^64.
+/// A checksum of the bonds: their number, their sum, and their sum weighted by position (modulo 2^64).
 fn digest(bonds: &[Row]) -> [u64; 3] {
     let mut digest = [0u64; 3];
     for (i, row) in (1..).zip(bonds) {
@@ -442,8 +443,8 @@ impl Recorder {
     }
 }
 
-/// The elements of the dense matrix `expected` at the positions of the sparse rows `got`: files list the rate of every
-/// pair, the epoch computes only those of existing weights.
+/// Picks from the dense matrix `expected` the elements that the sparse rows `got` have. A file lists the bond rate of
+/// every pair of neurons, but the epoch computes a rate only for pairs with a weight.
 fn pick(expected: &Value, got: &Value) -> Outcome<Value> {
     let (dense, sparse): (Vec<Vec<i64>>, Vec<Vec<i64>>) = (Recorded::read(expected)?, Recorded::read(got)?);
     same_length(sparse.len(), &[dense.len()])?;
@@ -467,7 +468,7 @@ fn mechanisms(item: &Fields<'_>) -> Outcome<Results> {
     });
     let mut results = outputs(&combined.total);
     results.extend([("parts", combined.parts.write()), ("per_mechanism", stored.collect())]);
-    // Files record some of the fields.
+    // A file may record only some of the results.
     let expect = item.value("expect").as_object().ok_or("it does not say what to expect")?;
     for field in expect.keys() {
         find(&results, field)?;

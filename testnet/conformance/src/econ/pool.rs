@@ -1,5 +1,5 @@
-//! Pools of TAO and alpha (pools.md, and the limits of staking.md sections 3 to 5), and pools of shares in a stake with
-//! their decimal numbers (staking.md section 2).
+//! Checks the vectors of swap pools (pools.md, and the price limits of staking.md sections 3 to 5), and of share pools
+//! and their decimal arithmetic (staking.md section 2).
 
 use crate::{
     Cases, Outcome,
@@ -12,7 +12,7 @@ use taonet_subnets::{
     share_pool::{SafeFloat, SharePool},
 };
 
-/// The fee rate at which the largest amounts for a limit were recorded.
+/// The fee rate with which the cases of the list `limits` were recorded.
 const LIMITS_FEE_RATE: u16 = 33;
 
 /// Checks the steps of a sequence, one case each.
@@ -81,7 +81,7 @@ pub(super) fn init_with_price(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { initialized: initialised, quote_weight: pool.quote_weight.quote() })
 }
 
-/// Trades, and returns the amounts without their units.
+/// Makes a trade. Returns the amount paid in, the amount paid out and the fee, in base units.
 fn trade(pool: &mut Pool, side: Side, amount: u64, limit: u64, fee_rate: u16) -> Result<[u64; 3], PoolError> {
     match side {
         Side::Buy => pool

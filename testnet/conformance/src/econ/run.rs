@@ -1,20 +1,19 @@
-//! Recorded runs of the public network's code, block by block, through this chain's own block step and calls.
+//! Replays runs that were recorded from the public network's code, with this chain's block step and calls.
 //!
 //! A run starts from an empty network. In each of its blocks, in this order:
 //! 1. the chain's block step is executed. If an epoch runs, its outcome is taken from the record. Only the height of
 //!    the epoch and the alpha that was set aside for it are compared (block 0 has no step);
-//! 2. the users' calls are executed through `dispatch`, and the result of each is compared; direct writes of the
-//!    recorder go through [`taonet_chain::replay`];
+//! 2. the users' calls are executed through `dispatch`, and the result of each is compared; where the recorder wrote to
+//!    the state directly, [`taonet_chain::conformance`] does the same;
 //! 3. all state is compared, where the run recorded it;
-//! 4. the invariants of economics.md section 5 are checked after every block, except those that the run itself breaks:
-//!    the TAO behind a pool that was written directly, and the alpha outside it.
+//! 4. the invariants of economics.md section 5 are checked after every block, except for the TAO and alpha totals of a
+//!    subnet whose pool the recorder wrote directly.
 //!
 //! One block is one case. A run ends with its first block that differs: later blocks would only repeat the difference.
 
-use super::state;
 use crate::{
     Case, Cases, Outcome,
-    record::{Fields, Recorded, account, object, read, results},
+    record::{Fields, Recorded, Results, account, object, read, results},
 };
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -24,11 +23,16 @@ use taonet_chain::{
     AccountId, BlockContext, Call, Event, Genesis, Hash, MainnetOptions, RootClaimType, Violation,
     conformance::{Write, record_epoch, write},
     dispatch,
-    ledger::epochs::Earnings,
+    ledger::{
+        accounts, claims,
+        epochs::Earnings,
+        issuance, locks, neurons, params, stakes,
+        subnets::{self, SubnetState},
+    },
     memory::MemoryChain,
-    params::{Param, Scope},
+    params::{Param, ParamId, Scope},
     query,
-    state::Overlay,
+    state::{Overlay, StateRead},
     step::{StepEvent, step_observed},
     violations,
 };
@@ -37,12 +41,12 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// The author of all blocks of every run.
 const AUTHOR: u64 = 12_345;
 
-/// A block of a run; blocks without any entry are left out.
+/// A block of a run. A file leaves out blocks in which nothing was recorded.
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Step {
     block: u64,
-    /// The epochs that its block step ran, ascending.
+    /// The epochs that the block step ran, by ascending netuid.
     #[serde(default)]
     epochs: Vec<Value>,
     /// The operations after the block step, in order.
@@ -54,10 +58,8 @@ struct Step {
 
 /// Replays a file of blocks.
 pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
-    for (name, content) in root {
-        if name != "steps" && !content.is_string() {
-            return Err(format!("{name:?} is neither the list of steps nor a remark").into());
-        }
+    if let Some((name, _)) = root.iter().find(|(name, content)| *name != "steps" && !content.is_string()) {
+        return Err(format!("{name:?} is neither the list of steps nor a remark").into());
     }
     let steps = Vec::<Step>::deserialize(&root["steps"])?;
     if !steps.is_sorted_by(|a, b| a.block < b.block) {
@@ -91,12 +93,12 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
     Ok(())
 }
 
-/// The history of a run that its state does not show.
+/// What a run must remember besides the state of the chain.
 #[derive(Default)]
 struct History {
     /// How often each netuid was created.
     created: BTreeMap<u16, u64>,
-    /// The subnets whose reserves were written directly, without the TAO behind them.
+    /// The subnets whose reserves were written directly, so that their accounts lack the TAO of the reserve.
     unbacked: BTreeSet<u16>,
 }
 
@@ -116,10 +118,13 @@ impl History {
             self.execute(case, state, &block, op, &place)?;
         }
         if let Some(expected) = &step.state {
-            state::compare(case, state, expected, "state")?;
+            compare_state(case, state, expected, "state")?;
         }
-        let broken: Vec<String> =
-            violations(state).iter().filter(|found| !self.explains(found)).map(ToString::to_string).collect();
+        let broken: Vec<String> = violations(state)
+            .iter()
+            .filter(|found| !self.is_expected(found))
+            .map(ToString::to_string)
+            .collect();
         case.equal("invariants", &Value::Array(Vec::new()), &broken.write());
         Ok(())
     }
@@ -138,14 +143,14 @@ impl History {
         let writes = match name.as_str() {
             // The genesis creates root.
             "create_root" => return Ok(()),
-            // Epochs are recorded, so weights change nothing here; the right to set them follows from epochs.
+            // The results of epochs come from the record, so weights have no effect and the call is skipped.
             "set_weights" if op["result"] == "Ok" => return Ok(()),
             "set_weights" => return Err("set_weights is always Ok in a run".into()),
-            "observe_state" => return state::compare(case, state, &op["state"], place),
+            "observe_state" => return compare_state(case, state, &op["state"], place),
             "observe_new_subnet" => {
                 let netuid: u16 = fields.get("netuid")?;
                 let created = self.created.get(&netuid).copied().unwrap_or_default();
-                for (name, got) in state::new_subnet(state, netuid, created) {
+                for (name, got) in new_subnet(state, netuid, created) {
                     case.equal(&format!("{place}.{name}"), fields.value(name), &got);
                 }
                 return Ok(());
@@ -158,7 +163,7 @@ impl History {
                     let cost = query::lock_cost(state, block.number).write();
                     case.equal(&format!("{place} lock_cost_before"), &op["lock_cost_before"], &cost);
                 }
-                // Governance has no number: it is the sudo account of the network.
+                // A call without an origin comes from the sudo account.
                 let origin = fields.get::<Option<AccountId>>("origin")?.unwrap_or_default();
                 let result = dispatch(state, block, &origin, &call);
                 let got = result.as_ref().map_or_else(|error| error.name(), |_| "Ok");
@@ -180,9 +185,9 @@ impl History {
         Ok(())
     }
 
-    /// Whether an invariant is broken by a direct write, or by a quirk: an addition to a pool that is worth nothing but
-    /// has a denominator gets no share, so the shares of its stakers may sum to less than the pool.
-    fn explains(&self, violation: &Violation) -> bool {
+    /// Whether a violation is expected in a run. Direct writes cause some. Also, the public network gives no shares for
+    /// a deposit into an empty share pool that still has a denominator, so stakes may sum to less than the pool.
+    fn is_expected(&self, violation: &Violation) -> bool {
         match violation {
             Violation::Backing { netuid, .. } | Violation::AlphaOut { netuid, .. } => {
                 self.unbacked.contains(netuid)
@@ -208,13 +213,10 @@ fn execute_step(case: &mut Case, state: &mut Overlay<'_>, block: &BlockContext, 
         record_epoch(state, netuid, &earnings);
         earnings
     };
-    let mut notes = Vec::new();
-    step_observed(state, block, &replay, &mut notes);
-    let ran = notes.iter().filter_map(|note| match note {
-        StepEvent::Took { netuid, pending } => Some((netuid, pending)),
-        _ => None,
-    });
-    let ran = ran.map(|(netuid, pending)| {
+    let mut events = Vec::new();
+    step_observed(state, block, &replay, &mut events);
+    let ran = events.iter().filter_map(|event| {
+        let StepEvent::Took { netuid, pending } = event else { return None };
         let mut results = results! {
             netuid: *netuid,
             drained_owner_cut: pending.owner,
@@ -225,15 +227,15 @@ fn execute_step(case: &mut Case, state: &mut Overlay<'_>, block: &BlockContext, 
         // The outcome was taken from the record, so it cannot differ.
         let recorded = epochs.iter().find(|epoch| epoch["netuid"] == *netuid);
         results.extend(recorded.map(|epoch| (OUTCOME, epoch[OUTCOME].clone())));
-        object(results)
+        Some(object(results))
     });
     case.equal("epochs", &Value::Array(epochs.to_vec()), &ran.collect());
     Ok(())
 }
 
-/// The call with this name.
 fn call(name: &str, op: &Fields<'_>) -> Outcome<Call> {
     use Call::*;
+    let tempo = || op.get::<u16>("tempo").map(i128::from);
     Ok(match name {
         "transfer" => read!(op, Transfer { to: "dest", amount }),
         "add_stake" => read!(op, AddStake { hotkey, netuid, amount }),
@@ -281,7 +283,7 @@ fn call(name: &str, op: &Fields<'_>) -> Outcome<Call> {
         "set_children" => read!(op, SetChildren { hotkey, netuid, children }),
         "set_childkey_take" => read!(op, SetChildkeyTake { hotkey, netuid, take }),
         "set_auto_parent_delegation_enabled" => read!(op, SetAutoParentDelegationEnabled { hotkey, enabled }),
-        // The public network's old call for proof of work does the same for any work.
+        // On the public network, `register` ignores its proof of work and acts like `burned_register`.
         "burned_register" | "register" => read!(op, BurnedRegister { netuid, hotkey }),
         "register_limit" => read!(op, RegisterLimit { netuid, hotkey, limit: "limit_price" }),
         "root_register" => read!(op, RootRegister { hotkey }),
@@ -297,14 +299,9 @@ fn call(name: &str, op: &Fields<'_>) -> Outcome<Call> {
         "set_identity" => read!(op, SetIdentity { identity }),
         "update_symbol" => read!(op, UpdateSymbol { netuid, symbol }),
         "trigger_epoch" => read!(op, TriggerEpoch { netuid }),
-        "set_tempo" => set_tempo(op)?,
+        "set_tempo" => SetParam { netuid: op.get("netuid")?, param: ParamId::tempo, value: tempo()? },
         _ => return Err(format!("the call {name} is not known").into()),
     })
-}
-
-fn set_tempo(op: &Fields<'_>) -> Outcome<Call> {
-    let param = Param::by_name("tempo").ok_or("no such parameter")?.id;
-    Ok(Call::SetParam { netuid: op.get("netuid")?, param, value: op.get::<u16>("tempo")?.into() })
 }
 
 fn claim_type(op: &Fields<'_>) -> Outcome<RootClaimType> {
@@ -346,8 +343,7 @@ const ALIASES: &[(&str, &str)] = &[
     ("yuma3_on", "yuma3_enabled"),
 ];
 
-/// The direct writes of a `set`: a place in the state that only recorders write, or a parameter by its name here or on
-/// the public network.
+/// The direct writes of a `set` operation. Its `param` names a parameter, or a state entry that no call can set.
 fn set(op: &Fields<'_>) -> Outcome<Vec<Write>> {
     let value = || Fields::new(op.value("value"), &[], false);
     let netuid = || op.get("netuid");
@@ -363,10 +359,8 @@ fn set(op: &Fields<'_>) -> Outcome<Vec<Write>> {
         // The two rates of liquid alpha are two parameters here.
         "alpha_values" => {
             let rates = Fields::new(op.value("value"), &["low", "high"], false)?;
-            return Ok(vec![
-                param(op, "alpha_low", rates.value("low"))?,
-                param(op, "alpha_high", rates.value("high"))?,
-            ]);
+            let low = param(op, "alpha_low", rates.value("low"))?;
+            return Ok(vec![low, param(op, "alpha_high", rates.value("high"))?]);
         }
         name => param(op, name, op.value("value"))?,
     }])
@@ -375,7 +369,7 @@ fn set(op: &Fields<'_>) -> Outcome<Vec<Write>> {
 fn param(op: &Fields<'_>, name: &str, written: &Value) -> Outcome<Write> {
     let param = find_param(name).ok_or_else(|| format!("the parameter {name:?} is not known"))?;
     let netuid = if param.scope == Scope::Network { None } else { Some(op.get("netuid")?) };
-    // A number, a flag, or a string with either; what happens to withheld incentive has names.
+    // A value is a number, a flag, or a string with either. `recycle_withheld` is written as "recycle" or "burn".
     let value = match written {
         Value::Bool(flag) => Some(i128::from(*flag)),
         Value::Number(number) => number.as_i128(),
@@ -395,6 +389,192 @@ fn find_param(name: &str) -> Option<&'static Param> {
     let plain = name.strip_suffix("_bits").unwrap_or(name);
     let alias = ALIASES.iter().find(|(alias, _)| *alias == plain);
     Param::by_name(alias.map_or(plain, |(_, name)| name))
+}
+
+/// The report shows at most this many differing rows of a table.
+const MAX_REPORTED: usize = 8;
+
+/// Reads the rows of a table from the chain's state.
+type Rows = fn(&dyn StateRead) -> Vec<Value>;
+
+/// Name, number of key columns, and rows of each table.
+const TABLES: &[(&str, usize, Rows)] = &[
+    ("balances", 1, |state| {
+        let all = accounts::balances(state).into_iter();
+        rows(all.filter(|(account, _)| !accounts::is_subnet_account(account)))
+    }),
+    ("delegates", 1, |state| rows(stakes::takes(state))),
+    ("hotkey_totals", 2, |state| {
+        let pools = stakes::all_pools(state).into_iter();
+        rows(pools.map(|((netuid, hotkey), pool)| (hotkey, netuid, pool.value, pool.denominator)))
+    }),
+    ("stakes", 3, stake_shares),
+    ("root_claimable", 2, |state| {
+        rows(claims::all_rates(state).into_iter().map(|((hotkey, netuid), rate)| (hotkey, netuid, rate)))
+    }),
+    ("root_claimed", 3, |state| {
+        let claimed = claims::all_claimed(state).into_iter();
+        rows(claimed.map(|((netuid, hotkey, coldkey), claimed)| (netuid, hotkey, coldkey, claimed)))
+    }),
+    ("locks", 3, locked),
+    ("neurons_hotkey_regblock", 1, |state| {
+        rows(subnets::netuids(state).into_iter().map(|netuid| {
+            let neurons = neurons::neurons(state, netuid).into_iter();
+            (netuid, neurons.map(|neuron| (neuron.hotkey, neuron.registered_at)).collect::<Vec<_>>())
+        }))
+    }),
+];
+
+/// The tables in which a row with 0 after its key means the same as no row.
+const ZERO_IS_NONE: [&str; 2] = ["balances", "hotkey_totals"];
+
+/// Compares a recorded state with the state of the chain. A recorded table is a complete list of rows whose first
+/// columns are the key. The report names each missing, additional or different row by its key.
+fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Outcome {
+    for (name, expected) in expected.as_object().ok_or("a state is an object of tables")? {
+        let place = format!("{place}.{name}");
+        match name.as_str() {
+            "global" => compare_fields(case, &place, expected, &global(state))?,
+            "subnets" => compare_subnets(case, state, expected, &place)?,
+            _ => {
+                let table = TABLES.iter().find(|(table, ..)| table == name);
+                let (_, key, rows) = table.ok_or_else(|| format!("the table {name:?} is not known"))?;
+                let zero_is_none = ZERO_IS_NONE.contains(&name.as_str());
+                compare_rows(case, &place, *key, zero_is_none, expected, &rows(state))?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Compares the fields that `expected` has.
+fn compare_fields(case: &mut Case, place: &str, expected: &Value, got: &Results) -> Outcome {
+    for (name, value) in expected.as_object().ok_or("not an object of fields")? {
+        let found = got.iter().find(|(known, _)| known == name);
+        case.equal(&format!("{place}.{name}"), value, found.map_or(&Value::Null, |(_, value)| value));
+    }
+    Ok(())
+}
+
+fn compare_subnets(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Outcome {
+    let recorded = expected.as_array().ok_or("not a list of subnets")?;
+    let netuids = recorded.iter().map(|subnet| subnet["netuid"].clone()).collect();
+    case.equal(&format!("{place}: netuids"), &netuids, &subnets::netuids(state).write());
+    for (netuid, subnet) in subnets::states(state) {
+        if let Some(expected) = recorded.iter().find(|recorded| recorded["netuid"] == netuid) {
+            let fields = subnet_fields(state, netuid, &subnet);
+            compare_fields(case, &format!("{place}[{netuid}]"), expected, &fields)?;
+        }
+    }
+    Ok(())
+}
+
+/// Compares a list of rows by their keys.
+fn compare_rows(
+    case: &mut Case,
+    place: &str,
+    key: usize,
+    zero_is_none: bool,
+    expected: &Value,
+    got: &[Value],
+) -> Outcome {
+    let by_key = |rows: &[Value]| -> Outcome<BTreeMap<Vec<u64>, Value>> {
+        rows.iter().map(|row| Ok((key_of(row, key)?, row.clone()))).collect()
+    };
+    let (expected, got) = (by_key(expected.as_array().ok_or("not a list of rows")?)?, by_key(got)?);
+    let differ = |key_values: &&Vec<u64>| match (expected.get(*key_values), got.get(*key_values)) {
+        (Some(row), None) | (None, Some(row)) => !(zero_is_none && row[key] == 0),
+        (expected, got) => expected != got,
+    };
+    let keys: BTreeSet<&Vec<u64>> = expected.keys().chain(got.keys()).collect();
+    let differing: Vec<&Vec<u64>> = keys.into_iter().filter(differ).collect();
+    for key in differing.iter().take(MAX_REPORTED) {
+        let row = |rows: &BTreeMap<Vec<u64>, Value>| rows.get(*key).cloned().unwrap_or_default();
+        case.equal(&format!("{place}{key:?}"), &row(&expected), &row(&got));
+    }
+    let more = differing.len().saturating_sub(MAX_REPORTED);
+    case.equal(&format!("{place}: further rows that differ"), &0.into(), &more.into());
+    Ok(())
+}
+
+fn key_of(row: &Value, columns: usize) -> Outcome<Vec<u64>> {
+    let key = row.as_array().and_then(|row| row.get(..columns)?.iter().map(Value::as_u64).collect());
+    key.ok_or_else(|| format!("{row} does not start with {columns} numbers").into())
+}
+
+fn rows<T: Recorded>(rows: impl IntoIterator<Item = T>) -> Vec<Value> {
+    rows.into_iter().map(|row| row.write()).collect()
+}
+
+fn global(state: &dyn StateRead) -> Results {
+    let totals = issuance::issuance(state);
+    let held = accounts::balances(state).iter().map(|(_, held)| held.units()).fold(0, u64::saturating_add);
+    results! { balances_issuance: held, total_issuance: totals.total, total_stake: totals.staked }
+}
+
+fn subnet_fields(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Results {
+    let SubnetState { pool, pending, last, clock, .. } = subnet;
+    results! {
+        netuid: netuid,
+        account_balance: accounts::balance(state, &accounts::subnet_account(netuid)),
+        alpha_in: pool.alpha,
+        alpha_in_emission: last.alpha_in,
+        alpha_out: subnet.alpha_out,
+        alpha_out_emission: last.alpha_out,
+        blocks_since_last_step: clock.blocks_since_last_step,
+        burn: subnet.burn,
+        epoch_index: clock.epoch_index,
+        excess_tao: last.excess,
+        last_epoch_block: clock.last_epoch_block,
+        miner_burned_bits: subnet.miner_burned,
+        moving_price_bits: subnet.moving_price,
+        pending_epoch_at: clock.pending_epoch_at,
+        pending_owner_cut: pending.owner,
+        pending_root_divs: pending.root,
+        pending_server: pending.server,
+        pending_validator: pending.validator,
+        protocol_alpha: subnet.protocol_alpha,
+        protocol_flow: subnet.protocol_flow,
+        quote_weight: pool.quote_weight.quote(),
+        root_prop_bits: subnet.root_proportion,
+        root_sell_tao: last.root_sold,
+        tao_in_emission: last.tao_in,
+        tao_reserve: pool.tao,
+        user_flow: subnet.user_flow,
+        volume: subnet.volume,
+    }
+}
+
+/// The fields that a run records of a subnet right after its creation; `created` counts how often its netuid was used.
+fn new_subnet(state: &dyn StateRead, netuid: u16, created: u64) -> Results {
+    let (Some(subnet), Some(changing)) = (subnets::subnet(state, netuid), subnets::state_of(state, netuid))
+    else {
+        return results! { netuid: None::<u16> };
+    };
+    results! {
+        netuid: netuid,
+        alpha_in: changing.pool.alpha,
+        emission_enabled: params::subnet(state, netuid).emission_enabled,
+        last_epoch_block: changing.clock.last_epoch_block,
+        locked: subnet.locked,
+        registered_counter: created,
+        symbol: subnet.symbol,
+        tao_reserve: changing.pool.tao,
+    }
+}
+
+fn stake_shares(state: &dyn StateRead) -> Vec<Value> {
+    rows(stakes::all_shares(state).into_iter().map(|((netuid, hotkey, coldkey), share)| {
+        (hotkey, coldkey, netuid, stakes::stake(state, netuid, &hotkey, &coldkey), share)
+    }))
+}
+
+fn locked(state: &dyn StateRead) -> Vec<Value> {
+    rows(subnets::netuids(state).into_iter().flat_map(|netuid| {
+        locks::locks(state, netuid).into_iter().map(move |(coldkey, hotkey, lock)| {
+            (coldkey, netuid, hotkey, lock.mass, lock.conviction, lock.last_update)
+        })
+    }))
 }
 
 #[cfg(test)]
