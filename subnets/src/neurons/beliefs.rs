@@ -1,4 +1,5 @@
-//! The task of the subnets that learn from data: a miner answers each question with shares of belief.
+//! The task of the subnets that learn from data: a miner answers each question with a *belief*, which is a probability
+//! for each possible answer.
 //!
 //! ```text
 //! ▶ [{"input":"off with her ___","options":["head","life","very"]}, ...]
@@ -9,19 +10,16 @@
 //! 1. The loss of a belief is its squared error (the Brier score): 0 if it is sure and right, 1 if it is empty, 2 if it
 //!    is sure and wrong. The expected loss is lowest for a miner that reports what it believes.
 //! 2. The *baseline* is the simplest method of a subnet. A miner scores by how much less it loses than the baseline
-//!    on the same questions. Other miners do not affect its score. The baseline scores 0, and so does a miner that
-//!    loses as much as silence would.
-//! 3. That difference is divided by twice the baseline's mean loss on the whole test set. A miner that knows everything
-//!    scores 0.5 on average, which leaves room for rounds in which the baseline does badly.
+//!    on the same questions. Other miners do not affect its score. The baseline scores 0, and so does a miner whose
+//!    loss is as high as that of empty beliefs.
+//! 3. The difference between the two losses is divided by twice the baseline's mean loss on the whole test set. A miner
+//!    that knows everything scores 0.5 on average, which leaves room for rounds in which the baseline does badly.
 //!
-//! [`subnets`] has the built-in subnets with their data, and `methods.rs` has their miners.
+//! [`subnets`] has the built-in subnets with their data and their miners.
 
-mod methods;
 pub mod subnets;
 #[cfg(test)]
 mod tests;
-
-pub use methods::words;
 
 use super::task::{Miner, Score, SplitMix64, Task, Validator, Verdict};
 use crate::ParseError;
@@ -32,7 +30,8 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 /// The sum of the shares of a belief.
 pub const WHOLE: u64 = 65_535;
 
-/// The most questions of a challenge. Five such rounds tell 96 % right answers from 98 %.
+/// The most questions of a challenge. Five rounds of this size can distinguish a miner with 96 % right answers from a
+/// miner with 98 %.
 pub const MAX_QUESTIONS: usize = 64;
 
 /// The most guesses that a belief keeps, so that a full answer fits into one HTTP body.
@@ -55,11 +54,18 @@ pub struct Question {
 }
 
 impl Question {
-    /// The question for one of `count` subnets, if the input has a part for each of them, separated by spaces.
+    /// Splits the input at spaces into `count` parts, one for each subnet that is asked. Returns the question with the
+    /// part at `index`.
     pub fn part(&self, index: usize, count: usize) -> Question {
         let input = self.input.splitn(count, ' ').nth(index).unwrap_or_default().to_owned();
         Question { input, options: self.options.clone() }
     }
+}
+
+/// The words of a text, without punctuation.
+pub fn words(text: &str) -> impl Iterator<Item = &str> {
+    let parts = text.split(|c: char| !c.is_alphanumeric() && c != '\'');
+    parts.map(|word| word.trim_matches('\'')).filter(|word| !word.is_empty())
 }
 
 /// Guesses with shares that sum to [`WHOLE`]. A belief without guesses means "no answer".
@@ -157,7 +163,7 @@ fn billionths(number: &Number) -> Option<u64> {
     if exponent < 0 { Some(power.map_or(0, |power| digits / power)) } else { digits.checked_mul(power?) }
 }
 
-/// This task. An answer has one belief for each question; missing ones count as empty.
+/// The task `beliefs`. An answer has one belief for each question; missing ones count as empty.
 #[derive(Clone, Copy, Debug)]
 pub struct Beliefs;
 
@@ -189,7 +195,7 @@ impl Task for Beliefs {
     }
 }
 
-/// A miner that answers each question by itself. Copies share what it has learned.
+/// A miner that answers each question independently of the others. Its clones share the trained model.
 #[derive(Clone)]
 struct Model(Arc<dyn Fn(&Question) -> Belief + Send + Sync>);
 

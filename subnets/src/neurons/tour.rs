@@ -23,13 +23,13 @@
 //! assert!(verdicts[0].score < verdicts[4].score, "{verdicts:?}");
 //! ```
 
-mod methods;
-
-pub use methods::Method;
+#[cfg(test)]
+mod tests;
 
 use super::task::{Miner, Score, SplitMix64, Task, Validator, Verdict};
 use crate::ParseError;
 use serde_json::json;
+use std::cmp::{Ordering, Reverse};
 
 /// The number of points of a validator's challenge. With 60 points one round shows clearly which method is better, and
 /// the best method answers within a few milliseconds.
@@ -45,7 +45,7 @@ const MAX_POINTS: usize = 256;
 /// The points in the order of a tour, by their position in the challenge.
 pub type Answer = Vec<u16>;
 
-/// This task.
+/// The task `tour`.
 #[derive(Clone, Copy, Debug)]
 pub struct Tour;
 
@@ -77,7 +77,7 @@ impl Task for Tour {
     }
 }
 
-/// A method is a miner that answers with its tour.
+/// Each method can serve as a miner.
 impl Miner<Tour> for Method {
     fn forward(&mut self, challenge: &Challenge) -> Answer {
         self.tour(challenge)
@@ -155,12 +155,12 @@ impl Challenge {
 
 /// The honest validator of this task.
 ///
-/// Why the eighth power of best / length: the lengths of sensible methods differ by a few percent, and a reward that
-/// differs by a few percent is no incentive to improve. With r^8 a tour that is 5 % longer than the best earns two
-/// thirds, one that is 10 % longer less than half, and one that is 25 % longer a sixth.
+/// The score is the eighth power of best / length, because the lengths of sensible methods differ by a few percent, and
+/// a reward that differs by a few percent is no incentive to improve. With r^8 a tour that is 5 % longer than the best
+/// earns two thirds, one that is 10 % longer less than half, and one that is 25 % longer a sixth.
 ///
-/// Why the best answer of the round: the shortest possible tour is unknown, and a miner that is better than all
-/// built-in methods sets a new standard for the others.
+/// The reference is the best answer of the round, because the shortest possible tour is unknown. A miner that beats all
+/// built-in methods therefore lowers the scores of the others.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Judge;
 
@@ -202,211 +202,243 @@ fn score(best: u64, length: u64) -> Score {
     Score(u16::try_from(square(square(square(ratio)))).unwrap_or(u16::MAX))
 }
 
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
+/// The number of nearest-neighbor tours from which `or-opt` starts, besides the greedy one. More starts help little.
+const STARTS: usize = 8;
 
-    use super::*;
+/// The maximum number of points that `or-opt` moves together.
+const PIECE: usize = 3;
 
-    fn mean_lengths(seeds: std::ops::Range<u64>) -> [u64; 5] {
-        let count = seeds.end - seeds.start;
-        let challenges: Vec<Challenge> = seeds.map(|seed| Challenge::draw(seed, POINTS)).collect();
-        Method::ALL.map(|method| {
-            let lengths = challenges.iter().map(|challenge| challenge.length(&method.tour(challenge)));
-            lengths.sum::<u64>() / count
-        })
+/// A way to find a tour. There are five, from the simplest to the best:
+///
+/// | method | idea | longer than the best | mean score |
+/// |---|---|---|---|
+/// | `sweep` | visit the points by their angle around the center | 61 % | 0.028 |
+/// | `nearest` | always go to the nearest point not yet visited | 22 % | 0.230 |
+/// | `greedy` | always add the shortest leg that still fits into a tour | 17 % | 0.311 |
+/// | `two-opt` | start with `nearest`, then reverse parts of the tour while that makes it shorter | 5 % | 0.659 |
+/// | `or-opt` | from several starts, reverse parts and move short pieces while that helps | 0 % | 1.000 |
+///
+/// The ranking holds on average, not for every single challenge. All methods are deterministic: if two choices are
+/// equally good, a method takes the point with the lower position. Tests check the numbers above.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[allow(missing_docs)]
+pub enum Method {
+    Sweep,
+    Nearest,
+    Greedy,
+    TwoOpt,
+    OrOpt,
+}
+
+impl Method {
+    /// All methods, the simplest first.
+    pub const ALL: [Method; 5] =
+        [Method::Sweep, Method::Nearest, Method::Greedy, Method::TwoOpt, Method::OrOpt];
+
+    /// The method's name in policies and scenario files.
+    pub fn name(self) -> &'static str {
+        match self {
+            Method::Sweep => "sweep",
+            Method::Nearest => "nearest",
+            Method::Greedy => "greedy",
+            Method::TwoOpt => "two-opt",
+            Method::OrOpt => "or-opt",
+        }
     }
 
-    /// The lengths in the table of `methods`, in percent of those of the best method.
-    #[test]
-    fn the_methods_rank_as_documented() {
-        let means = mean_lengths(0..300);
-        let best = means[4];
-        let percent = means.map(|mean| mean * 100 / best);
-        assert!(means.is_sorted_by(|worse, better| worse > better), "{means:?}");
-        assert_eq!(percent, [161, 122, 117, 105, 100], "mean lengths {means:?}");
+    /// A tour through all points of the challenge.
+    pub fn tour(self, challenge: &Challenge) -> Answer {
+        let points = &challenge.points;
+        let distances = Distances::between(points);
+        let order = match self {
+            Method::Sweep => sweep(points),
+            Method::Nearest => nearest(&distances, 0),
+            Method::Greedy => greedy(&distances),
+            Method::TwoOpt => two_opt(&distances, nearest(&distances, 0)),
+            Method::OrOpt => best_of_several(&distances),
+        };
+        order.into_iter().map(|at| at as u16).collect()
+    }
+}
+
+/// The distances between all points of a challenge.
+struct Distances {
+    points: usize,
+    table: Vec<u64>,
+}
+
+impl Distances {
+    fn between(points: &[Point]) -> Distances {
+        let row = |from: Point| points.iter().map(move |&to| from.distance(to));
+        Distances { points: points.len(), table: points.iter().flat_map(|&from| row(from)).collect() }
     }
 
-    /// The mean scores in the table of `methods`.
-    #[test]
-    fn mean_scores_are_as_documented() {
-        let rounds = 100;
-        let mut sums = [0u32; 5];
-        for seed in 0..rounds {
-            let challenge = Judge.forward(seed);
-            let answers: Vec<_> = Method::ALL.map(|method| Some(method.tour(&challenge))).into();
-            for (sum, verdict) in sums.iter_mut().zip(Judge.score(&challenge, &answers)) {
-                *sum += u32::from(verdict.score.0);
+    fn get(&self, from: usize, to: usize) -> u64 {
+        self.table[from * self.points + to]
+    }
+
+    fn length(&self, tour: &[usize]) -> u64 {
+        let next = tour.iter().cycle().skip(1);
+        tour.iter().zip(next).map(|(&from, &to)| self.get(from, to)).sum()
+    }
+}
+
+/// The points by their angle around the center of gravity; at the same angle, the nearer one first.
+///
+/// Angles are compared by the sign of a cross product, without trigonometry and rounding.
+fn sweep(points: &[Point]) -> Vec<usize> {
+    let count = points.len() as i64;
+    let sum_x: i64 = points.iter().map(|point| i64::from(point.x)).sum();
+    let sum_y: i64 = points.iter().map(|point| i64::from(point.y)).sum();
+    // Multiplied by the number of points, the center has integer coordinates.
+    let from_center =
+        |at: usize| (i64::from(points[at].x) * count - sum_x, i64::from(points[at].y) * count - sum_y);
+    let mut order: Vec<usize> = (0..points.len()).collect();
+    order.sort_by(|&a, &b| by_angle(from_center(a), from_center(b)).then(a.cmp(&b)));
+    order
+}
+
+fn by_angle(a: (i64, i64), b: (i64, i64)) -> Ordering {
+    let lower_half = |(x, y): (i64, i64)| y < 0 || (y == 0 && x < 0);
+    let cross = a.0 * b.1 - a.1 * b.0;
+    let square = |(x, y): (i64, i64)| x * x + y * y;
+    lower_half(a).cmp(&lower_half(b)).then(0.cmp(&cross)).then(square(a).cmp(&square(b)))
+}
+
+/// Starts at `start`, and always goes to the nearest point that it has not yet visited.
+fn nearest(distances: &Distances, start: usize) -> Vec<usize> {
+    let mut open: Vec<usize> = (0..distances.points).filter(|&at| at != start).collect();
+    let mut tour = vec![start];
+    let mut here = start;
+    while let Some(next) = (0..open.len()).min_by_key(|&i| (distances.get(here, open[i]), open[i])) {
+        here = open.swap_remove(next);
+        tour.push(here);
+    }
+    tour
+}
+
+/// Adds the shortest legs first. Skips a leg that would give a point a third leg, or that would close a circle too
+/// early.
+fn greedy(distances: &Distances) -> Vec<usize> {
+    let count = distances.points;
+    let mut legs: Vec<(usize, usize)> =
+        (0..count).flat_map(|to| (0..to).map(move |from| (from, to))).collect();
+    legs.sort_by_key(|&(from, to)| (distances.get(from, to), from, to));
+
+    let mut neighbors: Vec<Vec<usize>> = vec![Vec::with_capacity(2); count];
+    // A union-find forest of connected points.
+    let mut parents: Vec<usize> = (0..count).collect();
+    for (from, to) in legs {
+        if neighbors[from].len() < 2 && neighbors[to].len() < 2 {
+            let roots = (root(&mut parents, from), root(&mut parents, to));
+            if roots.0 != roots.1 {
+                parents[roots.0] = roots.1;
+                neighbors[from].push(to);
+                neighbors[to].push(from);
             }
         }
-        let means = sums.map(|sum| Score((sum / rounds as u32) as u16).to_string());
-        assert_eq!(means, ["0.028", "0.230", "0.311", "0.659", "1.000"]);
     }
 
-    #[test]
-    fn wrong_answers_get_no_score_and_a_reason() {
-        let challenge = Challenge::draw(1, 5);
-        let table: [(Option<Answer>, &str); 5] = [
-            (None, "no answer"),
-            (Some(vec![]), "0 stops instead of 5"),
-            (Some(vec![0, 1, 2, 3, 4, 0]), "6 stops instead of 5"),
-            (Some(vec![0, 1, 2, 3, 3]), "point 3 twice"),
-            (Some(vec![0, 1, 2, 3, 5]), "no point 5"),
-        ];
-        let answers: Vec<_> = table.iter().map(|(answer, _)| answer.clone()).collect();
-        for (verdict, (answer, why)) in Judge.score(&challenge, &answers).iter().zip(&table) {
-            assert_eq!((verdict.score, verdict.why.as_str()), (Score::ZERO, *why), "{answer:?}");
+    // The legs form one path through all points. Follow it from one end.
+    let mut here = neighbors.iter().position(|near| near.len() < 2).unwrap_or(0);
+    let mut tour = vec![here];
+    let mut visited = vec![false; count];
+    visited[here] = true;
+    while let Some(&next) = neighbors[here].iter().find(|&&near| !visited[near]) {
+        visited[next] = true;
+        tour.push(next);
+        here = next;
+    }
+    tour
+}
+
+/// The root of a point in a union-find forest, with path halving.
+fn root(parents: &mut [usize], mut at: usize) -> usize {
+    while parents[at] != at {
+        parents[at] = parents[parents[at]];
+        at = parents[at];
+    }
+    at
+}
+
+fn best_of_several(distances: &Distances) -> Vec<usize> {
+    let starts = (0..STARTS).map(|start| nearest(distances, start * distances.points / STARTS));
+    let tours = starts.chain([greedy(distances)]).map(|tour| or_opt(distances, tour));
+    tours.min_by_key(|tour| distances.length(tour)).unwrap_or_default()
+}
+
+/// Reverses parts of the tour until no reversal makes it shorter.
+fn two_opt(distances: &Distances, mut tour: Vec<usize>) -> Vec<usize> {
+    while two_opt_pass(distances, &mut tour) {}
+    tour
+}
+
+/// Reverses parts and moves pieces until neither makes the tour shorter.
+fn or_opt(distances: &Distances, mut tour: Vec<usize>) -> Vec<usize> {
+    loop {
+        tour = two_opt(distances, tour);
+        if !or_opt_pass(distances, &mut tour) {
+            return tour;
         }
     }
+}
 
-    #[test]
-    fn a_miner_that_beats_the_reference_sets_the_standard() {
-        let challenge = Challenge::draw(1, POINTS);
-        let tour = Method::OrOpt.tour(&challenge);
-        let length = challenge.length(&tour);
-        let verdicts = judge(&challenge, length * 2, &[Some(tour)]);
-        assert_eq!(verdicts[0].score, Score::MAX);
-        let alone = judge(&challenge, length, &[Some(Method::Sweep.tour(&challenge))]);
-        assert!(alone[0].score < Score::MAX, "without competitors, the reference counts");
-    }
-
-    #[test]
-    fn the_number_of_points_is_limited() {
-        let place = Point { x: 1, y: 1 };
-        assert!(Challenge::new(vec![place; MIN_POINTS - 1]).is_err());
-        assert!(Challenge::new(vec![place; MAX_POINTS + 1]).is_err());
-        assert_eq!(Challenge::draw(1, 0).points.len(), MIN_POINTS);
-        assert_eq!(Challenge::draw(1, 9_999).points.len(), MAX_POINTS);
-    }
-
-    #[test]
-    fn names_and_methods_match() {
-        for method in Method::ALL {
-            assert_eq!(method.name().parse(), Ok(method));
-        }
-        assert!("random".parse::<Method>().is_err());
-    }
-
-    #[test]
-    fn only_arrays_of_integers_are_valid_json() {
-        assert_eq!(Tour::read_answer(" [ 1 ,2,\n65535 ] "), Ok(vec![1, 2, 65_535]));
-        assert_eq!(Tour::read_answer("[]"), Ok(vec![]));
-        let points =
-            Tour::read_challenge("[[1, 2],[3,4],[5,6],[7,8]]").map(|challenge| challenge.points.len());
-        assert_eq!(points, Ok(4));
-        let wrong =
-            ["", "[", "]", "[1,]", "[,1]", "[1 2]", "[1]]", "[65536]", "[-1]", "[1.5]", "[01]", "[[1]]", "1"];
-        for text in wrong {
-            assert!(Tour::read_answer(text).is_err(), "{text}");
-        }
-        let valid = "[1,2],[3,4],[5,6]";
-        for text in ["[1]", "[1,2,3]", "[1,2", "[1,2],", "[1,2]]x", "[1,2]]\0", "{\"x\":1,\"y\":2}"] {
-            assert!(Tour::read_challenge(&format!("[{valid},{text}]")).is_err(), "{text}");
-        }
-    }
-
-    #[test]
-    fn long_answers_are_rejected() {
-        assert!(Tour::read_answer(&Tour::write_answer(&vec![7; MAX_POINTS])).is_ok());
-        assert!(Tour::read_answer(&Tour::write_answer(&vec![7; MAX_POINTS + 1])).is_err());
-    }
-
-    #[test]
-    fn longer_tours_earn_clearly_less() {
-        let table = [
-            (1_000, 65_535), // the best one
-            (1_010, 60_516), // 1 % longer
-            (1_050, 44_352), // 5 % longer: two thirds
-            (1_100, 30_569), // 10 % longer: less than half
-            (1_250, 10_994), // 25 % longer: a sixth
-            (2_000, 255),    // twice as long: next to nothing
-            (0, 65_535),     // shorter than the best: cannot be, and stays in range
-        ];
-        for (length, expected) in table {
-            assert_eq!(score(1_000, length), Score(expected), "length {length}");
-        }
-    }
-
-    #[test]
-    fn no_length_overflows() {
-        // The longest tour there can be: the longest leg, as often as there are points.
-        let longest = 92_680 * MAX_POINTS as u64;
-        assert_eq!(score(longest, longest), Score::MAX);
-        assert_eq!(score(0, longest), Score::ZERO);
-    }
-
-    /// The first numbers of seed 1234567, as published with the generator.
-    #[test]
-    fn the_generator_is_splitmix64() {
-        let mut numbers = SplitMix64(1_234_567);
-        let first: Vec<u64> = (0..3).map(|_| numbers.next()).collect();
-        assert_eq!(first, [6_457_827_717_110_365_317, 3_203_168_211_198_807_973, 9_817_491_932_198_370_423]);
-    }
-
-    fn any_challenge() -> impl Strategy<Value = Challenge> {
-        // A small range of coordinates makes equal points, equal distances and straight lines likely.
-        let coordinate = prop_oneof![0u16..4, any::<u16>()];
-        let point = (coordinate.clone(), coordinate).prop_map(|(x, y)| Point { x, y });
-        prop::collection::vec(point, MIN_POINTS..40)
-            .prop_map(|points| Challenge::new(points).expect("in range"))
-    }
-
-    proptest! {
-        #![proptest_config(ProptestConfig::with_cases(128))]
-
-        #[test]
-        fn every_method_visits_every_point_once(challenge in any_challenge()) {
-            for method in Method::ALL {
-                prop_assert_eq!(challenge.fault(&method.tour(&challenge)), None, "{}", method);
+/// Replaces two legs a→b and c→d by a→c and b→d, with everything between them reversed, wherever that is shorter. Two
+/// legs that cross are always longer. Returns whether the tour changed.
+fn two_opt_pass(distances: &Distances, tour: &mut [usize]) -> bool {
+    let mut changed = false;
+    let count = tour.len();
+    for first in 0..count.saturating_sub(2) {
+        for second in first + 2..count {
+            let (a, b) = (tour[first], tour[first + 1]);
+            let (c, d) = (tour[second], tour[(second + 1) % count]);
+            if distances.get(a, c) + distances.get(b, d) < distances.get(a, b) + distances.get(c, d) {
+                tour[first + 1..=second].reverse();
+                changed = true;
             }
         }
+    }
+    changed
+}
 
-        #[test]
-        fn improving_never_makes_longer(challenge in any_challenge()) {
-            let length = |method: Method| challenge.length(&method.tour(&challenge));
-            prop_assert!(length(Method::TwoOpt) <= length(Method::Nearest));
-            prop_assert!(length(Method::OrOpt) <= length(Method::Nearest));
-            prop_assert!(length(Method::OrOpt) <= length(Method::Greedy));
-        }
-
-        #[test]
-        fn no_two_legs_cross_after_two_opt(challenge in any_challenge()) {
-            let tour = Method::TwoOpt.tour(&challenge);
-            let count = tour.len();
-            for first in 0..count {
-                for second in first + 2..count {
-                    let mut turned = tour.clone();
-                    turned[first + 1..=second].reverse();
-                    prop_assert!(challenge.length(&turned) >= challenge.length(&tour));
-                }
-            }
-        }
-
-        #[test]
-        fn lengths_do_not_depend_on_start_or_direction(challenge in any_challenge(), by in 0usize..40) {
-            let mut tour = Method::Sweep.tour(&challenge);
-            let length = challenge.length(&tour);
-            let count = tour.len();
-            tour.rotate_left(by % count);
-            tour.reverse();
-            prop_assert_eq!(challenge.length(&tour), length);
-        }
-
-        #[test]
-        fn challenges_and_answers_round_trip(challenge in any_challenge()) {
-            let answer = Method::Nearest.tour(&challenge);
-            prop_assert_eq!(Tour::read_challenge(&Tour::write_challenge(&challenge)), Ok(challenge));
-            prop_assert_eq!(Tour::read_answer(&Tour::write_answer(&answer)), Ok(answer));
-        }
-
-        #[test]
-        fn all_lists_of_integers_round_trip(answer in prop::collection::vec(any::<u16>(), 0..MAX_POINTS)) {
-            prop_assert_eq!(Tour::read_answer(&Tour::write_answer(&answer)), Ok(answer));
-        }
-
-        #[test]
-        fn any_text_can_be_read(text in "[\\[\\], 0-9a\\n]{0,40}") {
-            let _ = (Tour::read_answer(&text), Tour::read_challenge(&text));
+/// Moves every piece of up to [`PIECE`] points to its best place. Returns whether the tour changed.
+fn or_opt_pass(distances: &Distances, tour: &mut Vec<usize>) -> bool {
+    let mut changed = false;
+    for length in 1..=PIECE.min(tour.len().saturating_sub(2)) {
+        for _ in 0..tour.len() {
+            tour.rotate_left(1);
+            changed |= move_first_piece(distances, tour, length);
         }
     }
+    changed
+}
+
+/// Moves the first `length` points of the tour to the best other place, in either direction, if that is shorter.
+fn move_first_piece(distances: &Distances, tour: &mut Vec<usize>, length: usize) -> bool {
+    let (piece, rest) = tour.split_at(length);
+    let (&[head, ..], &[.., tail]) = (piece, piece) else { return false };
+    let (&[after, ..], &[.., before]) = (rest, rest) else { return false };
+
+    let gap = distances.get(before, after);
+    let saved = distances.get(before, head) + distances.get(tail, after);
+    // The length added by the new place, the length of the leg that it replaces, and whether to reverse the piece.
+    let placed = |at: usize| {
+        let (from, to) = (rest[at], rest[at + 1]);
+        let forward = distances.get(from, head) + distances.get(tail, to);
+        let backward = distances.get(from, tail) + distances.get(head, to);
+        (forward.min(backward) + gap, distances.get(from, to), backward < forward)
+    };
+    let best = (0..rest.len() - 1)
+        .map(|at| (at, placed(at)))
+        .filter(|(_, (added, freed, _))| *added < saved + freed)
+        .max_by_key(|(at, (added, freed, _))| (saved + freed - added, Reverse(*at)));
+    let Some((at, (_, _, reversed))) = best else { return false };
+
+    let mut piece = piece.to_vec();
+    if reversed {
+        piece.reverse();
+    }
+    tour.drain(..length);
+    tour.splice(at + 1..at + 1, piece);
+    true
 }
