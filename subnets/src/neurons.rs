@@ -1,4 +1,4 @@
-//! The behavior of miners and validators, block by block. It runs outside the chain.
+//! The behavior of miners and validators, which run outside the chain and react to each block.
 //!
 //! ```text
 //!              block committed                     answers in                      before the epoch
@@ -10,8 +10,9 @@
 //! 1. Both are state machines without clock, keys and network: they get a view of the chain as plain numbers and return
 //!    actions. A simulation and real processes execute the same actions.
 //! 2. A neuron is identified by its UID *and* the block of its registration. A new owner of a UID inherits nothing.
-//! 3. What differs from subnet to subnet is the [`task`]; [`beliefs`] and [`tour`] are built in, and the [`registry`]
-//!    finds them by name. What differs from neuron to neuron is its [`policy`].
+//! 3. Each subnet has a [`task`], which defines its questions and how answers are scored. The tasks [`beliefs`] and
+//!    [`tour`] are built in, and the [`registry`] holds the code of a task. Each neuron has a [`policy`], which says
+//!    how it deviates from the standard behavior.
 
 pub mod beliefs;
 pub mod miner;
@@ -22,7 +23,7 @@ pub mod tour;
 pub mod validator;
 
 pub use miner::{Caller, MAX_REQUESTS_PER_BLOCK, MinerRole, MinerView, RequestError};
-pub use policy::{MinerPolicy, Policy, TraderAction, TraderPolicy, TraderView, WeightSource};
+pub use policy::{MinerPolicy, Policy, TraderAction, TraderPolicy, WeightSource};
 pub use validator::{
     Neuron, PublishedWeights, Rating, Ratings, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
 };

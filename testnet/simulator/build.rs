@@ -1,7 +1,7 @@
-//! Collects the errors of each family of calls from the chain's sources, for `taonet explain error`.
+//! Reads the chain's source code to find which errors each family of calls can return, for `taonet explain error`.
 //!
-//! The first doc line of every file below `calls` and `ledger` is the title of a family. The file names all its errors:
-//! in its code (`CallError::Name`), or in the docs of functions that pass on the errors of others.
+//! Each file below `calls` and `ledger` is one family, and its first doc line is the family's title. A file names each
+//! of its errors either in its code (`CallError::Name`), or in the docs of a function that passes the error on.
 
 use std::{
     collections::BTreeSet,

@@ -1,6 +1,6 @@
 //! Changes of authorities: by a command at any height, and by the elections of stake mode.
 
-use crate::sim::{Options, Violation, World, load};
+use crate::sim::{Options, Violation, World, storm};
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Authority, Body, Call, ConsensusMode, Keypair, Transaction,
@@ -31,7 +31,7 @@ fn a_set_that_changes_at_every_height() -> Result<(), Violation> {
         // Five of the seven nodes, with different members and powers each time.
         let members = (0..5).map(|place| (place + height) as usize % 7);
         let set = members.map(|node| authority(&world, node, 1 + (node as u64 * height) % 4)).collect();
-        load::replace_authorities(&mut world, (height % 7) as usize, set, 3)?;
+        storm::replace_authorities(&mut world, (height % 7) as usize, set, 3)?;
         assert!(world.run_to_height(height, 20_000)?, "stuck at {}", world.highest());
         sets.insert(world.checks().agreement.authorities().hash());
     }
@@ -53,7 +53,7 @@ fn the_next_proposer_is_removed() -> Result<(), Violation> {
             .filter(|node| Some(world.id(*node)) != proposer)
             .map(|node| authority(&world, node, 1))
             .collect();
-        load::replace_authorities(&mut world, 0, set, 2)?;
+        storm::replace_authorities(&mut world, 0, set, 2)?;
         assert!(world.run_until(20_000, |world| world.highest() >= next)?, "stuck at {}", world.highest());
         let now = world.checks().agreement.authorities();
         removed_in_time += usize::from(proposer.is_some_and(|proposer| now.power(&proposer) == 0));

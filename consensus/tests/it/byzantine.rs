@@ -4,7 +4,7 @@
 use crate::sim::{
     Link, Options, Violation, World,
     byzantine::{self, Equivocator, MessageFilter},
-    load,
+    storm,
 };
 use taonet_chain::{
     AccountId, Call, CallError, ConsensusMode, Event, Genesis, Keypair,
@@ -35,7 +35,7 @@ fn accused(world: &World) -> Vec<AccountId> {
 fn submit_to_one(world: &mut World, node: usize, whole: u64) -> Result<(), Violation> {
     let alice = Keypair::from_uri("//Alice").expect("a constant");
     let call = Call::Transfer { to: world.id(0), amount: Tao::whole(whole) };
-    load::submit(world, node, &alice, call, Tao::ZERO, 1_000)
+    storm::submit(world, node, &alice, call, Tao::ZERO, 1_000)
 }
 
 #[test]
@@ -91,10 +91,10 @@ fn grows_with(byzantine: Box<dyn MessageFilter>) -> Result<World, Violation> {
 
 #[test]
 fn no_byzantine_node_among_four_stops_the_chain() -> Result<(), Violation> {
-    for way in 0..byzantine::WAYS {
+    for way in 0..byzantine::BEHAVIORS {
         grows_with(byzantine::by_number(way).expect("there are so many"))?;
     }
-    assert!(byzantine::by_number(byzantine::WAYS).is_none());
+    assert!(byzantine::by_number(byzantine::BEHAVIORS).is_none());
     Ok(())
 }
 
@@ -184,7 +184,7 @@ fn jailed(world: &mut World) -> Result<AuthorityJailed, Violation> {
 /// The Byzantine authority asks to be released. Returns the height of the block with this call, and its result.
 fn ask_for_freedom(world: &mut World) -> Result<(u64, Result<(), CallError>), Violation> {
     let call = Call::UnjailAuthority { authority: world.id(BYZANTINE) };
-    load::submit(world, 0, &world.key(BYZANTINE).clone(), call, Tao::ZERO, 20)?;
+    storm::submit(world, 0, &world.key(BYZANTINE).clone(), call, Tao::ZERO, 20)?;
     let answered = |world: &World| world.last(0).is_some_and(|last| !last.receipts.is_empty());
     assert!(world.run_until(20_000, answered)?);
     let last = world.last(0).expect("a block");

@@ -1,23 +1,21 @@
 //! A miner: when it publishes its address, and whose requests it answers.
 //!
 //! Rules:
-//! 1. It publishes its address if the chain has none or another one. It tries again after [`SERVE_INTERVAL`] blocks at
-//!    the earliest, because the chain limits how often a neuron may do this.
-//! 2. It answers only hotkeys with a validator permit on the subnet (keys-and-axons.md section 2).
-//! 3. It answers at most [`MAX_REQUESTS_PER_BLOCK`] requests per caller and block.
-//! 4. A development chain can return to an earlier height. That is a new block too, and the address may be missing
-//!    again.
-
-use std::collections::BTreeMap;
-use std::{fmt, net::SocketAddr};
+//! 1. A miner publishes its address if the chain has no address or a different address for it. The miner tries again
+//!    after [`SERVE_INTERVAL`] blocks at the earliest, because the chain limits how often a neuron may do this.
+//! 2. A miner answers only hotkeys with a validator permit on the subnet (keys-and-axons.md section 2).
+//! 3. A miner answers at most [`MAX_REQUESTS_PER_BLOCK`] requests per caller and block.
+//! 4. A development chain can return to an earlier height. A miner treats that as a new block, and publishes its
+//!    address again at once if the address is missing.
 
 use super::Uid;
+use std::{collections::BTreeMap, fmt, net::SocketAddr};
 
 /// Blocks between two attempts to publish an address.
 const SERVE_INTERVAL: u64 = 10;
 
-/// The maximum number of requests of one caller that are answered per block. A validator needs one; the others are for
-/// retries.
+/// The maximum number of requests of one caller that are answered per block. A validator needs one request, and the
+/// rest allows for retries.
 pub const MAX_REQUESTS_PER_BLOCK: u32 = 4;
 
 /// A miner's view of its subnet after a block.
@@ -27,16 +25,16 @@ pub struct MinerView {
     pub height: u64,
     /// Whether the miner has a UID on the subnet.
     pub registered: bool,
-    /// Its address on the chain.
+    /// The miner's address on the chain.
     pub published: Option<SocketAddr>,
 }
 
 /// A neuron of the subnet that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Caller {
-    /// Its UID.
+    /// The caller's UID.
     pub uid: Uid,
-    /// Whether it holds a validator permit.
+    /// Whether the caller holds a validator permit.
     pub permit: bool,
 }
 

@@ -18,13 +18,13 @@
 //! | | `price:0.002` | sells an answer for this much TAO instead of 0.001 |
 //! | | `customers:sweep` | answers paying customers with another method than validators |
 //! | trader | `whale:2000@100..200` | buys alpha for 2,000 TAO at block 100 and sells it at block 200 |
-//! | all | `offline:100..200` | does nothing from block 100 to block 199; always, if only `offline` is written |
+//! | all | `offline:100..200` | does nothing from block 100 to block 199; `offline` alone means all blocks |
 //!
 //! Rules:
 //! 1. Parts are combined with `+`: `late:1+withhold:20+offline:300..340`. Each part may occur once, and a validator has
 //!    at most one of `honest`, `noisy`, `copier`, `cabal` and `self`.
-//! 2. A policy is data and contains no random behavior, so that simulations and real processes use the same ones.
-//! 3. Members of a cabal are names in a text and hotkeys at run time, which is why there is the type parameter `K`.
+//! 2. A policy is plain data without randomness, so simulations and real processes can use the same policies.
+//! 3. The type parameter `K` identifies the members of a cabal: by name in a text, and by hotkey at run time.
 
 use std::{collections::BTreeSet, fmt, ops::Range, str::FromStr};
 
@@ -54,17 +54,17 @@ fn write_range(range: &Blocks) -> String {
 /// How a validator derives its weights from what it knows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Policy<K = Hotkey> {
-    /// The source of its weights.
+    /// The source of the validator's weights.
     pub report: WeightSource<K>,
-    /// It asks once in this many tempos; 0 means five times per tempo.
+    /// The validator asks once in this many tempos; 0 means five times per tempo.
     pub lazy: u64,
-    /// The number of epochs by which it delays its weights.
+    /// The number of epochs by which the validator delays its weights.
     pub late: u64,
-    /// The percentage of its weight that it gives to the subnet's owner.
+    /// The percentage of its weight that the validator gives to the subnet's owner.
     pub withheld: u8,
-    /// It asks as a paying customer in every round whose number is a multiple of this; 0 means never.
+    /// The validator asks as a paying customer in every round whose number is a multiple of this; 0 means never.
     pub pays: u64,
-    /// When it does nothing.
+    /// When the validator does nothing.
     pub offline: Option<Blocks>,
 }
 
@@ -107,17 +107,17 @@ impl<K> Policy<K> {
         matches!(self.report, WeightSource::Honest | WeightSource::LastRound)
     }
 
-    /// Whether it asks as a paying customer in this round. Rounds are counted from 1.
+    /// Whether the validator asks as a paying customer in this round. Rounds are counted from 1.
     pub fn pays_in(&self, round: u64) -> bool {
         self.pays > 0 && round.is_multiple_of(self.pays)
     }
 
-    /// Whether it needs the weights of other validators.
+    /// Whether the validator needs the weights of other validators.
     pub fn reads_others(&self) -> bool {
         matches!(self.report, WeightSource::Copied)
     }
 
-    /// Whether it does nothing at this height.
+    /// Whether the validator does nothing at this height.
     pub fn is_offline(&self, height: u64) -> bool {
         self.offline.as_ref().is_some_and(|blocks| blocks.contains(&height))
     }
@@ -149,19 +149,19 @@ pub struct MethodChange {
 /// How a miner answers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MinerPolicy {
-    /// Its first method; empty for the default of its task.
+    /// The miner's first method; empty for the default of its task.
     pub method: String,
-    /// Its later methods, by ascending block.
+    /// The miner's later methods, by ascending block.
     pub drift: Vec<MethodChange>,
-    /// The time that it takes for each answer, in milliseconds.
+    /// The time that the miner takes for each answer, in milliseconds.
     pub slow_ms: u64,
-    /// It does not answer every question whose number is a multiple of this; 0 means that it answers all.
+    /// The miner skips each question whose number is a multiple of this; 0 means that it skips none.
     pub skips: u64,
-    /// The price of an answer, if it is not the default one.
+    /// The price of an answer, if it differs from the default price.
     pub price: Option<Tao>,
-    /// Its method for paying customers, if it differs from the method for validators.
+    /// The miner's method for paying customers, if it differs from the method for validators.
     pub customers: Option<String>,
-    /// When it does nothing.
+    /// When the miner does nothing.
     pub offline: Option<Blocks>,
 }
 
@@ -173,8 +173,8 @@ impl MinerPolicy {
 
     /// The method at this height.
     pub fn method_at(&self, height: u64) -> &str {
-        let later = self.drift.iter().rev().find(|phase| phase.from <= height);
-        later.map_or(&self.method, |phase| &phase.method)
+        let later = self.drift.iter().rev().find(|change| change.from <= height);
+        later.map_or(&self.method, |change| &change.method)
     }
 
     /// The method for a paying customer at this height.
@@ -182,19 +182,19 @@ impl MinerPolicy {
         self.customers.as_deref().unwrap_or_else(|| self.method_at(height))
     }
 
-    /// All its methods.
+    /// All methods that the miner ever uses.
     pub fn methods(&self) -> impl Iterator<Item = &str> {
-        let later = self.drift.iter().map(|phase| &phase.method);
+        let later = self.drift.iter().map(|change| &change.method);
         [&self.method].into_iter().chain(later).chain(&self.customers).map(String::as_str)
     }
 
-    /// Whether it answers a question within a timeout. Questions are counted from 1.
+    /// Whether the miner answers a question within a timeout. Questions are counted from 1.
     pub fn answers(&self, question: u64, timeout_ms: u64) -> bool {
         let skipped = self.skips > 0 && question.is_multiple_of(self.skips);
         !skipped && self.slow_ms <= timeout_ms
     }
 
-    /// Whether it does nothing at this height.
+    /// Whether the miner does nothing at this height.
     pub fn is_offline(&self, height: u64) -> bool {
         self.offline.as_ref().is_some_and(|blocks| blocks.contains(&height))
     }
@@ -203,21 +203,12 @@ impl MinerPolicy {
 /// A trader buys alpha of a subnet at one block and sells it at another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TraderPolicy {
-    /// The amount for which it buys, in RAO.
+    /// The RAO that the trader spends on alpha.
     pub rao: u64,
-    /// The block after which it buys.
+    /// The block after which the trader buys.
     pub buys_at: u64,
-    /// The block after which it sells everything, if any.
+    /// The block after which the trader sells everything, if any.
     pub sells_at: Option<u64>,
-}
-
-/// A trader's view after a block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TraderView {
-    /// The height of the block.
-    pub height: u64,
-    /// Its stake on the subnet, in units of 10^-9 alpha.
-    pub alpha: u64,
 }
 
 /// The actions of a trader.
@@ -230,13 +221,13 @@ pub enum TraderAction {
 }
 
 impl TraderPolicy {
-    /// Handles a committed block.
-    pub fn committed(&self, view: TraderView) -> Option<TraderAction> {
-        if view.height == self.buys_at {
+    /// The trade after the block at `height`, for a trader that has staked `alpha` base units on the subnet.
+    pub fn committed(&self, height: u64, alpha: u64) -> Option<TraderAction> {
+        if height == self.buys_at {
             return Some(TraderAction::Buy(self.rao));
         }
-        let sells = self.sells_at == Some(view.height) && view.alpha > 0;
-        sells.then_some(TraderAction::Sell(view.alpha))
+        let sells = self.sells_at == Some(height) && alpha > 0;
+        sells.then_some(TraderAction::Sell(alpha))
     }
 }
 
@@ -263,7 +254,7 @@ fn parts(text: &str) -> impl Iterator<Item = Part<'_>> {
 }
 
 impl Part<'_> {
-    /// Sets a field that still has its default value to another one.
+    /// Sets a field. Fails if `value` is missing or the default, or if an earlier part has already set the field.
     fn set<T: Default + PartialEq>(
         &self,
         field: &mut T,
@@ -291,7 +282,7 @@ impl Part<'_> {
     }
 }
 
-/// Writes the numbers that are not 0, and the time offline.
+/// Writes a part for each number that is not 0, and then the part `offline`.
 fn write_parts(f: &mut fmt::Formatter<'_>, numbers: &[(&str, u64)], offline: &Option<Blocks>) -> fmt::Result {
     for (name, number) in numbers.iter().filter(|(_, number)| *number != 0) {
         write!(f, "+{name}:{number}")?;
@@ -299,8 +290,8 @@ fn write_parts(f: &mut fmt::Formatter<'_>, numbers: &[(&str, u64)], offline: &Op
     offline.as_ref().map_or(Ok(()), |blocks| write!(f, "+offline:{}", write_range(blocks)))
 }
 
-/// The reports without members, by name.
-const REPORTS: [(&str, WeightSource<String>); 4] = [
+/// The sources of weights by name, except `cabal`, which takes a list of members.
+const SOURCES: [(&str, WeightSource<String>); 4] = [
     ("honest", WeightSource::Honest),
     ("noisy", WeightSource::LastRound),
     ("copier", WeightSource::Copied),
@@ -331,7 +322,7 @@ impl FromStr for Policy<String> {
                     part.set(&mut report, members, "cabal:alice,bob")?;
                 }
                 name => {
-                    let known = REPORTS.into_iter().find(|(known, _)| *known == name);
+                    let known = SOURCES.into_iter().find(|(known, _)| *known == name);
                     let (_, known) = known.ok_or_else(|| unknown(part.text, KNOWN))?;
                     part.set(&mut report, part.value.is_none().then_some(Some(known)), name)?;
                 }
@@ -349,7 +340,7 @@ impl fmt::Display for Policy<String> {
                 write!(f, "cabal:{}", members.iter().map(String::as_str).collect::<Vec<_>>().join(","))?;
             }
             report => {
-                let name = REPORTS.iter().find(|(_, known)| known == report).map_or("", |(name, _)| name);
+                let name = SOURCES.iter().find(|(_, known)| known == report).map_or("", |(name, _)| name);
                 f.write_str(name)?;
             }
         }
@@ -373,8 +364,8 @@ impl FromStr for MinerPolicy {
         for part in parts(text) {
             match part.name {
                 "drift" => {
-                    let phase = part.value.and_then(MethodChange::parse);
-                    policy.drift.push(phase.ok_or_else(|| invalid(part.text, "drift:100=sweep"))?);
+                    let change = part.value.and_then(MethodChange::parse);
+                    policy.drift.push(change.ok_or_else(|| invalid(part.text, "drift:100=sweep"))?);
                 }
                 "slow" => part.set(&mut policy.slow_ms, part.number(), "slow:900")?,
                 "skips" => part.set(&mut policy.skips, part.number(), "skips:4")?,
@@ -394,7 +385,7 @@ impl FromStr for MinerPolicy {
                 _ => return Err(unknown(part.text, KNOWN)),
             }
         }
-        policy.drift.sort_by_key(|phase| phase.from);
+        policy.drift.sort_by_key(|change| change.from);
         Ok(policy)
     }
 }
@@ -454,8 +445,6 @@ impl fmt::Display for TraderPolicy {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::neurons::task::{Score, Verdict};
-    use crate::neurons::{Neuron, PublishedWeights, Ratings, Uid, ValidatorView};
 
     fn policy(text: &str) -> Policy<String> {
         text.parse().unwrap_or_else(|error| panic!("{text}: {error}"))
@@ -511,49 +500,6 @@ mod tests {
         }
     }
 
-    /// The weights that a validator sets on a subnet of validator 0, owner 1, and miners 2 and 3, whose average scores
-    /// are 100 and 300, and whose last ones are 200 and 0.
-    fn weights(policy: &Policy) -> Vec<(Uid, u16)> {
-        let neuron = |uid: Uid| Neuron { uid, hotkey: [uid as u8; 32], registered_at: 0, serves: uid > 1 };
-        let row = |uid, stake, weights| PublishedWeights { uid, stake, weights };
-        let view = ValidatorView {
-            permitted: Some(0),
-            owner: Some(1),
-            neurons: (0..4).map(neuron).collect(),
-            others: vec![row(0, 9, vec![(3, 1)]), row(7, 1, vec![(2, 10)]), row(8, 3, vec![(2, 1), (3, 1)])],
-            ..ValidatorView::default()
-        };
-        let mut ratings = Ratings::default();
-        for (uid, scores) in [(2, [0, 200]), (3, [600, 0])] {
-            for score in scores {
-                ratings.record(uid, 0, Verdict::new(Score(score), ""), false);
-            }
-        }
-        policy.weights(&view, &ratings)
-    }
-
-    #[test]
-    fn each_policy_sets_its_weights() {
-        let keyed = |text: &str| {
-            let key = |name: String| name.parse().map(|byte: u8| [byte; 32]);
-            policy(text).try_map(key).unwrap_or_else(|error| panic!("{text}: {error}"))
-        };
-        let table: [(&str, &[(Uid, u16)]); 7] = [
-            ("honest", &[(2, 100), (3, 300)]),
-            ("noisy", &[(2, 200), (3, 0)]),
-            // Rows by stake: (1 * 1 + 3 * 1/2) for 2, 3 * 1/2 for 3; its own row does not count.
-            ("copier", &[(2, 65_535), (3, 39_320)]),
-            ("cabal:3,9", &[(2, 0), (3, 65_535)]),
-            ("cabal:1", &[(1, 65_535), (2, 0), (3, 0)]),
-            ("self", &[(0, 65_535)]),
-            ("withhold:50", &[(1, 32_767), (2, 8_191), (3, 24_575)]),
-        ];
-        for (text, expected) in table {
-            assert_eq!(weights(&keyed(text)), expected, "{text}");
-        }
-        assert_eq!(weights(&keyed("cabal:9")), [], "no member is registered");
-    }
-
     #[test]
     fn miners_change_their_method_and_skip_questions() {
         let miner: MinerPolicy =
@@ -568,10 +514,10 @@ mod tests {
     #[test]
     fn a_whale_buys_once_and_sells_everything_once() {
         let whale: TraderPolicy = "whale:2@5..8".parse().expect("a policy");
-        let acts = (0..12).map(|height| whale.committed(TraderView { height, alpha: height }));
+        let acts = (0..12).map(|height| whale.committed(height, height));
         let acts: Vec<(usize, TraderAction)> =
             acts.enumerate().filter_map(|(height, act)| Some((height, act?))).collect();
         assert_eq!(acts, [(5, TraderAction::Buy(2_000_000_000)), (8, TraderAction::Sell(8))]);
-        assert_eq!(whale.committed(TraderView { height: 8, alpha: 0 }), None, "nothing to sell");
+        assert_eq!(whale.committed(8, 0), None, "nothing to sell");
     }
 }

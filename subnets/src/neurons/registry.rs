@@ -1,12 +1,13 @@
-//! The registry of tasks, for the simulator and for real processes: judges and methods by name.
+//! Holds the code of a task for the simulator and for real processes. A *judge* is the [`Validator`] that asks and
+//! scores, and a *method* is a named [`Miner`] that answers.
 //!
 //! Rules:
-//! 1. A [`TaskRegistry`] belongs to one [`Task`]. It has a judge, which every validator copies, and methods by name,
-//!    which every miner that uses them copies. A copy keeps its own state between questions.
+//! 1. A [`TaskRegistry`] belongs to one [`Task`]. Every validator gets its own copy of the judge, and every miner gets
+//!    its own copy of its method. A copy keeps its own state between questions.
 //! 2. Challenges and answers travel as the JSON that real processes exchange, so that a test covers their encoding. An
 //!    answer that cannot be read counts as missing.
-//! 3. Everything can be copied, because a checkpoint includes the participants. Random choices need a seed of the
-//!    author.
+//! 3. Judges and methods must be `Clone`, because a checkpoint of the simulator copies them. If they make random
+//!    choices, they must keep their own seeded generator.
 //! 4. The name of a subnet chooses its built-in task ([`AnyTask::of_subnet`]).
 
 use super::{
@@ -16,7 +17,7 @@ use super::{
 use crate::ParseError;
 use std::{collections::BTreeMap, marker::PhantomData};
 
-/// Any task, in the form in which challenges and answers travel.
+/// Stands for any task, with challenges and answers as JSON strings.
 #[derive(Clone, Copy, Debug)]
 pub struct Json;
 
@@ -67,7 +68,7 @@ impl<T: Task, V: Validator<T>> Validator<Json> for Typed<T, V> {
     }
 
     fn score(&mut self, challenge: &String, answers: &[Option<String>]) -> Vec<Verdict> {
-        // A task can read what it has written.
+        // This cannot fail, because the same task has written the challenge.
         let Ok(challenge) = T::read_challenge(challenge) else { return Vec::new() };
         let read = |answer: &Option<String>| match answer.as_deref().map(T::read_answer).transpose() {
             Ok(answer) => (answer, None),
@@ -193,7 +194,7 @@ impl AnyTask {
         self.judges.get(validator).unwrap_or(&self.judge).clone()
     }
 
-    /// A miner that works by a method; an empty name stands for the default one.
+    /// A miner that works by a method; an empty name stands for the default method.
     pub fn miner(&self, method: &str) -> Option<Box<dyn AnyMiner>> {
         self.methods.get(if method.is_empty() { self.default_method() } else { method }).cloned()
     }
@@ -208,7 +209,7 @@ impl AnyTask {
         self.methods.keys().map(String::as_str)
     }
 
-    /// The method of a miner that names none.
+    /// The method that a miner uses if its policy names no method.
     pub fn default_method(&self) -> &str {
         &self.default_method
     }

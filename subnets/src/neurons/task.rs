@@ -1,10 +1,11 @@
 //! What a subnet asks of its miners, and how its validators score the answers.
 //!
-//! 1. A [`Task`] defines challenges and answers, and the JSON form of both. A [`SerdeTask`] leaves that to serde.
+//! 1. A [`Task`] defines challenges and answers, and the JSON form of both. A [`SerdeTask`] gets the JSON form from
+//!    serde.
 //! 2. A [`Miner`] answers: `forward` turns a challenge into an answer.
 //! 3. A [`Validator`] asks and scores: `forward` creates the challenge of a round, `score` turns all answers of that
-//!    round into one [`Verdict`] each. The way from verdicts to weights is the same for every task:
-//!    [`crate::neurons::validator`].
+//!    round into one [`Verdict`] each. [`crate::neurons::validator`] turns verdicts into weights, in the same way for
+//!    every task.
 //!
 //! The same traits serve a simulation in one process and real processes that communicate over HTTP. Only a simulation
 //! requires deterministic implementations.
@@ -79,7 +80,7 @@ pub struct Verdict {
 }
 
 impl Verdict {
-    /// A verdict.
+    /// A verdict with this score and reason.
     pub fn new(score: Score, why: impl Into<String>) -> Verdict {
         Verdict { score, why: why.into() }
     }
@@ -162,13 +163,14 @@ pub trait Miner<T: Task> {
         Vec::new()
     }
 
-    /// The answer of a miner that buys. `bought` has the JSON answer to each order, or `None` if no miner sold one.
+    /// The answer of a miner that has placed [orders](Miner::orders). `bought` has the JSON answer to each order, or
+    /// `None` if no miner sold one.
     fn forward_with(&mut self, challenge: &T::Challenge, _bought: &[Option<String>]) -> T::Answer {
         self.forward(challenge)
     }
 }
 
-/// A challenge for the best miners of a subnet, whose answers a customer pays for.
+/// An order to buy the answer to a challenge from one of the best miners of a subnet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
     /// The name of the subnet.

@@ -1,26 +1,27 @@
 //! A validator: when it asks miners, how their scores become weights, and when it sets them.
 //!
 //! Rules:
-//! 1. In a round it sends the same challenge to every miner with an address. A round starts every fifth of a tempo, at
-//!    most [`LONGEST_PAUSE`] blocks after the last one, and only if no other round is open.
-//! 2. Without a validator permit it does nothing, because miners and the chain would reject it.
+//! 1. In a round, a validator sends the same challenge to every miner with an address. A round starts every fifth of a
+//!    tempo, at most [`LONGEST_PAUSE`] blocks after the last one, and only if no other round is open.
+//! 2. A validator without a permit does nothing, because miners would reject its requests and the chain would reject
+//!    its weights.
 //! 3. Verdicts enter a moving average ([`Ratings`]). A missing verdict counts as 0.
-//! 4. Weights matter only when an epoch runs, so they are set once per epoch: in the last quarter before it, at most
-//!    [`LONGEST_LEAD`] blocks. The first weights are set at once. Rejected weights are sent again after the pause
-//!    between two rounds. There is never more than one transaction with weights on its way.
-//! 5. A development chain can return to an earlier height. The validator then makes a new plan, but keeps what it knows
-//!    about the miners.
+//! 4. Weights matter only when an epoch runs, so they are set once per epoch: in the last quarter of the tempo, but no
+//!    more than [`LONGEST_LEAD`] blocks before the epoch. The first weights are set at once. Rejected weights are sent
+//!    again after the pause between two rounds. At most one transaction with weights is pending at any time.
+//! 5. A development chain can return to an earlier height. The validator then resets its schedule, but keeps its
+//!    ratings of the miners.
 //!
-//! Its [`Policy`] can change these rules.
+//! A validator's [`Policy`] can change these rules.
 
 #[cfg(test)]
 mod tests;
 
 use super::{
-    Hotkey, Policy, Uid, Weights,
-    task::{Task, Validator, Verdict},
+    Hotkey, Uid, Weights,
+    policy::{Policy, WeightSource},
+    task::{Score, Task, Validator, Verdict},
 };
-use crate::neurons::{WeightSource, task::Score};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The maximum number of blocks between two rounds, however long the tempo: ten minutes at twelve seconds a block.
@@ -33,13 +34,13 @@ const LONGEST_LEAD: u64 = 25;
 /// A neuron, as a validator sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Neuron {
-    /// Its UID.
+    /// The neuron's UID.
     pub uid: Uid,
-    /// Its hotkey.
+    /// The neuron's hotkey.
     pub hotkey: Hotkey,
-    /// The block of its registration.
+    /// The block in which the neuron registered.
     pub registered_at: u64,
-    /// Whether it has published an address.
+    /// Whether the neuron has published an address.
     pub serves: bool,
 }
 
@@ -48,9 +49,9 @@ pub struct Neuron {
 pub struct PublishedWeights {
     /// The UID of the validator.
     pub uid: Uid,
-    /// Its stake weight on the subnet.
+    /// The validator's stake weight on the subnet.
     pub stake: u64,
-    /// Its weights.
+    /// The validator's weights.
     pub weights: Weights,
 }
 
@@ -67,7 +68,7 @@ pub struct ValidatorView {
     pub next_epoch: u64,
     /// The validator's own UID, if it has a permit.
     pub permitted: Option<Uid>,
-    /// The first height at which the rate limit allows it to set weights.
+    /// The first height at which the rate limit allows the validator to set weights.
     pub weights_from: u64,
     /// All neurons of the subnet, by ascending UID.
     pub neurons: Vec<Neuron>,
@@ -88,8 +89,8 @@ impl ValidatorView {
         (self.tempo / 5).clamp(1, LONGEST_PAUSE)
     }
 
-    /// The first height at which weights for the next epoch are set. Copying validators wait longer, so that the others
-    /// are first.
+    /// The first height at which weights for the next epoch are set. Copying validators wait longer, so that they can
+    /// read the new weights of the others.
     fn window(&self, policy: &Policy) -> u64 {
         let lead = (self.tempo / 4).clamp(2, LONGEST_LEAD);
         self.next_epoch.saturating_sub(if policy.reads_others() { lead / 2 } else { lead })
@@ -136,7 +137,7 @@ pub enum ValidatorAction<C> {
 pub struct ValidatorRole<T: Task, V> {
     validator: V,
     policy: Policy,
-    /// That of the last block.
+    /// The view after the last block.
     view: ValidatorView,
     ratings: Ratings,
     rounds: u64,
@@ -176,12 +177,12 @@ where
         }
     }
 
-    /// Its policy.
+    /// The validator's policy.
     pub fn policy(&self) -> &Policy {
         &self.policy
     }
 
-    /// What it remembers about the miners.
+    /// What the validator remembers about the miners.
     pub fn ratings(&self) -> &Ratings {
         &self.ratings
     }
@@ -262,7 +263,7 @@ where
         }
     }
 
-    /// The weights to set now: the current ones or, for a late validator, those of an earlier epoch.
+    /// The weights to set now: the current weights or, for a late validator, the weights of an earlier epoch.
     fn weights(&mut self) -> Weights {
         let weights = self.policy.weights(&self.view, &self.ratings);
         let late = usize::try_from(self.policy.late).unwrap_or(usize::MAX);
@@ -299,22 +300,22 @@ const MEMORY: u64 = 8;
 
 /// What a validator remembers about one miner.
 ///
-/// Its score is the mean of the first [`MEMORY`] rounds. After that, each new score moves the average by one
+/// The miner's score is the mean of the first [`MEMORY`] rounds. After that, each new score moves the average by one
 /// [`MEMORY`]th of the difference, so that an improvement counts within a few rounds and one missed round costs little.
 ///
-/// Rounds in which the validator asks as a paying customer also have an average of their own, which limits the score.
-/// So a miner that gives customers worse answers loses more than these few rounds.
+/// Rounds in which the validator asks as a paying customer also have an average of their own, which caps the score. A
+/// miner that gives customers worse answers therefore gets a lower score overall, although few rounds are paid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rating {
     /// The block in which the miner registered.
     pub registered_at: u64,
-    /// The number of rounds in which it was asked.
+    /// The number of rounds in which the miner was asked.
     pub rounds: u64,
-    /// The number of rounds in which it had a score above 0.
+    /// The number of rounds in which the miner had a score above 0.
     pub answered: u64,
-    /// The verdict of its last round.
+    /// The verdict of the miner's last round.
     pub last: Verdict,
-    /// The average, with 16 fraction bits, so that rounding down never stops it.
+    /// The average, with 16 fraction bits, so that small changes are not lost to rounding.
     average: u64,
     paid_rounds: u64,
     paid_average: u64,
@@ -335,7 +336,8 @@ impl Rating {
 
     /// The average score.
     pub fn score(&self) -> Score {
-        // Few paid rounds can be bad luck, so the limit has a margin that shrinks with their number.
+        // A low average of a few paid rounds can be bad luck, so the cap has a margin that shrinks as the number of
+        // paid rounds grows.
         let margin = self.average / self.paid_rounds.clamp(1, MEMORY);
         Score(u16::try_from(self.average.min(self.paid_average + margin) >> 16).unwrap_or(u16::MAX))
     }
@@ -388,7 +390,8 @@ impl Ratings {
 }
 
 impl Policy {
-    /// The weights to set. They include zeros, which mean "asked and worthless", but are empty if all are zero.
+    /// The weights to set. A miner that was asked and scored nothing has the weight 0. If all weights would be 0, the
+    /// list is empty.
     pub(super) fn weights(&self, view: &ValidatorView, ratings: &Ratings) -> Weights {
         let scores = |score: fn(&Rating) -> Score| {
             ratings.iter().map(|(uid, rating)| (uid, score(rating).0)).collect()
@@ -421,7 +424,7 @@ fn copied(view: &ValidatorView) -> Weights {
     sums.into_iter().map(|(uid, sum)| (uid, to_weight(scaled(sum)))).collect()
 }
 
-/// The highest weight for the neurons that deserve it, and 0 for all others that serve.
+/// Gives the highest weight to the hotkeys for which `deserves` holds, and 0 to all other neurons with an address.
 fn everything_to(view: &ValidatorView, deserves: impl Fn(&Hotkey) -> bool) -> Weights {
     let others = view.neurons.iter().filter(|neuron| Some(neuron.uid) != view.permitted);
     others

@@ -29,7 +29,7 @@ fn blocks(criterion: &mut Criterion) {
     });
 }
 
-/// 64 validators and 192 miners, the most of any subnet of the public network.
+/// Measures a subnet of 64 validators and 192 miners. No subnet of the public network has more.
 fn epochs(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("sim, 256 neurons");
     group.sample_size(20);

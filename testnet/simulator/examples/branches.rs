@@ -1,21 +1,21 @@
-//! Several runs from one checkpoint: how much of the miners' pay a cabal takes, for several values of kappa.
+//! Measures how much of the miners' pay a cabal takes, for several values of kappa.
 //!
 //! ```sh
 //! cargo run --release -p taonet-simulator --example branches
 //! ```
 //!
-//! Three honest validators pay two miners for the tours that they find. A fourth gives weight only to its own miner.
-//! The example takes a checkpoint after the first epoch. It runs from there once for each kappa and each stake of the
-//! cabal.
+//! Three honest validators pay two miners for the tours that they find. A fourth validator, the cabal, gives weight
+//! only to its own miner. The example takes a checkpoint after the first epoch. It continues from that checkpoint once
+//! for each kappa and each stake of the cabal.
 
 use taonet_chain::Call;
 use taonet_simulator::harness::{HarnessError, Sim, SubnetSetup};
 use taonet_subnets::amount::Tao;
 
-/// The share of stake that must support a weight, in 65,535ths, and how people write it.
+/// Kappa is the share of stake that must support a weight. Each value is given in 65,535ths and as a decimal.
 const KAPPAS: [(u16, &str); 3] = [(26_214, "0.4"), (32_767, "0.5"), (39_321, "0.6")];
 
-/// How much TAO the boss buys alpha for.
+/// The TAO that the cabal's validator `boss` spends on alpha.
 const BUYS: [u64; 4] = [0, 2_500, 5_000, 10_000];
 
 fn main() -> Result<(), HarnessError> {

@@ -1,4 +1,5 @@
-//! Experiments with the mechanism: how much does an honest majority keep against a cabal that rates itself?
+//! An experiment with Yuma consensus: how much of the emission does an honest majority keep against a cabal, which is a
+//! group of validators that give weight only to their own miners?
 //!
 //! For each kappa, each size of the cabal and each degree of agreement among honest validators:
 //! 1. Half of the validators and half of the miners are honest, the others are the cabal. The cabal's validators hold a
@@ -6,14 +7,14 @@
 //! 2. Honest validators give a given part of their weight to honest miners, and the rest to the cabal's miners. Each
 //!    splits it among the miners at random.
 //! 3. The cabal's validators give all their weight to the cabal's miners.
-//! 4. Several epochs run, bonds included, by the chain's own function. The result is the part of the last epoch's
-//!    emission that honest miners and validators get.
+//! 4. The chain's own epoch function runs several times, and bonds carry over. The result is the part of the last
+//!    epoch's emission that honest miners and validators get.
 //!
-//! An honest majority is safe if this part is at least its part of the stake: otherwise the cabal grows from epoch to
-//! epoch.
+//! The honest majority is safe if its part of the emission is at least its part of the stake. Otherwise the cabal grows
+//! from epoch to epoch.
 //!
 //! The same seed gives the same numbers on every machine and with any number of threads, because each trial has its own
-//! generator, whose seed is the position of the trial.
+//! generator, whose seed is derived from the number of the trial.
 
 use crate::sim::Random;
 use serde::{Deserialize, Serialize};
@@ -45,7 +46,7 @@ pub struct Question {
     pub trials: u32,
     /// The number of epochs in each trial.
     pub epochs: u32,
-    /// The number of validators, and of miners. Half of each are the cabal's.
+    /// The number of validators, which is also the number of miners. Half of both belong to the cabal.
     pub validators: u16,
     /// The seed of all random choices.
     pub seed: u64,
@@ -75,7 +76,7 @@ pub fn kappa(value: f64) -> u16 {
 pub struct Answer {
     /// The parameters.
     pub question: Question,
-    /// A map for each kappa.
+    /// The results for each kappa.
     pub maps: Vec<Map>,
 }
 
@@ -84,10 +85,10 @@ pub struct Answer {
 pub struct Map {
     /// The kappa, in 65,535ths.
     pub kappa: u16,
-    /// The part of the emission that honest neurons keep, in millionths: a row for each agreement, a column for each
-    /// size of the cabal.
+    /// The part of the emission that honest neurons keep, in millionths: there is a row for each of
+    /// [`Question::agreements`], and a column for each of [`Question::cabals`].
     pub kept: Vec<Vec<u64>>,
-    /// For each agreement, the largest cabal against which the honest are safe, in percent of the stake. Smaller cabals
+    /// For each row, the largest cabal against which honest neurons are safe, in percent of the stake. Smaller cabals
     /// may still gain from the weight that honest validators give them.
     pub safe_up_to: Vec<Option<u32>>,
 }
@@ -100,8 +101,8 @@ struct Cell {
     agreement: u32,
 }
 
-/// Runs the experiment on several threads, by default one for each core. `progress` gets the numbers of finished and of
-/// all trials.
+/// Runs the experiment on several threads, by default one for each core. `progress` is called with the number of
+/// finished trials and the number of all trials.
 pub fn answer(
     question: &Question,
     threads: Option<usize>,
@@ -118,7 +119,8 @@ impl Answer {
     }
 }
 
-/// Runs every `step`th trial from the `first` on, and returns the sum of each cell.
+/// Runs the trials `first`, `first + step` and so on. Returns the sum of their results for each combination of
+/// parameters.
 pub fn sums(
     question: &Question,
     (first, step): (usize, usize),
@@ -177,7 +179,7 @@ fn is_safe(cabal: u32, kept: u64) -> bool {
 
 /// Runs a trial. Returns the part of the emission that honest neurons keep, in millionths.
 fn trial(question: &Question, cell: Cell, index: usize) -> u64 {
-    // Similar seeds of this generator give independent numbers only after mixing.
+    // Similar seeds would give related numbers, so the seed is hashed first.
     let mut random = Random::new(Random::new(question.seed ^ (index as u64) << 20).bits());
     let side = usize::from(question.validators.max(2) / 2);
     let subnet = subnet(cell, side, &mut random);
@@ -197,7 +199,8 @@ fn trial(question: &Question, cell: Cell, index: usize) -> u64 {
     kept
 }
 
-/// The network: honest validators, the cabal's validators, honest miners, the cabal's miners, `side` neurons each.
+/// A subnet with four groups of `side` neurons, in this order: honest validators, the cabal's validators, honest
+/// miners, the cabal's miners.
 fn subnet(cell: Cell, side: usize, random: &mut Random) -> Subnet {
     let cabal = STAKE / 100 * u64::from(cell.cabal.min(100));
     let mut stakes = split(STAKE - cabal, side, random);
@@ -209,7 +212,7 @@ fn subnet(cell: Cell, side: usize, random: &mut Random) -> Subnet {
         tempo: TEMPO,
         kappa: cell.kappa,
         max_allowed_validators: u16::try_from(2 * side).unwrap_or(u16::MAX),
-        // Validators stay active, and bonds of the first epoch do not count as those of new neurons.
+        // Validators set their weights only once, and must not become inactive.
         activity_cutoff_factor: u32::MAX,
         commit_reveal: false,
         ..Params::default()
@@ -226,7 +229,7 @@ fn ballots(cell: Cell, side: usize, random: &mut Random) -> Vec<Ballot> {
         let highest = weights.iter().copied().max().unwrap_or(0).max(1);
         let weights = weights.into_iter().map(|weight| (weight * u64::from(u16::MAX) / highest) as u16);
         let weights = (2 * side as u16..).zip(weights).filter(|(_, weight)| *weight > 0).collect();
-        // After the registration of all neurons; earlier weights would not count.
+        // Weights count only if they were set after the miners registered, which was in block 0.
         Ballot { last_update: 1, weights, ..Ballot::default() }
     };
     let mut ballots: Vec<Ballot> = (0..side).map(|_| ballot(cell.agreement)).collect();
@@ -243,7 +246,7 @@ fn split(whole: u64, parts: usize, random: &mut Random) -> Vec<u64> {
     draws.into_iter().map(part).collect()
 }
 
-/// The result as text: a map for each kappa, then the largest cabals against which the honest are safe.
+/// The result as text: a table for each kappa, then the largest cabals against which honest neurons are safe.
 pub fn text(answer: &Answer, color: bool) -> String {
     let Question { cabals, agreements, trials, epochs, validators, seed, .. } = &answer.question;
     let mut text = format!(
@@ -285,7 +288,7 @@ fn cell_text(cabal: u32, kept: u64, color: bool) -> String {
     }
 }
 
-/// The red and the green part of a color: from red, where the honest keep nothing, to green, where they keep
+/// The red and the green part of a cell's color. A cell is red if honest neurons keep nothing, and green if they keep
 /// everything.
 fn shades(kept: u64) -> (u64, u64) {
     let kept = kept.min(1_000_000);

@@ -3,10 +3,11 @@
 //! - [`harness`] tests subnet logic: one description runs as a single chain, a simulated cluster, or real nodes.
 //! - [`scenario`] runs scenarios from files: a network, events, and expected results.
 //! - [`sim`] is a network in memory: many replicas, virtual time, faults from a seed.
-//! - [`explain`] explains results of the chain, such as emissions, from its state and with its own code.
+//! - [`explain`] explains results of the chain, such as emissions, by running the chain's code again.
 //! - [`lab`] runs experiments with Yuma consensus.
 //!
-//! It uses only the pure crates, so a subnet's tests compile neither RocksDB nor libp2p.
+//! This crate uses only the crates without I/O (`subnets`, `chain` and `consensus`), so a subnet's tests compile
+//! neither RocksDB nor libp2p.
 
 pub mod explain;
 pub mod harness;

@@ -21,7 +21,7 @@ use taonet_node::{
     client::{Access, BlockingClient, Submitted},
     proto::{Event, ExecutedTransaction, Production, Status, SubmitTransactionReply},
 };
-use taonet_simulator::explain::limits;
+use taonet_simulator::explain;
 use taonet_subnets::amount::Tao;
 
 /// The account that signs on development networks if no key is given.
@@ -250,8 +250,9 @@ impl Session {
         let Some(known) = u16::try_from(error.number).ok().and_then(CallError::from_number) else {
             return error;
         };
-        let advice =
-            self.read(move |state, height| limits::advice(state, height, &origin, &call, known)).await;
+        let advice = self
+            .read(move |state, height| explain::error::advice(state, height, &origin, &call, known))
+            .await;
         ApiError { remedy: advice.unwrap_or(error.remedy), ..error }
     }
 

@@ -9,7 +9,7 @@
 
 pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome};
 pub(super) use taonet_node::error::wrap;
-pub(super) use taonet_simulator::explain::screen::{amount, grouped};
+pub(super) use taonet_simulator::explain::{amount, grouped};
 
 use crate::screen::{Screen, WIDTH};
 use serde::Serialize;

@@ -36,7 +36,7 @@ use taonet_simulator::{
     scenario::{
         self, Backend, Checked, ScenarioError,
         file::{Action, BackendKind, Scenario},
-        validate,
+        read::{check_backend, check_links},
     },
     sim::Link,
 };
@@ -68,11 +68,11 @@ const LOG_BYTES: usize = 1 << 20;
 /// The first part of the scenario that the backend cannot run.
 pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
     if checked.scenario.on == BackendKind::Processes {
-        validate::links(checked, |link| {
+        check_links(checked, |link| {
             link_of(link).check().map_err(|error| format!("{error}, where nodes are processes"))
         })?;
     }
-    validate::for_backend(checked)
+    check_backend(checked)
 }
 
 /// Starts the network of a scenario on the backend that it names. Custom programs start in `folder`.

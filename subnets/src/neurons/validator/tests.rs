@@ -1,27 +1,15 @@
 //! The behavior of a validator, block by block, with a simple task: the answer is the score.
 
 use super::*;
-use crate::{ParseError, neurons::task::Score};
+use crate::neurons::task::SerdeTask;
 
 #[derive(Clone, Debug)]
 struct Number;
 
-impl Task for Number {
+impl SerdeTask for Number {
     type Challenge = u64;
     type Answer = u16;
     const NAME: &'static str = "number";
-    fn write_challenge(challenge: &u64) -> String {
-        challenge.to_string()
-    }
-    fn read_challenge(json: &str) -> Result<u64, ParseError> {
-        json.parse().map_err(|_| ParseError::expected("a number"))
-    }
-    fn write_answer(answer: &u16) -> String {
-        answer.to_string()
-    }
-    fn read_answer(json: &str) -> Result<u16, ParseError> {
-        json.parse().map_err(|_| ParseError::expected("a number"))
-    }
 }
 
 struct Trusting;
@@ -332,4 +320,50 @@ fn the_average_is_a_mean_first_and_moves_later() {
         0,
         "a dead miner comes down to nothing"
     );
+}
+
+/// The weights that a validator sets on a subnet of validator 0, owner 1, and miners 2 and 3, whose average scores
+/// are 100 and 300, and whose last ones are 200 and 0.
+fn weights_of(policy: &Policy) -> Vec<(Uid, u16)> {
+    let neuron = |uid: Uid| Neuron { uid, hotkey: [uid as u8; 32], registered_at: 0, serves: uid > 1 };
+    let row = |uid, stake, weights| PublishedWeights { uid, stake, weights };
+    let view = ValidatorView {
+        permitted: Some(0),
+        owner: Some(1),
+        neurons: (0..4).map(neuron).collect(),
+        others: vec![row(0, 9, vec![(3, 1)]), row(7, 1, vec![(2, 10)]), row(8, 3, vec![(2, 1), (3, 1)])],
+        ..ValidatorView::default()
+    };
+    let mut ratings = Ratings::default();
+    for (uid, scores) in [(2, [0, 200]), (3, [600, 0])] {
+        for score in scores {
+            ratings.record(uid, 0, Verdict::new(Score(score), ""), false);
+        }
+    }
+    policy.weights(&view, &ratings)
+}
+
+#[test]
+fn each_policy_sets_its_weights() {
+    let keyed = |text: &str| {
+        let key = |name: String| name.parse().map(|byte: u8| [byte; 32]);
+        text.parse::<Policy<String>>()
+            .expect("a policy")
+            .try_map(key)
+            .unwrap_or_else(|error| panic!("{text}: {error}"))
+    };
+    let table: [(&str, &[(Uid, u16)]); 7] = [
+        ("honest", &[(2, 100), (3, 300)]),
+        ("noisy", &[(2, 200), (3, 0)]),
+        // Rows by stake: (1 * 1 + 3 * 1/2) for 2, 3 * 1/2 for 3; its own row does not count.
+        ("copier", &[(2, 65_535), (3, 39_320)]),
+        ("cabal:3,9", &[(2, 0), (3, 65_535)]),
+        ("cabal:1", &[(1, 65_535), (2, 0), (3, 0)]),
+        ("self", &[(0, 65_535)]),
+        ("withhold:50", &[(1, 32_767), (2, 8_191), (3, 24_575)]),
+    ];
+    for (text, expected) in table {
+        assert_eq!(weights_of(&keyed(text)), expected, "{text}");
+    }
+    assert_eq!(weights_of(&keyed("cabal:9")), [], "no member is registered");
 }

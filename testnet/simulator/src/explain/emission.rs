@@ -3,9 +3,10 @@
 //! Rules:
 //! 1. All TAO that was minted became liquidity, bought alpha, stayed on the account of a subnet whose pool refused it,
 //!    or was destroyed. These four amounts add up to the minted amount.
-//! 2. A subnet's alpha has five recipients. The remainder of rounding counts as issued and has no owner.
+//! 2. A subnet's new alpha is set aside for its owner, its miners, its validators and the stakers on root, or is
+//!    recycled. The remainder of rounding counts as issued, but nobody gets it.
 //! 3. Root dividends that the block claims automatically were set aside earlier, so they are not part of the emission.
-//!    They are listed because the same step claims them.
+//!    The explanation lists them because the block step claims them along with the emission.
 
 use super::{BlockTrace, ExplainError, Names, long_decimal, short, trace::adds_up, wide_decimal};
 use serde::Serialize;
@@ -38,11 +39,11 @@ pub struct Emission {
     pub refused: u64,
     /// TAO that was destroyed.
     pub destroyed: u64,
-    /// How subnets compete for the TAO.
+    /// The rule that divides the TAO among the subnets, in words.
     pub share_rule: &'static str,
-    /// How much alpha may go with the TAO.
+    /// The rule that limits the alpha that is added to a pool together with the TAO, in words.
     pub injection_rule: &'static str,
-    /// The sum of all prices, which decides whether root dividends are kept.
+    /// The sum of all moving prices, which decides whether root dividends are kept.
     pub price_sum: f64,
     /// Whether root dividends were kept for stakers on root; otherwise they were recycled.
     pub root_sells: bool,
@@ -80,42 +81,42 @@ pub struct AutomaticClaim {
 /// A root dividend that was claimed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ClaimedDividend {
-    /// The subnet that paid it.
+    /// The subnet that paid the dividend.
     pub netuid: u16,
-    /// The address of the hotkey that earned it.
+    /// The address of the hotkey that earned the dividend.
     pub hotkey: String,
     /// The amount of alpha.
     pub alpha: u64,
-    /// The rao that it was sold for; `None` if it was kept as stake.
+    /// The rao that the alpha was sold for; `None` if the alpha was kept as stake.
     pub sold_for: Option<u64>,
 }
 
 /// The emission of a subnet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct SubnetEmission {
-    /// Its number.
+    /// The subnet's netuid.
     pub netuid: u16,
-    /// Its name.
+    /// The subnet's name.
     pub name: String,
-    /// Its moving price, on which its share depends: TAO for one alpha.
+    /// The subnet's moving price, in TAO for one alpha. The subnet's share depends on this price.
     pub moving_price: f64,
-    /// The price in its pool: TAO for one alpha.
+    /// The price in the subnet's pool, in TAO for one alpha.
     pub price: f64,
-    /// Its part of the sum of all moving prices.
+    /// The subnet's part of the sum of all moving prices.
     pub price_share: f64,
-    /// The fraction of the miners' incentive that was withheld from its owner in the last epoch.
+    /// The fraction of the miners' incentive that the last epoch withheld from the owner's own miners.
     pub miner_burned: f64,
-    /// Its share after that.
+    /// The subnet's share of the TAO, after the reduction for withheld incentive.
     pub share: f64,
-    /// Whether governance allows it to get TAO.
+    /// Whether governance allows the subnet to get TAO.
     pub enabled: bool,
-    /// The TAO that it was offered, in rao with a fraction.
+    /// The TAO that the subnet was offered, in rao with a fraction.
     pub offered: f64,
-    /// Root's part of the subnet.
+    /// The root proportion: the part of the subnet's stake weight that is TAO on root.
     pub root_proportion: f64,
-    /// The alpha that matches the whole offer at the current price.
+    /// The alpha that has the value of the offered TAO at the current price.
     pub wanted_alpha: f64,
-    /// The alpha that the rule in force allows.
+    /// The alpha that the injection rule allows the chain to add to the pool.
     pub alpha_allowed: f64,
     /// TAO that became liquidity.
     pub tao_in: u64,
@@ -123,7 +124,7 @@ pub struct SubnetEmission {
     pub alpha_in: u64,
     /// TAO that bought alpha.
     pub spent: u64,
-    /// The alpha that it bought.
+    /// The alpha that this TAO bought.
     pub bought: u64,
     /// TAO that stayed on the subnet's account because the pool refused the trade.
     pub refused: u64,
@@ -140,11 +141,11 @@ pub struct SetAside {
     pub owner: u64,
     /// Miners.
     pub miners: u64,
-    /// Validators and those who staked with them.
+    /// Validators and their stakers.
     pub validators: u64,
     /// Stakers on root.
     pub root: u64,
-    /// Root's part if root dividends are not kept: it can be emitted again.
+    /// The part for root, if root gets no dividends. This alpha is recycled, so it can be emitted again.
     pub recycled: u64,
     /// The remainder of rounding.
     pub dust: u64,
@@ -158,13 +159,13 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, E
     let mut emission = Emission { block: trace.block, entries_checked: trace.entries, ..Emission::default() };
     let mut subnets = BTreeMap::new();
     let (mut candidates, mut rules) = (Vec::new(), (ShareRule::default(), InjectionRule::default()));
-    for note in &trace.step_events {
-        match note {
+    for event in &trace.step_events {
+        match event {
             StepEvent::Ruled { shares, injection } => rules = (*shares, *injection),
             StepEvent::Offered { candidate, .. } => candidates.push(*candidate),
             _ => {}
         }
-        add(note, &mut emission, &mut subnets);
+        add(event, &mut emission, &mut subnets);
     }
     emission.share_rule = match rules.0 {
         ShareRule::PriceAndMiners => "moving price, less what the owner's own keys mined",
@@ -198,17 +199,18 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, E
 pub struct Halving {
     /// All TAO that exists, in rao.
     pub issuance: u64,
-    /// The issuance at which it comes.
+    /// The issuance at which the halving happens.
     pub threshold: u64,
     /// The blocks until then, if no TAO is destroyed.
     pub blocks: u64,
     /// The emission of the next block.
     pub now: Emission,
-    /// The same if the halving had come.
+    /// The emission of the next block if the halving had already happened.
     pub after: Emission,
 }
 
-/// Explains the next halving, by running the step of the block after `height` with and without it.
+/// Explains the next halving, by running the step of the block after `height` twice: as it is, and as if the halving
+/// had happened.
 ///
 /// # Errors
 /// The parts of an emission do not add up.
@@ -227,8 +229,8 @@ pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, ExplainErr
 }
 
 /// Adds one action of the block step.
-fn add(note: &StepEvent, emission: &mut Emission, subnets: &mut BTreeMap<u16, SubnetEmission>) {
-    match note {
+fn add(event: &StepEvent, emission: &mut Emission, subnets: &mut BTreeMap<u16, SubnetEmission>) {
+    match event {
         StepEvent::Minted(tao) => emission.minted = tao.units(),
         StepEvent::Destroyed(tao) => emission.destroyed = tao.units(),
         StepEvent::Offered { netuid, candidate, input, terms } => {

@@ -1,39 +1,15 @@
-//! Explains the payments of an epoch (yuma.md sections 4 to 8, emission.md section 8).
-//!
-//! Rules:
-//! 1. The epoch runs again on its recorded input, with a trace. The result must be what it paid.
-//! 2. All alpha that was set aside for the epoch is paid, withheld, unearned for a known reason, or lost to rounding.
-//!    Rounding loses less than one unit per number, plus the amounts below the precision of an epoch. Anything else is
-//!    a disagreement with the chain.
+//! The explanation of an epoch as data: stakes, weights, bonds and payments. [`epoch`] computes it.
 
-pub mod reasons;
+mod compute;
 
-use super::{
-    BlockTrace, ExplainError, Names, decimal, ratio,
-    trace::{EpochRun, adds_up},
-    wide_decimal,
-};
-use reasons::Ignored;
+pub use compute::epoch;
+
 use serde::Serialize;
-use std::collections::BTreeMap;
-use taonet_chain::{
-    AccountId, Event,
-    ledger::{identities, stakes},
-    state::StateRead,
-    step::{Payment, StepEvent},
-};
-use taonet_subnets::{
-    fixed::I32F32,
-    yuma::{
-        self, Ballot, Output, Rows, Step, Trace,
-        mechanisms::{self, Combined},
-    },
-};
 
 /// An epoch. Amounts are in units of alpha.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Epoch {
-    /// The block in which it ran.
+    /// The block in which the epoch ran.
     pub block: u64,
     /// The subnet.
     pub netuid: u16,
@@ -41,11 +17,11 @@ pub struct Epoch {
     pub name: String,
     /// The number of the epoch, from 1.
     pub index: u64,
-    /// The first block whose alpha it paid: the one after the last epoch.
+    /// The first block whose alpha the epoch paid, which is the block after the previous epoch.
     pub since: u64,
-    /// The alpha that was set aside for it.
+    /// The alpha that was set aside for the epoch.
     pub pending: PendingAlpha,
-    /// The mechanism that is explained, from 0. Payments are those of all mechanisms.
+    /// The mechanism that is explained, from 0. The payments include all mechanisms.
     pub mechanism: usize,
     /// The alpha that each mechanism distributed.
     pub mechanisms: Vec<u64>,
@@ -53,7 +29,7 @@ pub struct Epoch {
     pub rules: Rules,
     /// The neurons, by UID.
     pub neurons: Vec<Neuron>,
-    /// The share of the voting stake without a weight that counted.
+    /// The share of the voting stake whose validators had no weight that counted.
     pub silent_stake: f64,
     /// How child keys shared their dividends.
     pub shared: Vec<ChildDividends>,
@@ -100,11 +76,11 @@ impl PendingAlpha {
 pub struct Rules {
     /// The share of stake that must support a weight.
     pub kappa: f64,
-    /// The bond formula: 2 if bonds follow weights regardless of stake, else 1.
+    /// The bond formula: 2 for Yuma 3, whose bonds follow weights regardless of stake, and 1 for the original formula.
     pub bond_formula: u8,
     /// The part of a bond that comes from this epoch.
     pub bond_rate: f64,
-    /// Whether each pair of neurons has its own rate.
+    /// Whether liquid alpha gives each pair of neurons its own bond rate.
     pub liquid: bool,
     /// How strongly weights above the consensus reduce a validator's bonds.
     pub bond_penalty: f64,
@@ -119,64 +95,64 @@ pub struct Rules {
 /// A neuron in an epoch.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Neuron {
-    /// Its number.
+    /// The neuron's UID.
     pub uid: usize,
-    /// Its name.
+    /// The neuron's name.
     pub name: String,
-    /// The address of its hotkey.
+    /// The address of the neuron's hotkey.
     pub hotkey: String,
-    /// The alpha staked with it, inherited stake included.
+    /// The alpha staked with the neuron, inherited stake included.
     pub alpha_stake: u64,
-    /// The TAO staked with it on root, inherited stake included.
+    /// The TAO staked with the neuron on root, inherited stake included.
     pub tao_stake: u64,
     /// The weight of both stakes together, in alpha.
     pub stake: u64,
-    /// Its share of all stake.
+    /// The neuron's share of all stake.
     pub stake_share: f64,
-    /// Its share of the stake that votes; 0 if it is inactive or has no permit.
+    /// The neuron's share of the stake that votes; 0 if it is inactive or has no permit.
     pub vote: f64,
-    /// Whether its weights are recent enough.
+    /// Whether the neuron's weights are recent enough.
     pub active: bool,
-    /// Whether it had a validator permit in this epoch.
+    /// Whether the neuron had a validator permit in this epoch.
     pub permit: bool,
-    /// Whether it has one after this epoch.
+    /// Whether the neuron has a permit after this epoch.
     pub new_permit: bool,
-    /// The block in which it last set weights.
+    /// The block in which the neuron last set weights.
     pub last_update: u64,
-    /// Its weights and bonds.
+    /// The neuron's weights and bonds.
     pub weights: Vec<Weight>,
-    /// The highest weight for it that enough stake supports.
+    /// The highest weight for the neuron that enough stake supports.
     pub consensus: f64,
-    /// The share of the voting stake that gives it any weight.
+    /// The share of the voting stake that gives the neuron any weight.
     pub support: f64,
     /// The sum of stake times clipped weight.
     pub rank: f64,
-    /// The part of its weights that the consensus supports.
+    /// The part of the neuron's weights that the consensus supports.
     pub validator_trust: f64,
-    /// Its share of the miners' alpha.
+    /// The neuron's share of the miners' alpha.
     pub incentive: f64,
-    /// Its share of the validators' alpha.
+    /// The neuron's share of the validators' alpha.
     pub dividends: f64,
-    /// The alpha that it earned as a miner.
+    /// The alpha that the neuron earned as a miner.
     pub mined: u64,
-    /// Its earnings as a validator, by which dividends are shared.
+    /// The neuron's earnings as a validator, before they are shared with stakers and parent keys.
     pub validated: u64,
     /// The parts of `mined`, by mechanism.
     pub mined_by_mechanism: Vec<u64>,
-    /// The name of its coldkey, which gets the incentive and the takes as stake.
+    /// The name of the neuron's coldkey, which gets the incentive and the takes as stake.
     pub owner: String,
-    /// The block in which it registered.
+    /// The block in which the neuron registered.
     pub registered_at: u64,
-    /// Its stored weights that did not count.
+    /// The neuron's stored weights that did not count.
     pub ignored: Vec<Ignored>,
-    /// Why the epoch saw no weights of it, or not the newest ones.
+    /// Notes on why the epoch did not see the neuron's newest weights, or saw no weights at all.
     pub notes: Vec<String>,
-    /// What it earned, and the main reason.
+    /// What the neuron earned, and the main reason.
     pub summary: String,
 }
 
 impl Neuron {
-    /// Its weight for a neuron; all zeros if it has none.
+    /// This validator's weight for the neuron `uid`; all zeros if it has set none.
     pub fn weight_for(&self, uid: usize) -> Weight {
         self.weights.iter().find(|weight| weight.uid == uid).copied().unwrap_or_default()
     }
@@ -186,16 +162,40 @@ impl Neuron {
     }
 }
 
+/// A stored weight that did not count.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Ignored {
+    /// The neuron for which the weight was set.
+    pub uid: usize,
+    /// The weight's share of the validator's stored weights.
+    pub weight: f64,
+    /// Why the weight did not count, as a sentence about the validator.
+    pub because: String,
+}
+
+/// Why a neuron does not vote; `None` if it does.
+pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
+    let (last, cutoff) = (neuron.last_update, epoch.rules.activity_cutoff);
+    match (neuron.permit, neuron.active) {
+        _ if neuron.vote > 0.0 => None,
+        (false, _) => Some("it has no validator permit".into()),
+        (_, false) => {
+            Some(format!("it is inactive: no weights since block {last}, and the limit is {cutoff} blocks"))
+        }
+        _ => Some("its stake is 0 or below stake_threshold".into()),
+    }
+}
+
 /// The dividends of a child key.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ChildDividends {
-    /// Its number.
+    /// The child key's UID.
     pub uid: Option<usize>,
-    /// Its name.
+    /// The child key's name.
     pub name: String,
-    /// The names of the hotkeys that lend it stake, with their parts.
+    /// The names of the parent keys, which lend stake to the child key, each with its part of the dividends.
     pub parents: Vec<(String, u64)>,
-    /// The part for its own stake and its childkey take.
+    /// The part that the child key keeps for its own stake and as its childkey take.
     pub kept: u64,
     /// The part that `ck_burn` recycled.
     pub recycled: u64,
@@ -214,7 +214,7 @@ pub struct Weight {
     pub bond_before: f64,
     /// The value towards which the epoch moved the bond.
     pub bond_target: f64,
-    /// The part of that way which it moved.
+    /// The fraction of the distance to the target by which the bond moved.
     pub bond_rate: f64,
     /// The validator's part of the neuron's bonds after the epoch.
     pub bond: f64,
@@ -225,21 +225,21 @@ pub struct Weight {
 pub struct EarnedBy {
     /// The address of the hotkey.
     pub hotkey: String,
-    /// Its number; `None` if it only lends stake.
+    /// The hotkey's UID; `None` if the hotkey only lends stake.
     pub uid: Option<usize>,
-    /// Its name.
+    /// The hotkey's name.
     pub name: String,
-    /// Its earnings by its own votes.
+    /// The hotkey's earnings from its own weights.
     pub before_sharing: u64,
-    /// The same after sharing with hotkeys that lend stake.
+    /// The earnings after child keys have shared dividends with their parent keys.
     pub dividend: u64,
-    /// The alpha staked with it.
+    /// The alpha staked with the hotkey.
     pub alpha_stake: u64,
-    /// The TAO staked with it on root.
+    /// The TAO staked with the hotkey on root.
     pub root_stake: u64,
-    /// The alpha that it is paid for the stake in alpha.
+    /// The alpha that the hotkey is paid for the stake in alpha.
     pub for_alpha: f64,
-    /// The alpha that it is paid for the stake on root.
+    /// The alpha that the hotkey is paid for the stake on root.
     pub for_root: f64,
 }
 
@@ -248,9 +248,9 @@ pub struct EarnedBy {
 pub struct Paid {
     /// The reason.
     pub reason: &'static str,
-    /// The address of the hotkey that earned it.
+    /// The address of the hotkey that earned the payment.
     pub hotkey: String,
-    /// The number of the hotkey, if it has one.
+    /// The UID of the hotkey, if it is registered.
     pub uid: Option<usize>,
     /// The name of the hotkey.
     pub name: String,
@@ -267,11 +267,11 @@ pub struct Sums {
     pub miners: u64,
     /// Incentive that was withheld from hotkeys of the owner.
     pub withheld: u64,
-    /// The validators' takes, those on root included.
+    /// The validators' takes, including takes of root dividends.
     pub takes: u64,
-    /// Stakers of alpha, validators included.
+    /// The dividends of stakers of alpha, including the validators' own stake.
     pub stakers: u64,
-    /// Stakers on root, who can claim it.
+    /// The dividends that stakers on root can claim.
     pub root: u64,
     /// Alpha that nobody could earn.
     pub unearned: u64,
@@ -288,308 +288,4 @@ pub struct Unearned {
     pub amount: u64,
     /// The reason.
     pub because: &'static str,
-}
-
-/// Explains one mechanism of the epoch that a subnet ran in a block. `before` is the state before that block.
-///
-/// # Errors
-/// No epoch ran, or the explanation disagrees with the chain.
-pub fn epoch(
-    trace: &BlockTrace,
-    before: &dyn StateRead,
-    netuid: u16,
-    mechanism: usize,
-    names: &Names,
-) -> Result<Epoch, ExplainError> {
-    let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
-    let ran = ran.ok_or(ExplainError::NoEpoch(netuid, trace.block))?;
-    let ballots = ran.ballots.get(mechanism).ok_or(ExplainError::NoMechanism(netuid, mechanism))?;
-    let Combined { parts: mechanisms, incentive, .. } = run_again(ran)?;
-    let mut steps = Steps::default();
-    let output = yuma::epoch_traced(&ran.subnet, ballots, ran.block, at(&mechanisms, mechanism), &mut steps);
-    // The alpha of mechanisms in which no miner earned anything.
-    let idle =
-        incentive.iter().zip(&mechanisms).filter(|(incentive, _)| incentive.iter().all(|one| *one == 0));
-    let idle = idle.map(|(_, part)| part).sum();
-    let mut epoch = Epoch {
-        block: trace.block,
-        netuid,
-        name: identities::subnet_name(before, netuid),
-        since: ran.subnet.last_step_block.saturating_add(1),
-        rules: rules(ran, &steps),
-        mechanism,
-        mechanisms,
-        neurons: neurons(ran, ballots, &output, &steps, names),
-        entries_checked: trace.entries,
-        events_checked: trace.events.len() + trace.receipts,
-        ..Epoch::default()
-    };
-    for event in &trace.events {
-        match event {
-            Event::EpochRan { netuid: of, index, .. } if *of == netuid => epoch.index = *index,
-            _ => {}
-        }
-    }
-    trace.step_events.iter().for_each(|note| add(note, &mut epoch, ran, names));
-    balance(&mut epoch, idle)?;
-    for (ballots, part) in ran.ballots.iter().zip(&epoch.mechanisms) {
-        let mined = yuma::epoch(&ran.subnet, ballots, ran.block, *part).server_emission;
-        epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
-    }
-    for (neuron, earned) in epoch.neurons.iter_mut().zip(&ran.earnings) {
-        neuron.owner =
-            stakes::owner(before, &earned.hotkey).map(|owner| names.of(&owner)).unwrap_or_default();
-    }
-    reasons::add(&mut epoch, ran, trace, before);
-    Ok(epoch)
-}
-
-/// Runs an epoch on its recorded input, and compares the result with what it paid.
-fn run_again(ran: &EpochRun) -> Result<Combined, ExplainError> {
-    let split = ran.split.as_deref();
-    let combined = mechanisms::epochs(&ran.subnet, &ran.ballots, split, ran.block, ran.emission);
-    let paid = combined.total.server_emission.iter().zip(&combined.total.validator_emission);
-    let differs = paid.zip(&ran.earnings).position(|((&server, &validator), earned)| {
-        (server, validator) != (earned.incentive.units(), earned.dividend)
-    });
-    match differs {
-        Some(uid) => Err(ExplainError::Epoch { netuid: ran.netuid, uid }),
-        None => Ok(combined),
-    }
-}
-
-/// Adds one action of the block step, if it belongs to the epoch.
-fn add(note: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &Names) {
-    let uid = |hotkey: &AccountId| ran.earnings.iter().position(|earned| earned.hotkey == *hotkey);
-    match note {
-        StepEvent::Took { netuid, pending } if *netuid == epoch.netuid => {
-            epoch.pending = PendingAlpha {
-                miners: pending.server.units(),
-                validators: pending.validator.units(),
-                root: pending.root.units(),
-                owner: pending.owner.units(),
-            };
-        }
-        StepEvent::Paid { netuid, payment, hotkey, amount } if *netuid == epoch.netuid => {
-            let (reason, sum) = kind(*payment, &mut epoch.sums);
-            *sum += amount.units();
-            epoch.payments.push(Paid {
-                reason,
-                hotkey: hotkey.map_or_else(String::new, |hotkey| hotkey.to_string()),
-                uid: hotkey.as_ref().and_then(uid),
-                name: hotkey.map_or_else(|| "nobody".into(), |hotkey| names.of(&hotkey)),
-                amount: amount.units(),
-            });
-        }
-        StepEvent::Earned { netuid, hotkey, earned, dividends } if *netuid == epoch.netuid => {
-            let own = ran.earnings.iter().filter(|earned| earned.hotkey == *hotkey);
-            epoch.earned.push(EarnedBy {
-                hotkey: hotkey.to_string(),
-                uid: uid(hotkey),
-                name: names.of(hotkey),
-                before_sharing: own.map(|earned| earned.dividend).sum(),
-                dividend: earned.dividend,
-                alpha_stake: earned.stake.alpha.units(),
-                root_stake: earned.stake.root.units(),
-                for_alpha: wide_decimal(dividends.alpha),
-                for_root: wide_decimal(dividends.root),
-            });
-        }
-        StepEvent::Shared { netuid, child, parents, kept, recycled } if *netuid == epoch.netuid => {
-            let parents = parents.iter().map(|(parent, part)| (names.of(parent), part.units())).collect();
-            let (kept, recycled) = (kept.units(), recycled.units());
-            epoch.shared.push(ChildDividends {
-                uid: uid(child),
-                name: names.of(child),
-                parents,
-                kept,
-                recycled,
-            });
-        }
-        StepEvent::Recycled { netuid, amount } if *netuid == epoch.netuid => {
-            epoch.sums.recycled_beside += amount.units();
-        }
-        _ => {}
-    }
-}
-
-/// The name of a kind of payment, and the sum to which it belongs.
-fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
-    match payment {
-        Payment::OwnerCut => ("owner's cut", &mut sums.owner),
-        Payment::Incentive => ("incentive", &mut sums.miners),
-        Payment::Withheld { recycled: true } => ("withheld and recycled", &mut sums.withheld),
-        Payment::Withheld { recycled: false } => ("withheld and burned", &mut sums.withheld),
-        Payment::Take => ("take", &mut sums.takes),
-        Payment::Stakers => ("dividends to stakers", &mut sums.stakers),
-        Payment::RootTake => ("take of root dividends", &mut sums.takes),
-        Payment::RootStakers => ("root dividends to claim", &mut sums.root),
-    }
-}
-
-fn rules(ran: &EpochRun, steps: &Steps) -> Rules {
-    let params = &ran.subnet.params;
-    Rules {
-        kappa: steps.scalar(Step::Kappa),
-        bond_formula: if params.yuma3 { 2 } else { 1 },
-        bond_rate: steps.scalar(Step::BondsAlpha),
-        liquid: params.liquid_alpha && params.yuma3,
-        bond_penalty: steps.scalar(Step::BondsPenalty),
-        activity_cutoff: yuma::activity_cutoff(params),
-        seats: params.max_allowed_validators,
-        tao_weight: ratio(params.tao_weight, u64::MAX),
-    }
-}
-
-/// The element at a position, or the default if the list is shorter.
-fn at<T: Copy + Default>(list: &[T], index: usize) -> T {
-    list.get(index).copied().unwrap_or_default()
-}
-
-fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, names: &Names) -> Vec<Neuron> {
-    let count = ran.subnet.neurons.len();
-    let votes: f64 = (0..count).map(|uid| steps.of(Step::ActiveStake, uid)).sum();
-    let vote = |uid| if votes > 0.0 { steps.of(Step::ActiveStake, uid) / votes } else { 0.0 };
-    let support = |uid| {
-        let backs = |voter: &usize| entry(steps.row(Step::WeightsNorm, *voter), uid) > 0.0;
-        // `sum` of an empty iterator is a negative zero.
-        (0..count).filter(backs).map(vote).fold(0.0, |sum, vote| sum + vote)
-    };
-    let neuron = |(uid, neuron): (usize, &yuma::Neuron)| {
-        let earned = ran.earnings.get(uid);
-        let hotkey = earned.map(|earned| earned.hotkey).unwrap_or_default();
-        Neuron {
-            uid,
-            name: names.of(&hotkey),
-            hotkey: hotkey.to_string(),
-            alpha_stake: neuron.alpha_stake,
-            tao_stake: neuron.tao_stake,
-            stake: at(&output.stake, uid),
-            stake_share: steps.of(Step::Stake, uid),
-            vote: vote(uid),
-            active: at(&output.active, uid),
-            permit: neuron.validator_permit || ran.subnet.owner_uid.map(usize::from) == Some(uid),
-            new_permit: at(&output.validator_permit, uid),
-            last_update: ballots.get(uid).map_or(0, |ballot| ballot.last_update),
-            weights: weights(steps, uid),
-            consensus: steps.of(Step::Consensus, uid),
-            support: support(uid),
-            rank: steps.of(Step::RanksRaw, uid),
-            validator_trust: steps.of(Step::ValidatorTrust, uid),
-            incentive: steps.of(Step::Incentive, uid),
-            dividends: steps.of(Step::Dividends, uid),
-            mined: earned.map_or(0, |earned| earned.incentive.units()),
-            validated: earned.map_or(0, |earned| earned.dividend),
-            registered_at: neuron.registered_at,
-            ..Neuron::default()
-        }
-    };
-    ran.subnet.neurons.iter().enumerate().map(neuron).collect()
-}
-
-/// The weights of a validator, followed by bonds to neurons without a weight.
-fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
-    let weights = steps.row(Step::WeightsNorm, validator);
-    let bonds = steps.row(Step::BondsEmaNorm, validator);
-    let bonds_only = bonds.iter().filter(|(uid, _)| !weights.iter().any(|(other, _)| other == uid));
-    let all = weights.iter().copied().chain(bonds_only.map(|(uid, _)| (*uid, 0.0)));
-    let is_relative = steps.rows.contains_key(&Step::BondsDeltaNorm);
-    let targets =
-        steps.row(if is_relative { Step::BondsDeltaNorm } else { Step::WeightsForBonds }, validator);
-    let (rate, own_rates) = (steps.scalar(Step::BondsAlpha), steps.row(Step::Alphas, validator));
-    all.map(|(uid, weight)| Weight {
-        uid,
-        weight,
-        clipped: entry(steps.row(Step::WeightsClipped, validator), uid),
-        bond_before: entry(steps.row(Step::BondsPrev, validator), uid),
-        bond_target: entry(targets, uid),
-        bond_rate: if own_rates.is_empty() { rate } else { entry(own_rates, uid) },
-        bond: entry(bonds, uid),
-    })
-    .collect()
-}
-
-/// Finds what nobody earned, and what was left by rounding. `idle` is the alpha of mechanisms in which no miner earned
-/// anything.
-fn balance(epoch: &mut Epoch, idle: u64) -> Result<(), ExplainError> {
-    epoch.unearned = unearned(epoch, idle);
-    epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
-    let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;
-    let parts = [owner, miners, withheld, takes, stakers, root, unearned];
-    let whole = epoch.pending.total();
-    let precision = whole >> 20;
-    let max_dust = (epoch.neurons.len() + epoch.payments.len()) as u64 + 2 + precision;
-    match whole.checked_sub(parts.iter().sum()).filter(|dust| *dust <= max_dust) {
-        Some(dust) => epoch.sums.dust = dust,
-        None => {
-            let (netuid, block) = (epoch.netuid, epoch.block);
-            let what = format!("the alpha paid by the epoch of subnet {netuid} in block {block}");
-            return adds_up(what, &parts, whole);
-        }
-    }
-    Ok(())
-}
-
-fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
-    let PendingAlpha { miners, validators, root, owner } = epoch.pending;
-    let mined: u64 = epoch.neurons.iter().map(|neuron| neuron.mined).sum();
-    // If nobody mined, validators get the miners' part as well.
-    let (for_miners, for_validators) =
-        if mined == 0 { (0, validators + miners) } else { (miners, validators) };
-    let whole = u128::from((miners + validators + root).max(1));
-    let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);
-    let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
-    let parts = [
-        (epoch.sums.owner == 0, owner, "the subnet has no owner with a hotkey"),
-        (true, for_miners.saturating_sub(mined).min(idle), "no miner earned anything in a mechanism"),
-        (nobody(|earned| earned.for_alpha), for_validators, "no validator earned anything for alpha"),
-        (nobody(|earned| earned.for_root), root, "no validator that earned anything has stake on root"),
-    ];
-    let missing = parts.into_iter().filter(|(is_missing, amount, _)| *is_missing && *amount > 0);
-    missing.map(|(_, amount, because)| Unearned { amount, because }).collect()
-}
-
-/// A row of a sparse matrix: UIDs and values.
-type Row = Vec<(usize, f64)>;
-
-/// The intermediate results of an epoch. What an epoch does not compute is 0 or empty.
-#[derive(Default)]
-struct Steps {
-    scalars: BTreeMap<Step, f64>,
-    vectors: BTreeMap<Step, Vec<f64>>,
-    rows: BTreeMap<Step, Vec<Row>>,
-}
-
-impl Steps {
-    fn scalar(&self, step: Step) -> f64 {
-        self.scalars.get(&step).copied().unwrap_or_default()
-    }
-
-    fn of(&self, step: Step, uid: usize) -> f64 {
-        self.vectors.get(&step).map_or(0.0, |values| at(values, uid))
-    }
-
-    fn row(&self, step: Step, uid: usize) -> &[(usize, f64)] {
-        self.rows.get(&step).and_then(|rows| rows.get(uid)).map_or(&[], Vec::as_slice)
-    }
-}
-
-impl Trace for Steps {
-    fn scalar(&mut self, step: Step, value: I32F32) {
-        self.scalars.insert(step, decimal(value));
-    }
-
-    fn vector(&mut self, step: Step, values: &[I32F32]) {
-        self.vectors.insert(step, values.iter().map(|&value| decimal(value)).collect());
-    }
-
-    fn rows(&mut self, step: Step, rows: &Rows) {
-        let row = |i| rows.pairs(i).map(|(uid, value)| (uid, decimal(value))).collect();
-        self.rows.insert(step, (0..rows.len()).map(row).collect());
-    }
-}
-
-/// The value of `uid` in a row, or 0.
-fn entry(row: &[(usize, f64)], uid: usize) -> f64 {
-    row.iter().find(|(other, _)| *other == uid).map_or(0.0, |(_, value)| *value)
 }

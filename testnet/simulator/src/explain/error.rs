@@ -3,8 +3,17 @@
 //! Cause and remedy come from [`CallError`]. Which calls raise an error is read from the chain's source code when this
 //! crate is built.
 
+use super::{amount, grouped};
 use serde::Serialize;
-use taonet_chain::CallError;
+use taonet_chain::{
+    AccountId, BlockContext, Call, CallError, Code, Hash,
+    calls::MAX_UIDS,
+    dispatch,
+    ledger::{governance::governance, neurons, params, subnets::ROOT},
+    params::{Param, ParamId, Rate, Unit, Who},
+    query,
+    state::{Overlay, StateRead},
+};
 
 /// The topic of each source file of the chain's calls and ledger, and the names of the errors in it.
 const FAMILIES: &[(&str, &[&str])] = include!(concat!(env!("OUT_DIR"), "/families.rs"));
@@ -12,17 +21,17 @@ const FAMILIES: &[(&str, &[&str])] = include!(concat!(env!("OUT_DIR"), "/familie
 /// An explained error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Explained {
-    /// Its number, which never changes.
+    /// The error's number, which never changes.
     pub number: u16,
-    /// Its name on the public network.
+    /// The error's name on the public network.
     pub name: &'static str,
-    /// Its kind.
+    /// The error's kind.
     pub code: String,
     /// The cause.
     pub sentence: &'static str,
-    /// What to do about it.
+    /// What to do about the error.
     pub remedy: &'static str,
-    /// The calls that raise it.
+    /// The families of calls that can return the error.
     pub raised_by: Vec<&'static str>,
 }
 
@@ -50,6 +59,236 @@ fn explained(error: CallError) -> Explained {
         sentence: error.sentence(),
         remedy: error.remedy(),
         raised_by: FAMILIES.iter().filter(raises).map(|(family, _)| *family).collect(),
+    }
+}
+
+/// The longest wait that is searched, in blocks.
+const LONGEST_WAIT: u64 = 1 << 32;
+
+/// Tells `origin` what to do about its failed call: how long to wait, or which values are allowed. `state` is the state
+/// after block `height`.
+///
+/// This function finds the time to wait by trying the call in later blocks, so it repeats no rule of the rate limits.
+/// Every parameter that the advice names is followed by its current value.
+pub fn advice(
+    state: &dyn StateRead,
+    height: u64,
+    origin: &AccountId,
+    call: &Call,
+    error: CallError,
+) -> String {
+    if let Call::DevImpersonate { account, call } = call {
+        return advice(state, height, account, call.call(), error);
+    }
+    let failure =
+        FailedCall { state, next: height.saturating_add(1), origin, call, error, netuid: netuid(call) };
+    let text = failure.wait().or_else(|| failure.range()).unwrap_or_else(|| match (error, call) {
+        (CallError::AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
+            "Sell alpha that is worth min_stake, or the whole stake with --all.".into()
+        }
+        (CallError::SlippageTooHigh, Call::MoveStake { .. } | Call::TransferStake { .. }) => {
+            "Use a lower --limit-price or --min-received. --dry-run without them shows what arrives now."
+                .into()
+        }
+        (
+            CallError::PriceLimitExceeded | CallError::SlippageTooHigh,
+            Call::AddStakeLimit { netuid, .. }
+            | Call::RemoveStakeLimit { netuid, .. }
+            | Call::RemoveStakeFullLimit { netuid, .. },
+        ) => {
+            let price = query::subnet(state, *netuid).map_or(0, |subnet| subnet.pool.price.rao);
+            format!("The price is {} τ now. {}", amount(price), error.remedy())
+        }
+        (CallError::IncorrectWeightVersionKey, _) => {
+            "Use a --version-key of at least weights_version_key.".into()
+        }
+        _ => error.remedy().to_owned(),
+    });
+    text.split(' ').map(|word| failure.with_value(word)).collect::<Vec<_>>().join(" ")
+}
+
+/// The subnet whose parameters limit a call.
+fn netuid(call: &Call) -> Option<u16> {
+    match call {
+        Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. } => *netuid,
+        Call::RootRegister { .. } => Some(ROOT),
+        Call::SetWeights { netuid, .. }
+        | Call::SetMechanismWeights { netuid, .. }
+        | Call::CommitWeights { netuid, .. }
+        | Call::CommitTimelockedWeights { netuid, .. }
+        | Call::RevealWeights { netuid, .. }
+        | Call::BatchRevealWeights { netuid, .. }
+        | Call::ServeAxon { netuid, .. }
+        | Call::ServeAxonTls { netuid, .. }
+        | Call::ServePrometheus { netuid, .. }
+        | Call::BurnedRegister { netuid, .. }
+        | Call::RegisterLimit { netuid, .. }
+        | Call::Register { netuid, .. }
+        | Call::SetChildkeyTake { netuid, .. }
+        | Call::SetAlphaValues { netuid, .. }
+        | Call::SetMechanismSplit { netuid, .. }
+        | Call::TriggerEpoch { netuid }
+        | Call::TrimSubnet { netuid, .. } => Some(*netuid),
+        _ => None,
+    }
+}
+
+struct FailedCall<'f> {
+    state: &'f dyn StateRead,
+    /// The height of the next block.
+    next: u64,
+    origin: &'f AccountId,
+    call: &'f Call,
+    error: CallError,
+    netuid: Option<u16>,
+}
+
+/// The parameter that a word names. Names without an underscore are skipped, because they are also ordinary words.
+fn parameter(word: &str) -> Option<&'static Param> {
+    Param::by_name(word.trim_end_matches([',', '.', ';', ':'])).filter(|param| param.name.contains('_'))
+}
+
+impl FailedCall<'_> {
+    fn with_value(&self, word: &str) -> String {
+        let with_value = parameter(word).and_then(|param| {
+            let of_subnet = self.netuid.and_then(|netuid| params::subnet(self.state, netuid).get(param.id));
+            let value = of_subnet.or_else(|| params::network(self.state).get(param.id))?;
+            let shown = match param.unit {
+                Unit::Rao => format!("{value} rao = {} τ", value as f64 / 1e9),
+                Unit::Part16 => format!("{value} = {:.2} %", value as f64 / 655.35),
+                _ => param.show(value),
+            };
+            Some(word.replace(param.name, &format!("{param} ({shown})")))
+        });
+        with_value.unwrap_or_else(|| word.to_owned())
+    }
+
+    fn wait(&self) -> Option<String> {
+        if !matches!(self.error.code(), Code::RateLimited | Code::TooEarly) {
+            return None;
+        }
+        let (block, limit) = match self.error {
+            // These three errors end when the block step changes the state, so trying the call in later blocks would
+            // not find their end.
+            CallError::TooManyRegistrationsThisBlock => (self.next, "max_registrations_per_block".into()),
+            CallError::TooManyRegistrationsThisInterval => {
+                let rules = params::subnet(self.state, self.netuid?);
+                let block = match self.netuid? {
+                    ROOT => self.next.max(rules.tempo.into()),
+                    _ => self.next.checked_next_multiple_of(rules.adjustment_interval.into())?,
+                };
+                (block, "three times target_registrations".into())
+            }
+            CallError::AdminActionProhibitedDuringWeightsWindow => {
+                let epochs = query::epoch_info(self.state, self.netuid?)?;
+                let opens = params::network(self.state).admin_freeze_window <= epochs.tempo;
+                let block = if self.fails_in(self.next) { epochs.next_block? } else { self.next };
+                (opens.then_some(block)?, "admin_freeze_window".into())
+            }
+            _ => (self.first_block()?, self.limit()),
+        };
+        let wait = match block.saturating_sub(self.next) {
+            0 => "Try again now".to_owned(),
+            1 => "Wait 1 block".to_owned(),
+            blocks => format!("Wait {} blocks", grouped(blocks)),
+        };
+        let limit = if limit.is_empty() { limit } else { format!(" The limit is {limit}.") };
+        Some(format!("{wait}: it is allowed from block {} on.{limit}", grouped(block)))
+    }
+
+    fn fails_in(&self, number: u64) -> bool {
+        let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
+        dispatch(&mut Overlay::new(self.state), &block, self.origin, self.call) == Err(self.error)
+    }
+
+    /// Finds the first block in which the call no longer fails with this error, by binary search.
+    fn first_block(&self) -> Option<u64> {
+        let (mut low, mut high) = (self.next, self.next.saturating_add(LONGEST_WAIT));
+        if self.fails_in(high) {
+            return None;
+        }
+        while low < high {
+            let middle = low.midpoint(high);
+            if self.fails_in(middle) { low = middle + 1 } else { high = middle }
+        }
+        Some(low)
+    }
+
+    /// The parameter or the constant that sets the time to wait.
+    fn limit(&self) -> String {
+        let rate = |id| Param::by_id(id).map_or(Rate::Setting, |param| param.rate);
+        let rate = match self.call {
+            _ if self.error != CallError::TxRateLimitExceeded => {
+                let named = self.error.remedy().split(' ').find_map(parameter);
+                return named.map(Param::to_string).unwrap_or_default();
+            }
+            Call::SetChildren { .. } => return "set_children_rate_limit".into(),
+            Call::SetOwnerHotkey { .. } => return "owner_hotkey_rate_limit".into(),
+            Call::TrimSubnet { .. } => return "trim_rate_limit".into(),
+            Call::SetMechanismSplit { .. } => rate(ParamId::mechanism_count),
+            Call::SetParam { param, .. } => rate(*param),
+            _ => Rate::Setting,
+        };
+        match rate {
+            Rate::Free | Rate::Setting => "owner_hyperparam_rate_limit tempos".into(),
+            Rate::Tempos(tempos) => format!("fixed at {tempos} tempos"),
+            Rate::Blocks(blocks) => format!("fixed at {} blocks", grouped(blocks)),
+        }
+    }
+
+    /// Advice that names the values that the chain would accept.
+    fn range(&self) -> Option<String> {
+        let is_invalid = self.error == CallError::InvalidValue;
+        let (param, value) = match self.call {
+            Call::SetParam { param, value, .. } | Call::DevSetParam { param, value, .. } => {
+                (Param::by_id(*param)?, *value)
+            }
+            Call::TrimSubnet { .. } if is_invalid => {
+                return Some("Use a number from min_allowed_uids to max_allowed_uids.".into());
+            }
+            Call::SetMechanismSplit { .. } if is_invalid => {
+                return Some("Give at most mechanism_count parts.".into());
+            }
+            _ => return None,
+        };
+        if !is_invalid && self.error != param.error {
+            return None;
+        }
+        let is_owner =
+            matches!(self.call, Call::SetParam { .. }) && governance(self.state).account != *self.origin;
+        let range = |min, max| format!("from {} to {}", param.show(min), param.show(max));
+        match param.who {
+            Who::Owner(min, max) if is_owner && !param.allows_owner(value) => {
+                Some(format!("Use a value {}, the range for a subnet's owner.", range(min, max)))
+            }
+            _ if !param.allows(value) => Some(format!("Use a value {}.", range(param.min, param.max))),
+            _ => self.related_limits(param.id, value),
+        }
+    }
+
+    /// Advice for a value that is in range, but conflicts with another parameter.
+    fn related_limits(&self, param: ParamId, value: i128) -> Option<String> {
+        let count = neurons::count(self.state, self.netuid?);
+        Some(match param {
+            ParamId::max_allowed_uids => format!(
+                "Use at least min_allowed_uids and the number of neurons ({count}), and at most {MAX_UIDS} divided by \
+                 mechanism_count."
+            ),
+            ParamId::mechanism_count => format!(
+                "All mechanisms together have at most {MAX_UIDS} UIDs: first lower max_allowed_uids to {}.",
+                i128::from(MAX_UIDS) / value.max(1)
+            ),
+            ParamId::min_allowed_uids => {
+                format!("Use less than max_allowed_uids and the number of neurons ({count}).")
+            }
+            ParamId::max_allowed_validators => "Use at most max_allowed_uids.".into(),
+            ParamId::alpha_low => "Use at most alpha_high; liquid_alpha_enabled must be true.".into(),
+            ParamId::alpha_high => "Use at least alpha_low; liquid_alpha_enabled must be true.".into(),
+            ParamId::min_burn => "Use less than max_burn.".into(),
+            ParamId::max_burn => "Use more than min_burn.".into(),
+            ParamId::min_childkey_take => "Use a value from childkey_take_min to childkey_take_max.".into(),
+            _ => return None,
+        })
     }
 }
 

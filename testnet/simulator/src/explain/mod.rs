@@ -1,20 +1,20 @@
-//! Explains what the chain did, first as data, then as text, without I/O.
+//! Explains what the chain did. Each explanation is computed as data, which [`screen`] can format as text. This module
+//! does no I/O.
 //!
 //! Rules:
-//! 1. An explanation is not a second model of the chain. A block is executed again on the state before it by the code
-//!    of the chain ([`trace`]), which reports what it does. Epochs run again with a trace.
+//! 1. An explanation does not repeat the chain's rules. The chain's own code executes a block again on the state before
+//!    it, and reports each step ([`trace()`]). Epochs also run again, and report their intermediate results.
 //! 2. All results are compared with what the chain has: receipts, events, and every state entry that the block changed.
-//!    An explanation that disagrees with the chain is an error ([`ExplainError`]), never a text.
+//!    If a result differs, the caller gets an [`ExplainError`] instead of an explanation.
 //! 3. The parts of an amount add up to the last unit. The remainder of rounding has its own line.
-//! 4. Amounts are integers of base units in the data. Ratios are decimals for reading.
+//! 4. In the data, amounts are integers in base units, and ratios are floating-point numbers.
 //!
-//! Reading order: [`trace`] executes again, [`emission`], [`epoch`] and [`price`] collect what happened, [`screen`]
-//! formats it as text; [`stake`] and [`removal`] read past events; [`error`] and [`limits`] explain errors.
+//! Reading order: [`mod@trace`] executes a block again, [`emission`], [`epoch`] and [`price`] collect what happened,
+//! [`screen`] formats it as text; [`stake`] and [`removal`] read past events; [`error`] explains errors.
 
 pub mod emission;
 pub mod epoch;
 pub mod error;
-pub mod limits;
 pub mod price;
 pub mod removal;
 pub mod screen;
@@ -45,7 +45,7 @@ impl Names {
         names
     }
 
-    /// Names an account, if there is one.
+    /// Gives an account a name. Does nothing for `None`.
     pub fn add(&mut self, account: Option<AccountId>, name: &str) {
         self.0.extend(account.map(|account| (account, name.to_owned())));
     }
@@ -61,6 +61,34 @@ fn short(address: &str) -> String {
     let head: String = address.chars().take(4).collect();
     let tail: String = address.chars().skip(address.chars().count().saturating_sub(4)).collect();
     format!("{head}…{tail}")
+}
+
+/// An amount rounded to four decimals: `1,234.5000`.
+pub fn amount(units: u64) -> String {
+    let rounded = units / 100_000 + u64::from(units % 100_000 >= 50_000);
+    format!("{}.{:04}", grouped(rounded / 10_000), rounded % 10_000)
+}
+
+/// A share in percent: `12.34 %`.
+fn percent(value: f64) -> String {
+    format!("{:.2} %", value * 100.0)
+}
+
+/// A number with commas between thousands.
+pub fn grouped(number: u64) -> String {
+    let digits = number.to_string();
+    let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
+    groups.collect::<Vec<_>>().join(",")
+}
+
+/// Converts base units to whole TAO or alpha.
+pub fn whole(units: u64) -> f64 {
+    units as f64 / 1e9
+}
+
+/// Converts 65,535ths to a number from 0 to 1.
+pub(crate) fn share_of_u16(part: u16) -> f64 {
+    f64::from(part) / f64::from(u16::MAX)
 }
 
 fn ratio(part: u64, whole: u64) -> f64 {
@@ -391,6 +419,16 @@ mod tests {
         chain
     }
 
+    /// Makes empty blocks up to the first epoch.
+    fn block_20(mut chain: MemoryChain) -> Seen {
+        while chain.head.height < 19 {
+            chain.produce(Vec::new());
+        }
+        let before = chain.state.clone();
+        let (block, outcome) = chain.produce(Vec::new());
+        Seen { chain, before, record: Record { block, receipts: outcome.receipts, events: outcome.events } }
+    }
+
     #[test]
     fn child_keys_and_mechanisms_are_part_of_the_explanation() {
         let mut chain = chain_of_families();
@@ -403,13 +441,7 @@ mod tests {
             version_key: 0,
         };
         chain.produce(DEV_VALIDATORS.iter().map(|(uri, ..)| signed(&chain, uri, second.clone())).collect());
-        while chain.head.height < 19 {
-            chain.produce(Vec::new());
-        }
-        let before = chain.state.clone();
-        let (block, outcome) = chain.produce(Vec::new());
-        let record = Record { block, receipts: outcome.receipts, events: outcome.events };
-        let seen = Seen { chain, before, record };
+        let seen = block_20(chain);
         let trace = seen.trace();
         let of = |mechanism| epoch(&trace, &seen.before, DEV_NETUID, mechanism, &Names::dev());
         let (first, second) = (of(0).expect("an epoch ran"), of(1).expect("it has two"));
@@ -430,13 +462,7 @@ mod tests {
     /// The epoch at block 20 of a chain whose three validators set weights only in the first mechanism.
     fn first_epoch(mut chain: MemoryChain) -> Epoch {
         chain.produce((0..3).map(|validator| weights(&chain, validator)).collect());
-        while chain.head.height < 19 {
-            chain.produce(Vec::new());
-        }
-        let before = chain.state.clone();
-        let (block, outcome) = chain.produce(Vec::new());
-        let record = Record { block, receipts: outcome.receipts, events: outcome.events };
-        let seen = Seen { chain, before, record };
+        let seen = block_20(chain);
         let explained = seen.epoch();
         balances_agree(&seen, &explained);
         explained

@@ -1,7 +1,7 @@
 //! Explains the effect of a trade on a pool (pools.md sections 2 to 7).
 //!
-//! Rule: the pool's own code makes the trade on a copy of the pool. Whether the chain would allow it is part of the
-//! explanation.
+//! Rule: the pool's own code makes the trade on a copy of the pool. The explanation also says whether the chain would
+//! allow the trade.
 
 use super::{long_decimal, ratio};
 use serde::Serialize;
@@ -21,7 +21,7 @@ use taonet_subnets::{
 /// The trade to explain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// Sells this amount of rao for alpha.
+    /// Buys alpha for this amount of rao.
     Buy(u64),
     /// Sells this amount of alpha for TAO.
     Sell(u64),
@@ -44,7 +44,7 @@ pub struct Price {
     pub tao: u64,
     /// The alpha reserve.
     pub alpha: u64,
-    /// The weight of TAO. The weight of alpha is the rest to 1.
+    /// The weight of TAO. The weights of TAO and alpha add up to 1.
     pub tao_weight: f64,
     /// Whether one alpha always costs one TAO.
     pub fixed: bool,
@@ -54,11 +54,12 @@ pub struct Price {
     pub fee_rate: f64,
     /// The price at which the trade stops.
     pub limit: f64,
-    /// The largest amount that can be traded until then, fee included; `None` if nothing can.
+    /// The largest amount, fee included, that can be traded before the price reaches the limit; `None` if no amount
+    /// can.
     pub most: Option<u64>,
-    /// The largest input of the pool: 1,000 times the reserve that it goes into.
+    /// The largest amount that the pool accepts in one trade: 1,000 times its reserve of the token that is paid in.
     pub largest: u64,
-    /// The least stake, in rao.
+    /// The minimum stake, in rao.
     pub min_stake: u64,
     /// The trade, if the pool can make it.
     pub trade: Option<Trade>,
@@ -79,7 +80,7 @@ pub struct Trade {
     pub paid_out: u64,
     /// The amount that the trader would get at the price before the trade.
     pub at_old_price: u64,
-    /// The part of this that is lost because the price moves.
+    /// The part of `at_old_price` that is lost because the trade moves the price.
     pub slippage: f64,
     /// The input as a part of the reserve.
     pub input_share: f64,

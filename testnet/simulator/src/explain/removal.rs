@@ -1,7 +1,8 @@
-//! Which neuron and which subnet are removed next, and why others were (registration.md sections 4, 6 and 9).
+//! Explains which neuron and which subnet will be deregistered next, and why earlier ones were deregistered
+//! (registration.md sections 4, 6 and 9).
 //!
-//! Rule: the chain's own selection runs repeatedly, each time without the earlier picks. Newcomers
-//! and later epochs change the order, so only the first place is certain.
+//! Rule: the order comes from running the chain's own selection repeatedly, each time without the slots that it has
+//! already chosen. Newcomers and later epochs change the order, so only the first place is certain.
 
 use super::Names;
 use serde::Serialize;
@@ -30,11 +31,11 @@ pub const EVENTS: [u8; 3] = [
 /// The coming and the past removals.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Removal {
-    /// The subnet of `neurons`.
+    /// The subnet whose neurons are ranked.
     pub netuid: u16,
-    /// Its parameter `min_non_immune_uids`.
+    /// The subnet's parameter `min_non_immune_uids`.
     pub min_non_immune: u16,
-    /// Its neurons; `None` if it does not exist.
+    /// The subnet's neurons; `None` if it does not exist.
     pub neurons: Option<Ranking>,
     /// All subnets.
     pub subnets: Ranking,
@@ -45,49 +46,49 @@ pub struct Removal {
 /// Neurons or subnets in the order of their removal.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Ranking {
-    /// The number of slots. Nobody is removed while one is free.
+    /// The number of slots. Nobody is removed while a slot is free.
     pub slots: usize,
-    /// Those that can be removed, then the others by their score.
+    /// First the candidates that can be removed, in that order, then the protected candidates by their score.
     pub candidates: Vec<Candidate>,
 }
 
 /// A neuron or a subnet.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Candidate {
-    /// Its UID or netuid.
+    /// The candidate's UID or netuid.
     pub number: u16,
-    /// Its name.
+    /// The candidate's name.
     pub name: String,
     /// The hotkey of a neuron.
     pub hotkey: Option<AccountId>,
     /// The last emission of a neuron, the stake of a member of root, or the moving price of a subnet.
     pub score: u64,
-    /// The block of its registration.
+    /// The block in which the candidate registered.
     pub registered_at: u64,
-    /// The number of coming blocks in which it is immune.
+    /// The number of blocks for which the candidate is still immune.
     pub immunity_left: u64,
-    /// Why it cannot be removed now.
+    /// Why the candidate cannot be removed now.
     pub protected_by: Option<&'static str>,
 }
 
 /// A neuron or a subnet that was removed.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Removed {
-    /// The block of its removal.
+    /// The block of the removal.
     pub block: u64,
-    /// Its UID or netuid.
+    /// The UID of a neuron, or the netuid of a subnet.
     pub number: u16,
-    /// Its name; empty for a subnet that governance dissolved.
+    /// The name; empty for a subnet that governance dissolved.
     pub name: String,
     /// The hotkey of a neuron.
     pub hotkey: Option<AccountId>,
-    /// Its score at that time.
+    /// The score at the time of the removal. See [`Candidate::score`].
     pub score: u64,
     /// The name of the new neuron, or of the new subnet's owner; `None` after a trim or a call of governance.
     pub replaced_by: Option<String>,
 }
 
-/// Explains the removals in the block after `height`, and those among `events`.
+/// Ranks the neurons and subnets for removal in the block after `height`, and lists the past removals in `events`.
 pub fn removal(
     state: &dyn StateRead,
     height: u64,
@@ -105,7 +106,8 @@ pub fn removal(
     }
 }
 
-/// The slots in the order in which `choose` takes them, then the rest; each with whether it was taken.
+/// Orders slots: first those that `choose` picks, one after another, then the rest. Each slot is paired with whether it
+/// was picked.
 fn in_order<T>(mut rest: Vec<T>, choose: impl Fn(&[T]) -> Option<usize>) -> impl Iterator<Item = (T, bool)> {
     let mut chosen = Vec::new();
     while let Some(index) = choose(&rest) {
@@ -122,7 +124,7 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
         min_non_immune: rules.min_non_immune_uids.into(),
     };
     if all.len() < rules.max_allowed_uids.into() {
-        // Nobody knows how many neurons will be immune once the subnet is full.
+        // The subnet is not full yet, so the number of neurons that will be immune by then is unknown.
         rule.min_non_immune = 0;
     }
     if netuid == ROOT {

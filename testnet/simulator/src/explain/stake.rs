@@ -1,9 +1,9 @@
 //! Explains the stake of a coldkey: what it paid, what a sale would bring, and what made the difference.
 //!
 //! Rules:
-//! 1. The chain does not store what was paid, so it comes from the events that the node keeps. Stake from the genesis
-//!    counts at the price of the genesis.
-//! 2. All stake on one subnet is sold together, by the pool's own code.
+//! 1. The chain does not store what a coldkey paid, so the explanation adds up the events that the node keeps. Stake
+//!    from the genesis counts at the price of the genesis.
+//! 2. To value the stake on a subnet, the pool's own code sells all of it at once on a copy of the pool.
 //! 3. The parts add up to the gain: rewards + price − destroyed − selling = sale + received − paid.
 
 use super::Names;
@@ -33,7 +33,7 @@ pub const EVENTS: [u8; 9] = [
     135, // PaymentCollected
 ];
 
-/// The largest trades of others that are named.
+/// How many of the largest trades of other coldkeys are listed.
 const NAMED_TRADES: usize = 3;
 
 /// The stake of a coldkey. Amounts are in base units.
@@ -41,11 +41,12 @@ const NAMED_TRADES: usize = 3;
 pub struct Stake {
     /// The name of the coldkey.
     pub name: String,
-    /// Whether the node still has all its trades. If not, alpha from older trades counts as a reward.
+    /// Whether the node still has all trades of the coldkey. If not, alpha from older trades counts as a reward.
     pub complete: bool,
-    /// The subnets on which it has or had stake.
+    /// The subnets on which the coldkey has or had stake.
     pub subnets: Vec<Position>,
-    /// The subnets in which it traded and that were dissolved: netuid, block, and the TAO that it had paid there.
+    /// The dissolved subnets on which the coldkey had traded: the netuid, the block of the dissolution, and the TAO
+    /// that the coldkey had paid there.
     pub dissolved: Vec<(u16, u64, u64)>,
 }
 
@@ -68,23 +69,23 @@ pub struct Position {
     pub price: u64,
     /// What a sale of everything would bring now.
     pub sale: u64,
-    /// The same if all other stakers sold first.
+    /// What a sale of everything would bring if all other stakers sold first.
     pub sale_as_last: u64,
     /// `sale + received - paid`.
     pub gain: i64,
-    /// Alpha that it did not buy: emission, and payments of customers.
+    /// Alpha that the coldkey did not buy: emission, and payments of customers.
     pub rewards_alpha: i64,
     /// The gain from this alpha, at the current price.
     pub from_rewards: i64,
-    /// The gain from the difference between the prices of its trades and the current one.
+    /// The gain from the difference between the prices of the coldkey's trades and the current price.
     pub from_price: i64,
-    /// The loss from alpha that it burned or recycled.
+    /// The loss from alpha that the coldkey burned or recycled.
     pub from_destroyed: i64,
     /// The loss from the price impact and the fee of the sale.
     pub from_selling: i64,
-    /// The TAO for which others bought since its first trade.
+    /// The TAO that other coldkeys have spent on alpha since this coldkey's first trade.
     pub others_bought: u64,
-    /// The TAO for which others sold since then.
+    /// The TAO that other coldkeys have received for alpha since then.
     pub others_sold: u64,
     /// The largest of these trades.
     pub largest: Vec<StakeChange>,
@@ -93,7 +94,7 @@ pub struct Position {
 /// A change of a stake.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct StakeChange {
-    /// Its block.
+    /// The change's block.
     pub block: u64,
     /// The subnet.
     pub netuid: u16,
@@ -101,7 +102,7 @@ pub struct StakeChange {
     pub coldkey: AccountId,
     /// The name of the coldkey.
     pub name: String,
-    /// Its kind.
+    /// The change's kind.
     pub kind: Kind,
     /// The alpha, fee included.
     pub alpha: u64,
@@ -109,7 +110,8 @@ pub struct StakeChange {
     pub tao: u64,
 }
 
-/// The kind of a change. Alpha is received and given by transfers and in the genesis.
+/// The kind of a change. A transfer of stake counts as `Gave` and `Received`, and stake in the genesis counts as
+/// `Received`.
 #[allow(missing_docs)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -121,7 +123,8 @@ pub enum Kind {
     Destroyed,
 }
 
-/// Explains the stake of a coldkey in `state`. `genesis` is the state before `events`, if they begin with block 1.
+/// Explains the stake of a coldkey in `state`. `genesis` is the state of block 0 if `events` are complete, and
+/// otherwise `None`.
 pub fn stake(
     state: &dyn StateRead,
     genesis: Option<&dyn StateRead>,
@@ -179,20 +182,14 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
             trades.push(trade(block, netuid, coldkey, Kind::Bought, alpha_out, tao_in.units()));
         }
         Event::StakeRemoved { coldkey, tao_out, alpha_in, netuid, fee, .. } => {
-            trades.push(trade(
-                block,
-                netuid,
-                coldkey,
-                Kind::Sold,
-                alpha_in.saturating_add(fee),
-                tao_out.units(),
-            ));
+            let alpha = alpha_in.saturating_add(fee);
+            trades.push(trade(block, netuid, coldkey, Kind::Sold, alpha, tao_out.units()));
         }
         Event::AlphaBurned { coldkey, amount, netuid, .. }
         | Event::AlphaRecycled { coldkey, amount, netuid, .. } => {
             trades.push(trade(block, netuid, coldkey, Kind::Destroyed, amount, 0));
         }
-        // Within a subnet, the sale and the purchase before these two events did not touch the pool.
+        // A move or a transfer first emits a sale and a purchase. Within one subnet, these did not touch the pool.
         Event::StakeMoved { origin_netuid, destination_netuid, .. }
             if origin_netuid == destination_netuid =>
         {
@@ -207,10 +204,8 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
         }
         Event::NetworkRemoved { netuid } => trades.retain(|trade| trade.netuid != netuid),
         Event::ColdkeySwapped { old_coldkey, new_coldkey } => {
-            trades
-                .iter_mut()
-                .filter(|trade| trade.coldkey == old_coldkey)
-                .for_each(|trade| trade.coldkey = new_coldkey);
+            let own = trades.iter_mut().filter(|trade| trade.coldkey == old_coldkey);
+            own.for_each(|trade| trade.coldkey = new_coldkey);
         }
         _ => {}
     }

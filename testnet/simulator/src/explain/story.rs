@@ -1,24 +1,25 @@
-//! One epoch in five steps, for a newcomer: why one miner earned more than another. The page and `taonet top` show it.
+//! Explains to a newcomer in five steps why one miner earned more than another in an epoch. The live page and `taonet
+//! top` show this story.
 //!
 //! Rule: each step explains the words that it introduces, and then gives the numbers of this epoch.
 
 use super::{
+    amount,
     epoch::{Epoch, Neuron},
-    screen::amount,
 };
 use serde::Serialize;
 
 /// Smaller differences do not show in three decimals.
 const VISIBLE: f64 = 0.001;
 
-/// The steps, of which the last ends with a question.
+/// The story of an epoch. Its last step ends with a quiz question.
 #[derive(Clone, Debug, Serialize)]
 pub struct Story {
     /// The miner that earned most.
     pub uid: usize,
-    /// For each step the panel of the page that shows its numbers, its title, and its paragraphs.
+    /// For each step: the panel of the live page that shows its numbers, its title, and its paragraphs.
     pub steps: [(&'static str, &'static str, Vec<String>); 5],
-    /// Answers to the question, each with its reply.
+    /// The possible answers to the question, each with the feedback that the reader gets.
     pub answers: [(&'static str, &'static str); 3],
 }
 
@@ -28,9 +29,9 @@ const ANSWERS: [(&str, &str); 3] = [
     ("The chain checked its answers.", "✘ The chain sees only the weights of validators."),
 ];
 
-/// The story of an epoch; `None` unless it paid two miners differently.
+/// The story of an epoch; `None` unless the epoch paid two miners different amounts.
 pub fn story(epoch: &Epoch) -> Option<Story> {
-    let (best, other) = rivals(epoch)?;
+    let (best, other) = compared_miners(epoch)?;
     let mut voters: Vec<_> =
         epoch.neurons.iter().filter(|one| one.vote > 0.0 && one.rates_anybody()).collect();
     voters.sort_by(|a, b| b.vote.total_cmp(&a.vote));
@@ -43,7 +44,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
             .to_owned(),
         format!("In epoch {}, the validator {} gave {} and {}.", epoch.index, judge.name, given(best), given(other)),
     ];
-    let votes = some(voters.iter().map(|voter| format!("{} has {}", voter.name, percent(voter.vote))), ", ");
+    let votes =
+        first_four(voters.iter().map(|voter| format!("{} has {}", voter.name, percent(voter.vote))), ", ");
     let silent = (epoch.silent_stake >= VISIBLE)
         .then(|| format!(" The other {} rated nobody.", percent(epoch.silent_stake)));
     let staked = vec![
@@ -55,7 +57,7 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     let rank = |miner: &Neuron| {
         let term =
             |voter: &&Neuron| format!("{} × {:.3}", percent(voter.vote), voter.weight_for(miner.uid).clipped);
-        let (terms, share) = (some(voters.iter().map(term), " + "), percent(miner.incentive));
+        let (terms, share) = (first_four(voters.iter().map(term), " + "), percent(miner.incentive));
         format!("{}: {terms} = {:.3}, a share of {share}.", miner.name, miner.rank)
     };
     let sum = format!(
@@ -82,8 +84,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     Some(Story { uid: best.uid, steps, answers: ANSWERS })
 }
 
-/// The best miner, and one that earned less: if possible one that earned something.
-fn rivals(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
+/// The best miner, and a miner that earned less. If possible, the second miner earned more than nothing.
+fn compared_miners(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
     let is_miner = |one: &&Neuron| (one.support > 0.0 || !one.rates_anybody()) && !epoch.is_withheld(one.uid);
     let mut miners: Vec<_> = epoch.neurons.iter().filter(is_miner).collect();
     miners.sort_by(|a, b| b.incentive.total_cmp(&a.incentive).then(a.stake.cmp(&b.stake)));
@@ -92,7 +94,7 @@ fn rivals(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
     Some((best, miners.iter().rfind(|miner| miner.incentive > 0.01).or(miners.first())?))
 }
 
-/// The rule of the consensus, and the weight that lost most by it.
+/// The paragraphs about clipping: the rule, and the weight that was clipped most as an example.
 fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
     let cells = voters.iter().flat_map(|voter| voter.weights.iter().map(|cell| (&voter.name, cell)));
     let (from, cell) =
@@ -117,8 +119,8 @@ fn percent(share: f64) -> String {
     format!("{:.1}\u{a0}%", share * 100.0)
 }
 
-/// The first four items.
-fn some(mut items: impl Iterator<Item = String>, separator: &str) -> String {
+/// Joins the first four items, followed by an ellipsis if there are more.
+fn first_four(mut items: impl Iterator<Item = String>, separator: &str) -> String {
     let mut first: Vec<_> = items.by_ref().take(4).collect();
     first.extend(items.next().map(|_| "…".to_owned()));
     first.join(separator)

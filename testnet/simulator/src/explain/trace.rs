@@ -1,7 +1,7 @@
 //! Executes a decided block again, and compares the result with what the chain has.
 //!
 //! Rules:
-//! 1. Receipts and events must be the recorded ones, in the same order.
+//! 1. Receipts and events must equal the recorded receipts and events, in the same order.
 //! 2. Every state entry that the block changes must have the value that the chain has after the block.
 //! 3. The input of each epoch is kept, so that the epoch can run again with a trace.
 
@@ -25,7 +25,7 @@ pub struct Record {
     pub block: Block,
     /// One receipt for each transaction, in order.
     pub receipts: Vec<Receipt>,
-    /// All events, those of the block itself first.
+    /// All events. The events of the block step come before the events of transactions.
     pub events: Vec<Event>,
 }
 
@@ -36,11 +36,11 @@ pub struct EpochRun {
     pub netuid: u16,
     /// The block.
     pub block: u64,
-    /// The alpha it distributed.
+    /// The alpha that the epoch distributed.
     pub emission: u64,
     /// The state of the subnet.
     pub subnet: Subnet,
-    /// The ballots of each mechanism, by UID.
+    /// For each mechanism, the weights and bonds of each validator, by UID.
     pub ballots: Vec<Vec<Ballot>>,
     /// The shares of the mechanisms, in 65,535ths; `None` if they are equal.
     pub split: Option<Vec<u16>>,
@@ -48,7 +48,7 @@ pub struct EpochRun {
     pub earnings: Vec<Earnings>,
 }
 
-/// The recorded actions of a block.
+/// What a block did when it was executed again.
 #[derive(Clone, Debug, Default)]
 pub struct BlockTrace {
     /// The block's height.
@@ -57,7 +57,7 @@ pub struct BlockTrace {
     pub step_events: Vec<StepEvent>,
     /// The epochs that ran, in order.
     pub epochs: Vec<EpochRun>,
-    /// All its events.
+    /// All events of the block.
     pub events: Vec<Event>,
     /// The number of state entries that were compared.
     pub entries: usize,
@@ -96,7 +96,7 @@ pub enum ExplainError {
     Sum { what: String, parts: u128, whole: u128 },
 }
 
-/// Executes a block on the state `before` it and compares the result with its record and the state `after` it.
+/// Executes a block on the state `before`, and compares the result with `record` and with the state `after`.
 ///
 /// # Errors
 /// The first difference.

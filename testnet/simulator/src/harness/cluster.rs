@@ -2,24 +2,26 @@
 //!
 //! Rules:
 //! 1. Every node is a replica with its own mempool and store ([`crate::sim`]), and they agree by votes. Nodes are
-//!    called `n0`, `n1` and so on: first the authorities, then observers, then twins.
-//! 2. Each participant uses one node: it sees the blocks of that node and submits its transactions there. Participants
-//!    are distributed over the authorities in turn, except where [`ClusterBuilder::seat`](super::ClusterBuilder::seat)
-//!    says otherwise. While its node is down, a participant does nothing.
+//!    called `n0`, `n1` and so on: first the authorities, then observers, then twins. A twin is a second node with the
+//!    key of an authority.
+//! 2. Each participant uses one node. The participant sees the blocks of that node and submits its transactions there.
+//!    Participants are distributed over the authorities in turn, except where [`ClusterBuilder::node_of`] says
+//!    otherwise. While its node is down, a participant does nothing.
 //! 3. As long as there are no faults and links are faster than the slot, the same description and seed give the blocks
 //!    of [`Sim`](super::Sim), with the same state roots.
-//! 4. A cluster has no checkpoints. To return to a moment, run the same description again up to there.
+//! 4. A cluster has no checkpoints. To return to a moment, run the same description again up to that moment.
 //! 5. A run ends at the first violation of the protocol ([`crate::sim::Violation`]).
 
 use super::{
-    AnyTask, Done, HarnessError, Setup, View,
-    keys::{self, Directory},
+    HarnessError, keys,
     participants::{Actor, BlockView, Participants, Request},
-    view::History,
+    setup::Setup,
+    sim::Builder,
+    view::{Directory, Done, History, View},
 };
 use crate::{
     explain::{Record, epoch::Epoch, screen},
-    sim::{Link, World, byzantine::MessageFilter},
+    sim::{Link, Options, World, byzantine::MessageFilter},
 };
 use std::{collections::BTreeMap, fmt};
 use taonet_chain::{Call, Event, Hash, Keypair};
@@ -35,8 +37,8 @@ pub struct Cluster {
     world: World,
     participants: Participants,
     /// The node that each participant uses.
-    seats: BTreeMap<Actor, usize>,
-    /// The height up to which the participants of each node have seen its blocks.
+    node_of: BTreeMap<Actor, usize>,
+    /// For each node, the last block that the participants at this node have seen.
     seen: Vec<u64>,
     /// The blocks that any node has committed.
     history: History,
@@ -58,59 +60,46 @@ impl Cut {
 /// The state of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeReport {
-    /// Its name.
+    /// The node's name.
     pub name: String,
-    /// Whether it is running.
+    /// Whether the node is running.
     pub up: bool,
-    /// Whether it follows the protocol, and no other node has its key.
+    /// Whether the node follows the protocol, and no other node has its key.
     pub honest: bool,
-    /// The height that it has decided.
+    /// The height that the node has decided.
     pub finalized: u64,
-    /// The state root at this height; none while it is down.
+    /// The state root at this height; `None` while the node is down.
     pub root: Option<Hash>,
-    /// The round in which its last block was decided; 0 if there were no faults.
+    /// The round in which the node's last block was decided; 0 if there were no faults.
     pub round: u32,
-    /// The number of transactions in its mempool.
+    /// The number of transactions in the node's mempool.
     pub waiting: usize,
-    /// The number of transactions that it refused.
+    /// The number of transactions that the node refused.
     pub refused: usize,
 }
 
 impl Cluster {
-    pub(super) fn new(
-        directory: Directory,
-        world: World,
-        tasks: &BTreeMap<String, AnyTask>,
-        seats: BTreeMap<Actor, usize>,
-    ) -> Result<Cluster, HarnessError> {
-        let participants = Participants::new(&directory, tasks)?;
-        let (seen, history) = (vec![0; world.len()], History::default());
-        let mut cluster = Cluster { directory, world, participants, seats, seen, history };
-        (0..cluster.seen.len()).try_for_each(|node| cluster.act(node))?;
-        Ok(cluster)
-    }
-
     /// Advances the virtual time by a number of milliseconds.
     ///
     /// # Errors
-    /// A violation of the protocol.
+    /// A node violated the protocol.
     pub fn run_virtual(&mut self, duration_ms: Time) -> Result<(), HarnessError> {
         self.advance(duration_ms, |_| false).map(drop)
     }
 
-    /// Advances the time until every running honest node has decided `blocks` more blocks than the lowest of them now.
+    /// Advances the time until [`Cluster::height`] has grown by `blocks`.
     ///
     /// # Errors
-    /// A violation of the protocol, or the network makes no progress.
+    /// A node violated the protocol, or the network makes no progress.
     pub fn run_blocks(&mut self, blocks: u64) -> Result<(), HarnessError> {
         let goal = self.height() + blocks;
         self.wait(MAX_SLOTS + blocks, |cluster| cluster.height() >= goal)
     }
 
-    /// Advances the time until a condition holds, by at most two thousand slots.
+    /// Advances the time until a condition holds, but by no more than 2,000 slots.
     ///
     /// # Errors
-    /// A violation of the protocol, or the condition did not become true.
+    /// A node violated the protocol, or the condition did not become true.
     pub fn until(&mut self, holds: impl FnMut(&Cluster) -> bool) -> Result<(), HarnessError> {
         self.wait(MAX_SLOTS, holds)
     }
@@ -123,8 +112,8 @@ impl Cluster {
         }
     }
 
-    /// Advances the time until a goal is reached, by at most `ms`; returns whether it is. Participants see each block
-    /// at the moment at which their node commits it.
+    /// Advances the time until `goal` holds, or until `ms` have passed. Returns whether `goal` holds. Participants see
+    /// each block at the moment at which their node commits it.
     fn advance(&mut self, ms: Time, mut goal: impl FnMut(&Cluster) -> bool) -> Result<bool, HarnessError> {
         let deadline = self.world.now().saturating_add(ms);
         while !goal(self) {
@@ -156,8 +145,8 @@ impl Cluster {
                 (last.block.block.clone(), last.receipts.clone(), last.events.clone());
             self.history.add(Record { block, receipts, events }, undo);
         }
-        let seats = &self.seats;
-        let acts = |actor| seats.get(&actor) == Some(&node);
+        let node_of = &self.node_of;
+        let acts = |actor| node_of.get(&actor) == Some(&node);
         for height in self.seen[node] + 1..=height {
             let receipts = self.history.get(height).map_or(&[][..], |record| &record.receipts);
             self.participants.settle(height, receipts, acts);
@@ -224,7 +213,7 @@ impl Cluster {
         outcome(self)?.ok_or_else(|| HarnessError::NotExecuted { who: who.to_owned(), height })
     }
 
-    /// Sets a parameter of a subnet, or of the network, by governance, through the first node that is up.
+    /// Sets a parameter of a subnet, or of the network, by governance. The call goes to the first node that is up.
     ///
     /// # Errors
     /// The subnet or the parameter does not exist, the value is not allowed, or no node is up.
@@ -259,7 +248,7 @@ impl Cluster {
         self.world.now()
     }
 
-    /// The height that a node has decided, running or not.
+    /// The last height that a node has decided. The node may be down.
     ///
     /// # Errors
     /// The node does not exist.
@@ -313,7 +302,7 @@ impl Cluster {
         &self.directory.setup
     }
 
-    /// The events of a block that is kept.
+    /// The events of a block; none if the block is no longer kept.
     pub(crate) fn events_of(&self, height: u64) -> &[Event] {
         self.history.get(height).map_or(&[], |record| &record.events)
     }
@@ -326,7 +315,7 @@ impl Cluster {
         Ok(screen::epoch(&self.epoch(node, subnet)?, false))
     }
 
-    /// The same explanation as data.
+    /// The explanation of [`Cluster::explain_epoch`] as data.
     ///
     /// # Errors
     /// The node or the subnet does not exist, the node is down, no epoch has run, or its block is no longer kept.
@@ -335,12 +324,13 @@ impl Cluster {
     }
 }
 
-/// Faults.
+/// Faults of nodes and links.
 impl Cluster {
-    /// Partitions the network: nodes receive messages only from their own side. A node that is on no side is alone.
+    /// Partitions the network: nodes receive messages only from their own side. A node that no side lists is cut off
+    /// from all others.
     ///
     /// # Errors
-    /// A node does not exist, or a violation of the protocol.
+    /// A node does not exist, or a node violated the protocol.
     pub fn partition(&mut self, sides: &[&[&str]]) -> Result<Cut, HarnessError> {
         let mut side: Vec<usize> = (0..self.world.len()).map(|node| sides.len() + node).collect();
         for (number, names) in sides.iter().enumerate() {
@@ -356,7 +346,7 @@ impl Cluster {
     /// Removes all cuts.
     ///
     /// # Errors
-    /// A violation of the protocol.
+    /// A node violated the protocol.
     pub fn heal(&mut self) -> Result<(), HarnessError> {
         Ok(self.world.heal()?)
     }
@@ -375,7 +365,7 @@ impl Cluster {
         self.world.set_links(link);
     }
 
-    /// Ends a node as if it lost power.
+    /// Stops a node as if it lost power.
     ///
     /// # Errors
     /// The node does not exist or is down.
@@ -387,7 +377,7 @@ impl Cluster {
     /// Starts a node that is down.
     ///
     /// # Errors
-    /// The node does not exist or is up, or a violation of the protocol.
+    /// The node does not exist or is up, or a node violated the protocol.
     pub fn restart(&mut self, node: &str) -> Result<(), HarnessError> {
         let index = self.index(node)?;
         if self.world.is_up(index) {
@@ -407,8 +397,84 @@ impl Cluster {
 }
 
 /// The number of the node with this name.
-pub(super) fn node_index(name: &str, nodes: usize) -> Result<usize, HarnessError> {
+fn node_index(name: &str, nodes: usize) -> Result<usize, HarnessError> {
     let index = name.strip_prefix('n').and_then(|number| number.parse().ok());
     let index = index.filter(|index| *index < nodes);
     index.ok_or_else(|| HarnessError::Node(name.to_owned(), "part of this network"))
+}
+
+impl Builder {
+    /// Continues the description as a cluster, which has a node for each authority.
+    pub fn cluster(self) -> ClusterBuilder {
+        ClusterBuilder { network: self, options: Options::calm(1), node_of: BTreeMap::new() }
+    }
+}
+
+/// Makes a [`Cluster`].
+#[derive(Clone)]
+pub struct ClusterBuilder {
+    network: Builder,
+    /// The nodes and links. The genesis follows from the description.
+    options: Options,
+    node_of: BTreeMap<String, String>,
+}
+
+impl ClusterBuilder {
+    /// Sets the number of nodes that are not authorities.
+    pub fn observers(mut self, observers: u16) -> ClusterBuilder {
+        self.options.observers = observers;
+        self
+    }
+
+    /// Sets the links between all nodes.
+    pub fn link_default(mut self, link: Link) -> ClusterBuilder {
+        self.options.link = link;
+        self
+    }
+
+    /// Lets nodes forward messages. Otherwise each node gets a message only from its author.
+    pub fn gossip(mut self) -> ClusterBuilder {
+        self.options.gossip = true;
+        self
+    }
+
+    /// Adds a second honest node with the key of an authority, so that this key can sign conflicting votes. Twins come
+    /// after the observers.
+    pub fn twin_of(mut self, authority: usize) -> ClusterBuilder {
+        self.options.twins.push(authority);
+        self
+    }
+
+    /// Sets the node that a neuron or a trading account uses.
+    pub fn node_of(mut self, who: &str, node: &str) -> ClusterBuilder {
+        self.node_of.insert(who.to_owned(), node.to_owned());
+        self
+    }
+
+    /// Builds the cluster at block 0, with all nodes up and connected.
+    ///
+    /// # Errors
+    /// The first error of any step, or an error in the description.
+    pub fn build(self) -> Result<Cluster, HarnessError> {
+        let tasks = self.network.tasks.clone();
+        let directory = Directory::in_process(self.network.setup()?)?;
+        let options = self.options.genesis(directory.genesis.clone());
+        let world = World::new(options, directory.setup.seed)?;
+        let actors = directory.setup.actors();
+        if let Some(name) = self.node_of.keys().find(|name| !actors.iter().any(|(_, other)| other == name)) {
+            let known = actors.iter().map(|(_, name)| *name);
+            return Err(HarnessError::unknown(name, "the neurons and traders", known));
+        }
+        let mut node_of = BTreeMap::new();
+        for (index, (actor, name)) in actors.into_iter().enumerate() {
+            let next = index % usize::from(directory.setup.authorities);
+            let chosen = self.node_of.get(name).map(|node| node_index(node, world.len()));
+            node_of.insert(actor, chosen.unwrap_or(Ok(next))?);
+        }
+        let participants = Participants::new(&directory, &tasks)?;
+        let (seen, history) = (vec![0; world.len()], History::default());
+        let mut cluster = Cluster { directory, world, participants, node_of, seen, history };
+        (0..cluster.seen.len()).try_for_each(|node| cluster.act(node))?;
+        Ok(cluster)
+    }
 }

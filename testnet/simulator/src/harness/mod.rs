@@ -1,20 +1,21 @@
-//! Tests of subnets in milliseconds: one description of a network, and several ways to run it.
+//! A harness for fast tests of subnets. A test describes a network once, and can run it in three ways.
 //!
 //! | runs as | consists of | for |
 //! |---|---|---|
-//! | [`Sim`] | one chain in the process of the test, which makes the blocks | nearly every test of a subnet |
+//! | [`Sim`] | one chain without consensus, inside the test's process | nearly every test of a subnet |
 //! | [`Cluster`] | the replicas of all nodes, over a simulated network in virtual time | faults of nodes and links |
 //! | processes | real nodes, by `taonet up --setup` or a scenario | miners and validators in any language |
 //!
 //! How to use it:
-//! 1. Describe a network, step by step with [`Sim::builder`], or as plain data with [`Setup`], which can be read and
-//!    written as TOML. Participants have names, and the keys follow from the names ([`keys`]).
-//! 2. Miners and validators work on a built-in task or on a task of yours: a [`TaskRegistry`] has its judge and its
-//!    methods. A policy such as `late:1` or `two-opt+offline:100..200` changes the behavior of a participant;
-//!    [`taonet_subnets::neurons::policy`] lists all policies.
+//! 1. Describe a network, step by step with [`Sim::builder`], or as plain data with [`Setup`], which can be read from a
+//!    TOML file. Participants have names, and the keys follow from the names ([`keys`]).
+//! 2. Miners and validators work on a built-in task or on a task of yours: a [`TaskRegistry`] holds the code with which
+//!    validators score answers (the judge) and the ways in which miners answer (the methods). A policy such as `late:1`
+//!    or `two-opt+offline:100..200` changes the behavior of a participant; [`taonet_subnets::neurons::policy`] lists
+//!    all policies.
 //! 3. Make blocks and look at the result: [`Sim::run_epochs`], [`Sim::metagraph`], [`Sim::explain_epoch`]. Act with
 //!    [`Sim::submit`], [`Sim::set_param`] and [`Sim::set_network_param`]. Go back with [`Sim::checkpoint`] and
-//!    [`Sim::revert`]. A [`Cluster`] has the same queries and calls, for each node; it has no checkpoints.
+//!    [`Sim::revert`]. A [`Cluster`] offers these queries and calls at each of its nodes, but has no checkpoints.
 //! 4. The same description and the same seed give the same blocks on `Sim` and, without faults, on `Cluster`.
 //!
 //! ```
@@ -48,9 +49,7 @@ use taonet_subnets::{
     neurons::task::{Miner, Score, SerdeTask, Validator, Verdict},
 };
 
-mod builder;
 mod cluster;
-mod genesis;
 pub mod keys;
 mod participants;
 pub mod setup;
@@ -59,21 +58,19 @@ mod sim;
 mod tests;
 mod view;
 
-pub use builder::{Builder, ClusterBuilder};
-pub use cluster::{Cluster, Cut, NodeReport};
+pub use cluster::{Cluster, ClusterBuilder, Cut, NodeReport};
 pub use participants::RemoteChain;
 pub(crate) use setup::as_text;
 pub use setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, TradeSetup, ValidatorSetup};
-pub use sim::{Checkpoint, Sim};
+pub use sim::{Builder, Checkpoint, Sim};
 pub use taonet_subnets::neurons::registry::{AnyTask, TaskRegistry};
-pub use view::Done;
-pub use view::{Metagraph, NeuronView, Pool, View};
+pub use view::{Done, Metagraph, NeuronView, Pool, View};
 
 /// Why a network cannot be built, or a step of a test failed.
 #[allow(missing_docs)]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HarnessError {
-    /// A name has other characters than those allowed, or too many.
+    /// A name is empty, is too long, or contains a character that is not allowed.
     #[error("invalid name `{0}`: use 1 to 64 letters, digits, dashes and underscores")]
     Name(String),
     /// Two subnets, two accounts, or two neurons of a subnet have the same name.
@@ -88,7 +85,7 @@ pub enum HarnessError {
     /// The questions of a subnet cannot be read.
     #[error("invalid questions: {0}")]
     Questions(#[source] ParseError),
-    /// A neuron runs a program, and the network runs in one process.
+    /// A neuron has a shell command, which a simulated network cannot run.
     #[error("{0} runs a command, which needs a network of processes; give it a policy instead")]
     Program(String),
     /// A neuron or an owner comes before the first subnet.
@@ -103,10 +100,10 @@ pub enum HarnessError {
     /// The mempool refused a transaction.
     #[error("the transaction of {who} was refused: {reason}. {}", reason.remedy())]
     Refused { who: String, reason: MempoolError },
-    /// A call was executed and failed. Its fee is paid all the same.
+    /// A call was executed and failed. The sender still pays the fee.
     #[error("the call of {who} failed in block {height}: {}: {} {}", error.name(), error.sentence(), error.remedy())]
     Failed { who: String, height: u64, error: CallError, receipt: Receipt },
-    /// A transaction is in none of the blocks that could have executed it.
+    /// A transaction was not executed in time.
     #[error(
         "the transaction of {who} was not executed by block {height}; is its nonce or its money used elsewhere?"
     )]
@@ -140,7 +137,7 @@ pub enum HarnessError {
     /// An epoch cannot be explained.
     #[error(transparent)]
     Explain(#[from] ExplainError),
-    /// A node does not exist, or is not up or down as it has to be.
+    /// A node does not exist, or it is down when it must be up, or up when it must be down.
     #[error("node `{0}` is not {1}; nodes are called n0, n1 and so on, authorities first")]
     Node(String, &'static str),
     /// The nodes of a cluster violated a rule of the protocol.
@@ -152,20 +149,20 @@ pub enum HarnessError {
 }
 
 impl HarnessError {
-    /// The error of a backend with the message of another error.
+    /// Wraps the message of any error as [`HarnessError::Backend`].
     pub fn backend(error: impl std::fmt::Display) -> HarnessError {
         HarnessError::Backend(error.to_string())
     }
 
-    /// An unknown name, with the names that there are.
+    /// The error for an unknown name. Its message lists the known names.
     fn unknown<'n>(name: &str, kind: &str, known: impl IntoIterator<Item = &'n str>) -> HarnessError {
         let known = known.into_iter().collect::<Vec<_>>().join(", ");
         HarnessError::Unknown { name: name.to_owned(), known: format!("{kind} {known}") }
     }
 }
 
-/// A task without work, for studies of the mechanism: a miner answers with the quality of its method, in 65,535ths, and
-/// the judge accepts it.
+/// A task that needs no work, for studies of incentives. A miner answers with a number from 0 to 65,535, and validators
+/// use that number as its score.
 #[derive(Clone)]
 pub struct Quality;
 

@@ -1,23 +1,24 @@
 //! The participants of a network: validators, miners and traders with their keys.
 //!
 //! Rules:
-//! 1. After each block a participant sees what a process of its own would see ([`taonet_chain::roles`]), and requests
-//!    of its state machine become calls. Real processes use the same state machines and the same translation.
+//! 1. After each block, a participant's state machine gets the same view of the chain as in a real process, and its
+//!    actions become calls by the same code ([`taonet_chain::roles`]).
 //! 2. Validators ask miners, and get their answers, within a block. Answers are missing if a miner is offline or takes
-//!    longer than validators wait. Miners check who asks, as real ones do.
+//!    longer than validators wait. Like real miners, simulated miners answer only validators with a permit.
 //! 3. Nothing depends on the order in which participants see a block: a miner counts the questions of each validator
-//!    separately, and answers them as of the block that the validator has seen. So nodes that get blocks at different
-//!    times lead to the same answers. Only what a miner learns from its purchases depends on that order.
-//! 4. Randomness is a hash of the participant, the network and the height.
+//!    separately, and answers them as of the block that the validator has seen. So the answers are the same even if
+//!    nodes get a block at different times. The only exception is a miner that learns from answers that it buys.
+//! 4. Each random value is a hash of the participant, the network and the height.
 //!
 //! Payments use real channels and vouchers ([`taonet_chain::roles::payments`]). One thing differs from real processes:
 //! a question takes no time here, so a customer cannot wait for its deposit. A validator therefore fills its channels
-//! before its paid rounds, and a miner answers without the purchase once.
+//! before the rounds in which it pays. A miner that buys answers gets none while its channel is still empty.
 
 use super::{
     HarnessError,
-    keys::{Directory, KeyName, VALIDITY_BLOCKS, hot, key},
+    keys::{KeyName, VALIDITY_BLOCKS, hot, key},
     setup::{MinerSetup, Setup, SubnetSetup},
+    view::{Directory, View},
 };
 use std::{
     collections::BTreeMap,
@@ -37,7 +38,7 @@ use taonet_chain::{
 use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::{
-        MinerPolicy, MinerRole, TraderAction, TraderPolicy, TraderView, Uid, ValidatorAction, ValidatorEvent,
+        MinerPolicy, MinerRole, TraderAction, TraderPolicy, Uid, ValidatorAction, ValidatorEvent,
         ValidatorRole,
         registry::{AnyJudge, AnyMiner, AnyTask, Json},
         task::Order,
@@ -47,7 +48,8 @@ use taonet_subnets::{
 /// The first port that miners publish. Nothing listens there: questions do not leave the process.
 const FIRST_PORT: u16 = 9_000;
 
-/// A participant that acts: a neuron by its netuid and its position in the description, or a trader by its position.
+/// A participant that sends calls. A neuron is identified by its netuid and its position in the description, and a
+/// trader by its position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Actor {
     Validator(u16, usize),
@@ -119,7 +121,7 @@ struct Validator {
 #[derive(Clone)]
 struct Miner {
     key: Keypair,
-    /// The key that pays for its registration, the hotkey that it registers, and after which block.
+    /// For a miner that registers late: the key that pays, the hotkey, and the block after which the miner registers.
     joins: Option<(Keypair, AccountId, u64)>,
     role: MinerRole,
     seller: Seller,
@@ -180,7 +182,8 @@ impl Participants {
         requests
     }
 
-    /// Records the transaction of a request that was submitted after a height; `None` if it was refused.
+    /// Records that a participant submitted a call after the block at `height`. `transaction` is `None` if the mempool
+    /// refused the call.
     pub(super) fn submitted(&mut self, actor: Actor, transaction: Option<Hash>, height: u64) {
         match transaction {
             _ if actor == Actor::Customer => {}
@@ -189,7 +192,8 @@ impl Participants {
         }
     }
 
-    /// Tells those participants for which `acts` holds what happened to their requests by the block at `height`.
+    /// Tells those participants for which `acts` holds which of their transactions the block at `height` executed, and
+    /// which have expired.
     pub(super) fn settle(&mut self, height: u64, receipts: &[Receipt], acts: impl Fn(Actor) -> bool) {
         let mut settled = Vec::new();
         self.awaited.retain(|id, (actor, until)| {
@@ -230,15 +234,90 @@ impl Neurons {
             let role = ValidatorRole::new(task.judge(&one.name), policy);
             validators.push(Validator { key: key(&one.name, KeyName::Hot)?, role });
         }
-        Ok(Neurons {
-            name: setup.name.clone(),
-            netuid,
-            timeout_ms: setup.timeout_ms,
-            validators,
-            miners,
-            positions,
+        let (name, timeout_ms) = (setup.name.clone(), setup.timeout_ms);
+        Ok(Neurons { name, netuid, timeout_ms, validators, miners, positions })
+    }
+}
+
+impl Miner {
+    fn new(network: &Setup, port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, HarnessError> {
+        let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
+        let unknown = |name: &str| HarnessError::unknown(name, "the methods", task.methods());
+        let method = |name: &str| Ok((name.to_owned(), task.miner(name).ok_or_else(|| unknown(name))?));
+        let methods = setup.policy.methods().filter(|_| setup.command.is_none());
+        Ok(Miner {
+            key: key(&setup.name, KeyName::Hot)?,
+            joins: match setup.joins {
+                Some(block) => Some((key(owner, KeyName::Cold)?, network.hotkey(&setup.name)?, block)),
+                None => None,
+            },
+            role: MinerRole::new(SocketAddr::from((Ipv4Addr::LOCALHOST, port))),
+            seller: Seller::new(setup.policy.price),
+            policy: setup.policy.clone(),
+            methods: methods.map(method).collect::<Result<_, HarnessError>>()?,
+            questions: BTreeMap::new(),
         })
     }
+
+    /// The calls that collect the miner's payments, if they are due.
+    fn collect(&mut self, netuid: u16, view: BlockView<'_>, subnet: &Subnet) -> Vec<(Keypair, Call)> {
+        let payers = self.seller.due(subnet).into_iter();
+        let collect = |payer| {
+            let channel = Channel { payer, payee: self.key.account(), netuid };
+            let channel = ChannelView::read(view.state, view.height, 0, channel);
+            Some((self.key.clone(), self.seller.collect(&channel, subnet.alpha_price)?))
+        };
+        payers.filter_map(collect).collect()
+    }
+
+    /// The call that registers the miner, if it is due after this height.
+    fn registration(&self, netuid: u16, height: u64) -> Option<(Keypair, Call)> {
+        let (payer, hotkey, _) = self.joins.as_ref().filter(|(.., block)| *block == height)?;
+        Some((payer.clone(), Call::BurnedRegister { netuid, hotkey: *hotkey }))
+    }
+
+    /// The call that publishes the miner's address, if the chain lacks that address.
+    fn serve(&mut self, netuid: u16, subnet: &Subnet) -> Option<(Keypair, Call)> {
+        if self.policy.is_offline(subnet.height) {
+            return None;
+        }
+        let axon = axon_info(self.role.committed(&subnet.miner_view(&self.key.account()))?);
+        Some((self.key.clone(), Call::ServeAxon { netuid, axon }))
+    }
+}
+
+impl Trader {
+    fn on_block(&self, view: BlockView<'_>) -> Option<(Keypair, Call)> {
+        let (hotkey, netuid) = (self.hotkey, self.netuid);
+        let alpha = stakes::stake(view.state, netuid, &hotkey, &self.key.account()).units();
+        let call = match self.policy.committed(view.height, alpha)? {
+            TraderAction::Buy(rao) => Call::AddStake { hotkey, netuid, amount: Tao::new(rao) },
+            TraderAction::Sell(alpha) => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(alpha) },
+        };
+        Some((self.key.clone(), call))
+    }
+}
+
+/// The neurons of all subnets while they handle one block. They ask, pay and answer each other.
+struct Market<'a> {
+    subnets: &'a mut [Neurons],
+    view: BlockView<'a>,
+    /// Collects the calls of neurons, including deposits into payment channels.
+    requests: &'a mut Vec<Request>,
+    /// The miners that are waiting for an answer that they have bought. They sell nothing meanwhile, so purchases
+    /// cannot form a cycle.
+    buying: Vec<AccountId>,
+}
+
+/// A round in which one validator asks all miners the same question.
+struct QuestionRound<'a> {
+    netuid: u16,
+    subnet: &'a Subnet,
+    validator: AccountId,
+    /// The key with which the validator pays for answers; `None` if its policy never pays.
+    payer: Option<Keypair>,
+    is_paid: bool,
+    challenge: &'a str,
 }
 
 impl Market<'_> {
@@ -309,134 +388,7 @@ impl Market<'_> {
         };
         Some((self.subnets[index].validators[at].key.clone(), call))
     }
-}
 
-impl Miner {
-    fn new(network: &Setup, port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, HarnessError> {
-        let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
-        let unknown = |name: &str| HarnessError::unknown(name, "the methods", task.methods());
-        let method = |name: &str| Ok((name.to_owned(), task.miner(name).ok_or_else(|| unknown(name))?));
-        let methods = setup.policy.methods().filter(|_| setup.command.is_none());
-        Ok(Miner {
-            key: key(&setup.name, KeyName::Hot)?,
-            joins: match setup.joins {
-                Some(block) => Some((key(owner, KeyName::Cold)?, network.hotkey(&setup.name)?, block)),
-                None => None,
-            },
-            role: MinerRole::new(SocketAddr::from((Ipv4Addr::LOCALHOST, port))),
-            seller: Seller::new(setup.policy.price),
-            policy: setup.policy.clone(),
-            methods: methods.map(method).collect::<Result<_, HarnessError>>()?,
-            questions: BTreeMap::new(),
-        })
-    }
-
-    /// The calls that collect its payments, if they are due.
-    fn collect(&mut self, netuid: u16, view: BlockView<'_>, subnet: &Subnet) -> Vec<(Keypair, Call)> {
-        let payers = self.seller.due(subnet).into_iter();
-        let collect = |payer| {
-            let channel = Channel { payer, payee: self.key.account(), netuid };
-            let channel = ChannelView::read(view.state, view.height, 0, channel);
-            Some((self.key.clone(), self.seller.collect(&channel, subnet.alpha_price)?))
-        };
-        payers.filter_map(collect).collect()
-    }
-
-    /// Its registration, if it is due after this height.
-    fn registration(&self, netuid: u16, height: u64) -> Option<(Keypair, Call)> {
-        let (payer, hotkey, _) = self.joins.as_ref().filter(|(.., block)| *block == height)?;
-        Some((payer.clone(), Call::BurnedRegister { netuid, hotkey: *hotkey }))
-    }
-
-    /// The publication of its address, if it is needed.
-    fn serve(&mut self, netuid: u16, subnet: &Subnet) -> Option<(Keypair, Call)> {
-        if self.policy.is_offline(subnet.height) {
-            return None;
-        }
-        let axon = axon_info(self.role.committed(&subnet.miner_view(&self.key.account()))?);
-        Some((self.key.clone(), Call::ServeAxon { netuid, axon }))
-    }
-}
-
-impl Trader {
-    fn on_block(&self, view: BlockView<'_>) -> Option<(Keypair, Call)> {
-        let (hotkey, netuid) = (self.hotkey, self.netuid);
-        let alpha = stakes::stake(view.state, netuid, &hotkey, &self.key.account()).units();
-        let call = match self.policy.committed(TraderView { height: view.height, alpha })? {
-            TraderAction::Buy(rao) => Call::AddStake { hotkey, netuid, amount: Tao::new(rao) },
-            TraderAction::Sell(alpha) => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(alpha) },
-        };
-        Some((self.key.clone(), call))
-    }
-}
-
-/// A described network whose nodes and neurons are processes.
-pub struct RemoteChain {
-    directory: Directory,
-    participants: Participants,
-}
-
-impl RemoteChain {
-    /// The network of a description.
-    ///
-    /// # Errors
-    /// The description is not a network.
-    pub fn new(setup: Setup) -> Result<RemoteChain, super::HarnessError> {
-        let directory = Directory::new(setup)?;
-        let participants = Participants::new(&directory, &BTreeMap::new())?;
-        Ok(RemoteChain { directory, participants })
-    }
-
-    /// The description.
-    pub fn setup(&self) -> &Setup {
-        &self.directory.setup
-    }
-
-    /// The network after the block at `height`, which left this state.
-    pub fn view<'a>(&'a self, state: &'a dyn StateRead, height: u64) -> super::View<'a> {
-        super::View { directory: &self.directory, state, height }
-    }
-
-    /// The key with which a participant signs a call ([`super::keys`]).
-    ///
-    /// # Errors
-    /// The name is invalid.
-    pub fn signer(&self, who: &str, call: &Call) -> Result<Keypair, super::HarnessError> {
-        self.directory.signer(who, call)
-    }
-
-    /// Returns the trades and late registrations of miners that are due after this block. No process makes these calls.
-    pub fn due_calls(&self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
-        let view = BlockView { genesis: self.directory.id, height, block: Hash::ZERO, state };
-        let Participants { subnets, traders, .. } = &self.participants;
-        let miners = subnets.iter().flat_map(|one| one.miners.iter().map(|miner| (one.netuid, miner)));
-        let registrations = miners.filter_map(|(netuid, miner)| miner.registration(netuid, height));
-        registrations.chain(traders.iter().filter_map(|trader| trader.on_block(view))).collect()
-    }
-}
-
-/// All miners after one block.
-struct Market<'a> {
-    subnets: &'a mut [Neurons],
-    view: BlockView<'a>,
-    /// The deposits of customers are added here.
-    requests: &'a mut Vec<Request>,
-    /// The miners that wait for a purchase. They sell nothing meanwhile, so purchases cannot form a cycle.
-    buying: Vec<AccountId>,
-}
-
-/// A round of one validator.
-struct QuestionRound<'a> {
-    netuid: u16,
-    subnet: &'a Subnet,
-    validator: AccountId,
-    /// The key with which the validator pays, if it ever does.
-    payer: Option<Keypair>,
-    is_paid: bool,
-    challenge: &'a str,
-}
-
-impl Market<'_> {
     /// The answer of a miner to a validator, if it comes in time.
     fn ask(&mut self, round: &QuestionRound<'_>, uid: Uid) -> Option<String> {
         let QuestionRound { netuid, subnet, validator, challenge, .. } = *round;
@@ -461,7 +413,7 @@ impl Market<'_> {
         answer
     }
 
-    /// A miner that is online, and how long others wait for it.
+    /// The miner with this hotkey and the timeout of its subnet; `None` if the miner is offline or does not exist.
     fn miner(&mut self, netuid: u16, hotkey: AccountId) -> Option<(&mut Miner, u64)> {
         let neurons = &mut self.subnets[usize::from(netuid) - 1];
         let miner = &mut neurons.miners[*neurons.positions.get(&hotkey)?];
@@ -512,7 +464,8 @@ impl Market<'_> {
         None
     }
 
-    /// The answer of a miner to a customer, from a copy of its method.
+    /// The answer of a miner to a paying customer. A copy of the miner's method answers, so the method's state does not
+    /// change.
     fn sell(&mut self, (view, voucher, price): Payment, challenge: &str) -> Option<String> {
         let (miner, timeout_ms) = self.miner(view.channel.netuid, view.channel.payee)?;
         miner.seller.accept(&view, voucher, challenge.as_bytes()).ok()?;
@@ -524,3 +477,49 @@ impl Market<'_> {
 
 /// A voucher with its channel, and the price that it pays.
 type Payment = (ChannelView, Voucher, Tao);
+
+/// A described network whose nodes and neurons are processes.
+pub struct RemoteChain {
+    directory: Directory,
+    participants: Participants,
+}
+
+impl RemoteChain {
+    /// Builds the network that `setup` describes.
+    ///
+    /// # Errors
+    /// The description is invalid.
+    pub fn new(setup: Setup) -> Result<RemoteChain, HarnessError> {
+        let directory = Directory::new(setup)?;
+        let participants = Participants::new(&directory, &BTreeMap::new())?;
+        Ok(RemoteChain { directory, participants })
+    }
+
+    /// The description.
+    pub fn setup(&self) -> &Setup {
+        &self.directory.setup
+    }
+
+    /// A view of `state`, which is the state after the block at `height`.
+    pub fn view<'a>(&'a self, state: &'a dyn StateRead, height: u64) -> View<'a> {
+        View { directory: &self.directory, state, height }
+    }
+
+    /// The key with which a participant signs a call ([`super::keys`]).
+    ///
+    /// # Errors
+    /// The name is invalid.
+    pub fn signer(&self, who: &str, call: &Call) -> Result<Keypair, HarnessError> {
+        self.directory.signer(who, call)
+    }
+
+    /// Returns the trades and late registrations of miners that are due after this block. The caller must submit them,
+    /// because no neuron process does.
+    pub fn due_calls(&self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
+        let view = BlockView { genesis: self.directory.id, height, block: Hash::ZERO, state };
+        let Participants { subnets, traders, .. } = &self.participants;
+        let miners = subnets.iter().flat_map(|one| one.miners.iter().map(|miner| (one.netuid, miner)));
+        let registrations = miners.filter_map(|(netuid, miner)| miner.registration(netuid, height));
+        registrations.chain(traders.iter().filter_map(|trader| trader.on_block(view))).collect()
+    }
+}

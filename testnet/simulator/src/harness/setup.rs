@@ -1,27 +1,45 @@
-//! The description of a network under test: plain data, the same for every way to run it.
+//! The description of a network under test: plain data from which the genesis follows. Simulations and real processes
+//! use the same description.
 //!
 //! Rules:
 //! 1. A description is complete: with its seed it gives the same genesis, keys and blocks everywhere.
 //! 2. Participants have names, and the keys follow from the names ([`super::keys`]).
-//! 3. Omitted fields have the values of a development network that is active from its first block.
+//! 3. Omitted fields have the values of a development network whose subnets trade and emit from the first block on.
 //!
-//! [`crate::scenario::read_setup`] reads one from a network file. Policies are strings;
+//! [`crate::scenario::read_setup`] reads a description from a network file. Policies are strings;
 //! [`taonet_subnets::neurons::policy`] lists them.
 
+use super::{
+    HarnessError,
+    keys::{KeyName, cold, hot, key, uri},
+};
+use crate::sim::START_MS;
 use serde::Deserialize;
-use std::{fmt, str::FromStr};
-use taonet_chain::genesis::{ParamText, ParamTexts};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    str::FromStr,
+};
+use taonet_chain::{
+    AccountId, DevOptions, Genesis, MainnetOptions, Sr25519Keypair, Timing,
+    genesis::{
+        GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText, ParamTexts,
+        SubnetHistory,
+    },
+    keys::DEV_ACCOUNTS,
+    roles::payments::customer_key,
+};
 use taonet_subnets::{
     ParseError,
     amount::{Alpha, Tao},
-    neurons::{MinerPolicy, Policy, TraderPolicy, registry::AnyTask},
+    neurons::{MinerPolicy, Policy, TraderPolicy, beliefs::subnets::BuiltIn, registry::AnyTask},
 };
 
 /// The parameters and the timing that a network starts from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Preset {
-    /// A development network: four blocks a second, weights set openly and at any time, short tempos.
+    /// A development network: four blocks a second, short tempos, and weights without commit-reveal or rate limits.
     #[default]
     Dev,
     /// The public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. It is still marked as
@@ -31,11 +49,11 @@ pub enum Preset {
     Sdk,
 }
 
-/// Milliseconds between two blocks that suit programs of the official SDK: they look for a new block only every few
+/// The milliseconds between two blocks for programs of the official SDK, which look for a new block only every few
 /// seconds.
 pub const SDK_SLOT_MS: u64 = 1_000;
 
-/// The blocks between two epochs that suit them: they set weights every hundred blocks.
+/// The tempo for programs of the official SDK, which set weights every hundred blocks.
 pub const SDK_TEMPO: u16 = 100;
 
 /// A network under test.
@@ -43,7 +61,7 @@ pub const SDK_TEMPO: u16 = 100;
 pub struct Setup {
     /// The default parameters and timing.
     pub preset: Preset,
-    /// The seed. Networks that differ only in it have different challenges.
+    /// The seed. With another seed, validators ask other questions.
     pub seed: u64,
     /// The number of authorities, 1 to 128.
     pub authorities: u16,
@@ -53,7 +71,7 @@ pub struct Setup {
     pub params: ParamTexts,
     /// Parameters with which all subnets start, by name.
     pub new_subnet: ParamTexts,
-    /// Accounts with money, besides those of neurons and of development networks.
+    /// Funded accounts, in addition to those of neurons and to the development accounts such as Alice.
     pub accounts: Vec<AccountSetup>,
     /// The subnets; the first has netuid 1, the next 2, and so on.
     pub subnets: Vec<SubnetSetup>,
@@ -63,12 +81,12 @@ pub struct Setup {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AccountSetup {
-    /// Its name.
+    /// The account's name.
     pub name: String,
-    /// Its free balance.
+    /// The account's free balance.
     #[serde(default = "default_balance", with = "as_text")]
     pub balance: Tao,
-    /// The trades that it makes.
+    /// The trades that the account makes.
     #[serde(default)]
     pub trades: Vec<TradeSetup>,
 }
@@ -81,7 +99,7 @@ pub struct TradeSetup {
     pub subnet: String,
     /// The neuron with which the alpha is staked; by default the first validator of the subnet.
     pub with: Option<String>,
-    /// When it buys and sells, and how much.
+    /// When the account buys and sells, and how much.
     #[serde(with = "as_text")]
     pub policy: TraderPolicy,
 }
@@ -90,36 +108,37 @@ pub struct TradeSetup {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SubnetSetup {
-    /// Its name, which chooses its built-in task: `text`, `hear`, `see`, `health`, `see-hear`, or else `tour`.
+    /// The subnet's name, which chooses its built-in task: `text`, `hear`, `see`, `health`, `see-hear`, or else `tour`.
     pub name: String,
-    /// The questions of its validators, one in each line, instead of the built-in test set.
+    /// The questions that validators ask instead of the built-in test set, one in each line.
     pub questions: Option<String>,
     /// The number of blocks between two epochs.
     pub tempo: Option<u16>,
-    /// Its owner. If this is one of its neurons, the hotkey of that neuron is the owner's hotkey.
+    /// The subnet's owner. If the owner is a neuron of the subnet, that neuron's hotkey is the subnet's owner hotkey.
     #[serde(default = "default_owner")]
     pub owner: String,
-    /// The TAO in its pool.
+    /// The TAO in the subnet's pool.
     #[serde(default = "default_tao", with = "as_text")]
     pub tao: Tao,
-    /// The alpha in its pool. The price is TAO divided by alpha.
+    /// The alpha in the subnet's pool. The price is TAO divided by alpha.
     #[serde(default = "default_alpha", with = "as_text")]
     pub alpha: Alpha,
-    /// The shares of one unit of its validators' stake, as if rounding had inflated them.
+    /// How many shares of a share pool stand for one base unit of stake. A large number imitates pools whose shares
+    /// have been inflated by rounding.
     pub shares_per_unit: Option<u64>,
-    /// Whether it trades and emits from block 1 on.
+    /// Whether the subnet trades and emits from block 1 on.
     #[serde(default = "default_started")]
     pub started: bool,
-    /// Its parameters, by name.
+    /// The subnet's parameters, by name.
     #[serde(default)]
     pub params: ParamTexts,
-    /// How long its validators wait for an answer, in milliseconds.
+    /// How long validators wait for an answer, in milliseconds.
     #[serde(default = "default_timeout")]
     pub timeout_ms: u64,
-    /// Its validators, which have the first uids.
+    /// The subnet's validators, which have the first uids.
     #[serde(default)]
     pub validators: Vec<ValidatorSetup>,
-    /// Its miners, which have the next uids.
+    /// The subnet's miners, which have the next uids.
     #[serde(default)]
     pub miners: Vec<MinerSetup>,
 }
@@ -128,20 +147,20 @@ pub struct SubnetSetup {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ValidatorSetup {
-    /// Its name.
+    /// The validator's name.
     pub name: String,
-    /// The alpha that its coldkey staked to it.
+    /// The alpha that the validator's own coldkey has staked to its hotkey.
     #[serde(with = "as_text")]
     pub stake: Alpha,
-    /// The TAO that its coldkey staked to it on root.
+    /// The TAO that the validator's own coldkey has staked to its hotkey on root.
     #[serde(default, with = "as_text")]
     pub root: Tao,
-    /// The participant whose coldkey owns it; by default its own.
+    /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name.
     pub coldkey: Option<String>,
-    /// How it deviates from an honest validator.
+    /// How the validator deviates from an honest validator.
     #[serde(default, with = "as_text")]
     pub policy: Policy<String>,
-    /// A shell command that does its work instead; only networks of processes run it.
+    /// A shell command that replaces the built-in neuron. Only networks of processes can run it.
     pub command: Option<String>,
     /// Whether this command runs a program of the official SDK, which needs other keys. By default, `taonet` looks
     /// for `import bittensor` in the Python file that the command names.
@@ -152,21 +171,22 @@ pub struct ValidatorSetup {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MinerSetup {
-    /// Its name.
+    /// The miner's name.
     pub name: String,
-    /// The alpha that its coldkey staked to it.
+    /// The alpha that the miner's own coldkey has staked to its hotkey.
     #[serde(default, with = "as_text")]
     pub stake: Alpha,
-    /// The participant whose coldkey owns it; by default its own. Sybils are miners with the same coldkey.
+    /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name. Sybils are
+    /// miners with the same coldkey.
     pub coldkey: Option<String>,
-    /// The method by which it works, and when it does.
+    /// The miner's method, and how the miner deviates from the standard behavior.
     #[serde(default, with = "as_text")]
     pub policy: MinerPolicy,
-    /// The block after which it registers and pays for it; by default it is registered from the beginning.
+    /// The block after which the miner pays for its registration. By default the miner is registered in the genesis.
     pub joins: Option<u64>,
-    /// A shell command that does its work instead; only networks of processes run it.
+    /// A shell command that replaces the built-in neuron. Only networks of processes can run it.
     pub command: Option<String>,
-    /// Whether this command runs a program of the official SDK, as for validators.
+    /// Whether this command runs a program of the official SDK. See [`ValidatorSetup::sdk`].
     pub sdk: Option<bool>,
 }
 
@@ -186,25 +206,27 @@ impl Default for Setup {
 }
 
 impl Setup {
-    /// Whether a neuron is a custom program, which only processes can run.
+    /// The neurons of all subnets.
+    pub(super) fn members(&self) -> impl Iterator<Item = Member<'_>> {
+        self.subnets.iter().flat_map(SubnetSetup::members)
+    }
+
+    /// Whether any neuron is a custom program. Only a network of processes can run programs.
     pub fn has_programs(&self) -> bool {
-        self.subnets.iter().flat_map(SubnetSetup::members).any(|member| member.has_command)
+        self.members().any(|member| member.has_command)
     }
 
-    /// The participant whose coldkey a name stands for: the owner of a neuron, if it has another name.
+    /// The participant whose coldkey owns the neuron `name`; `name` itself if no other owner is given.
     pub(crate) fn owner<'a>(&'a self, name: &'a str) -> &'a str {
-        let members = self.subnets.iter().flat_map(SubnetSetup::members);
-        members.filter(|one| one.name == name).find_map(|one| one.coldkey).unwrap_or(name)
+        self.members().filter(|one| one.name == name).find_map(|one| one.coldkey).unwrap_or(name)
     }
 
-    /// Whether a neuron is declared as a program of the official SDK.
-    pub(super) fn uses_sdk(&self, name: &str) -> bool {
-        self.subnets.iter().any(|subnet| {
-            let validators = subnet.validators.iter().map(|one| (&one.name, &one.command, one.sdk));
-            let mut all =
-                validators.chain(subnet.miners.iter().map(|one| (&one.name, &one.command, one.sdk)));
-            all.any(|(one, command, sdk)| sdk == Some(true) && command.is_some() && one == name)
-        })
+    /// The hotkey of a participant on the running network. A program of the official SDK has an sr25519 key.
+    pub(crate) fn hotkey(&self, name: &str) -> Result<AccountId, HarnessError> {
+        let uses_sdk = self.members().any(|one| one.name == name && one.has_command && one.uses_sdk);
+        let uri = uri(name, KeyName::Hot).filter(|_| uses_sdk);
+        let key = uri.and_then(|uri| Sr25519Keypair::from_uri(&uri).ok());
+        key.map_or_else(|| hot(name), |key| Ok(key.account()))
     }
 
     /// The position of a subnet; its netuid is one more.
@@ -219,7 +241,7 @@ impl AccountSetup {
         AccountSetup { name: name.into(), balance: Tao::whole(tao), trades: Vec::new() }
     }
 
-    /// Adds trades on a subnet, with the first validator there.
+    /// Adds trades on a subnet. The account stakes with the subnet's first validator.
     pub fn trades(mut self, subnet: impl Into<String>, policy: TraderPolicy) -> AccountSetup {
         self.trades.push(TradeSetup { subnet: subnet.into(), with: None, policy });
         self
@@ -232,9 +254,10 @@ pub(super) struct Member<'a> {
     pub(super) name: &'a str,
     pub(super) coldkey: Option<&'a str>,
     pub(super) stake: Alpha,
-    /// Whether it registers after the beginning.
+    /// Whether the neuron registers after the genesis.
     pub(super) joins: bool,
     pub(super) has_command: bool,
+    uses_sdk: bool,
 }
 
 impl SubnetSetup {
@@ -296,24 +319,25 @@ impl SubnetSetup {
         self
     }
 
-    /// Its built-in task.
-    pub(crate) fn task(&self) -> Result<AnyTask, super::HarnessError> {
-        AnyTask::of_subnet(&self.name, self.questions.as_deref()).map_err(super::HarnessError::Questions)
+    /// The subnet's built-in task.
+    pub(crate) fn task(&self) -> Result<AnyTask, HarnessError> {
+        AnyTask::of_subnet(&self.name, self.questions.as_deref()).map_err(HarnessError::Questions)
     }
 
-    /// Its validators, then its miners.
+    /// The subnet's validators, followed by its miners.
     pub(super) fn members(&self) -> impl Iterator<Item = Member<'_>> {
         let validators = self.validators.iter();
-        let validators = validators.map(|one| (&one.name, &one.coldkey, one.stake, None, &one.command));
+        let validators =
+            validators.map(|one| (&one.name, &one.coldkey, one.stake, None, &one.command, one.sdk));
         let miners = self.miners.iter();
-        let miners = miners.map(|one| (&one.name, &one.coldkey, one.stake, one.joins, &one.command));
-        validators.chain(miners).map(|(name, coldkey, stake, joins, command)| {
-            let (joins, has_command) = (joins.is_some(), command.is_some());
-            Member { name, coldkey: coldkey.as_deref(), stake, joins, has_command }
+        let miners = miners.map(|one| (&one.name, &one.coldkey, one.stake, one.joins, &one.command, one.sdk));
+        validators.chain(miners).map(|(name, coldkey, stake, joins, command, sdk)| {
+            let (joins, has_command, uses_sdk) = (joins.is_some(), command.is_some(), sdk == Some(true));
+            Member { name, coldkey: coldkey.as_deref(), stake, joins, has_command, uses_sdk }
         })
     }
 
-    /// The names of its neurons by uid, followed by those that register later.
+    /// The names of the neurons of the genesis by UID, followed by the neurons that register later.
     pub(super) fn neurons(&self) -> impl Iterator<Item = &str> {
         let first = self.members().filter(|member| !member.joins);
         first.chain(self.members().filter(|member| member.joins)).map(|member| member.name)
@@ -346,8 +370,149 @@ impl MinerSetup {
     }
 }
 
-/// The free balance of accounts and of participants.
-pub(super) fn default_balance() -> Tao {
+impl Setup {
+    /// The genesis of this network.
+    ///
+    /// 1. Neurons get their UIDs in order: first validators, with permits, then miners. The coldkey of a validator
+    ///    stakes the validator's alpha, and its TAO on root.
+    /// 2. Every participant has some TAO. A participant that is also listed as an account has the balance given there.
+    /// 3. The seed is part of the network's name, and block 0 has a fixed time.
+    /// 4. If a subnet asks for beliefs or a validator pays for answers, every neuron also has a funded customer
+    ///    account.
+    ///
+    /// # Errors
+    /// The description is invalid.
+    pub fn genesis(&self) -> Result<Genesis, HarnessError> {
+        if !(1..=128).contains(&self.authorities) {
+            return Err(HarnessError::Authorities(self.authorities));
+        }
+        let mut genesis = self.preset();
+        genesis.timestamp_ms = START_MS;
+        genesis.timing.slot_ms = self.slot_ms.unwrap_or(genesis.timing.slot_ms);
+        genesis.params.extend(self.params.clone());
+        genesis.new_subnet.extend(self.new_subnet.clone());
+        genesis.root.stakes.clear();
+        genesis.subnets.clear();
+        unique(self.subnets.iter().map(|subnet| subnet.name.as_str()))?;
+        for (netuid, subnet) in (1..).zip(&self.subnets) {
+            for validator in subnet.validators.iter().filter(|one| !one.root.is_zero()) {
+                let (hotkey, coldkey) = (hot(&validator.name)?, subnet.coldkey_of(&validator.name)?);
+                genesis.root.stakes.push(GenesisRootStake { hotkey, coldkey, tao: validator.root });
+            }
+            genesis.subnets.push(subnet.genesis(netuid)?);
+        }
+        genesis.accounts = self.balances(&genesis)?;
+        genesis.build()?;
+        Ok(genesis)
+    }
+
+    /// The preset, with the name and the authorities of this network.
+    fn preset(&self) -> Genesis {
+        let id = format!("lab-{}", self.seed);
+        let mut dev = Genesis::dev(DevOptions { id, authorities: self.authorities, ..DevOptions::default() });
+        match self.preset {
+            Preset::Dev => dev,
+            Preset::Sdk => {
+                dev.timing.slot_ms = SDK_SLOT_MS;
+                dev.new_subnet.insert("tempo".to_owned(), SDK_TEMPO.into());
+                dev
+            }
+            Preset::Mainnet => {
+                let options = MainnetOptions {
+                    id: dev.id,
+                    sudo: dev.sudo,
+                    authorities: dev.authorities.iter().map(|authority| authority.account).collect(),
+                    accounts: dev.accounts.iter().map(|one| (one.account, one.balance)).collect(),
+                };
+                Genesis { dev: true, timing: Timing::MAINNET, ..Genesis::mainnet(options) }
+            }
+        }
+    }
+
+    /// The names of all participants: accounts, neurons, and the owners of neurons and subnets.
+    pub fn participants(&self) -> BTreeSet<&str> {
+        let mut names: BTreeSet<&str> = DEV_ACCOUNTS.iter().map(|uri| uri.trim_start_matches('/')).collect();
+        names.extend(self.accounts.iter().map(|account| account.name.as_str()));
+        for subnet in &self.subnets {
+            names.insert(&subnet.owner);
+            names.extend(subnet.members().flat_map(|member| [Some(member.name), member.coldkey]).flatten());
+        }
+        names
+    }
+
+    /// The accounts of the preset and of the description, and the default balance for all other participants.
+    fn balances(&self, genesis: &Genesis) -> Result<Vec<GenesisAccount>, HarnessError> {
+        unique(self.accounts.iter().map(|account| account.name.as_str()))?;
+        let mut balances = BTreeMap::new();
+        for name in self.participants() {
+            balances.insert(cold(name)?, default_balance());
+        }
+        let pays = |subnet: &SubnetSetup| subnet.validators.iter().any(|one| one.policy.pays > 0);
+        if self.subnets.iter().any(|subnet| BuiltIn::named(&subnet.name).is_some() || pays(subnet)) {
+            for name in self.subnets.iter().flat_map(SubnetSetup::neurons) {
+                balances.insert(customer_key(&key(name, KeyName::Hot)?).account(), default_balance());
+            }
+        }
+        balances.extend(genesis.accounts.iter().map(|one| (one.account, one.balance)));
+        for account in &self.accounts {
+            balances.insert(cold(&account.name)?, account.balance);
+        }
+        balances.retain(|_, balance| !balance.is_zero());
+        Ok(balances.into_iter().map(|(account, balance)| GenesisAccount { account, balance }).collect())
+    }
+}
+
+impl SubnetSetup {
+    /// The coldkey that owns the neuron `name`. If no neuron has this name, returns the participant's own coldkey.
+    fn coldkey_of(&self, name: &str) -> Result<AccountId, HarnessError> {
+        let member = self.members().find(|member| member.name == name);
+        cold(member.and_then(|member| member.coldkey).unwrap_or(name))
+    }
+
+    fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, HarnessError> {
+        unique(self.neurons())?;
+        let mut params = self.params.clone();
+        params.extend(self.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
+        let (mut neurons, mut stakes) = (Vec::new(), Vec::new());
+        for (uid, member) in self.members().enumerate() {
+            let (hotkey, coldkey) = (hot(member.name)?, self.coldkey_of(member.name)?);
+            if !member.joins {
+                let permit = uid < self.validators.len();
+                neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
+            }
+            if !member.stake.is_zero() {
+                stakes.push(GenesisStake { hotkey, coldkey, alpha: member.stake });
+            }
+        }
+        let history = |shares_per_unit| SubnetHistory {
+            first_emission_block: 1,
+            shares_per_unit,
+            ..Default::default()
+        };
+        Ok(GenesisSubnet {
+            netuid,
+            name: self.name.clone(),
+            owner: self.coldkey_of(&self.owner)?,
+            owner_hotkey: hot(&self.owner)?,
+            tao: self.tao,
+            alpha: self.alpha,
+            started: self.started,
+            params,
+            neurons,
+            stakes,
+            history: self.shares_per_unit.map(history),
+        })
+    }
+}
+
+fn unique<'n>(names: impl IntoIterator<Item = &'n str>) -> Result<(), HarnessError> {
+    let mut seen = BTreeSet::new();
+    let twice = names.into_iter().find(|name| !seen.insert(*name));
+    twice.map_or(Ok(()), |name| Err(HarnessError::Twice(name.to_owned())))
+}
+
+/// The free balance of an account for which the description gives none.
+fn default_balance() -> Tao {
     Tao::whole(1_000)
 }
 
@@ -371,7 +536,7 @@ fn default_timeout() -> u64 {
     750
 }
 
-/// Values with a text form: amounts in whole units, which may also be numbers, and policies.
+/// Deserializes amounts and policies from their text form. An amount may also be written as a number.
 pub(crate) mod as_text {
     use super::{FromStr, fmt};
     use serde::{Deserialize, Deserializer, de};

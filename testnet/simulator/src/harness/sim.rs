@@ -1,24 +1,31 @@
-//! [`Sim`]: a whole chain in the process of a test, which makes the blocks.
+//! [`Sim`]: a chain that runs inside a test and makes a block when the test asks for one. [`Builder`] describes the
+//! network.
 //!
 //! Rules:
-//! 1. A block is the one that the next authority would build from the same mempool, with a timestamp one slot after its
-//!    parent's, and it is executed by the code of the chain. Only votes are missing. The same description gives the
-//!    same blocks on a [`Cluster`](super::Cluster), which has votes.
-//! 2. After each block the participants see it. Their calls wait in the mempool for the next block.
-//! 3. A checkpoint holds everything on which later blocks depend: state, clock, mempool, nonces and participants. It
-//!    can be used any number of times.
+//! 1. Each block is the block that the next authority would build from the same mempool, one slot after its parent. The
+//!    chain's own code executes it, but nobody votes on it. A [`Cluster`](super::Cluster) with the same description
+//!    votes, and makes the same blocks.
+//! 2. The participants see each new block. Their calls wait in the mempool for the next block.
+//! 3. A checkpoint holds everything on which later blocks depend: state, clock, mempool, nonces and participants. A
+//!    test can revert to a checkpoint any number of times.
 
 use super::{
-    AnyTask, Builder, Done, HarnessError, Metagraph, Pool, Setup, View,
-    keys::{self, Directory},
+    HarnessError, keys,
     participants::{BlockView, Participants, Request},
-    view::History,
+    setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, ValidatorSetup},
+    view::{Directory, Done, History, Metagraph, Pool, View},
 };
 use crate::explain::{Record, epoch::Epoch, screen};
-use std::{collections::BTreeMap, fmt, sync::Arc};
-use taonet_chain::{AccountId, Call, Event, Hash, Keypair, memory::MemoryChain, query, state::MemoryState};
+use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
+use taonet_chain::{
+    AccountId, Call, Event, Hash, Keypair, genesis::ParamText, memory::MemoryChain, query, state::MemoryState,
+};
 use taonet_consensus::{Mempool, MempoolError, Time};
-use taonet_subnets::amount::{Alpha, Tao};
+use taonet_subnets::{
+    ParseError,
+    amount::{Alpha, Tao},
+    neurons::registry::AnyTask,
+};
 
 /// The most blocks that [`Sim::until`] makes.
 const MAX_BLOCKS: u64 = 10_000;
@@ -52,10 +59,10 @@ impl Sim {
         Builder::default()
     }
 
-    /// The network of a description. Subnets that are not in `tasks` work on the built-in task.
+    /// Builds the network that `setup` describes. Subnets that are not in `tasks` work on the built-in task.
     ///
     /// # Errors
-    /// The description is not a network.
+    /// The description is invalid.
     pub fn new(setup: Setup, tasks: &BTreeMap<String, AnyTask>) -> Result<Sim, HarnessError> {
         let directory = Directory::in_process(setup)?;
         let chain = MemoryChain::new(&directory.genesis)?;
@@ -120,7 +127,7 @@ impl Sim {
         }
     }
 
-    /// Makes blocks until a condition holds, at most ten thousand. Returns the height.
+    /// Makes blocks until a condition holds, but no more than 10,000. Returns the height.
     ///
     /// # Errors
     /// The condition did not become true.
@@ -256,7 +263,7 @@ impl Sim {
         self.now.history.events()
     }
 
-    /// The events of a block that is kept.
+    /// The events of a block; none if the block is no longer kept.
     pub(crate) fn events_of(&self, height: u64) -> &[Event] {
         self.now.history.get(height).map_or(&[], |record| &record.events)
     }
@@ -269,7 +276,7 @@ impl Sim {
         Ok(screen::epoch(&self.epoch(subnet)?, false))
     }
 
-    /// The same explanation as data.
+    /// The explanation of [`Sim::explain_epoch`] as data.
     ///
     /// # Errors
     /// The subnet does not exist, no epoch has run, or its block is no longer kept.
@@ -316,5 +323,144 @@ impl SimState {
         let nonce = self.mempool.next_nonce(state, &key.account());
         let transaction = keys::sign(self.chain.genesis(), head.height, key, call, nonce, tip);
         self.mempool.insert(state, head.height + 1, transaction)
+    }
+}
+
+/// Describes a network step by step: first the whole network, then one subnet after another. If a step fails,
+/// [`Builder::build`] returns its error.
+#[derive(Clone, Default)]
+pub struct Builder {
+    setup: Setup,
+    pub(super) tasks: BTreeMap<String, AnyTask>,
+    error: Option<HarnessError>,
+}
+
+impl Builder {
+    /// Sets the parameters and the timing that the network starts from.
+    pub fn preset(mut self, preset: Preset) -> Builder {
+        self.setup.preset = preset;
+        self
+    }
+
+    /// Sets the seed of all random choices.
+    pub fn seed(mut self, seed: u64) -> Builder {
+        self.setup.seed = seed;
+        self
+    }
+
+    /// Sets the number of authorities.
+    pub fn authorities(mut self, authorities: u16) -> Builder {
+        self.setup.authorities = authorities;
+        self
+    }
+
+    /// Sets the least time between two blocks, in milliseconds.
+    pub fn slot_ms(mut self, slot_ms: u64) -> Builder {
+        self.setup.slot_ms = Some(slot_ms);
+        self
+    }
+
+    /// Sets a parameter of the last subnet, or of the network if there is no subnet yet.
+    pub fn param(mut self, name: &str, value: impl fmt::Display) -> Builder {
+        let params = match self.setup.subnets.last_mut() {
+            Some(subnet) => &mut subnet.params,
+            None => &mut self.setup.params,
+        };
+        params.insert(name.to_owned(), ParamText::from(value));
+        self
+    }
+
+    /// Adds an account with a balance in whole TAO.
+    pub fn account(mut self, name: &str, tao: u64) -> Builder {
+        self.setup.accounts.push(AccountSetup::new(name, tao));
+        self
+    }
+
+    /// Adds an account that trades on a subnet by a policy such as `whale:2000@100..200`.
+    pub fn trader(mut self, name: &str, tao: u64, subnet: &str, policy: &str) -> Builder {
+        if let Some(policy) = self.policy(policy) {
+            self.setup.accounts.push(AccountSetup::new(name, tao).trades(subnet, policy));
+        }
+        self
+    }
+
+    /// Adds a subnet. The following steps apply to it.
+    pub fn subnet(mut self, subnet: SubnetSetup) -> Builder {
+        self.setup.subnets.push(subnet);
+        self
+    }
+
+    /// Sets the owner of the last subnet: one of its neurons, or another participant.
+    pub fn owned_by(self, owner: &str) -> Builder {
+        self.last_subnet("an owner", |subnet| owner.clone_into(&mut subnet.owner))
+    }
+
+    /// Sets the task of the last subnet, a [`TaskRegistry`](super::TaskRegistry). The default is the built-in task.
+    pub fn work(mut self, task: impl Into<AnyTask>) -> Builder {
+        if let Some(subnet) = self.setup.subnets.last() {
+            self.tasks.insert(subnet.name.clone(), task.into());
+        }
+        self.last_subnet("a task", |_| ())
+    }
+
+    /// Adds a validator to the last subnet, with a stake in whole alpha, and a policy such as `honest` or `late:1`.
+    pub fn validator(mut self, name: &str, alpha: u64, policy: &str) -> Builder {
+        let Some(policy) = self.policy(policy) else { return self };
+        self.last_subnet("a validator", |subnet| {
+            subnet.validators.push(ValidatorSetup { policy, ..ValidatorSetup::new(name, alpha) });
+        })
+    }
+
+    /// Adds a miner to the last subnet. Its policy begins with the name of a method of the task.
+    pub fn miner(mut self, name: &str, policy: &str) -> Builder {
+        let Some(policy) = self.policy(policy) else { return self };
+        self.last_subnet("a miner", |subnet| {
+            subnet.miners.push(MinerSetup { policy, ..MinerSetup::new(name, "") });
+        })
+    }
+
+    /// Adds `count` miners to the last subnet, with one coldkey and the same policy: `name-1`, `name-2`, …
+    pub fn sybils(mut self, name: &str, count: u16, policy: &str) -> Builder {
+        let Some(policy) = self.policy(policy) else { return self };
+        self.last_subnet("a miner", |subnet| *subnet = subnet.clone().sybils(name, count, &policy))
+    }
+
+    /// The description.
+    ///
+    /// # Errors
+    /// The first error of any step.
+    pub fn setup(self) -> Result<Setup, HarnessError> {
+        self.error.map_or(Ok(self.setup), Err)
+    }
+
+    /// Builds the network as a single chain in this process.
+    ///
+    /// # Errors
+    /// The first error of any step, or an error in the description.
+    pub fn build(self) -> Result<Sim, HarnessError> {
+        let tasks = self.tasks.clone();
+        Sim::new(self.setup()?, &tasks)
+    }
+
+    fn policy<P: FromStr<Err = ParseError>>(&mut self, policy: &str) -> Option<P> {
+        policy.parse().map_err(|error| self.fail(HarnessError::Policy(error))).ok()
+    }
+
+    fn last_subnet(mut self, what: &'static str, change: impl FnOnce(&mut SubnetSetup)) -> Builder {
+        match self.setup.subnets.last_mut() {
+            Some(subnet) => change(subnet),
+            None => self.fail(HarnessError::NoSubnet(what)),
+        }
+        self
+    }
+
+    fn fail(&mut self, error: HarnessError) {
+        self.error.get_or_insert(error);
+    }
+}
+
+impl From<Setup> for Builder {
+    fn from(setup: Setup) -> Builder {
+        Builder { setup, ..Builder::default() }
     }
 }

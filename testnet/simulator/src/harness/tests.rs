@@ -438,7 +438,7 @@ fn a_minority_decides_nothing_and_catches_up() {
 
 #[test]
 fn participants_are_silent_while_their_node_is_down() {
-    let mut net = cluster(network().cluster().seat("val-a", "n3"));
+    let mut net = cluster(network().cluster().node_of("val-a", "n3"));
     net.run_blocks(12).expect("it runs");
     let updated = |net: &Cluster| {
         let view = net.view("n0").expect("it is up");

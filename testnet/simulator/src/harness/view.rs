@@ -1,13 +1,18 @@
-//! [`View`]: a network after some block, read by name. The numbers come from [`taonet_chain::query`]; ratios are added
-//! for comparisons.
+//! [`View`]: reads the state of a network after a block, with names in place of keys and netuids. The numbers come from
+//! [`taonet_chain::query`]; the view also gives them as floating-point numbers, which are easier to compare in tests.
 //!
 //! Rule: the last [`KEPT`] blocks are kept. An earlier state is computed when it is needed, from the current one and
 //! the values that later blocks have replaced.
 
-use super::{HarnessError, keys::Directory};
+use super::{
+    HarnessError,
+    keys::{KeyName, account, key, node, signs},
+    setup::Setup,
+};
 use crate::explain::{
-    self, Record,
+    self, Names, Record,
     epoch::{Epoch, epoch},
+    share_of_u16, whole,
 };
 use std::{
     collections::BTreeMap,
@@ -16,7 +21,7 @@ use std::{
     sync::Arc,
 };
 use taonet_chain::{
-    AccountId, Event, Hash, Network, Receipt,
+    AccountId, Call, Event, Genesis, Hash, Keypair, Network, Receipt,
     ledger::{stakes, subnets},
     query::{self, NeuronInfo, PoolInfo},
     state::{Changes, Overlay, StateRead},
@@ -74,10 +79,10 @@ impl<'a> View<'a> {
             name: self.name_of(&info.hotkey),
             uid: info.uid,
             stake: whole(info.stake_weight),
-            consensus: ratio(info.consensus),
-            incentive: ratio(info.incentive),
-            dividends: ratio(info.dividends),
-            trust: ratio(info.validator_trust),
+            consensus: share_of_u16(info.consensus),
+            incentive: share_of_u16(info.incentive),
+            dividends: share_of_u16(info.dividends),
+            trust: share_of_u16(info.validator_trust),
             emission: whole(info.emission.units()),
             info,
         };
@@ -131,7 +136,7 @@ impl<'a> View<'a> {
 
 /// The neurons of a subnet after a block.
 ///
-/// Its text is a table for people and for snapshot tests, the same on every machine.
+/// `Display` prints a table that is the same on every machine, so snapshot tests can use it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Metagraph {
     /// The name of the subnet.
@@ -145,21 +150,21 @@ pub struct Metagraph {
 /// A neuron. Ratios are between 0 and 1; `info` has the exact numbers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NeuronView {
-    /// Its name, or its shortened address if it is not in the description.
+    /// The neuron's name, or its shortened address if it is not in the description.
     pub name: String,
-    /// Its number.
+    /// The neuron's UID.
     pub uid: u16,
-    /// Its stake weight, in whole alpha.
+    /// The neuron's stake weight, in whole alpha.
     pub stake: f64,
-    /// The highest weight for it that enough stake supports.
+    /// The highest weight for this neuron that enough stake supports.
     pub consensus: f64,
-    /// Its share of the miners' emission.
+    /// The neuron's share of the miners' emission.
     pub incentive: f64,
-    /// Its share of the validators' emission.
+    /// The neuron's share of the validators' emission.
     pub dividends: f64,
-    /// The part of its weights that the consensus supports.
+    /// The validator trust: the part of the neuron's weights that the consensus supports.
     pub trust: f64,
-    /// The alpha that the last epoch emitted to it.
+    /// The alpha that the last epoch emitted to the neuron.
     pub emission: f64,
     /// The exact numbers.
     pub info: NeuronInfo,
@@ -220,22 +225,12 @@ impl fmt::Display for Metagraph {
 pub struct Pool {
     /// The price, in TAO for one alpha.
     pub price: f64,
-    /// The TAO in it.
+    /// The TAO in the pool.
     pub tao: f64,
-    /// The alpha in it.
+    /// The alpha in the pool.
     pub alpha: f64,
     /// The exact numbers.
     pub info: PoolInfo,
-}
-
-/// Converts units of 10^-9 to whole ones.
-fn whole(units: u64) -> f64 {
-    units as f64 / 1e9
-}
-
-/// Converts 65,535ths to a ratio.
-fn ratio(part: u16) -> f64 {
-    f64::from(part) / f64::from(u16::MAX)
 }
 
 /// The number of blocks that are kept: as many as a node keeps by default.
@@ -244,22 +239,22 @@ const KEPT: usize = 1_000;
 /// A call that was executed and succeeded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Done {
-    /// The height of the block that executed it.
+    /// The height of the block that executed the call.
     pub height: u64,
-    /// Its receipt.
+    /// The call's receipt.
     pub receipt: Receipt,
-    /// Its events.
+    /// The call's events.
     pub events: Vec<Event>,
 }
 
-/// A block, and the values before it of all entries that it changed.
+/// A block, and the previous value of each state entry that the block changed.
 #[derive(Debug)]
 struct PastBlock {
     record: Record,
     undo: Changes,
 }
 
-/// The last blocks by height. A copy shares them.
+/// The last blocks by height. Clones of the history share the blocks.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History(BTreeMap<u64, Arc<PastBlock>>);
 
@@ -281,7 +276,7 @@ impl History {
         self.0.iter().flat_map(|(height, past)| past.record.events.iter().map(|event| (*height, event)))
     }
 
-    /// The result of a transaction that was executed by the block at `height`.
+    /// The result of a transaction; `None` if no kept block up to `height` executed it.
     pub(super) fn outcome(&self, who: &str, id: &Hash, height: u64) -> Result<Option<Done>, HarnessError> {
         let found = self.0.range(..=height).rev().find_map(|(height, past)| {
             let receipt = past.record.receipts.iter().find(|receipt| receipt.transaction == *id)?;
@@ -294,7 +289,7 @@ impl History {
         }
     }
 
-    /// Explains the last epoch of a subnet before a view.
+    /// Explains the last epoch that a subnet ran up to the block of `view`.
     pub(super) fn last_epoch(&self, view: &View<'_>, subnet: &str) -> Result<Epoch, HarnessError> {
         let netuid = view.netuid(subnet)?;
         let height = subnets::state_of(view.state, netuid).unwrap_or_default().clock.last_step_block;
@@ -332,5 +327,79 @@ impl View<'_> {
         let network = Network { genesis: self.directory.id, branch: 0 };
         let trace = explain::trace(&network, before, self.state, block)?;
         Ok(epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)?)
+    }
+}
+
+/// A described network, with its genesis and the keys of its names.
+#[derive(Debug)]
+pub(super) struct Directory {
+    pub(super) setup: Setup,
+    pub(super) genesis: Genesis,
+    /// The hash of the genesis.
+    pub(super) id: Hash,
+    /// The names of all accounts.
+    pub(super) names: Names,
+}
+
+impl Directory {
+    pub(super) fn new(setup: Setup) -> Result<Directory, HarnessError> {
+        let genesis = setup.genesis()?;
+        let mut names = Names::default();
+        for name in setup.participants() {
+            names.add(account(name, KeyName::Cold), name);
+            names.add(setup.hotkey(name).ok(), name);
+        }
+        Ok(Directory { id: genesis.hash(), setup, genesis, names })
+    }
+
+    /// Like [`Directory::new`], but fails if a neuron has a shell command, which a simulation cannot run.
+    pub(super) fn in_process(setup: Setup) -> Result<Directory, HarnessError> {
+        let program = setup.members().find(|member| member.has_command).map(|member| member.name.to_owned());
+        match program {
+            Some(name) => Err(HarnessError::Program(name)),
+            None => Directory::new(setup),
+        }
+    }
+
+    /// The number of a subnet.
+    pub(super) fn netuid(&self, subnet: &str) -> Result<u16, HarnessError> {
+        let names = || self.setup.subnets.iter().map(|one| one.name.as_str());
+        let found = (1..).zip(names()).find(|(_, name)| *name == subnet);
+        found.map(|(netuid, _)| netuid).ok_or_else(|| HarnessError::unknown(subnet, "the subnets", names()))
+    }
+
+    /// The key with which a participant or a node signs a call.
+    pub(super) fn signer(&self, who: &str, call: &Call) -> Result<Keypair, HarnessError> {
+        self.key(who, signs(call))
+    }
+
+    /// The account of a participant or a node: its coldkey, except for names like `alice.hot`.
+    pub(super) fn account(&self, who: &str) -> Result<AccountId, HarnessError> {
+        match who.strip_suffix(".hot") {
+            Some(name) => self.setup.hotkey(name),
+            None => Ok(self.key(who, KeyName::Cold)?.account()),
+        }
+    }
+
+    fn key(&self, who: &str, default: KeyName) -> Result<Keypair, HarnessError> {
+        let node = node(who, self.setup.authorities);
+        if let Some(key) = node.filter(|_| !self.setup.participants().contains(who)) {
+            return Ok(key);
+        }
+        match who.rsplit_once('.') {
+            Some((name, "hot")) => key(name, KeyName::Hot),
+            Some((name, "cold")) => key(self.setup.owner(name), KeyName::Cold),
+            _ if default == KeyName::Hot => key(who, KeyName::Hot),
+            _ => key(self.setup.owner(who), KeyName::Cold),
+        }
+    }
+
+    /// The hotkey of a neuron of a subnet.
+    pub(super) fn neuron(&self, subnet: &str, name: &str) -> Result<AccountId, HarnessError> {
+        let setup = &self.setup.subnets[usize::from(self.netuid(subnet)?) - 1];
+        match setup.neurons().any(|neuron| neuron == name) {
+            true => self.setup.hotkey(name),
+            false => Err(HarnessError::unknown(name, "the neurons", setup.neurons())),
+        }
     }
 }

@@ -1,17 +1,21 @@
-//! The network of a scenario on a backend, and the calls that actions send to its chain.
+//! Backends, which run the network of a scenario and apply its actions.
 //!
-//! Two backends are here. The third runs real processes and belongs to the crate `taonet-testnet`.
+//! This file has the two simulated backends. The third backend runs real processes and belongs to the crate
+//! `taonet-testnet`.
 
-use super::{
-    file::{Action, AlphaAction, BackendKind, Scenario},
-    requests,
-};
+use super::file::{Action, AlphaAction, Amount, BackendKind, Names, Request, Requests, Scenario};
 use crate::{
     explain::epoch::Epoch,
-    harness::{AnyTask, Builder, Cluster, HarnessError, Setup, Sim, View, keys},
+    harness::{
+        AnyTask, Builder, Cluster, HarnessError, Setup, Sim, View,
+        keys::{self, SUDO},
+    },
     sim::Link,
 };
-use taonet_chain::{Call, ConsensusMode, Event, Hash, ledger::subnets::ROOT};
+use taonet_chain::{
+    AccountId, Authority, Call, ConsensusMode, Event, Hash, Inner,
+    ledger::{governance::HOLDERS, subnets::ROOT, swaps::coldkey_hash},
+};
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// Why one chain cannot run a scenario that needs a network.
@@ -20,7 +24,7 @@ pub(super) const NO_NETWORK: &str =
 
 /// A network that a scenario runs on.
 ///
-/// All methods fail if the network cannot continue, or if it breaks one of its own rules.
+/// All methods fail if the network cannot continue, or if a node violates the protocol.
 #[allow(clippy::missing_errors_doc)]
 pub trait Backend {
     /// The kind of the backend.
@@ -71,12 +75,7 @@ pub trait Backend {
         if action.is_fault() {
             return self.fault(action);
         }
-        let calls = match action {
-            Action::Send(all) | Action::Try(all) => {
-                requests::calls(all, self.setup()).map_err(HarnessError::Backend)?
-            }
-            _ => calls(action, self.setup())?.into_iter().map(|(who, call)| (who, call, Tao::ZERO)).collect(),
-        };
+        let calls = CallBuilder::new(self.setup()).of_action(action).map_err(HarnessError::Backend)?;
         for (who, call, tip) in calls {
             let sent = self.send(&who, call, tip);
             if !matches!(action, Action::Try(_)) {
@@ -85,70 +84,6 @@ pub trait Backend {
         }
         Ok(())
     }
-}
-
-/// The calls of an action other than `send` and `try`, each with its sender. Faults have none.
-fn calls(action: &Action, setup: &Setup) -> Result<Vec<(String, Call)>, HarnessError> {
-    let netuid = |name: &str| {
-        let index =
-            setup.subnet(name).ok_or_else(|| HarnessError::Backend(format!("unknown subnet `{name}`")))?;
-        Ok::<u16, HarnessError>(index as u16 + 1)
-    };
-    let hot = |name: &str| setup.hotkey(name);
-    let (sender, call) = match action {
-        Action::SetParam { subnet, name, value } => {
-            let netuid = subnet.as_deref().map(netuid).transpose()?;
-            (keys::SUDO, keys::set_param(netuid, name, value)?)
-        }
-        Action::Dissolve(subnet) => (keys::SUDO, Call::DissolveNetwork { netuid: netuid(subnet)? }),
-        Action::StakeMode => (keys::SUDO, Call::SetConsensusMode { mode: ConsensusMode::Stake }),
-        Action::Stand(nodes) => {
-            let calls = nodes.iter().map(|(node, tao)| stand(node, *tao, setup));
-            return Ok(calls.collect::<Result<Vec<_>, _>>()?.concat());
-        }
-        Action::Claim(all) => {
-            return Ok(all
-                .iter()
-                .map(|who| (who.clone(), Call::ClaimRoot { subnets: [1].into() }))
-                .collect());
-        }
-        Action::LeaveRoot(who) => {
-            (who.as_str(), Call::RemoveStakeFullLimit { hotkey: hot(who)?, netuid: ROOT, limit: None })
-        }
-        Action::WaiveTake(who) => (who.as_str(), Call::DecreaseTake { hotkey: hot(who)?, take: 0 }),
-        Action::SetChild { parent, child } => {
-            let children = vec![(u64::MAX, hot(child)?)];
-            (parent.as_str(), Call::SetChildren { hotkey: hot(parent)?, netuid: 1, children })
-        }
-        Action::Lock(AlphaAction { from, to, alpha }) => {
-            (from.as_str(), Call::LockStake { hotkey: hot(to)?, netuid: 1, amount: *alpha })
-        }
-        Action::TransferStake(AlphaAction { from, to, alpha }) => {
-            let call = Call::TransferStake {
-                destination_coldkey: keys::cold(to)?,
-                hotkey: hot(from)?,
-                origin_netuid: 1,
-                destination_netuid: 1,
-                amount: *alpha,
-                min_received: Alpha::ZERO,
-            };
-            (from.as_str(), call)
-        }
-        _ => return Ok(Vec::new()),
-    };
-    Ok(vec![(sender.to_owned(), call)])
-}
-
-/// A node becomes its own owner, stakes to itself, and becomes a candidate.
-fn stand(node: &str, amount: Tao, setup: &Setup) -> Result<Vec<(String, Call)>, HarnessError> {
-    let key = keys::node(node, setup.authorities);
-    let hotkey = key.ok_or_else(|| HarnessError::Backend(format!("unknown node `{node}`")))?.account();
-    let calls = [
-        Call::TryAssociateHotkey { hotkey },
-        Call::AddStake { hotkey, netuid: ROOT, amount },
-        Call::JoinAuthorities { hotkey },
-    ];
-    Ok(calls.map(|call| (node.to_owned(), call)).to_vec())
 }
 
 /// A [`Sim`] as a backend.
@@ -234,7 +169,7 @@ impl Backend for SimBackend {
 
 /// A [`Cluster`] as a backend.
 ///
-/// Facts are read from the first node that has the highest block. The sudo account uses that node too.
+/// The backend reads facts from the first node that has the highest block, and sends the calls of actions to that node.
 pub struct ClusterBackend {
     cluster: Cluster,
     started: u64,
@@ -255,7 +190,7 @@ impl ClusterBackend {
         Ok(ClusterBackend { started: cluster.time(), cluster, names, link })
     }
 
-    /// The running node with the highest block, and this block.
+    /// The name and the height of the first running node that has the highest block.
     fn first(&self) -> (&str, u64) {
         let up = self.names.iter().filter(|name| self.cluster.view(name).is_ok());
         let heights = up.map(|name| (name.as_str(), self.cluster.finalized(name).unwrap_or(0)));
@@ -338,7 +273,184 @@ impl Backend for ClusterBackend {
     }
 }
 
-/// A link without settings is as fast as the simulator allows.
+/// A link without settings becomes [`Link::CALM`], a fast local network.
 fn link_of(link: &Link) -> Link {
     if *link == Link::default() { Link::CALM } else { *link }
+}
+
+/// The amount that is staked in addition to a lock, because a share pool rounds a stake down.
+const ROUNDING: Tao = Tao::new(1_000);
+
+/// The name of a sender, its call, and its tip.
+type Submission = (String, Call, Tao);
+
+/// Converts actions to calls, and the names in them to keys. An error describes the first invalid name or value.
+///
+/// The name `sudo` stands for the key that governs when the network starts, and `holders` for governance by vote.
+pub(super) struct CallBuilder<'a> {
+    setup: &'a Setup,
+    names: Names<'a>,
+}
+
+impl<'a> CallBuilder<'a> {
+    pub(super) fn new(setup: &'a Setup) -> CallBuilder<'a> {
+        CallBuilder { setup, names: Names::of(setup) }
+    }
+
+    /// The calls of an action. A fault has no calls.
+    pub(super) fn of_action(&self, action: &Action) -> Result<Vec<Submission>, String> {
+        let mut calls = Vec::new();
+        let mut add = |sender: &str, call| calls.push((sender.to_owned(), call, Tao::ZERO));
+        match action {
+            Action::Send(all) | Action::Try(all) => return self.of_requests(all),
+            Action::SetParam { subnet, name, value } => add(SUDO, self.set_param(subnet, name, value)?),
+            Action::Dissolve(subnet) => add(SUDO, Call::DissolveNetwork { netuid: self.netuid(subnet)? }),
+            Action::StakeMode => add(SUDO, Call::SetConsensusMode { mode: ConsensusMode::Stake }),
+            Action::Stand(nodes) => {
+                for (node, &amount) in nodes {
+                    let hotkey = self.authority(node)?.id;
+                    add(node, Call::TryAssociateHotkey { hotkey });
+                    add(node, Call::AddStake { hotkey, netuid: ROOT, amount });
+                    add(node, Call::JoinAuthorities { hotkey });
+                }
+            }
+            Action::Claim(all) => {
+                all.iter().for_each(|who| add(who, Call::ClaimRoot { subnets: [1].into() }));
+            }
+            Action::LeaveRoot(who) => {
+                add(who, Call::RemoveStakeFullLimit { hotkey: self.hot(who)?, netuid: ROOT, limit: None });
+            }
+            Action::WaiveTake(who) => add(who, Call::DecreaseTake { hotkey: self.hot(who)?, take: 0 }),
+            Action::SetChild { parent, child } => {
+                let children = vec![(u64::MAX, self.hot(child)?)];
+                add(parent, Call::SetChildren { hotkey: self.hot(parent)?, netuid: 1, children });
+            }
+            Action::Lock(AlphaAction { from, to, alpha }) => {
+                add(from, Call::LockStake { hotkey: self.hot(to)?, netuid: 1, amount: *alpha });
+            }
+            Action::TransferStake(AlphaAction { from, to, alpha }) => {
+                let to = keys::cold(to).map_err(|error| error.to_string())?;
+                add(from, transfer_stake(to, self.hot(from)?, 1, *alpha));
+            }
+            _ => {}
+        }
+        Ok(calls)
+    }
+
+    fn of_requests(&self, requests: &Requests) -> Result<Vec<Submission>, String> {
+        let mut calls = Vec::new();
+        for (sender, requests) in requests {
+            let name = self.name(sender)?;
+            for request in requests {
+                let tip = if let Request::Tip(tao) = request { tao.0 } else { Tao::ZERO };
+                calls.extend(
+                    self.calls(sender, request)?.into_iter().map(|call| (name.to_owned(), call, tip)),
+                );
+            }
+        }
+        Ok(calls)
+    }
+
+    fn set_param(&self, subnet: &Option<String>, name: &str, value: &str) -> Result<Call, String> {
+        let netuid = subnet.as_ref().map(|name| self.netuid(name)).transpose()?;
+        keys::set_param(netuid, name, value).map_err(|error| error.to_string())
+    }
+
+    fn name<'n>(&self, name: &'n str) -> Result<&'n str, String> {
+        match self.names.participant(name) {
+            Err(_) if name == "sudo" => Ok(SUDO),
+            known => known.map(|()| name),
+        }
+    }
+
+    fn cold(&self, name: &str) -> Result<AccountId, String> {
+        keys::cold(self.setup.owner(self.name(name)?)).map_err(|error| error.to_string())
+    }
+
+    fn hot(&self, name: &str) -> Result<AccountId, String> {
+        self.setup.hotkey(self.name(name)?).map_err(|error| error.to_string())
+    }
+
+    fn netuid(&self, name: &str) -> Result<u16, String> {
+        self.names.subnet(name).map(|()| self.setup.subnet(name).unwrap_or_default() as u16 + 1)
+    }
+
+    fn authority(&self, node: &str) -> Result<Authority, String> {
+        let id = keys::node(node, self.setup.authorities).map(|key| key.account()).unwrap_or_default();
+        self.names.node(node).map(|()| Authority { id, power: 1 })
+    }
+
+    fn proposal(&self, sender: &str, requests: &[Request]) -> Result<Call, String> {
+        if requests.iter().any(|request| matches!(request, Request::Tip(_))) {
+            return Err("a proposal cannot contain a tip".to_owned());
+        }
+        let calls: Result<Vec<_>, _> = requests.iter().map(|request| self.calls(sender, request)).collect();
+        let calls: Option<_> = calls?.into_iter().flatten().map(Inner::new).collect();
+        Ok(Call::Propose { calls: calls.ok_or("a proposal cannot contain another proposal")? })
+    }
+
+    fn calls(&self, sender: &str, request: &Request) -> Result<Vec<Call>, String> {
+        use Request::*;
+        let (netuid, aye) = (ROOT, matches!(request, Aye(_) | HotkeyAye(_)));
+        let call = match request {
+            Transfer { to, tao } => Call::Transfer { to: self.cold(to)?, amount: tao.0 },
+            TransferAll(to) => Call::TransferAll { to: self.cold(to)?, keep_alive: false },
+            Tip(_) => Call::Remark { bytes: Vec::new() },
+            StakeOnRoot { hotkey, tao } => {
+                Call::AddStake { hotkey: self.hot(hotkey)?, netuid, amount: tao.0 }
+            }
+            LockOnRoot { hotkey, tao: Amount(tao) } => {
+                let (hotkey, amount) = (self.hot(hotkey)?, Alpha::new(tao.units()));
+                let stake = Call::AddStake { hotkey, netuid, amount: tao.saturating_add(ROUNDING) };
+                return Ok(vec![stake, Call::LockStake { hotkey, netuid, amount }]);
+            }
+            GiveRootStake { to, hotkey, tao } => {
+                transfer_stake(self.cold(to)?, self.hot(hotkey)?, ROOT, Alpha::new(tao.0.units()))
+            }
+            UnstakeAll(hotkey) => Call::UnstakeAll { hotkey: self.hot(hotkey)?, min_received: Tao::ZERO },
+            MoveLock(hotkey) => Call::MoveLock { destination_hotkey: self.hot(hotkey)?, netuid },
+            AcceptLocks => Call::SetRejectLockedAlpha { enabled: false },
+            Guard { daily, rescuer } => Call::SetGuard {
+                daily: daily.map(|daily| daily.0),
+                rescuer: rescuer.as_ref().map(|name| self.cold(name)).transpose()?,
+            },
+            Freeze(name) => Call::FreezeColdkey { coldkey: self.cold(name)? },
+            AnnounceSwap(to) => Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&self.cold(to)?) },
+            SwapColdkey { from, to } => {
+                Call::SwapColdkey { old_coldkey: self.cold(from)?, new_coldkey: self.cold(to)? }
+            }
+            EnterSafeMode => Call::EnterSafeMode,
+            LeaveSafeMode => Call::LeaveSafeMode,
+            HandOver(to) => Call::HandOver { to: if to == "holders" { HOLDERS } else { self.cold(to)? } },
+            AcceptGovernance => Call::AcceptGovernance,
+            SetGuardian(name) => Call::SetGuardian { guardian: Some(self.cold(name)?) },
+            Propose(requests) => self.proposal(sender, requests)?,
+            &(Aye(proposal) | Nay(proposal)) => Call::Vote { proposal, aye },
+            &(HotkeyAye(proposal) | HotkeyNay(proposal)) => {
+                Call::VoteAsHotkey { proposal, hotkey: self.hot(sender)?, aye }
+            }
+            &Withdraw(proposal) => Call::WithdrawProposal { proposal },
+            &Veto(proposal) => Call::VetoProposal { proposal },
+            SetParam { subnet, name, value } => self.set_param(subnet, name, value)?,
+            SetAuthorities(nodes) => Call::SetAuthorities {
+                authorities: nodes.iter().map(|node| self.authority(node)).collect::<Result<_, _>>()?,
+            },
+            Dissolve(subnet) => Call::DissolveNetwork { netuid: self.netuid(subnet)? },
+            Remark(text) => Call::Remark { bytes: text.clone().into() },
+        };
+        Ok(vec![call])
+    }
+}
+
+/// The call that gives stake to another coldkey, on the same subnet and with the same hotkey.
+fn transfer_stake(destination_coldkey: AccountId, hotkey: AccountId, netuid: u16, amount: Alpha) -> Call {
+    let (origin_netuid, destination_netuid, min_received) = (netuid, netuid, Alpha::ZERO);
+    Call::TransferStake {
+        destination_coldkey,
+        hotkey,
+        origin_netuid,
+        destination_netuid,
+        amount,
+        min_received,
+    }
 }

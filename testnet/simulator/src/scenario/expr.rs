@@ -8,20 +8,19 @@
 //! 1. Values are numbers, quoted strings and booleans. A call returns a fact of the network at the time of the
 //!    evaluation.
 //! 2. Precedence, lowest first: `||`, `&&`, `!`, comparisons (`<` `<=` `>` `>=` `==` `!=`, which do not chain), `+`
-//!    `-`, `*` `/`, the sign. `min`, `max` and `abs` are functions of numbers.
+//!    `-`, `*` `/`, unary `-`. `min`, `max` and `abs` are functions of numbers.
 //! 3. Both sides of `&&` and `||` are always evaluated, so that a failure is reported with all its facts.
-//! 4. A division by zero is an error, not a number.
+//! 4. A division by zero is an error.
 //! 5. Every error has its position in the text.
 //!
-//! Numbers are floating-point. The exact invariants of the ledger are one fact, `supply_conserved()`.
-//! The parser has one function per level of precedence.
+//! Numbers are floating-point. To check the invariants of the ledger exactly, use the fact `supply_conserved()`.
 
 use std::{fmt, mem::discriminant};
 
 /// The largest length of an assertion, in bytes.
 pub const MAX_LENGTH: usize = 1_000;
 
-/// The deepest nesting of parentheses, signs and calls: the parser is recursive.
+/// The deepest nesting of parentheses, unary operators and calls. The limit protects the stack of the recursive parser.
 pub const MAX_DEPTH: usize = 32;
 
 /// An assertion, or a part of one. `at` is its first byte in the text.
@@ -112,7 +111,7 @@ impl ExprError {
 }
 
 impl Expr {
-    /// The first byte.
+    /// The byte offset of the expression's operator or call in the text; 0 for a literal.
     pub fn at(&self) -> usize {
         match self {
             Expr::Literal(_) => 0,
@@ -137,7 +136,8 @@ impl Expr {
         }
     }
 
-    /// Adds the facts that it names to `seen`, except those that no plot shows and those without a value now.
+    /// Evaluates the facts in this expression and adds them to `seen`, for plots. Leaves out facts that no plot shows,
+    /// and facts that have no value now.
     pub(super) fn observe(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) {
         let _ = self.each_call(&mut |call| {
             if !["supply_conserved", "height", "at_block"].contains(&call.name.as_str()) {
@@ -213,9 +213,9 @@ pub trait Facts {
 /// The result of an assertion.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Evaluation {
-    /// Whether it holds.
+    /// Whether the assertion holds.
     pub holds: bool,
-    /// The facts that it depends on, as they are written, and their values; each once.
+    /// The facts that the assertion depends on, such as `stake('val')`, with their values. Each fact is listed once.
     pub facts: Vec<(String, Value)>,
 }
 

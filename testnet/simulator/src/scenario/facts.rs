@@ -1,17 +1,20 @@
 //! The facts of a network that assertions can use, and how each is read from the chain's state.
 //!
 //! Rules:
-//! 1. A fact of a neuron takes the neuron's name. If the name is used on several subnets, the subnet's name comes
-//!    first; otherwise it is the first subnet.
-//! 2. A neuron that is not registered, or a subnet that does not exist, has and earns 0. `registered` and `exists` tell
-//!    whether it is there.
+//! 1. A fact of a neuron takes the neuron's name. The name of a subnet may come before it, and defaults to the first
+//!    subnet.
+//! 2. Numbers of a neuron that is not registered, or of a subnet that does not exist, are 0. The facts `registered` and
+//!    `exists` detect these cases.
 //! 3. Amounts are in TAO or alpha; shares and scores are from 0 to 1.
 
 use super::{
     backend::Backend,
     expr::{Facts, Value},
 };
-use crate::harness::{View, keys};
+use crate::{
+    explain::{share_of_u16, whole},
+    harness::{View, keys},
+};
 use std::fmt;
 use taonet_chain::{
     AccountId, DevOptions, Keypair,
@@ -28,9 +31,6 @@ use taonet_chain::{
 };
 use taonet_subnets::halving::block_emission;
 
-/// Base units of one TAO or alpha.
-const RAO: f64 = 1e9;
-
 /// The kind of an argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -44,33 +44,33 @@ pub(super) enum Kind {
 pub(super) struct Fact(pub(super) &'static str, Read);
 
 enum Read {
-    Network(fn(&Now<'_>) -> Option<f64>),
+    Network(fn(&Current<'_>) -> Option<f64>),
     /// A truth value or a text.
     State(fn(&View<'_>) -> Value),
-    /// Of a proposal, if the chain has it.
+    /// A value of a proposal. The function gets `None` if the proposal does not exist.
     Proposal(fn(Option<Proposal>) -> Value),
     Voice,
     AtBlock,
-    Node(fn(&Now<'_>, &str) -> Option<f64>),
+    Node(fn(&Current<'_>, &str) -> Option<f64>),
     Subnet(fn(&SubnetInfo) -> f64),
     SubnetExists,
-    /// Of a coldkey.
+    /// A number of a coldkey.
     Account(fn(&dyn StateRead, &AccountId) -> f64),
-    /// Of a neuron, with all neurons of its subnet.
+    /// A number of a neuron. The function also gets all neurons of the subnet.
     Neuron(fn(&NeuronInfo, &[NeuronInfo]) -> f64),
     NeuronIs(fn(&NeuronInfo) -> bool),
-    /// An amount in base units, of a hotkey on a subnet.
+    /// An amount that a hotkey has on a subnet, in base units.
     Hotkey(fn(&View<'_>, u16, &AccountId) -> u64),
 }
 
 const FACTS: &[Fact] = &[
-    Fact("incentive", Read::Neuron(|neuron, _| share(neuron.incentive))),
-    Fact("dividends", Read::Neuron(|neuron, _| share(neuron.dividends))),
-    Fact("consensus", Read::Neuron(|neuron, _| share(neuron.consensus))),
-    Fact("validator_trust", Read::Neuron(|neuron, _| share(neuron.validator_trust))),
+    Fact("incentive", Read::Neuron(|neuron, _| share_of_u16(neuron.incentive))),
+    Fact("dividends", Read::Neuron(|neuron, _| share_of_u16(neuron.dividends))),
+    Fact("consensus", Read::Neuron(|neuron, _| share_of_u16(neuron.consensus))),
+    Fact("validator_trust", Read::Neuron(|neuron, _| share_of_u16(neuron.validator_trust))),
     // The alpha that the last epoch paid to the neuron, its staked alpha, and its share of all staked alpha.
-    Fact("emission", Read::Neuron(|neuron, _| neuron.emission.units() as f64 / RAO)),
-    Fact("stake", Read::Neuron(|neuron, _| neuron.alpha_stake.units() as f64 / RAO)),
+    Fact("emission", Read::Neuron(|neuron, _| whole(neuron.emission.units()))),
+    Fact("stake", Read::Neuron(|neuron, _| whole(neuron.alpha_stake.units()))),
     Fact("stake_share", Read::Neuron(stake_share)),
     // The TAO that a miner has collected from customers.
     Fact(
@@ -81,45 +81,53 @@ const FACTS: &[Fact] = &[
     Fact("conviction", Read::Hotkey(conviction)),
     Fact("registered", Read::NeuronIs(|_| true)),
     Fact("permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
-    // The free TAO of a coldkey, and the same with its stake at the current prices.
+    // The free TAO of a coldkey, and its free TAO plus its stake at the current prices.
     Fact("balance", Read::Account(balance)),
     Fact("wealth", Read::Account(|state, coldkey| balance(state, coldkey) + stake_value(state, coldkey))),
-    Fact("price", Read::Subnet(|subnet| subnet.pool.price.rao as f64 / RAO)),
-    Fact("pool_tao", Read::Subnet(|subnet| subnet.pool.tao.units() as f64 / RAO)),
-    Fact("pool_alpha", Read::Subnet(|subnet| subnet.pool.alpha.units() as f64 / RAO)),
+    Fact("price", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
+    Fact("pool_tao", Read::Subnet(|subnet| whole(subnet.pool.tao.units()))),
+    Fact("pool_alpha", Read::Subnet(|subnet| whole(subnet.pool.alpha.units()))),
     Fact("neurons", Read::Subnet(|subnet| f64::from(subnet.neurons))),
     Fact("epochs", Read::Subnet(|subnet| subnet.epochs.ran as f64)),
     Fact("exists", Read::SubnetExists),
     Fact(
         "issuance",
-        Read::Network(|now| Some(issuance::issuance(now.view.state()).total.units() as f64 / RAO)),
+        Read::Network(|current| Some(whole(issuance::issuance(current.view.state()).total.units()))),
     ),
     // The TAO that the next block mints.
     Fact(
         "block_emission",
-        Read::Network(|now| {
-            Some(block_emission(issuance::issuance(now.view.state()).total).units() as f64 / RAO)
+        Read::Network(|current| {
+            Some(whole(block_emission(issuance::issuance(current.view.state()).total).units()))
         }),
     ),
     // Whether all invariants of the ledger hold, to the last unit.
     Fact("supply_conserved", Read::State(|view| Value::Truth(violations(view.state()).is_empty()))),
-    Fact("height", Read::Network(|now| Some(now.view.height() as f64))),
+    Fact("height", Read::Network(|current| Some(current.view.height() as f64))),
     Fact("at_block", Read::AtBlock),
-    // The last block of a node, and the distance in blocks between the first and the last node.
+    // The last block of a node, and the distance in blocks between the highest and the lowest node.
     Fact(
         "finalized",
-        Read::Node(|now, name| {
-            now.backend.nodes().into_iter().find(|(known, _)| known == name).map(|(_, height)| height as f64)
+        Read::Node(|current, name| {
+            current
+                .backend
+                .nodes()
+                .into_iter()
+                .find(|(known, _)| known == name)
+                .map(|(_, height)| height as f64)
         }),
     ),
     Fact(
         "finalized_spread",
-        Read::Network(|now| {
-            let heights: Vec<u64> = now.backend.nodes().into_iter().map(|(_, height)| height).collect();
+        Read::Network(|current| {
+            let heights: Vec<u64> = current.backend.nodes().into_iter().map(|(_, height)| height).collect();
             Some((heights.iter().max()? - heights.iter().min()?) as f64)
         }),
     ),
-    Fact("authorities", Read::Network(|now| Some(authorities::authorities(now.view.state()).len() as f64))),
+    Fact(
+        "authorities",
+        Read::Network(|current| Some(authorities::authorities(current.view.state()).len() as f64)),
+    ),
     // A node's share of the voting power.
     Fact("power", Read::Node(power)),
     Fact("governance", Read::State(who_governs)),
@@ -154,7 +162,8 @@ impl Fact {
         }
     }
 
-    /// The kinds of this number of arguments; `None` if it is wrong. A leading subnet may be omitted.
+    /// The kinds of the arguments if the fact is called with `given` arguments; `None` if that number is wrong. A
+    /// leading subnet may be omitted.
     pub(super) fn arguments(&self, given: usize) -> Option<&'static [Kind]> {
         let all = self.all_arguments();
         match all.len().checked_sub(given)? {
@@ -165,7 +174,7 @@ impl Fact {
     }
 }
 
-/// The usage of the fact.
+/// Prints how the fact is called, such as `incentive(['subnet'], 'name')`.
 impl fmt::Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let word = |kind: &Kind| match kind {
@@ -179,12 +188,12 @@ impl fmt::Display for Fact {
 }
 
 /// A network after its last block.
-pub(super) struct Now<'a> {
+pub(super) struct Current<'a> {
     pub(super) backend: &'a dyn Backend,
     pub(super) view: View<'a>,
 }
 
-impl Facts for Now<'_> {
+impl Facts for Current<'_> {
     fn fact(&self, name: &str, arguments: &[Value]) -> Result<Value, String> {
         let value = Fact::by_name(name).and_then(|fact| self.read(&fact.1, arguments));
         value.ok_or_else(|| {
@@ -194,7 +203,7 @@ impl Facts for Now<'_> {
     }
 }
 
-impl Now<'_> {
+impl Current<'_> {
     fn read(&self, read: &Read, arguments: &[Value]) -> Option<Value> {
         let state = self.view.state();
         let netuid = |name: &String| self.view.netuid(name).ok();
@@ -206,7 +215,7 @@ impl Now<'_> {
             }
             (Read::Voice, [Value::Text(who)]) => {
                 let voice = proposals::voice_of(state, &self.view.account(who).ok()?, self.view.height());
-                Value::Number(voice.units() as f64 / RAO)
+                Value::Number(whole(voice.units()))
             }
             (Read::AtBlock, [Value::Number(block)]) => Value::Truth(self.view.height() as f64 >= *block),
             (Read::Node(read), [Value::Text(node)]) => Value::Number(read(self, node)?),
@@ -238,7 +247,7 @@ impl Now<'_> {
         let neuron = neurons::uid(state, netuid, &hotkey).and_then(|uid| all.get(usize::from(uid)));
         match read {
             Read::Neuron(read) => Some(Value::Number(neuron.map_or(0.0, |neuron| read(neuron, &all)))),
-            Read::Hotkey(read) => Some(Value::Number(read(&self.view, netuid, &hotkey) as f64 / RAO)),
+            Read::Hotkey(read) => Some(Value::Number(whole(read(&self.view, netuid, &hotkey)))),
             Read::NeuronIs(is) => Some(Value::Truth(neuron.is_some_and(is))),
             _ => None,
         }
@@ -254,15 +263,11 @@ fn who_governs(view: &View<'_>) -> Value {
 }
 
 fn votes(proposal: Option<Proposal>, aye: bool) -> Value {
-    Value::Number(proposal.map_or(0.0, |proposal| proposal.votes(aye).units() as f64 / RAO))
-}
-
-fn share(of_u16: u16) -> f64 {
-    f64::from(of_u16) / f64::from(u16::MAX)
+    Value::Number(proposal.map_or(0.0, |proposal| whole(proposal.votes(aye).units())))
 }
 
 fn stake_share(neuron: &NeuronInfo, all: &[NeuronInfo]) -> f64 {
-    let stake = |neuron: &NeuronInfo| neuron.alpha_stake.units() as f64 / RAO;
+    let stake = |neuron: &NeuronInfo| whole(neuron.alpha_stake.units());
     let sum: f64 = all.iter().map(stake).sum();
     if sum > 0.0 { stake(neuron) / sum } else { 0.0 }
 }
@@ -278,28 +283,26 @@ fn conviction(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
 }
 
 fn balance(state: &dyn StateRead, coldkey: &AccountId) -> f64 {
-    accounts::balance(state, coldkey).units() as f64 / RAO
+    whole(accounts::balance(state, coldkey).units())
 }
 
 /// All stake of a coldkey at the current prices.
 fn stake_value(state: &dyn StateRead, coldkey: &AccountId) -> f64 {
     let price = |netuid| match query::subnet(state, netuid) {
-        Some(subnet) if netuid != subnets::ROOT => subnet.pool.price.rao as f64 / RAO,
+        Some(subnet) if netuid != subnets::ROOT => whole(subnet.pool.price.rao),
         Some(_) => 1.0,
         None => 0.0,
     };
     let of_hotkey = |hotkey: &AccountId| -> f64 {
-        let stake =
-            |netuid| stakes::stake(state, netuid, hotkey, coldkey).units() as f64 / RAO * price(netuid);
+        let stake = |netuid| whole(stakes::stake(state, netuid, hotkey, coldkey).units()) * price(netuid);
         subnets::netuids(state).into_iter().map(stake).sum()
     };
     stakes::staking_hotkeys(state, coldkey).iter().map(of_hotkey).sum()
 }
 
-fn power(now: &Now<'_>, node: &str) -> Option<f64> {
-    let set = authorities::authorities(now.view.state());
+fn power(current: &Current<'_>, node: &str) -> Option<f64> {
+    let set = authorities::authorities(current.view.state());
     let uri = DevOptions::authority_uri(node.strip_prefix('n')?.parse().ok()?);
     let account = Keypair::from_uri(&uri).ok()?.account();
-    let all: u128 = set.iter().map(|authority| u128::from(authority.power)).sum();
-    Some(set.power(&account) as f64 / all.max(1) as f64)
+    Some(set.power(&account) as f64 / set.total().max(1) as f64)
 }

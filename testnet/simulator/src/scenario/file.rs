@@ -1,4 +1,4 @@
-//! The format of scenario files: TOML, with names for everything.
+//! The format of scenario files: TOML in which subnets, participants and nodes have names.
 //!
 //! ```toml
 //! schema = 1
@@ -20,9 +20,10 @@
 //! ```
 //!
 //! Rules:
-//! 1. Omitted values are those of a development network that is active from its first block.
-//! 2. An unknown key, name or fact is an error with its position and the nearest known name ([`super::validate`]).
-//! 3. Nodes are called `n0`, `n1`, …; the first are the authorities.
+//! 1. Omitted values are those of a development network whose subnets trade and emit from the first block on.
+//! 2. An unknown key, name or fact is an error. The error gives the position and the most similar known name
+//!    ([`mod@super::read`]).
+//! 3. Nodes are called `n0`, `n1`, …; the authorities come first.
 //! 4. A scenario may name one change that must make it fail. This shows that its assertions can fail.
 //! 5. A network file has only the keys that describe the network. With `setup = "FILE"`, a scenario takes its network
 //!    from such a file.
@@ -50,7 +51,7 @@ pub const SCHEMA: u32 = 1;
 pub struct Scenario {
     /// The version of the format: 1.
     pub schema: u32,
-    /// The name of the scenario, its report and its bundle.
+    /// The name of the scenario. The files of its results are named after it.
     pub name: Spanned<String>,
     /// A short description.
     #[serde(default)]
@@ -58,7 +59,8 @@ pub struct Scenario {
     /// The seed of all randomness.
     #[serde(default)]
     pub seed: u64,
-    /// The backend, unless the command line chooses another. With custom programs the default is processes.
+    /// The backend, unless the command line chooses another one. If a neuron is a custom program, the default is
+    /// `processes`.
     #[serde(default)]
     pub on: BackendKind,
     /// The nodes and their links.
@@ -108,7 +110,7 @@ impl NetworkFile {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum BackendKind {
-    /// One chain in this process: the fastest, without links and node faults.
+    /// One chain in this process. This backend is the fastest, but has no links or nodes that could fail.
     #[default]
     Sim,
     /// One replica per node over a simulated network.
@@ -125,7 +127,7 @@ pub struct NetworkSettings {
     pub preset: Preset,
     /// Number of nodes that make blocks.
     pub authorities: u16,
-    /// Milliseconds between two blocks, if not the preset's.
+    /// The milliseconds between two blocks; by default those of the preset.
     pub slot_ms: Option<u64>,
     /// Parameters of the whole network, by name.
     pub params: ParamTexts,
@@ -170,7 +172,7 @@ pub enum Until {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ScheduledAction {
-    /// The action follows this block.
+    /// The action happens after this block.
     pub block: u64,
     /// The action.
     #[serde(rename = "do")]
@@ -199,7 +201,7 @@ pub enum Action {
         subnet: Option<String>,
         /// The parameter's name.
         name: String,
-        /// Its value, written as on the command line.
+        /// The parameter's value, written as on the command line.
         value: String,
     },
     /// The sudo account dissolves a subnet.
@@ -220,11 +222,11 @@ pub enum Action {
     WaiveTake(String),
     /// A participant locks alpha for a neuron.
     Lock(AlphaAction),
-    /// A neuron gives alpha that it has staked with itself to another participant.
+    /// A neuron transfers alpha from its own stake to another participant.
     TransferStake(AlphaAction),
     /// Participants send calls. If the mempool refuses one, the run ends with an error.
     Send(Requests),
-    /// The same for calls that may be refused, such as those of a thief.
+    /// Like `Send`, but the run continues if the mempool refuses a call, such as the call of a thief.
     Try(Requests),
 }
 
@@ -245,7 +247,7 @@ pub struct AlphaAction {
 pub struct Assertion {
     /// The condition, in the language of [`super::expr`].
     pub expr: String,
-    /// When it is checked.
+    /// When the assertion is checked.
     #[serde(default)]
     pub when: When,
     /// An explanation for the report.
@@ -280,12 +282,13 @@ pub struct ReportSettings {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Change {
-    /// The changed value: keys and indices from 0, joined by dots, such as `subnet.0.validators.1.policy`.
+    /// The path of the value to change. A path joins keys and indices (from 0) with dots, such as
+    /// `subnet.0.validators.1.policy`.
     pub path: String,
     /// The new value; if omitted, the old one is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<toml::Value>,
-    /// Why the scenario must fail with it.
+    /// Why the scenario must fail with this change.
     pub about: String,
 }
 
@@ -308,7 +311,7 @@ impl Scenario {
         NetworkFile { seed: self.seed, network: self.network.clone(), account, subnet }
     }
 
-    /// Whether it needs links or several nodes.
+    /// Whether the scenario needs links or several nodes.
     pub fn needs_network(&self) -> bool {
         let has_faults = self.actions.iter().any(|scheduled| scheduled.action.is_fault());
         has_faults || self.network.link != Link::default()
@@ -316,7 +319,7 @@ impl Scenario {
 }
 
 impl Action {
-    /// Whether it changes nodes or links rather than the state of the chain.
+    /// Whether the action changes nodes or links rather than the state of the chain.
     pub fn is_fault(&self) -> bool {
         use Action::{Crash, Heal, Link, Partition, Start};
         matches!(self, Partition(_) | Heal | Crash(_) | Start(_) | Link { .. })
@@ -361,7 +364,7 @@ impl fmt::Display for BackendKind {
 /// The requests of each sender, in the order in which it sends them.
 pub type Requests = BTreeMap<String, Vec<Request>>;
 
-/// What a participant asks the chain for. The chapter on scenarios describes each.
+/// What a participant asks the chain for. The book's chapter on scenarios describes each request.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[allow(missing_docs)]
@@ -406,14 +409,15 @@ pub struct Amount(#[serde(with = "as_text")] pub(super) Tao);
 pub struct Checked {
     /// The scenario.
     pub scenario: Scenario,
-    /// Its assertions as expressions, in order.
+    /// The scenario's assertions as expressions, in order.
     pub expressions: Vec<Expr>,
-    /// Its text.
+    /// The scenario's text.
     pub text: String,
 }
 
 /// An error in a scenario file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}, column {column}: {sentence}")]
 pub struct ScenarioError {
     /// The line, from 1.
     pub line: usize,
@@ -421,12 +425,6 @@ pub struct ScenarioError {
     pub column: usize,
     /// The problem and a remedy.
     pub sentence: String,
-}
-
-impl fmt::Display for ScenarioError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}, column {}: {}", self.line, self.column, self.sentence)
-    }
 }
 
 impl ScenarioError {
@@ -447,7 +445,7 @@ impl ScenarioError {
     }
 }
 
-/// The first bytes of the key and of the value with this path: keys and indices from 0, joined by dots, such as
+/// The byte offsets of the key and of the value at `path`. A path joins keys and indices (from 0) with dots, such as
 /// `subnet.0.miners.1.policy`. A missing value has the position of the table or list that would hold it.
 pub(super) fn position(text: &str, path: &str) -> (usize, usize) {
     let Ok(root) = DeTable::parse(text) else { return (0, 0) };
@@ -469,4 +467,66 @@ pub(super) fn position(text: &str, path: &str) -> (usize, usize) {
         (key, found) = (span.start, value);
     }
     (key, found.span().start)
+}
+
+/// The names in a scenario.
+pub(super) struct Names<'a> {
+    subnets: Vec<&'a str>,
+    participants: Vec<&'a str>,
+    nodes: Vec<String>,
+}
+
+impl<'a> Names<'a> {
+    pub(super) fn of(setup: &'a Setup) -> Names<'a> {
+        let neurons = setup.subnets.iter().flat_map(|subnet| {
+            let validators = subnet.validators.iter().map(|validator| &validator.name);
+            validators.chain(subnet.miners.iter().map(|miner| &miner.name)).chain([&subnet.owner])
+        });
+        let accounts = setup.accounts.iter().map(|account| &account.name);
+        Names {
+            subnets: setup.subnets.iter().map(|subnet| subnet.name.as_str()).collect(),
+            participants: neurons.chain(accounts).map(String::as_str).collect(),
+            nodes: (0..setup.authorities).map(|index| format!("n{index}")).collect(),
+        }
+    }
+
+    pub(super) fn node(&self, name: &str) -> Result<(), String> {
+        known("node", name, self.nodes.iter().map(String::as_str))
+    }
+
+    pub(super) fn subnet(&self, name: &str) -> Result<(), String> {
+        known("subnet", name, self.subnets.iter().copied())
+    }
+
+    pub(super) fn participant(&self, name: &str) -> Result<(), String> {
+        known("neuron or account", name, self.participants.iter().copied())
+    }
+}
+
+/// Checks that `name` is among `names`. The error suggests the most similar name, or lists all names.
+pub(super) fn known<'n>(
+    what: &str,
+    name: &str,
+    names: impl IntoIterator<Item = &'n str>,
+) -> Result<(), String> {
+    let names: Vec<&str> = names.into_iter().collect();
+    if names.contains(&name) {
+        return Ok(());
+    }
+    let hint = nearest(name, names.iter().copied()).map(|right| format!("did you mean `{right}`?"));
+    let all = || {
+        let names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
+        format!("there are {}", names.join(", "))
+    };
+    Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
+}
+
+/// A name counts as a misspelling of another name if their Jaro-Winkler similarity is at least this.
+const SIMILAR: f64 = 0.6;
+
+/// The most similar name, if any is similar enough.
+pub fn nearest<'a>(wrong: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let similarity = |name: &&str| strsim::jaro_winkler(wrong, name);
+    let best = names.into_iter().max_by(|a, b| similarity(a).total_cmp(&similarity(b)))?;
+    (similarity(&best) >= SIMILAR).then_some(best)
 }

@@ -1,8 +1,8 @@
 //! Scenarios: a network, events, and expected results, in one file.
 //!
-//! Reading order: [`file`](mod@file) is the format; [`mod@read`] and `validate` find errors in it; [`expr`] and `facts`
-//! are the language of assertions; [`mod@run`] runs a scenario on a [`backend`]; [`record`] and [`report`] keep the
-//! results.
+//! Reading order: [`file`](mod@file) is the format; [`mod@read`] reads a file and finds its errors; [`expr`] and
+//! `facts` are the language of assertions; [`mod@run`] runs a scenario on a [`backend`]; [`record`] collects the
+//! numbers of a run, and [`report`] writes them as HTML, CSV and XML.
 
 pub mod backend;
 pub mod expr;
@@ -11,16 +11,15 @@ pub mod file;
 pub mod read;
 pub mod record;
 pub mod report;
-pub mod requests;
 pub mod run;
-pub mod validate;
 
 pub use backend::{Backend, SimBackend};
 pub use file::{BackendKind, Checked, Scenario, ScenarioError};
 pub use read::{broken, read, read_setup};
 pub use run::{Report, run, start};
 
-/// The bundled scenarios, in reading order. Each names a change that must make it fail; the tests run it both ways.
+/// The bundled scenarios, in reading order. Each scenario names a change that must make it fail. The tests run each
+/// scenario with and without that change.
 pub const LIBRARY: [(&str, &str); 39] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
@@ -73,11 +72,11 @@ mod tests {
     use super::{
         Checked, LIBRARY,
         file::{BackendKind, When},
-        read::{broken, read, read_setup},
+        read::{broken, check_backend, read, read_setup},
         record::{EpochRecord, NeuronRecord, Recording},
         report::{Case, csv, html, index, junit},
         run::{Report, run},
-        start, validate,
+        start,
     };
 
     const GOOD: &str = r#"schema = 1
@@ -326,7 +325,7 @@ do = { crash = "n0" }
     fn error(on: BackendKind, text: &str) -> Option<(usize, String)> {
         let mut checked = read(text).expect("a scenario");
         checked.scenario.on = on;
-        validate::for_backend(&checked).err().map(|error| (error.line, error.sentence))
+        check_backend(&checked).err().map(|error| (error.line, error.sentence))
     }
 
     #[test]

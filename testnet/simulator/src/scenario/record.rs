@@ -1,7 +1,8 @@
-//! The numbers of a run, for the plots and tables of its report. The live page gets epochs and marks in the same form.
+//! The numbers of a run, for the plots and tables of its report. A mark is a label on the time axis of a plot. The live
+//! page of a running network uses the same types for epochs and marks.
 //!
 //! Rules:
-//! 1. The numbers of an epoch are those of its explanation. Amounts are in whole TAO and alpha.
+//! 1. The numbers of an epoch come from its explanation ([`Epoch`]). Amounts are in whole TAO and alpha.
 //! 2. Memory is bounded: a full series drops every second point and from then on keeps every second new one.
 
 use super::file::{Action, AlphaAction};
@@ -10,6 +11,7 @@ use crate::{
         epoch::{Epoch, Neuron},
         screen::{self, PAYMENT_KINDS},
         story::{Story, story},
+        whole,
     },
     harness::Setup,
 };
@@ -26,13 +28,15 @@ pub const MAX_EPOCHS: usize = 500;
 /// The largest number of marks; later ones are dropped.
 const MAX_MARKS: usize = 1_000;
 
-/// The last epochs of a subnet that a report can explain.
+/// A report explains only this many of a subnet's last epochs.
 const MAX_EXPLAINED_EPOCHS: usize = 30;
 
-/// The bytes of a subnet's explanations of epochs and neurons, and again of its weights, bonds and payments.
+/// The size limit of a subnet's explanations, in bytes. It applies once to the texts about epochs and neurons, and once
+/// to the texts about weights, bonds and payments.
 const MAX_EXPLAINED_BYTES: usize = 150_000;
 
-/// Smaller trades, in rao, get no mark: every payment to a miner is one.
+/// The smallest trade that gets a mark, in rao. Every payment to a miner causes a tiny trade, which should not be
+/// marked.
 const SMALLEST_TRADE: u64 = 100_000_000;
 
 /// The numbers of a run.
@@ -46,20 +50,20 @@ pub struct Recording {
     pub facts: Vec<(String, Series)>,
     /// What happened, in order.
     pub marks: Vec<Mark>,
-    /// The faults after each change of them.
+    /// The active faults, with a new entry for each change.
     pub faults: Vec<Faults>,
 }
 
 /// Something that happened, for the time axis.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Mark {
-    /// When.
+    /// The block of the event.
     pub block: u64,
-    /// The subnet, if it concerns only one.
+    /// The subnet, if the mark concerns a single subnet.
     pub netuid: Option<u16>,
     /// `buy`, `sell` or `event`.
     pub kind: &'static str,
-    /// What, in a few words.
+    /// What happened, in a few words.
     pub text: String,
     /// The command that tells more on a running network.
     pub command: Option<String>,
@@ -86,48 +90,48 @@ pub struct Participant {
 /// A node over the seconds of a run.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct NodeSeries {
-    /// Its last block.
+    /// The node's last block.
     pub height: Series,
-    /// How many blocks it is behind the highest node.
+    /// How many blocks the node is behind the highest node.
     pub behind: Series,
 }
 
 /// A subnet.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct SubnetRecord {
-    /// Its name.
+    /// The subnet's name.
     pub name: String,
-    /// The price of its alpha by block: TAO.
+    /// The price of the subnet's alpha in TAO, by block.
     pub price: Series,
-    /// The new TAO that it got, by block.
+    /// The new TAO that the subnet got, by block.
     pub emission: Series,
-    /// The last block after which it existed.
+    /// The last block after which the subnet existed.
     pub last_block: u64,
-    /// Its epochs, oldest first.
+    /// The subnet's epochs, oldest first.
     pub epochs: Vec<EpochRecord>,
-    /// The last of them in full. A report gets their texts.
+    /// The full explanations of the last epochs. They are serialized as the texts of `taonet explain`.
     #[serde(serialize_with = "serialize_texts")]
     pub explanations: Vec<Epoch>,
 }
 
-/// An epoch. Shares are those of its first mechanism, and amounts those of all.
+/// An epoch. Shares come from the subnet's first mechanism, and amounts are the sums over all mechanisms.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct EpochRecord {
-    /// The block in which it ran.
+    /// The block in which the epoch ran.
     pub block: u64,
-    /// Its number, from 1.
+    /// The epoch's number, from 1.
     pub index: u64,
-    /// The block of the epoch before it; 0 if there is none.
+    /// The block of the previous epoch; 0 if there is none.
     pub previous: u64,
-    /// The share of the vote that must support a weight.
+    /// The share of the voting stake that must support a weight.
     pub kappa: f64,
-    /// For each kind of payment its title, its alpha, and its name in `taonet explain payment`.
+    /// For each kind of payment: its title, its alpha, and its name in `taonet explain payment`.
     pub paid: Vec<(&'static str, f64, &'static str)>,
     /// The results of each neuron, by UID.
     pub neurons: Vec<NeuronRecord>,
     /// The UIDs of a validator and a miner, the weight, the clipped weight, and the share of the miner's bonds.
     pub cells: Vec<(usize, usize, f32, f32, f32)>,
-    /// The epoch in five steps.
+    /// The epoch, explained for a newcomer in five steps.
     pub story: Option<Story>,
 }
 
@@ -157,7 +161,7 @@ pub struct NeuronRecord {
 pub struct Series {
     /// Horizontal position and value of each point.
     pub points: Vec<(f64, f64)>,
-    /// One of this many new points is kept; 0 counts as 1.
+    /// The series keeps one in this many new points; 0 means that it keeps all.
     #[serde(skip)]
     every: usize,
     /// New points since the last one that was kept.
@@ -221,7 +225,7 @@ impl Recording {
         self.marks.truncate(MAX_MARKS);
     }
 
-    /// Marks something that is no event of the chain.
+    /// Adds a mark for something that is not an event of the chain.
     pub(super) fn note(&mut self, block: u64, text: String) {
         self.add_marks([Mark { block, netuid: None, kind: "event", text, command: None }]);
     }
@@ -275,7 +279,8 @@ fn serialize_texts<S: Serializer>(epochs: &[Epoch], serializer: S) -> Result<S::
     texts(epochs).serialize(serializer)
 }
 
-/// The newest texts of `taonet explain`, by block and topic. All neurons of the last epoch have theirs.
+/// The newest texts of `taonet explain`, by block and topic. The texts about the last epoch and its neurons are
+/// included even if they exceed the size limit.
 fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
     let (mut all, mut general_bytes, mut part_bytes) = (BTreeMap::new(), 0, 0);
     let fits = |bytes: &mut usize, text: &str| {
@@ -306,16 +311,14 @@ fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
     all
 }
 
-/// An action in a few words; `None` if an event of the chain marks it.
+/// Describes an action in a few words; `None` if the action causes an event of the chain, which gets its own mark.
 fn describe(action: &Action) -> Option<String> {
     Some(match action {
         Action::SetParam { .. } | Action::Dissolve(_) | Action::Send(_) => return None,
         Action::Try(all) => format!("calls are tried as {}", Vec::from_iter(all.keys().cloned()).join(", ")),
         Action::Partition(groups) => {
-            format!(
-                "links are cut: {}",
-                groups.iter().map(|group| group.join(",")).collect::<Vec<_>>().join(" / ")
-            )
+            let sides: Vec<String> = groups.iter().map(|group| group.join(",")).collect();
+            format!("links are cut: {}", sides.join(" / "))
         }
         Action::Heal => "links are healed".to_owned(),
         Action::Crash(node) => format!("{node} crashes"),
@@ -365,11 +368,8 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
             (Event::Transfer { from, to, amount }, _)
                 if addresses.contains_key(from) && amount.units() >= SMALLEST_TRADE =>
             {
-                (
-                    None,
-                    "event",
-                    format!("{} sends {:.2} τ to {}", name_of(from), whole(amount.units()), name_of(to)),
-                )
+                let tao = whole(amount.units());
+                (None, "event", format!("{} sends {tao:.2} τ to {}", name_of(from), name_of(to)))
             }
             (Event::ContractCreated { account, .. }, _) => {
                 (None, "event", format!("contract {} is deployed", name_of(account)))
@@ -401,7 +401,7 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
     marks
 }
 
-/// An event of governance, of safe mode or of a stolen coldkey in a few words.
+/// Describes an event of governance, of safe mode or of a coldkey's protection in a few words.
 fn of_governance(event: &Event, name_of: &dyn Fn(&AccountId) -> String) -> Option<String> {
     Some(match event {
         Event::GovernanceChanged { to: HOLDERS, .. } => "the holders govern".to_owned(),
@@ -431,11 +431,6 @@ fn command_for(event: &Event) -> Option<String> {
         }
         _ => None,
     }
-}
-
-/// Base units as whole TAO or alpha.
-pub fn whole(units: u64) -> f64 {
-    units as f64 / 1e9
 }
 
 impl From<&Epoch> for EpochRecord {

@@ -2,21 +2,23 @@
 //!
 //! Rules:
 //! 1. The page is one file that needs only a browser: no script, font or image from elsewhere.
-//! 2. It is the page of a running network (`testnet/page`), with recorded data. The tables have the same series.
+//! 2. The page uses the code of the live page of a running network (`testnet/page`), but shows recorded data. The CSV
+//!    tables hold the same data.
 //! 3. Names come from scenario files and may be hostile: they are escaped in each format.
 
 use super::{
-    Report, Scenario,
+    file::Scenario,
     record::{EpochRecord, Mark, NeuronRecord, Participant, Recording},
+    run::Report,
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt::Write};
 
 /// The markup of the page, for running networks and for reports.
 pub const HTML: &str = include_str!("../../../page/index.html");
-/// Its style sheet.
+/// The page's style sheet.
 pub const STYLE: &str = include_str!("../../../page/page.css");
-/// Its script, without the part that gets the data.
+/// The page's script, without the part that loads the data.
 pub const SCRIPT: &str = concat!(
     "'use strict';\n",
     include_str!("../../../page/plots.js"),
@@ -24,7 +26,7 @@ pub const SCRIPT: &str = concat!(
     include_str!("../../../page/story.js"),
 );
 
-/// Text that is safe in HTML, SVG and XML. Control characters, which XML does not allow, become a replacement.
+/// Escapes text for HTML, SVG and XML. XML does not allow control characters, so they become U+FFFD.
 fn escaped(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for letter in text.chars() {
@@ -39,13 +41,6 @@ fn escaped(text: &str) -> String {
         }
     }
     safe
-}
-
-/// The names of all plots.
-pub fn plot_names() -> impl Iterator<Item = &'static str> {
-    "miners earnings weights alpha_price validators bonds payments subnets dividends validator_trust incentive \
-     consensus emission_by_uid height lag"
-        .split(' ')
 }
 
 /// The data of a report's page.
@@ -79,9 +74,9 @@ impl<'a> Page<'a> {
     }
 }
 
-/// The file of a [`Page`], which the caller has encoded as JSON.
+/// The HTML file for a [`Page`] that the caller has encoded as JSON.
 pub fn html(json: &str) -> String {
-    // In JSON, `<` occurs only in strings. Without it, no name can end the element.
+    // In JSON, `<` occurs only in strings. Escaping it keeps a name from closing the `script` element.
     let (json, report) = (json.replace('<', "\\u003c"), include_str!("../../../page/report.js"));
     let data = format!(r#"<script id="recording" type="application/json">{json}</script>"#);
     styled().replace(r#"<script src="page.js">"#, &format!("{data}\n<script>{SCRIPT}{report}"))
@@ -91,8 +86,8 @@ fn styled() -> String {
     HTML.replace(r#"<link rel="stylesheet" href="page.css">"#, &format!("<style>{STYLE}</style>"))
 }
 
-/// A page that links to `NAME/report.html` for each run: its name, its description, and whether it held or why it could
-/// not run. Those that held come last.
+/// A page that links to `NAME/report.html` for each run. A run is given as its name, its description, and either
+/// whether its assertions held or why it could not run. Runs that held come last.
 pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
     runs.sort_by_key(|run| run.2 == Ok(true));
     let (held, all) = (runs.iter().filter(|run| run.2 == Ok(true)).count(), runs.len());
@@ -115,7 +110,7 @@ pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
     html + "</main></body></html>\n"
 }
 
-/// The tables: names of files and their texts.
+/// The CSV tables, as pairs of file name and content.
 pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
     let mut price = String::from("netuid,subnet,block,price_tao,emission_tao\n");
     let mut epochs = String::from(
@@ -185,15 +180,15 @@ fn cell(text: &str) -> String {
 /// A test case in JUnit's sense.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Case {
-    /// The file.
+    /// The scenario file.
     pub suite: String,
     /// The assertion.
     pub name: String,
     /// The duration.
     pub seconds: f64,
-    /// Why it failed, if it did.
+    /// Why the case failed, if it did.
     pub failure: Option<String>,
-    /// Why it could not be checked, if so.
+    /// Why the case could not be checked; `None` if it was checked.
     pub error: Option<String>,
 }
 

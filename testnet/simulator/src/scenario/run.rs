@@ -3,18 +3,19 @@
 //! Rules:
 //! 1. After each block, in this order: the state is recorded; the assertions for this block are checked; the actions
 //!    for this block are applied.
-//! 2. The first assertion that fails after a block ends the run. The assertions at the end are all checked.
-//! 3. If the run ends early, the assertions and actions of later blocks count as failures, unless an assertion failed
-//!    before.
+//! 2. If an assertion fails after a block, the run ends there. Assertions for the end of the run are all checked, even
+//!    if some fail.
+//! 3. If the run ends before the block of an assertion or an action, that counts as a failure. It is not reported if
+//!    another assertion has failed already.
 //! 4. An error that stops the run is not a failed assertion: it is reported as [`HarnessError`].
 
 use super::{
     backend::{Backend, ClusterBackend, SimBackend},
     expr::{Expr, Value},
-    facts::Now,
+    facts::Current,
     file::{BackendKind, Checked, Until, When},
+    read::{MAX_BLOCKS, check_backend},
     record::{Recording, marks},
-    validate::{self, MAX_BLOCKS},
 };
 use crate::harness::HarnessError;
 use serde::Serialize;
@@ -26,25 +27,25 @@ use taonet_chain::{Hash, query};
 pub struct CheckResult {
     /// The assertion.
     pub expr: String,
-    /// Its explanation.
+    /// The assertion's explanation.
     pub about: String,
-    /// When it is checked.
+    /// When the assertion is checked.
     pub when: String,
-    /// Whether it held each time.
+    /// Whether the assertion held each time.
     pub held: bool,
-    /// How often it was checked.
+    /// How often the assertion was checked.
     pub asked: u64,
     /// The block of the last check.
     pub block: u64,
     /// The facts that the last check used.
     pub facts: Vec<(String, String)>,
-    /// Why it was never checked, if the run ended before.
+    /// Why the assertion was never checked, if the run ended before.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missed: Option<String>,
 }
 
 impl CheckResult {
-    /// When it was checked, or why it was not.
+    /// When the assertion was checked, or why it was not.
     pub fn found(&self) -> String {
         self.missed.clone().unwrap_or_else(|| format!("block {}", self.block))
     }
@@ -83,7 +84,7 @@ impl Report {
     }
 }
 
-/// The failed assertions with their facts; nothing if everything held.
+/// Prints the failed assertions with their facts. Prints nothing if all assertions held.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for result in self.findings.iter().filter(|result| !result.held) {
@@ -162,7 +163,7 @@ impl<'a> Run<'a> {
         for subnet in query::subnets(view.state()).iter().filter(|subnet| subnet.netuid != 0) {
             recording.subnet(block, subnet);
             if subnet.epochs.last_block == block {
-                // The verdict of a scenario does not depend on its plots.
+                // An epoch that cannot be explained is missing from the plots, but does not fail the scenario.
                 match backend.epoch(&subnet.name) {
                     Ok(epoch) => recording.epoch(&epoch),
                     Err(error) => recording.note(block, format!("an epoch is not recorded: {error}")),
@@ -172,7 +173,7 @@ impl<'a> Run<'a> {
         recording.add_marks(marks(block, backend.events(), &|account| view.name_of(account)));
         recording.policies(block, backend.setup());
         let mut facts = Vec::new();
-        self.checked.expressions.iter().for_each(|one| one.observe(&Now { backend, view }, &mut facts));
+        self.checked.expressions.iter().for_each(|one| one.observe(&Current { backend, view }, &mut facts));
         for (fact, value) in facts {
             match value {
                 Value::Number(number) => recording.fact(block, fact, number),
@@ -188,7 +189,7 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Checks the assertions for the last block; whether all held.
+    /// Checks the assertions that are due after the last block. Returns whether all of them held.
     fn check_block(&mut self, backend: &dyn Backend) -> Result<bool, HarnessError> {
         let view = backend.view()?;
         let height = view.height();
@@ -229,7 +230,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// Rule 3.
+    /// Adds failures for the assertions and actions that the run never reached.
     fn add_missed(&mut self, height: u64) {
         if self.results.iter().any(|result| !result.held) {
             return;
@@ -256,7 +257,7 @@ fn check_one(
     backend: &dyn Backend,
 ) -> Result<bool, HarnessError> {
     let view = backend.view()?;
-    let evaluation = expression.check(&Now { backend, view }).map_err(|error| {
+    let evaluation = expression.check(&Current { backend, view }).map_err(|error| {
         HarnessError::Backend(format!("`{}`, at character {}: {error}", result.expr, error.at + 1))
     })?;
     result.held = evaluation.holds;
@@ -266,7 +267,7 @@ fn check_one(
     Ok(evaluation.holds)
 }
 
-/// Checks that the names of scenarios differ: they name files.
+/// Checks that the names of scenarios differ, because the files of their results are named after them.
 ///
 /// # Errors
 /// A name that is used twice.
@@ -282,7 +283,7 @@ pub fn distinct<'a>(names: impl IntoIterator<Item = &'a str>) -> Result<(), Stri
 /// # Errors
 /// If the backend cannot run the scenario, or the network does not start.
 pub fn start(checked: &Checked) -> Result<Box<dyn Backend>, HarnessError> {
-    validate::for_backend(checked).map_err(HarnessError::backend)?;
+    check_backend(checked).map_err(HarnessError::backend)?;
     let scenario = &checked.scenario;
     match scenario.on {
         BackendKind::Sim => Ok(Box::new(SimBackend::new(scenario)?)),

@@ -1,8 +1,8 @@
 //! Byzantine nodes: authorities that break the protocol on purpose.
 //!
 //! A Byzantine node runs an honest replica, and a [`MessageFilter`] changes what it sends: each peer may get a
-//! different message, several, or none. So its messages always fit the state of the protocol, and other nodes process
-//! them.
+//! different message, several, or none. The messages therefore always belong to the current height and round, so other
+//! nodes do not ignore them.
 
 use super::random::Random;
 use std::{collections::VecDeque, fmt};
@@ -17,7 +17,7 @@ use taonet_consensus::{
 
 /// A kind of Byzantine behavior.
 pub trait MessageFilter: fmt::Debug + Send {
-    /// Its name in messages of tests.
+    /// The name under which failed tests show the filter.
     fn name(&self) -> String {
         format!("{self:?}")
     }
@@ -25,18 +25,18 @@ pub trait MessageFilter: fmt::Debug + Send {
     /// The messages that peer `to` gets instead of `message`.
     fn filter(&mut self, message: &Message, to: usize, context: &mut Context<'_>) -> Vec<Message>;
 
-    /// Sees a message that the node received.
+    /// Is called with each message that the node receives.
     fn observe(&mut self, _message: &Message) {}
 }
 
 /// The key, the network and the randomness with which a filter makes messages.
 #[derive(Debug)]
 pub struct Context<'a> {
-    /// The key of the node: it can sign anything, but only for itself.
+    /// The key of the node. A filter can sign any message, but only with this key.
     pub key: &'a Keypair,
     /// The network that signatures are bound to.
     pub network: &'a Network,
-    /// Random choices.
+    /// The source of random choices.
     pub random: &'a mut Random,
 }
 
@@ -48,17 +48,17 @@ impl Context<'_> {
         Message::Proposal(Box::new(ProposedBlock { proposal, block }))
     }
 
-    /// Whether this is a new proposal of the node. A block that is proposed again comes with votes for it, so peers
-    /// would reject another block.
+    /// Whether the node itself proposes a block for the first time. A repeated proposal carries the votes for its
+    /// block, so peers would notice if the filter replaced that block.
     fn is_own_new(&self, proposal: &Proposal) -> bool {
         proposal.proposer == self.key.account() && proposal.valid_round.is_none()
     }
 }
 
 /// The number of behaviors.
-pub const WAYS: u64 = 5;
+pub const BEHAVIORS: u64 = 5;
 
-/// The behavior with a number below [`WAYS`].
+/// The behavior with a number below [`BEHAVIORS`].
 pub fn by_number(number: u64) -> Option<Box<dyn MessageFilter>> {
     Some(match number {
         0 => Box::new(Equivocator),
@@ -70,7 +70,7 @@ pub fn by_number(number: u64) -> Option<Box<dyn MessageFilter>> {
     })
 }
 
-/// Sends peers with an odd number the opposite vote and another block.
+/// Equivocates: peers with an odd number get the opposite vote and a different proposed block.
 #[derive(Debug)]
 pub struct Equivocator;
 
@@ -93,8 +93,8 @@ impl MessageFilter for Equivocator {
     }
 }
 
-/// Sends votes only to peers with an even number, each proposal to a single peer, and half of everything else that
-/// others need.
+/// Withholds messages. Votes go only to peers with an even number, and each proposal goes to a single peer. Statuses
+/// and requests are all sent, and half of the other messages are dropped.
 #[derive(Debug)]
 pub struct Withholder;
 
@@ -111,10 +111,10 @@ impl MessageFilter for Withholder {
     }
 }
 
-/// Proposes blocks that break a rule, the same block to everyone, with valid signatures.
+/// Proposes invalid blocks with valid signatures. All peers get the same block.
 #[derive(Debug, Default)]
 pub struct InvalidProposer {
-    /// The block that it should have proposed last, with its round, and the proposal that it sent instead.
+    /// The last block that the replica proposed, its round, and the invalid proposal that the filter sent instead.
     last: Option<(BlockId, u32, Message)>,
 }
 
@@ -156,7 +156,7 @@ impl MessageFilter for InvalidProposer {
 /// The number of messages that a [`Replayer`] remembers.
 const REPLAY_MEMORY: usize = 256;
 
-/// The largest number of old messages that it adds to one of its votes.
+/// The largest number of old messages that a [`Replayer`] sends along with one of its votes.
 const MAX_REPLAYED: u64 = 3;
 
 /// Repeats old votes and proposals of others, in any order, to anyone.
@@ -186,15 +186,16 @@ impl MessageFilter for Replayer {
     }
 }
 
-/// Deceives nodes that catch up: claims a larger height than it has, and answers with blocks that were never decided,
-/// with states that nobody had, or not at all.
+/// Deceives nodes that catch up: it claims a larger height than it has, and it answers their requests with forged
+/// blocks and snapshots, or does not answer.
 #[derive(Debug)]
 pub struct SyncForger;
 
 /// The largest number of heights that a [`SyncForger`] adds to its own.
 const MAX_HEIGHTS_CLAIMED: u64 = 1_000;
 
-/// The percentage of answers about snapshots that are forged. Later steps of a restore need correct answers.
+/// The percentage of answers about snapshots that are forged. The other answers are correct, so that a restore also
+/// reaches its later steps.
 const FORGED_PERCENT: u64 = 60;
 
 impl MessageFilter for SyncForger {
@@ -283,7 +284,8 @@ fn forge_set_changes(mut set_changes: Vec<AuthoritySetChange>, context: &mut Con
     Some(Message::AuthoritySetChanges(set_changes))
 }
 
-/// Changes the chunks, or claims that the last one continues. Returns this claim; `None` for no answer.
+/// Forges an answer with chunks. Returns whether the answer claims that its last chunk is unfinished, or `None` if the
+/// node sends no answer.
 fn forge_chunks(chunks: &mut Vec<Chunk>, context: &mut Context<'_>) -> Option<bool> {
     match (context.random.below(6), chunks.last_mut()) {
         (0, Some(last)) => last.entries.iter_mut().for_each(|(_, value)| value.push(1)),

@@ -1,11 +1,11 @@
-//! Rules that hold in every run:
+//! The checks that every simulation must pass:
 //!
 //! - [`Agreement`]: nodes decide one block per height, in order, each with a valid certificate.
 //! - [`Validity`]: blocks contain only transactions that clients submitted, once each, and are well-formed.
-//! - [`Accountability`]: only Byzantine nodes are accused, and no honest node contradicts itself.
+//! - [`Accountability`]: honest nodes report only Byzantine peers, and never sign conflicting messages.
 //! - [`Conservation`]: the invariants of the ledger hold after every height.
 //!
-//! Progress is checked by [`super::storm`], where it is known when the network has to make some.
+//! [`super::storm`] checks liveness, because only a storm knows when the faults have ended.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -30,7 +30,7 @@ pub enum Violation {
     Certificate { node: usize, height: u64 },
     /// An invalid block was decided.
     Block { height: u64, wrong: &'static str },
-    /// An honest node was accused by another.
+    /// A node reported an honest peer as misbehaving.
     Accused { node: usize, peer: usize, misbehavior: Misbehavior },
     /// A block punishes an honest authority.
     Punished { height: u64 },
@@ -42,13 +42,14 @@ pub enum Violation {
     Halted { node: usize, height: u64, reason: BlockError },
     /// A block broke an invariant of the ledger.
     Ledger { height: u64, broken: taonet_chain::Violation },
-    /// A node could not be opened after a crash.
+    /// A node could not start from its store after a crash.
     Open { node: usize },
     /// The network made no progress although a quorum was connected.
     Stuck { height: u64, round: u32 },
-    /// The network made progress, but only in round `to`, and not by round `latest`.
+    /// The faults ended in round `from`, and the network decided in round `to`. It should have decided by round
+    /// `latest`.
     Slow { height: u64, from: u32, to: u32, latest: u32 },
-    /// A node that is opened from its log differs from the one that wrote the log.
+    /// Replaying a node's log gives a different state than the node has.
     Replay { node: usize },
 }
 
@@ -96,13 +97,13 @@ impl std::error::Error for Violation {}
 /// All checks of a run.
 #[derive(Clone, Debug)]
 pub struct Checks {
-    /// One block per height.
+    /// All nodes decide the same block at each height.
     pub agreement: Agreement,
-    /// Only submitted transactions.
+    /// Blocks contain only submitted transactions.
     pub validity: Validity,
-    /// Only Byzantine nodes are accused.
+    /// Honest nodes report only Byzantine peers.
     pub accountability: Accountability,
-    /// The invariants of the ledger.
+    /// The invariants of the ledger hold.
     pub conservation: Conservation,
     pub(super) snapshots: u64,
 }
@@ -157,7 +158,7 @@ pub struct Agreement {
 }
 
 impl Agreement {
-    /// Returns the parent if `node` is the first to decide this height. The certificate is checked only then.
+    /// If `node` is the first to decide this height, checks the certificate and returns the head before the block.
     fn decided(
         &mut self,
         node: usize,
@@ -190,7 +191,7 @@ impl Agreement {
         self.head.height
     }
 
-    /// The authorities of the height after it.
+    /// The authorities of the next height.
     pub fn authorities(&self) -> &AuthoritySet {
         &self.head.authorities
     }
@@ -245,15 +246,15 @@ const HEIGHTS: u64 = 16;
 /// The largest number of pieces of evidence that are kept.
 const MAX_EVIDENCE: usize = 64;
 
-/// Only Byzantine nodes are accused, and no honest node contradicts itself.
+/// Honest nodes report only Byzantine peers, and never sign conflicting messages.
 ///
-/// Every signed statement is recorded when it is sent, whether it arrives or not. Two statements of one key for the
-/// same height, round and kind that differ are a contradiction. An honest node never contradicts itself, even after
-/// crashes; contradictions of Byzantine nodes are kept as evidence.
+/// Every vote and proposal is recorded when it is sent, even if it never arrives. A key contradicts itself if it signs
+/// two different messages of one kind for the same height and round. An honest node never contradicts itself, even
+/// after crashes; contradictions of Byzantine nodes are kept as evidence.
 #[derive(Clone, Debug, Default)]
 pub struct Accountability {
     /// The accounts of Byzantine nodes and of nodes with a twin.
-    pub(super) guilty: BTreeSet<AccountId>,
+    pub(super) faulty: BTreeSet<AccountId>,
     votes: BTreeMap<(u64, AccountId, u32, VoteKind), Vote>,
     proposals: BTreeMap<(u64, AccountId, u32), Proposal>,
     evidence: Vec<Evidence>,
@@ -280,7 +281,7 @@ impl Accountability {
         };
         let Some((evidence, round)) = contradiction else { return Ok(()) };
         let (accused, height) = evidence.accused();
-        if !self.guilty.contains(&accused) {
+        if !self.faulty.contains(&accused) {
             return Err(Violation::Contradiction { node, height, round });
         }
         if self.evidence.len() < MAX_EVIDENCE {
@@ -305,7 +306,7 @@ impl Accountability {
 
     fn decided(&mut self, block: &Block) -> Result<(), Violation> {
         let height = block.header.height;
-        if block.evidence.iter().any(|evidence| !self.guilty.contains(&evidence.accused().0)) {
+        if block.evidence.iter().any(|evidence| !self.faulty.contains(&evidence.accused().0)) {
             return Err(Violation::Punished { height });
         }
         self.punished += block.evidence.len() as u64;
@@ -318,8 +319,8 @@ impl Accountability {
 
 /// The invariants of the ledger ([`taonet_chain::ledger::invariants`]) hold after the genesis and after every height.
 ///
-/// It is read once per height, at the first node that reaches the height. If a node decides several heights in one
-/// step, only the last one is read.
+/// The check reads the ledger once per height, at the first node that reaches the height. If that node decides several
+/// heights in one step, the check sees only the last of them.
 #[derive(Clone, Debug, Default)]
 pub struct Conservation {
     /// The lowest height whose ledger was not read yet.
@@ -327,7 +328,7 @@ pub struct Conservation {
 }
 
 impl Conservation {
-    /// Checks the ledger of a node at `height`, if it is the first one there.
+    /// Checks the ledger of a node at `height`, unless another node has reached that height before.
     ///
     /// # Errors
     /// The first invariant that does not hold.

@@ -1,16 +1,16 @@
 //! Links between nodes: delay, loss, duplication, reordering, and cuts.
 //!
 //! Rules:
-//! 1. Each direction between two nodes has its own [`Link`]; by default it is the common one.
-//! 2. A direction can be cut: messages are lost, and neither node is told. Two nodes that are cut off in both
-//!    directions are disconnected, and both are told.
+//! 1. Each direction between two nodes can have its own [`Link`]. All other directions share one default link.
+//! 2. A direction can be cut: messages are lost, and neither node is told. If both directions are cut, both nodes are
+//!    told that they are disconnected.
 
 use super::random::Random;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_consensus::Time;
 
-/// A message that is held back takes up to this many times the longest delay.
+/// A message that is held back for reordering waits for up to this many times the link's longest delay.
 const MAX_HOLD: Time = 10;
 
 /// How messages travel from one node to another. A scenario file can set the first three fields.
@@ -19,7 +19,7 @@ const MAX_HOLD: Time = 10;
 pub struct Link {
     /// The shortest delay, in milliseconds.
     pub latency_ms: Time,
-    /// The largest additional delay, in milliseconds. Messages can overtake each other within it.
+    /// The largest random addition to the delay, in milliseconds. Jitter lets messages overtake each other.
     pub jitter_ms: Time,
     /// The percentage of messages that are lost.
     pub loss_percent: u64,
@@ -44,7 +44,7 @@ impl Link {
         Link { latency_ms, jitter_ms, loss_percent: 0, duplicate_percent: 0, reorder_percent: 0 }
     }
 
-    /// The times at which a message sent at `now` arrives: none, one or two.
+    /// The arrival times of a message that is sent at `now`. A lost message has none, and a duplicated message has two.
     pub(super) fn arrivals(&self, now: Time, random: &mut Random) -> Vec<Time> {
         if random.chance(self.loss_percent) {
             return Vec::new();

@@ -2,12 +2,11 @@
 //!
 //! Rules:
 //! 1. Nodes are [`taonet_consensus::Replica`]s on a [`Disk`] in memory. Their actions become events in one queue.
-//! 2. Events at the same time happen in the order in which they were added, and every random choice draws from one
-//!    generator. Two runs with the same seed therefore have the same [`World::digest`], on every machine and in every
-//!    build.
-//! 3. [`checks`] run all the time: a run ends at the first [`Violation`].
+//! 2. Events with the same time happen in the order in which they were added, and every random choice comes from the
+//!    seed. Two runs with the same seed therefore have the same [`World::digest`], on every machine and in every build.
+//! 3. [`checks`] run after every step of a node. A run ends at the first [`Violation`].
 //! 4. Links can be slow, lossy or cut ([`Link`]), disks can fail at any call ([`Disk`]), and authorities can be
-//!    Byzantine ([`byzantine`]) or run twice ([`Options::twin`]).
+//!    Byzantine ([`byzantine`]) or have a twin, which is a second node with the same key ([`Options::twin`]).
 //!
 //! ```
 //! use taonet_simulator::sim::{Options, World};
@@ -22,7 +21,6 @@
 pub mod byzantine;
 pub mod checks;
 pub mod links;
-pub mod load;
 pub mod node;
 pub mod random;
 pub mod storm;

@@ -1,11 +1,10 @@
-//! The nodes of a simulated network: [`Options`] describes them, and `Node` is one of them.
+//! The nodes of a simulated network: [`Options`] describes the nodes, `Node` is one node, and [`Disk`] is its store.
 //!
-//! A disk that can fail at any call, and that loses what was not synced.
+//! A disk can fail at any write, and then loses operations that were not synced.
 //!
 //! Rules:
 //! 1. Every call that writes is counted. A crash at call `n` means that call `n` and all later ones did not happen.
-//! 2. Operations since the last sync are lost from the newest backwards. The [`CrashPoint`] sets how many of them
-//!    survive.
+//! 2. Of the operations since the last sync, only the oldest survive a crash. The [`CrashPoint`] sets how many.
 //! 3. A replica on a failed disk finishes its step as if nothing had happened; the world drops its messages.
 
 use super::{byzantine::MessageFilter, links::Link, trace::LINES};
@@ -26,7 +25,7 @@ use taonet_consensus::{
     SnapshotManifest, Store, Time, store::HISTORY,
 };
 
-/// The number of gossip messages that a node remembers: those of a few heights.
+/// The number of gossip messages that a node remembers. This is enough for a few heights.
 const GOSSIP_MEMORY: usize = 2_048;
 
 /// The nodes, links and genesis of a simulated network. Start with [`Options::calm`] and change what differs.
@@ -34,15 +33,15 @@ const GOSSIP_MEMORY: usize = 2_048;
 /// Nodes are numbered: first the authorities of the genesis, then observers, then twins.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The genesis. The keys of its authorities are [`DevOptions::authority_uri`], in its order.
+    /// The genesis. Its authority number `n` must have the key of [`DevOptions::authority_uri`] for `n`.
     pub genesis: Genesis,
     /// The number of nodes that are not authorities.
     pub observers: u16,
-    /// Authorities that run twice: for each of them there is a second honest node with the same key, in this order.
+    /// The authorities that have a twin, which is a second node that follows the protocol with the same key.
     pub twins: Vec<usize>,
     /// The links between all nodes.
     pub link: Link,
-    /// Whether nodes forward the messages that they accept, once each. Otherwise each node gets a message only from its
+    /// Whether nodes forward the messages that they accept. Otherwise each node gets a message only from its
     /// author.
     pub gossip: bool,
     /// Nodes that start later, with [`World::start`](super::World::start).
@@ -119,13 +118,13 @@ impl Options {
     }
 
     /// The number of nodes without twins.
-    fn singles(&self) -> usize {
+    fn nodes_without_twins(&self) -> usize {
         self.genesis.authorities.len() + usize::from(self.observers)
     }
 
     /// The number of nodes.
     pub(super) fn nodes(&self) -> usize {
-        self.singles() + self.twins.len()
+        self.nodes_without_twins() + self.twins.len()
     }
 }
 
@@ -135,26 +134,27 @@ pub(super) struct Node {
     pub(super) key: Keypair,
     pub(super) id: AccountId,
     pub(super) state: State,
-    /// Whether its key is known never to have signed anything: true until it first starts or loses its disk.
+    /// Whether the node's key has certainly never signed anything. This is true until the node first starts or loses
+    /// its disk.
     pub(super) never_signed: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
     pub(super) restarts: u32,
     pub(super) crash_point: CrashPoint,
-    /// How far its clock is ahead, in milliseconds; negative if it is behind.
+    /// How far the node's clock is ahead, in milliseconds; negative if it is behind.
     pub(super) skew_ms: i64,
-    /// Makes it Byzantine: changes the messages that it sends.
+    /// Changes the messages that the node sends. A node with a filter is Byzantine.
     pub(super) filter: Option<Box<dyn MessageFilter>>,
-    /// Whether it runs with the key of another node.
+    /// Whether the node runs with the key of another node.
     pub(super) is_twin: bool,
-    /// Why it refused transactions of its clients, oldest first.
+    /// Why the node refused transactions of its clients, oldest first.
     pub(super) refused: Vec<MempoolError>,
-    /// Its misbehavior, as reported by honest peers.
-    pub(super) blamed: BTreeSet<Misbehavior>,
-    /// The last block it committed.
+    /// The node's misbehavior, as reported by honest peers.
+    pub(super) misbehavior: BTreeSet<Misbehavior>,
+    /// The last block that the node committed.
     pub(super) last: Option<Arc<Committed>>,
-    /// The numbers of gossip messages that it has sent or received.
+    /// The numbers of the gossip messages that the node has sent or received.
     pub(super) seen: BTreeSet<u64>,
-    /// The number of store operations that its last crash lost.
+    /// The number of store operations that the node lost in its last crash.
     pub(super) lost: u64,
 }
 
@@ -162,17 +162,18 @@ pub(super) struct Node {
 pub(super) enum State {
     Up(Box<Replica<Disk>>),
     Down(Box<MemoryStore>),
-    /// Only while the node starts or stops.
+    /// A placeholder while the node starts or stops.
     Changing,
 }
 
 impl Node {
     pub(super) fn new(index: usize, options: &Options, store: MemoryStore) -> Node {
-        let twin_of = index.checked_sub(options.singles()).and_then(|twin| options.twins.get(twin));
-        let single = *twin_of.unwrap_or(&index);
-        let key = match single < options.genesis.authorities.len() {
-            true => key(&DevOptions::authority_uri(single as u16)),
-            false => observer_key(single),
+        let twin_of =
+            index.checked_sub(options.nodes_without_twins()).and_then(|twin| options.twins.get(twin));
+        let original = *twin_of.unwrap_or(&index);
+        let key = match original < options.genesis.authorities.len() {
+            true => key(&DevOptions::authority_uri(original as u16)),
+            false => observer_key(original),
         };
         Node {
             id: key.account(),
@@ -185,7 +186,7 @@ impl Node {
             filter: None,
             is_twin: twin_of.is_some(),
             refused: Vec::new(),
-            blamed: BTreeSet::new(),
+            misbehavior: BTreeSet::new(),
             last: None,
             seen: BTreeSet::new(),
             lost: 0,
@@ -200,12 +201,12 @@ impl Node {
         self.seen.insert(gossip)
     }
 
-    /// The time on its clock at the real time `now`.
+    /// The time on the node's clock when the simulation's time is `now`.
     pub(super) fn clock(&self, now: Time) -> Time {
         now.saturating_add_signed(self.skew_ms)
     }
 
-    /// The real time at which its clock shows `at`.
+    /// The simulation's time when the node's clock shows `at`.
     pub(super) fn real_time(&self, at: Time) -> Time {
         at.saturating_add_signed(self.skew_ms.saturating_neg())
     }
@@ -224,27 +225,26 @@ pub(super) fn observer_key(index: usize) -> Keypair {
 }
 
 fn key(uri: &str) -> Keypair {
-    // Both forms are constants that parse; every simulation runs this.
+    // The URIs of authorities and observers are always valid.
     Keypair::from_uri(uri).unwrap_or_else(|_| Keypair::from_seed([0; 32]))
 }
 
-/// When a disk fails. It belongs to the node and survives restarts.
+/// The planned failure of a disk. The node owns the plan, so the plan survives restarts.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CrashPoint {
-    /// The disk fails at this call from now on, counted from 1; 0: never.
+    /// The disk fails at this write, counted from 1 and from now on. With 0 it never fails.
     call: Arc<AtomicU64>,
     survive: Arc<AtomicU64>,
 }
 
 impl CrashPoint {
-    /// The disk fails at its `call`-th call from now on, counted from 1; 0: never. Of the operations that are not
-    /// synced then, the oldest `survive` remain.
+    /// Plans the failure. The oldest `survive` unsynced operations will survive it.
     pub(super) fn set(&self, call: u64, survive: u64) {
         self.survive.store(survive, Relaxed);
         self.call.store(call, Relaxed);
     }
 
-    /// Counts a call. If the disk fails at it, returns how many operations survive.
+    /// Counts a write. If the disk fails at this write, returns how many unsynced operations survive.
     fn count(&self) -> Option<u64> {
         let call = self.call.load(Relaxed);
         self.call.store(call.saturating_sub(1), Relaxed);
@@ -258,7 +258,7 @@ pub struct Disk {
     memory: MemoryStore,
     calls: u64,
     crash_point: CrashPoint,
-    /// After a failure: the content that is left, and the number of lost operations.
+    /// The content that is left and the number of lost operations; `None` until the disk fails.
     remains: Option<(Box<MemoryStore>, u64)>,
 }
 
@@ -281,8 +281,8 @@ impl Disk {
         self.remains.is_some()
     }
 
-    /// Cuts the power, unless the disk has already failed: of the operations that are not synced, the oldest `survive`
-    /// remain. Returns the content that is left and the number of lost operations.
+    /// Cuts the power, unless the disk has already failed. The oldest `survive` unsynced operations remain. Returns the
+    /// content that is left and the number of lost operations.
     pub(super) fn lose_power(self, survive: u64) -> (MemoryStore, u64) {
         self.remains.map_or_else(|| lose_power(self.memory, survive), |(remains, lost)| (*remains, lost))
     }

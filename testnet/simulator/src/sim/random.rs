@@ -1,11 +1,11 @@
 //! The only source of randomness in a simulation: SplitMix64, which gives the same numbers on every machine.
 
-/// A seeded generator. Not for secrets.
+/// A seeded generator. It is not cryptographically secure.
 #[derive(Clone, Debug)]
 pub struct Random(u64);
 
 impl Random {
-    /// The generator of a seed.
+    /// A generator that starts from `seed`.
     pub fn new(seed: u64) -> Random {
         Random(seed)
     }
@@ -29,7 +29,7 @@ impl Random {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True in `percent` of a hundred cases.
+    /// Returns true with a probability of `percent` in 100.
     pub fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }

@@ -1,6 +1,6 @@
-//! The last events of a run, one line each, in columns.
+//! The trace of a simulation: its last events, with one line for each event.
 //!
-//! Frequent messages without consequences (transactions, statuses, most requests) are left out.
+//! The trace leaves out frequent messages that rarely explain a failure: transactions, statuses and most requests.
 
 use super::START_MS;
 use std::{fmt, sync::Arc};
@@ -34,7 +34,7 @@ pub(super) enum Event {
     Healed { to: usize },
 }
 
-/// Whether a received message is worth a line.
+/// Whether the trace shows this message when a node receives it.
 pub(super) fn is_shown(message: &Message) -> bool {
     !matches!(
         message,

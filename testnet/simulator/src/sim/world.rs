@@ -1,7 +1,8 @@
-//! The world of a run: a clock, a queue of events, nodes, and the links between them.
+//! A simulated network: a clock, a queue of events, nodes, and the links between them.
 //!
 //! This file advances the time, passes events to nodes, carries out their actions, and answers queries about them.
-//! `faults.rs` changes nodes and links.
+//! `world/faults.rs` injects faults into nodes and links. Methods that run a node return a [`Violation`] if a check
+//! fails.
 
 mod faults;
 
@@ -34,14 +35,14 @@ enum Event {
         from: usize,
         packet: Packet,
     },
-    /// Dropped if the node has restarted since.
+    /// A timer fires. The event is ignored if the node has restarted since it set the timer.
     Wake {
         restarts: u32,
         timer: Timer,
     },
 }
 
-/// A message in transit. Gossip has a number, by which nodes recognize it.
+/// A message in transit. A gossip message has a number, by which nodes recognize duplicates.
 #[derive(Clone, Debug)]
 struct Packet {
     message: Arc<Message>,
@@ -68,17 +69,14 @@ pub struct World {
 }
 
 impl World {
-    /// Starts all nodes, except late ones, at [`START_MS`].
-    ///
-    /// # Errors
-    /// A violation of the checks.
+    /// Starts all nodes at [`START_MS`], except those in [`Options::late`].
     pub fn new(options: Options, seed: u64) -> Result<World, Violation> {
         let store = empty_store(&options);
         let count = options.nodes();
         let nodes: Vec<Node> = (0..count).map(|index| Node::new(index, &options, store.clone())).collect();
         let network = Network { genesis: options.genesis.hash(), branch: 0 };
         let mut checks = Checks::new(network, options.genesis.timing, store.head());
-        checks.accountability.guilty.extend(nodes.iter().filter(|node| node.is_twin).map(|node| node.id));
+        checks.accountability.faulty.extend(nodes.iter().filter(|node| node.is_twin).map(|node| node.id));
         let mut world = World {
             network,
             now: START_MS,
@@ -102,17 +100,11 @@ impl World {
     }
 
     /// Advances the time by a number of milliseconds.
-    ///
-    /// # Errors
-    /// A violation of the checks.
     pub fn run_for(&mut self, duration_ms: Time) -> Result<(), Violation> {
         self.run_until(duration_ms, |_| false).map(drop)
     }
 
-    /// Advances the time until `goal` holds, by at most a number of milliseconds. Returns whether it holds.
-    ///
-    /// # Errors
-    /// A violation of the checks.
+    /// Advances the time until `goal` holds, or until `at_most_ms` have passed. Returns whether `goal` holds.
     pub fn run_until(
         &mut self,
         at_most_ms: Time,
@@ -137,19 +129,13 @@ impl World {
         Ok(true)
     }
 
-    /// Advances the time until every running honest node has decided `height`, by at most a number of milliseconds.
-    /// Returns whether they have.
-    ///
-    /// # Errors
-    /// A violation of the checks.
+    /// Advances the time until every running honest node has decided `height`, or until `at_most_ms` have passed.
+    /// Returns whether the nodes have reached that height.
     pub fn run_to_height(&mut self, height: u64, at_most_ms: Time) -> Result<bool, Violation> {
         self.run_until(at_most_ms, |world| world.lowest() >= height)
     }
 
     /// Submits a transaction to a node as a client.
-    ///
-    /// # Errors
-    /// A violation of the checks.
     pub fn submit(&mut self, node: usize, transaction: Transaction) -> Result<(), Violation> {
         self.checks.validity.submitted.insert(transaction.id());
         self.step(node, Incoming::Submitted(transaction)).map(drop)
@@ -183,7 +169,7 @@ impl World {
     }
 
     /// Passes an input to a node and carries out the node's actions, unless its disk failed. Returns whether the input
-    /// was a message that other nodes should get as well.
+    /// was a message that the node accepted, and may therefore forward.
     fn step(&mut self, node: usize, incoming: Incoming) -> Result<bool, Violation> {
         let now = self.nodes[node].clock(self.now);
         let State::Up(replica) = &mut self.nodes[node].state else { return Ok(false) };
@@ -201,8 +187,8 @@ impl World {
     /// Starts a node on a store.
     fn open(&mut self, node: usize, store: MemoryStore) -> Result<(), Violation> {
         let head = store.head();
-        // A node that crashed between committing a block and reporting it comes back with a block that the checks do
-        // not know.
+        // A node that crashed between committing a block and reporting it restarts with a block that the checks have
+        // not seen yet.
         if head.height > self.checks.agreement.highest()
             && let Some(block) = store.block(head.height)
         {
@@ -267,10 +253,10 @@ impl World {
         self.nodes.get(node).is_some_and(|node| node.replica().is_some())
     }
 
-    /// Whether a node is neither Byzantine nor one of two with the same key, and never was.
+    /// Whether a node has never been Byzantine, and no other node has its key.
     pub fn is_honest(&self, node: usize) -> bool {
         let Node { id, filter, is_twin, .. } = &self.nodes[node];
-        filter.is_none() && !is_twin && !self.checks.accountability.guilty.contains(id)
+        filter.is_none() && !is_twin && !self.checks.accountability.faulty.contains(id)
     }
 
     /// Whether messages from `from` reach `to`: the nodes have different keys, and the direction is not cut.
@@ -283,7 +269,7 @@ impl World {
         self.nodes[node].replica()
     }
 
-    /// The height that a node has decided, running or not.
+    /// The last height that a node has decided. The node may be down.
     pub fn height(&self, node: usize) -> u64 {
         match &self.nodes[node].state {
             State::Up(replica) => replica.head().height,
@@ -325,10 +311,10 @@ impl World {
 
     /// The misbehavior of a node, as reported by honest peers.
     pub fn misbehavior(&self, node: usize) -> &BTreeSet<Misbehavior> {
-        &self.nodes[node].blamed
+        &self.nodes[node].misbehavior
     }
 
-    /// The ledger of a node, running or not.
+    /// The ledger of a node. The node may be down.
     pub fn ledger(&self, node: usize) -> Option<&dyn StateRead> {
         match &self.nodes[node].state {
             State::Up(replica) => Some(replica.store()),
@@ -347,7 +333,7 @@ impl World {
         self.nodes[node].id
     }
 
-    /// The number of nodes, running or not, twins included.
+    /// The number of all nodes, including twins and nodes that are down.
     #[allow(clippy::len_without_is_empty)]
     pub fn len(&self) -> usize {
         self.nodes.len()
@@ -385,8 +371,9 @@ fn empty_store(options: &Options) -> MemoryStore {
     MemoryStore::new(head, &changes, options.history)
 }
 
+/// The actions of nodes.
 impl World {
-    /// Carries out the actions of a node after one step. `height` is the last one that it had decided before.
+    /// Carries out the actions of a node after one step. `height` is the node's height before that step.
     fn apply(&mut self, node: usize, mut height: u64, out: Vec<Outgoing>) -> Result<(), Violation> {
         let is_signed =
             |o: &Outgoing| matches!(o, Outgoing::Broadcast(Message::Vote(_) | Message::Proposal(_)));
@@ -439,8 +426,8 @@ impl World {
         Ok(())
     }
 
-    /// Honest nodes accuse only Byzantine ones. A twin gets answers to requests of the other node with its key, so its
-    /// accusations do not count.
+    /// Records that `node` reported a misbehaving peer. An honest node may report only Byzantine peers. Reports of a
+    /// twin are ignored, because a twin also receives the answers to requests of the other node with its key.
     fn accused(
         &mut self,
         node: usize,
@@ -451,15 +438,15 @@ impl World {
             return Ok(());
         }
         let peer = self.nodes.iter().position(|node| node.id == accused).unwrap_or(usize::MAX);
-        if !self.checks.accountability.guilty.contains(&accused) {
+        if !self.checks.accountability.faulty.contains(&accused) {
             return Err(Violation::Accused { node, peer, misbehavior });
         }
-        self.nodes[peer].blamed.insert(misbehavior);
+        self.nodes[peer].misbehavior.insert(misbehavior);
         Ok(())
     }
 
-    /// Sends a message to the node with the key `to`, and to its twin; or to all nodes, as gossip if the network has
-    /// it.
+    /// Sends a message to every node with the key `to`. Without `to`, all nodes get the message, and they forward it if
+    /// gossip is enabled.
     fn send(&mut self, from: usize, to: Option<AccountId>, message: Message) -> Result<(), Violation> {
         if self.nodes[from].filter.is_none() {
             self.checks.accountability.sent(from, &message)?;
@@ -488,7 +475,8 @@ impl World {
         Ok(())
     }
 
-    /// Sends a message from one node to another, if they are connected, through the filter of a Byzantine sender.
+    /// Sends a message to one node, if that node is up and reachable. The filter of a Byzantine sender may change the
+    /// message first.
     fn send_to(&mut self, from: usize, to: usize, packet: &Packet) -> Result<(), Violation> {
         if !self.hears(from, to) || !self.is_up(to) {
             return Ok(());
@@ -512,5 +500,79 @@ impl World {
         for at in self.links.get(from, to).arrivals(self.now, &mut self.random) {
             self.schedule(at, to, Event::Deliver { from, packet: packet.clone() });
         }
+    }
+}
+
+/// Nodes that start and crash.
+impl World {
+    /// Stops a node as if it lost power. A random number of its unsynced store operations survives. If the crash was
+    /// planned with [`World::crash_at_call`], that call has set the number.
+    pub fn crash(&mut self, node: usize) {
+        if !self.is_up(node) {
+            return;
+        }
+        let State::Up(replica) = mem::replace(&mut self.nodes[node].state, State::Changing) else { return };
+        let disk = replica.into_store();
+        let survive = self.random.below(disk.at_risk() as u64 + 1);
+        let (memory, lost) = disk.lose_power(survive);
+        let crashed = &mut self.nodes[node];
+        crashed.state = State::Down(Box::new(memory));
+        crashed.restarts += 1;
+        crashed.lost = lost;
+        crashed.crash_point.set(0, 0);
+        crashed.seen.clear();
+        self.record(node, trace::Event::Crashed { lost });
+        self.disconnect(node);
+    }
+
+    /// Starts a node that is down.
+    ///
+    /// # Errors
+    /// The node is already up, or a check fails.
+    pub fn start(&mut self, node: usize) -> Result<(), Violation> {
+        match mem::replace(&mut self.nodes[node].state, State::Changing) {
+            State::Down(store) => {
+                self.record(node, trace::Event::Started);
+                self.open(node, *store)
+            }
+            _ => Err(Violation::Open { node }),
+        }
+    }
+
+    /// Tells a node that has just started, and all nodes that it reaches, about each other.
+    fn connect(&mut self, node: usize) -> Result<(), Violation> {
+        for other in 0..self.nodes.len() {
+            if self.is_connected(node, other) {
+                self.step(other, Incoming::Connected(self.nodes[node].id))?;
+                self.step(node, Incoming::Connected(self.nodes[other].id))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Tells the peers of a crashed node that it is disconnected, unless they still reach its twin.
+    fn disconnect(&mut self, node: usize) {
+        let id = self.nodes[node].id;
+        for other in (0..self.nodes.len()).filter(|other| *other != node) {
+            let was_connected = self.links.connects(other, node) && !self.reaches(other, id);
+            let now = self.nodes[other].clock(self.now);
+            if let State::Up(replica) = &mut self.nodes[other].state
+                && was_connected
+            {
+                // A disconnection causes no actions, so the output can be dropped.
+                replica.step(now, Incoming::Disconnected(id), &mut Vec::new());
+            }
+        }
+    }
+
+    /// Whether a node is connected to any node with this key.
+    fn reaches(&self, node: usize, id: AccountId) -> bool {
+        (0..self.nodes.len()).any(|other| self.nodes[other].id == id && self.is_connected(node, other))
+    }
+
+    /// Whether two nodes with different keys are running and connected.
+    fn is_connected(&self, a: usize, b: usize) -> bool {
+        let keys_differ = self.nodes[a].id != self.nodes[b].id;
+        keys_differ && self.is_up(a) && self.is_up(b) && self.links.connects(a, b)
     }
 }

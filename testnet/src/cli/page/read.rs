@@ -25,8 +25,8 @@ use taonet_chain::{AccountId, Code, Event, Receipt, ledger::subnets, query::Pric
 use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, config::load_genesis, proto};
 use taonet_p2p::{LinkStatus, NodeFaults};
 use taonet_simulator::{
-    explain::{Names, epoch::epoch},
-    scenario::record::{EpochRecord, Mark, Participant, marks, whole},
+    explain::{Names, epoch::epoch, whole},
+    scenario::record::{EpochRecord, Mark, Participant, marks},
 };
 use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
 use tokio::time::timeout;

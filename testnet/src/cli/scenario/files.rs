@@ -15,9 +15,9 @@ use taonet_simulator::{
     harness::Setup,
     scenario::{
         Checked, LIBRARY, Report, ScenarioError, bundled,
+        file::nearest,
         read::{named_setup, network_tables, read_setup, with_network},
         report::{Page, csv, html, index},
-        requests::nearest,
     },
 };
 

@@ -1,13 +1,13 @@
 //! The text about an epoch in eight steps from stake to payment, and the text about one of its neurons.
 
-use super::{MAX_ENTRIES, Page, exact, grouped, percent, share};
-use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Weight, reasons::no_vote};
+use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, percent, share};
+use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Weight, no_vote};
 use std::cmp::Reverse;
 
 /// Smaller weights are left out.
 pub(super) const VISIBLE: f64 = 0.000_05;
 
-/// Voters with a smaller share of the stake are listed for a neuron only if they have weights.
+/// The text about a neuron lists validators with a smaller share of the voting stake only if they have set weights.
 const NOTABLE: f64 = 0.01;
 
 /// The most lines of the table of payments.
@@ -16,7 +16,7 @@ const MAX_PAYMENTS: usize = 40;
 /// The text about an epoch.
 pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
     let mut page = Page::new(formulas);
-    head(&mut page, epoch);
+    header(&mut page, epoch);
     stake(&mut page, epoch);
     rows(&mut page, " 2 weights", epoch, |weight| weight.weight);
     not_counted(&mut page, epoch, epoch.neurons.iter(), None);
@@ -26,11 +26,11 @@ pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
     bonds(&mut page, epoch);
     paid(&mut page, epoch);
     payments(&mut page, epoch);
-    foot(&mut page, epoch);
+    footer(&mut page, epoch);
     page.finish()
 }
 
-pub(super) fn head(page: &mut Page, epoch: &Epoch) {
+pub(super) fn header(page: &mut Page, epoch: &Epoch) {
     let Epoch { index, netuid, name, mechanism, mechanisms, .. } = epoch;
     let (since, block, total) = (grouped(epoch.since), grouped(epoch.block), exact(epoch.pending.total()));
     page.line(&format!("Epoch {index} of subnet {netuid} {name} (blocks {since}–{block}), {total} α to pay"));
@@ -43,7 +43,7 @@ pub(super) fn head(page: &mut Page, epoch: &Epoch) {
     }
 }
 
-fn foot(page: &mut Page, epoch: &Epoch) {
+fn footer(page: &mut Page, epoch: &Epoch) {
     let (block, entries) = (grouped(epoch.block), grouped(epoch.entries_checked as u64));
     page.line("");
     page.line(&format!(
@@ -61,7 +61,7 @@ fn voters(epoch: &Epoch) -> impl Iterator<Item = &Neuron> {
     epoch.neurons.iter().filter(|neuron| neuron.vote > 0.0)
 }
 
-/// The name of a neuron with one of its numbers.
+/// An entry of a list: the name of a neuron and a value.
 fn entry(neuron: &Neuron, value: f64) -> String {
     format!("{} {}", neuron.name, share(value))
 }
@@ -72,15 +72,11 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     staked.sort_by_key(|neuron| Reverse(neuron.stake));
     page.list(" 1 stake", &staked.iter().map(|one| entry(one, one.stake_share)).collect::<Vec<_>>());
     let silent = epoch.neurons.iter().filter(|neuron| neuron.vote == 0.0);
-    // `sum` of an empty iterator is a negative zero.
+    // `sum` would return -0.0 for an empty iterator.
     let silent = silent.fold(0.0, |sum, neuron| sum + neuron.stake_share);
     let voters = voters(epoch).filter(|voter| voter.rates_anybody()).count();
-    step!(
-        page,
-        "",
-        "validators whose weights count: {voters}; {} of the voting stake rates nobody",
-        percent(epoch.silent_stake)
-    );
+    let unused = percent(epoch.silent_stake);
+    step!(page, "", "validators whose weights count: {voters}; {unused} of the voting stake rates nobody");
     if epoch.silent_stake > 1.0 - epoch.rules.kappa {
         let kappa = percent(epoch.rules.kappa);
         step!(page, "", "← so no miner can earn: a weight needs κ = {kappa} of the voting stake behind it");
@@ -117,20 +113,18 @@ fn rows(page: &mut Page, label: &str, epoch: &Epoch, value: impl Fn(&Weight) -> 
     if lines.is_empty() {
         lines.push("none".into());
     }
-    for (index, line) in lines.iter().enumerate() {
-        page.step(if index == 0 { label } else { "" }, line);
-    }
+    page.lines(label, lines);
 }
 
-/// Some names, and how many more there are.
-fn some(names: &[&str]) -> String {
+/// Joins the first eight names, and says how many more there are.
+fn first_names(names: &[&str]) -> String {
     match names.split_at_checked(8).filter(|(_, more)| !more.is_empty()) {
         Some((first, more)) => format!("{} and {} more", first.join(", "), more.len()),
         None => names.join(", "),
     }
 }
 
-/// The names for each reason, in the order in which the reasons come.
+/// Groups pairs of name and reason by reason, in the order in which the reasons first occur.
 fn by_reason<'e>(pairs: impl Iterator<Item = (&'e String, &'e String)>) -> Vec<(String, &'e String)> {
     let mut groups: Vec<(Vec<&str>, &String)> = Vec::new();
     for (name, reason) in pairs {
@@ -139,10 +133,10 @@ fn by_reason<'e>(pairs: impl Iterator<Item = (&'e String, &'e String)>) -> Vec<(
             None => groups.push((vec![name], reason)),
         }
     }
-    groups.into_iter().map(|(names, reason)| (some(&names), reason)).collect()
+    groups.into_iter().map(|(names, reason)| (first_names(&names), reason)).collect()
 }
 
-/// Why weights of these validators did not count: those for all neurons, or for one.
+/// Adds why weights of these validators did not count. With `only`, lists only the weights for that UID.
 pub(super) fn not_counted<'e>(
     page: &mut Page,
     epoch: &'e Epoch,
@@ -163,9 +157,7 @@ pub(super) fn not_counted<'e>(
     let notes = by_reason(voters.iter().flat_map(|voter| voter.notes.iter().map(|note| (&voter.name, note))));
     lines.extend(notes.iter().map(|(names, note)| format!("{names}: {note}")));
     lines.iter().take(MAX_ENTRIES).for_each(|line| step!(page, "", "← {line}"));
-    if lines.len() > MAX_ENTRIES {
-        step!(page, "", "… {} more (--json has all)", lines.len() - MAX_ENTRIES);
-    }
+    page.more(INDENT, lines.len(), MAX_ENTRIES);
 }
 
 /// Where the dividends of a child key went.
@@ -192,7 +184,7 @@ fn by_mechanism(page: &mut Page, epoch: &Epoch, neurons: &[Neuron]) {
     }
 }
 
-/// The consensus, and what it cuts off.
+/// Adds the consensus weights, and how much weight each validator lost by clipping.
 fn consensus(page: &mut Page, epoch: &Epoch) {
     let rated = || epoch.neurons.iter().filter(|neuron| neuron.support > 0.0);
     page.list_or(" 3 consensus", rated().map(|one| entry(one, one.consensus)), "nobody is rated");
@@ -310,12 +302,9 @@ fn payments(page: &mut Page, epoch: &Epoch) {
             rows.push(row);
         }
     }
-    let more = rows.len().saturating_sub(MAX_PAYMENTS);
-    rows.truncate(MAX_PAYMENTS);
-    page.table(2, ["PAID(α)", "UID", "MINED/CUT", "TAKE", "STAKERS", "ROOT", "WITHHELD"], &rows);
-    if more > 0 {
-        page.line(&format!("  … {more} more (--json has all)"));
-    }
+    let shown = &rows[..rows.len().min(MAX_PAYMENTS)];
+    page.table(2, ["PAID(α)", "UID", "MINED/CUT", "TAKE", "STAKERS", "ROOT", "WITHHELD"], shown);
+    page.more(2, rows.len(), MAX_PAYMENTS);
 }
 
 /// The text about one neuron of an epoch; `None` if there is no neuron with this number.
@@ -324,11 +313,11 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     let mut page = Page::new(formulas);
     page.line(&neuron.summary);
     page.line("");
-    head(&mut page, epoch);
+    header(&mut page, epoch);
     page.line(&format!("UID {uid}: {} ({})", neuron.name, neuron.hotkey));
     stake_of(&mut page, epoch, neuron);
     as_miner(&mut page, " 2 as miner", epoch, neuron);
-    // The missing weights of tiny stakes, such as those of other miners, explain nothing.
+    // Leave out neurons with a tiny stake and no weights, such as other miners: they do not affect the result.
     let others = epoch
         .neurons
         .iter()
@@ -341,7 +330,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
         page.step(" 4 paid", "nothing");
     } else {
         step!(page, " 4 paid", "{} α in all:", exact(own().map(|paid| paid.amount).sum()));
-        page.table(14, ["FOR", "ALPHA"], &rows);
+        page.table(INDENT, ["FOR", "ALPHA"], &rows);
     }
     if own().any(|paid| ["incentive", "take"].contains(&paid.reason)) {
         step!(page, "", "incentive and take are added to the stake of its coldkey {}", neuron.owner);
@@ -351,7 +340,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
         one.uid == Some(uid) || one.parents.iter().any(|(name, _)| *name == neuron.name)
     };
     epoch.shared.iter().filter(takes_part).for_each(|one| step!(page, "", "← {}", shared(one)));
-    foot(&mut page, epoch);
+    footer(&mut page, epoch);
     Some(page.finish())
 }
 
@@ -372,7 +361,8 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     step!(page, "", "{votes}{next}");
 }
 
-/// The weights for a neuron, highest first, with the stake that supports each: how its consensus follows from them.
+/// Shows how a miner's consensus follows from the weights for it. Lists these weights, highest first, each with the
+/// stake that supports it.
 pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neuron) {
     let voters = voters(epoch).filter(|voter| voter.vote >= NOTABLE || voter.rates_anybody());
     let mut voters: Vec<(&Neuron, Weight)> =
@@ -402,7 +392,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
         ]
     };
     let rows: Vec<_> = voters.iter().take(16).map(row).collect();
-    page.table(14, ["VOTER", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK"], &rows);
+    page.table(INDENT, ["VOTER", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK"], &rows);
     let (consensus, kappa) = (share(neuron.consensus), percent(kappa));
     step!(
         page,
@@ -441,10 +431,8 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     };
     let rows: Vec<_> = weights.iter().take(24).map(row).collect();
     let titles = ["RATED", "WEIGHT", "CONSENSUS", "CLIPPED", "OLD BOND", "BOND", "INCENTIVE", "EARNS"];
-    page.table(14, titles, &rows);
-    if weights.len() > 24 {
-        step!(page, "", "… {} more (--json has all)", weights.len() - 24);
-    }
+    page.table(INDENT, titles, &rows);
+    page.more(INDENT, weights.len(), 24);
     not_counted(page, epoch, [neuron].into_iter(), None);
     step!(page, "", "vtrust {}: what the consensus leaves of its row", share(neuron.validator_trust));
     let earned = share(weights.iter().map(|weight| weight.bond * incentive(weight)).sum());

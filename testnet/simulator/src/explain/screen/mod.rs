@@ -1,12 +1,15 @@
-//! Explanations as texts: one numbered step per idea, with each number next to those it follows from.
+//! Formats explanations as text for a terminal. A text has numbered steps, and shows each result next to the numbers
+//! from which it follows.
 //!
 //! Rules:
 //! 1. No line is wider than [`WIDTH`] columns. Long lists continue on the next line, and very long ones are cut.
-//! 2. These functions only make texts; the numbers come from the modules next to this one.
+//! 2. These functions only format. The other modules of `explain` compute the numbers.
 
 use super::{
+    amount,
     emission::{Emission, SubnetEmission},
     error::Explained,
+    grouped, percent,
     price::{Price, Trade},
 };
 
@@ -68,6 +71,20 @@ impl Page {
     fn list_or(&mut self, label: &str, entries: impl Iterator<Item = String>, none: &str) {
         let entries: Vec<String> = entries.collect();
         if entries.is_empty() { self.list(label, &[none.to_owned()]) } else { self.list(label, &entries) }
+    }
+
+    /// Adds a step of several lines. Only the first line has the label.
+    fn lines(&mut self, label: &str, lines: impl IntoIterator<Item = impl AsRef<str>>) {
+        for (index, line) in lines.into_iter().enumerate() {
+            self.step(if index == 0 { label } else { "" }, line.as_ref());
+        }
+    }
+
+    /// Says how many entries were left out, if there are more than `shown`.
+    fn more(&mut self, indent: usize, all: usize, shown: usize) {
+        if all > shown {
+            self.paragraph("", indent, &format!("… {} more (--json has all)", all - shown));
+        }
     }
 
     fn formula(&mut self, text: &str) {
@@ -132,12 +149,6 @@ fn exact(units: u64) -> String {
     format!("{}.{:09}", grouped(units / 1_000_000_000), units % 1_000_000_000)
 }
 
-/// An amount rounded to four decimals: `1,234.5000`.
-pub fn amount(units: u64) -> String {
-    let rounded = units / 100_000 + u64::from(units % 100_000 >= 50_000);
-    format!("{}.{:04}", grouped(rounded / 10_000), rounded % 10_000)
-}
-
 /// Why a young subnet gets little TAO, and what to do about it.
 pub const SLOW_MOVING_PRICE: &str = "TAO is shared by the moving price, which starts at 0 and follows the price over \
     weeks. To speed that up: taonet dev set-param subnet_moving_alpha 0.1; taonet dev set-param ema_price_halving 10 \
@@ -146,11 +157,6 @@ pub const SLOW_MOVING_PRICE: &str = "TAO is shared by the moving price, which st
 /// A share between 0 and 1: `0.5000`.
 fn share(value: f64) -> String {
     format!("{value:.4}")
-}
-
-/// A share in percent: `12.34 %`.
-pub(super) fn percent(value: f64) -> String {
-    format!("{:.2} %", value * 100.0)
 }
 
 /// The text about errors.
@@ -163,9 +169,7 @@ pub fn errors(errors: &[Explained]) -> String {
         if error.raised_by.is_empty() {
             page.step(" raised in", "no call of this version");
         }
-        for (index, family) in error.raised_by.iter().enumerate() {
-            page.step(if index == 0 { " raised in" } else { "" }, family);
-        }
+        page.lines(" raised in", &error.raised_by);
         page.line("");
     }
     page.finish().trim_end().to_owned()
@@ -346,11 +350,4 @@ fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str)
         let left = exact(trade.left);
         step!(page, " 9 left", "{left} {give} are not taken: the price reaches the limit first");
     }
-}
-
-/// A number with commas between thousands.
-pub fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
-    groups.collect::<Vec<_>>().join(",")
 }

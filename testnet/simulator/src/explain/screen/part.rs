@@ -3,12 +3,12 @@
 //! Rule: each text gives its answer in one sentence, and then the steps that lead to it.
 
 use super::{
-    MAX_ENTRIES, Page, amount,
-    epoch::{VISIBLE, as_miner, head, not_counted},
+    INDENT, MAX_ENTRIES, Page, amount,
+    epoch::{VISIBLE, as_miner, header, not_counted},
     exact, percent, share,
 };
 use crate::explain::{
-    epoch::{Epoch, Neuron, Paid, Sums, Weight, reasons::no_vote},
+    epoch::{Epoch, Neuron, Paid, Sums, Weight, no_vote},
     ratio,
 };
 use std::cmp::Reverse;
@@ -16,18 +16,18 @@ use std::cmp::Reverse;
 /// One kind of payment.
 #[derive(Clone, Copy, Debug)]
 pub struct PaymentKind {
-    /// Its name on the command line.
+    /// The name on the command line.
     pub word: &'static str,
-    /// Its name in a table.
+    /// The name in a table.
     pub title: &'static str,
-    /// Its total in an epoch.
+    /// Reads the total of this kind from the sums of an epoch.
     pub sum: fn(&Sums) -> u64,
-    /// How the [`Paid::reason`] of its payments begins.
+    /// A payment is of this kind if its [`Paid::reason`] starts with this text.
     reason: &'static str,
     rule: &'static str,
 }
 
-/// All kinds. With the dust, they add up to the alpha of an epoch.
+/// All kinds of payments. Together with the remainder of rounding, they add up to the alpha of an epoch.
 pub const PAYMENT_KINDS: [PaymentKind; 7] = [
     PaymentKind {
         word: "miners",
@@ -84,7 +84,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
 ];
 
 impl PaymentKind {
-    /// Its payments in an epoch, the largest first.
+    /// The payments of this kind in an epoch, the largest first.
     pub fn payments<'e>(&self, epoch: &'e Epoch) -> Vec<&'e Paid> {
         let mut own: Vec<_> =
             epoch.payments.iter().filter(|paid| paid.reason.starts_with(self.reason)).collect();
@@ -98,7 +98,7 @@ fn begin(epoch: &Epoch, formulas: bool, answer: &str) -> Page {
     let mut page = Page::new(formulas);
     page.line(answer);
     page.line("");
-    head(&mut page, epoch);
+    header(&mut page, epoch);
     page
 }
 
@@ -221,11 +221,9 @@ pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
     let payments = kind.payments(epoch);
     if !payments.is_empty() {
         let rows: Vec<_> = payments.iter().take(MAX_ENTRIES).map(row).collect();
-        page.table(14, ["HOTKEY", "SHARE", "ALPHA", "FOR"], &rows);
+        page.table(INDENT, ["HOTKEY", "SHARE", "ALPHA", "FOR"], &rows);
     }
-    if payments.len() > MAX_ENTRIES {
-        step!(page, "", "… {} more (--json has all)", payments.len() - MAX_ENTRIES);
-    }
+    page.more(INDENT, payments.len(), MAX_ENTRIES);
     page.finish()
 }
 

@@ -1,6 +1,7 @@
-//! The texts about what can be lost: the value of a stake, a slot, and emission at a halving.
+//! The texts about three risks: a stake loses value, a neuron or subnet loses its slot, and a halving lowers the
+//! emission.
 
-use super::{MAX_ENTRIES, Page, amount, exact, grouped};
+use super::{INDENT, MAX_ENTRIES, Page, amount, exact, grouped};
 use crate::explain::{
     emission::{Emission, Halving, SubnetEmission},
     removal::{Candidate, Ranking, Removal, Removed},
@@ -8,10 +9,10 @@ use crate::explain::{
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
-/// The most own trades and past removals that are listed.
+/// A text lists at most this many past trades of a coldkey, and this many past removals.
 const MAX_PAST: usize = 8;
 
-/// The text about a stake. `blocks` are the first and the last one whose events are known.
+/// The text about a stake. `blocks` are the first and the last block whose events are known.
 pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
     let (mut page, name) = (Page::new(false), &stake.name);
     page.line(&format!("Stake of {name} after block {}", grouped(blocks.1)));
@@ -26,18 +27,10 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
         position(&mut page, one, (!stake.complete).then_some(blocks.0));
     }
     for (netuid, block, paid) in &stake.dissolved {
-        step!(
-            page,
-            " dissolved",
-            "subnet {netuid} in block {}, where it had paid {} τ",
-            grouped(*block),
-            amount(*paid)
-        );
-        step!(
-            page,
-            "",
-            "holders got their part of its pool in TAO: taonet wallet balance {name} --block {block}"
-        );
+        let (when, paid) = (grouped(*block), amount(*paid));
+        step!(page, " dissolved", "subnet {netuid} in block {when}, where it had paid {paid} τ");
+        let command = format!("taonet wallet balance {name} --block {block}");
+        step!(page, "", "holders got their part of its pool in TAO: {command}");
     }
     page.finish()
 }
@@ -60,7 +53,8 @@ fn trade(trade: &StakeChange) -> String {
     format!("block {}: {} {what}", grouped(trade.block), trade.name)
 }
 
-/// `known_from` is the first known block, if there were earlier ones.
+/// Adds the stake on one subnet. If the node has dropped old events, `known_from` is the first block whose events it
+/// still has.
 fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     page.line(&format!("Subnet {} {}", one.netuid, one.name));
     let unit = if one.netuid == ROOT { "τ" } else { "α" };
@@ -86,13 +80,8 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     let at_most = if known_from.is_some() { "at most " } else { "" };
     let has_percent = one.paid > one.gain.unsigned_abs() / 10 && known_from.is_none();
     let percent = has_percent.then(|| format!(" ({:+.2} %)", one.gain as f64 * 100.0 / one.paid as f64));
-    step!(
-        page,
-        " result",
-        "{at_most}{} τ{}, which is the sum of",
-        signed(one.gain),
-        percent.unwrap_or_default()
-    );
+    let (gain, percent) = (signed(one.gain), percent.unwrap_or_default());
+    step!(page, " result", "{at_most}{gain} τ{percent}, which is the sum of");
     let parts = [
         (one.from_rewards, format!("rewards{older}: {} α", signed(one.rewards_alpha))),
         (one.from_price, format!("the price, which is {} τ now", amount(one.price))),
@@ -123,12 +112,12 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     }
 }
 
-/// The text about removals, which begins with the answer for one neuron if it has a hotkey and its name. `blocks` are
-/// the first and the last one whose events are known.
+/// The text about removals. If `of` gives the hotkey and the name of a neuron, the text begins with that neuron's risk
+/// of removal. `blocks` are the first and the last block whose events are known.
 pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &str)>) -> String {
     let (mut page, netuid) = (Page::new(false), removal.netuid);
     if let Some((hotkey, name)) = of {
-        page.line(&fate(removal, hotkey, name));
+        page.line(&neuron_standing(removal, hotkey, name));
         page.line("");
     }
     let (neurons, subnets): (Vec<_>, Vec<_>) = removal.removed.iter().partition(|one| one.hotkey.is_some());
@@ -136,9 +125,7 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
         if all.is_empty() {
             step!(page, " removed", "none since block {}", grouped(blocks.0));
         }
-        for (index, one) in all.iter().rev().take(MAX_PAST).enumerate() {
-            page.step(if index == 0 { " removed" } else { "" }, &removed(one, netuid));
-        }
+        page.lines(" removed", all.iter().rev().take(MAX_PAST).map(|one| removed(one, netuid)));
     };
     if let Some(all) = &removal.neurons {
         page.line(&format!("Neurons of subnet {netuid} after block {}", grouped(blocks.1)));
@@ -169,7 +156,7 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
     page.finish()
 }
 
-fn fate(removal: &Removal, hotkey: AccountId, name: &str) -> String {
+fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
     let all = removal.neurons.iter().flat_map(|order| &order.candidates);
     let free = removal.neurons.as_ref().map_or(0, |order| order.slots.saturating_sub(order.candidates.len()));
     let Some((place, one)) = (1..).zip(all).find(|(_, one)| one.hotkey == Some(hotkey)) else {
@@ -250,9 +237,7 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
     };
     let rows: Vec<_> = (1..).zip(&order.candidates).take(MAX_ENTRIES).map(row).collect();
     page.table(2, ["NAME", "ORDER", number, score, "REGISTERED", "IMMUNE FOR", "PROTECTED BY"], &rows);
-    if taken > MAX_ENTRIES {
-        page.line(&format!("  … {} more (--json has all)", taken - MAX_ENTRIES));
-    }
+    page.more(2, taken, MAX_ENTRIES);
 }
 
 /// The text about the next halving.
@@ -278,7 +263,7 @@ pub fn halving(halving: &Halving) -> String {
         }),
         row("α for owners", &|emission| alpha(emission, |one| one.set_aside.owner)),
     ];
-    page.table(14, ["ALL SUBNETS", "NOW", "AFTER"], &rows);
+    page.table(INDENT, ["ALL SUBNETS", "NOW", "AFTER"], &rows);
     page.step(
         " so",
         "everybody is paid as much alpha as before: each subnet's alpha has halvings of its own. Balances and prices \

@@ -1,28 +1,30 @@
-//! Storms: periods of random faults, each followed by a calm period in which the network must make progress
-//! immediately.
+//! A storm is a simulation with random faults. Each period of faults is followed by a period without faults, in which
+//! the network must make progress immediately. This file describes a storm, and `run.rs` runs it.
 //!
 //! Rules:
-//! 1. The seed and the number of nodes determine everything: powers, clocks, Byzantine nodes and twins ([`plan`]), the
-//!    faults, the load. So one command line repeats a failure.
-//! 2. Byzantine nodes, twins and nodes that lost their disk always have less than a third of the power together. All
-//!    others are honest, but may crash, be cut off and be slow at any time.
+//! 1. The seed and the number of nodes determine everything: the nodes (`Plan`), the faults, and the
+//!    transactions of clients. So one command line repeats a failure.
+//! 2. Byzantine nodes, twins (two nodes with one key) and nodes that lost their disk always have less than a third of
+//!    the power together. All others are honest, but may crash, be cut off and be slow at any time.
 //! 3. After each period of faults all honest nodes are up and connected, and must decide within a few rounds.
 //! 4. At the end only a random quorum stays connected, all other honest nodes stay broken, and the quorum must decide.
-//! 5. In authority mode, governance sometimes replaces the authorities. In stake mode short eras elect the owners of
-//!    the largest stakes, which change all the time; Byzantine nodes are jailed, burned, freed and elected again. Such
-//!    a storm may begin with a new authority that starts late, while others fail.
+//! 5. In authority mode, governance sometimes replaces the authorities. In stake mode, eras are short and stakes change
+//!    all the time, so elections keep changing the authorities. Byzantine nodes are jailed, lose stake, are released
+//!    and are elected again. A storm in stake mode may begin with an authority that starts late while other nodes fail.
 
-mod faults;
+mod run;
 
-use super::{Options, Random, START_MS, Violation, World, byzantine, load::Load, trace};
-use faults::Faults;
+use super::{byzantine, checks::Violation, random::Random, trace, world::World};
 use serde::{Deserialize, Serialize};
 use std::fmt;
-use taonet_chain::{ConsensusMode, genesis::Timing, ledger::authorities::era};
+use taonet_chain::{
+    Authority, Body, Call, ConsensusMode, Keypair, Transaction,
+    genesis::{DEV_NETUID, DEV_VALIDATORS, Timing},
+    keys::DEV_ACCOUNTS,
+    ledger::accounts,
+};
 use taonet_consensus::{Replica, Store, Time, store::HISTORY};
-
-/// The length of a period of faults, in slots.
-const FAULTY_SLOTS: Time = 16;
+use taonet_subnets::amount::{Alpha, Tao};
 
 /// An hour in milliseconds.
 pub const HOUR_MS: Time = 3_600_000;
@@ -45,125 +47,25 @@ pub struct Storm {
 }
 
 impl Storm {
-    /// A storm of several hours with the slots of the public network.
+    /// A storm of several hours with the block times of the public network.
     pub fn hours(seed: u64, nodes: u16, hours: u64) -> Storm {
         let duration_ms = hours.saturating_mul(HOUR_MS);
         let (timing, consensus) = (Timing::MAINNET, ConsensusMode::Authority);
         Storm { seed, nodes, duration_ms, timing, consensus, trace: trace::LINES }
     }
 
-    /// The same storm, with authorities that are elected by stake.
+    /// Returns this storm with authorities that are elected by stake.
     pub fn by_stake(self) -> Storm {
         Storm { consensus: ConsensusMode::Stake, ..self }
     }
 
-    /// A few periods of faults with the slots of a development network.
+    /// A storm of a few periods of faults, with the block times of a development network.
     pub fn short(seed: u64, nodes: u16) -> Storm {
         Storm { duration_ms: 16_000, timing: Timing::DEV, ..Storm::hours(seed, nodes, 0) }
     }
-
-    /// Runs the storm.
-    ///
-    /// # Errors
-    /// A violation, with the last events before it.
-    pub fn run(&self) -> Result<Report, Box<Failed>> {
-        self.run_with_trace().map(|(report, _)| report)
-    }
-
-    /// Runs the storm, and returns the last events as well, one line each.
-    ///
-    /// # Errors
-    /// A violation, with the last events before it.
-    pub fn run_with_trace(&self) -> Result<(Report, Vec<String>), Box<Failed>> {
-        let failed = |failure, trace| Box::new(Failed { storm: self.clone(), failure, trace });
-        let mut run = Run::new(self).map_err(|failure| failed(failure, Vec::new()))?;
-        let result = run.run();
-        let trace = run.world.trace().map(ToString::to_string).collect();
-        match result {
-            Ok(()) => Ok((run.report, trace)),
-            Err(failure) => Err(failed(failure, trace)),
-        }
-    }
 }
 
-/// A storm in progress.
-#[derive(Debug)]
-struct Run {
-    plan: Plan,
-    world: World,
-    random: Random,
-    load: Load,
-    faults: Faults,
-    timing: Timing,
-    end: Time,
-    report: Report,
-}
-
-impl Run {
-    fn new(storm: &Storm) -> Result<Run, Violation> {
-        let mut random = Random::new(storm.seed ^ 0x5707_14A1);
-        let plan = Plan::draw(storm, &mut random);
-        let mut options = Options::calm(plan.authorities).observers(plan.observers).powers(&plan.powers);
-        options = options.timing(storm.timing).gossip(plan.gossip).history(plan.history);
-        (options.trace, options.late) = (storm.trace, plan.late.into_iter().collect());
-        options.twins.clone_from(&plan.twins);
-        if plan.by_stake {
-            faults::elect_by_stake(&mut options.genesis, &plan);
-        }
-        let mut world = World::new(options, storm.seed)?;
-        plan.apply(&mut world);
-        let (end, timing) = (world.now() + storm.duration_ms, storm.timing);
-        let (twins, liars) = (plan.twins.len() as u64, plan.byzantine.len() as u64);
-        let report = Report { runs: 1, twins, liars, ..Report::default() };
-        let faults = Faults::new(&plan);
-        Ok(Run { plan, world, random, load: Load::default(), faults, timing, end, report })
-    }
-
-    fn run(&mut self) -> Result<(), Violation> {
-        faults::with_late_authority(self)?;
-        while self.world.now() < self.end {
-            self.cause_faults(true)?;
-            faults::of_everyone(self)?;
-        }
-        self.cause_faults(false)?;
-        faults::of_quorum(self)?;
-        self.finish_report();
-        Ok(())
-    }
-
-    /// A period of faults and load, and of changes of the authorities if they are allowed.
-    fn cause_faults(&mut self, authorities_may_change: bool) -> Result<(), Violation> {
-        let slot = self.timing.slot_ms;
-        let end = self.world.now() + FAULTY_SLOTS * slot;
-        self.world.set_links(faults::bad_link(self.timing, &mut self.random));
-        while self.world.now() < end {
-            self.world.run_for(self.random.between(slot / 20, slot))?;
-            if self.random.chance(50) {
-                self.load.submit_any(&mut self.world, &mut self.random)?;
-            }
-            faults::inject(self)?;
-            if authorities_may_change {
-                faults::change_authorities(self)?;
-            }
-        }
-        Ok(())
-    }
-
-    fn finish_report(&mut self) {
-        let Run { world, report, .. } = self;
-        report.simulated_ms = world.now() - START_MS;
-        report.blocks = world.highest();
-        report.transactions = world.checks().validity.included.len() as u64;
-        report.punished = world.checks().accountability.punished();
-        let furthest = (0..world.len()).max_by_key(|node| world.height(*node));
-        let ledger = furthest.and_then(|node| world.ledger(node));
-        report.eras = ledger.map_or(0, |ledger| era(ledger).number.saturating_sub(1));
-        report.snapshots = world.checks().snapshots();
-        report.digest = world.digest();
-    }
-}
-
-/// Checks that a node opened from its log is in the same state. Returns whether the log had any entries.
+/// Checks that replaying a node's log gives the node's current state. Returns whether the log had any entries.
 ///
 /// # Errors
 /// [`Violation::Replay`] if the state differs.
@@ -176,7 +78,7 @@ pub fn check_replay(world: &World, node: usize) -> Result<bool, Violation> {
     if is_same { Ok(has_log) } else { Err(Violation::Replay { node }) }
 }
 
-/// The events of one storm, or the sums of many.
+/// Counts what happened in one storm, or in several storms together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     /// The number of storms.
@@ -189,7 +91,7 @@ pub struct Report {
     pub transactions: u64,
     /// Crashes between two steps of a node.
     pub crashes: u64,
-    /// Crashes that were set for a store call.
+    /// Crashes that were planned for a write to the store.
     pub crashes_at_calls: u64,
     /// Lost disks.
     pub wiped: u64,
@@ -197,11 +99,11 @@ pub struct Report {
     pub partitions: u64,
     /// Times that single directions between nodes were cut.
     pub one_way: u64,
-    /// Authorities that ran twice.
+    /// Authorities that had a twin.
     pub twins: u64,
     /// Byzantine authorities.
     pub liars: u64,
-    /// Calls that ask for other authorities.
+    /// Submitted calls that can change the set of authorities.
     pub set_changes: u64,
     /// Eras that ended.
     pub eras: u64,
@@ -281,51 +183,51 @@ impl fmt::Display for Failed {
 
 impl std::error::Error for Failed {}
 
-/// Clocks are wrong by at most the tolerated drift divided by this.
+/// A node's clock is wrong by at most `max_drift_ms` divided by this number.
 const SKEW_PART: Time = 10;
 
 /// The shortest and the longest era in stake mode, in blocks.
 const ERAS: (u64, u64) = (3, 12);
 
-/// With so few blocks kept, a node that was down for a while needs a snapshot.
+/// Some storms keep only this many blocks, so that a node that was down for a while needs a snapshot.
 const SHORT_HISTORY: u64 = 4;
 
-/// The nodes of a storm, with the numbers that they have in the [`World`].
+/// The randomly chosen nodes of a storm. A node is identified by its number in the [`World`].
 #[derive(Clone, Debug, Default)]
-pub struct Plan {
+struct Plan {
     /// The number of authorities at genesis.
-    pub authorities: u16,
+    authorities: u16,
     /// The number of other nodes, which may become authorities.
-    pub observers: u16,
+    observers: u16,
     /// The powers of the authorities.
-    pub powers: Vec<u64>,
+    powers: Vec<u64>,
     /// The authorities with a twin.
-    pub twins: Vec<usize>,
+    twins: Vec<usize>,
     /// The Byzantine authorities with the numbers of their behaviors.
-    pub byzantine: Vec<(usize, u64)>,
+    byzantine: Vec<(usize, u64)>,
     /// How far the clock of each node is ahead.
-    pub skews_ms: Vec<i64>,
-    /// Whether governance replaces the authorities. Then no node loses its disk.
-    pub replaces_authorities: bool,
+    skews_ms: Vec<i64>,
+    /// Whether governance replaces the authorities. If it does, no node loses its disk.
+    replaces_authorities: bool,
     /// Whether nodes lose their disks.
-    pub wipes: bool,
+    wipes: bool,
     /// Whether nodes forward messages.
-    pub gossip: bool,
+    gossip: bool,
     /// Whether authorities are elected by stake.
-    pub by_stake: bool,
+    by_stake: bool,
     /// In stake mode: the length of an era, in blocks.
-    pub era_length: u64,
-    /// In stake mode: an authority that the others do not need, and that may withdraw its candidacy.
-    pub may_leave: Option<usize>,
-    /// In stake mode: an authority that the others do not need, and that starts late.
-    pub late: Option<usize>,
+    era_length: u64,
+    /// In stake mode: an authority that may withdraw its candidacy. The others are a quorum without it.
+    may_leave: Option<usize>,
+    /// In stake mode: an authority that starts late. The others are a quorum without it.
+    late: Option<usize>,
     /// The number of blocks that each node keeps.
-    pub history: u64,
+    history: u64,
 }
 
 impl Plan {
     /// Draws the plan of a storm.
-    pub fn draw(storm: &Storm, random: &mut Random) -> Plan {
+    fn draw(storm: &Storm, random: &mut Random) -> Plan {
         let Storm { nodes, timing, consensus, .. } = *storm;
         let observers = u16::from(nodes > 4 && random.chance(40));
         let authorities = nodes - observers;
@@ -346,7 +248,7 @@ impl Plan {
         plan
     }
 
-    /// Elections take the place of other changes.
+    /// Draws the settings of stake mode. In this mode governance does not replace the authorities, and no disk is lost.
     fn draw_for_stake_mode(&mut self, random: &mut Random) {
         (self.replaces_authorities, self.wipes) = (false, false);
         self.era_length = random.between(ERAS.0, ERAS.1);
@@ -364,7 +266,7 @@ impl Plan {
         (self.may_leave, self.late) = (may_leave, late);
     }
 
-    /// Makes authorities with less than a third of the power Byzantine, or lets them run twice.
+    /// Makes some authorities Byzantine, or gives them a twin. Together they have less than a third of the power.
     fn draw_byzantine(&mut self, random: &mut Random) {
         let total: u64 = self.powers.iter().sum();
         for _ in 0..random.below(u64::from(self.authorities)) / 2 {
@@ -372,8 +274,8 @@ impl Plan {
             if self.is_byzantine(node) || (self.byzantine_power() + self.powers[node]) * 3 >= total {
                 continue;
             }
-            match random.below(byzantine::WAYS + 2) {
-                way if way < byzantine::WAYS => self.byzantine.push((node, way)),
+            match random.below(byzantine::BEHAVIORS + 2) {
+                behavior if behavior < byzantine::BEHAVIORS => self.byzantine.push((node, behavior)),
                 _ => self.twins.push(node),
             }
         }
@@ -384,12 +286,12 @@ impl Plan {
     }
 
     /// Whether a node is Byzantine or has a twin.
-    pub fn is_byzantine(&self, node: usize) -> bool {
+    fn is_byzantine(&self, node: usize) -> bool {
         self.twins.contains(&node) || self.byzantine.iter().any(|(byzantine, _)| *byzantine == node)
     }
 
     /// The number of nodes without twins.
-    pub fn singles(&self) -> usize {
+    fn nodes_without_twins(&self) -> usize {
         usize::from(self.authorities + self.observers)
     }
 
@@ -398,10 +300,90 @@ impl Plan {
         for (node, skew) in self.skews_ms.iter().enumerate() {
             world.set_skew(node, *skew);
         }
-        for &(node, way) in &self.byzantine {
-            if let Some(filter) = byzantine::by_number(way) {
+        for &(node, behavior) in &self.byzantine {
+            if let Some(filter) = byzantine::by_number(behavior) {
                 world.corrupt(node, filter);
             }
         }
     }
+}
+
+/// The number of heights for which a random transaction is valid.
+const LOAD_VALIDITY: u64 = 20;
+
+/// The clients of a storm, and the hotkeys that they stake to. They submit random transactions: transfers, stakes, and
+/// sometimes invalid transactions.
+///
+/// A client reads its nonce from the node that it submits to. If that node is behind, the client uses a nonce twice,
+/// and may replace its own transaction by paying a higher tip. None of this may fail a check.
+#[derive(Debug)]
+struct Load {
+    clients: Vec<Keypair>,
+    hotkeys: Vec<Keypair>,
+}
+
+impl Load {
+    fn new() -> Load {
+        let key = |uri: &str| Keypair::from_uri(uri).ok();
+        Load {
+            clients: DEV_ACCOUNTS.into_iter().filter_map(key).collect(),
+            hotkeys: DEV_VALIDATORS.iter().filter_map(|validator| key(validator.0)).collect(),
+        }
+    }
+
+    /// Submits a random transaction to a random node.
+    fn submit_any(&self, world: &mut World, random: &mut Random) -> Result<(), Violation> {
+        let node = random.below(world.len() as u64) as usize;
+        let client = random.pick(&self.clients);
+        let call = self.call(random);
+        match client.zip(call) {
+            Some((client, call)) if world.is_up(node) => {
+                submit(world, node, client, call, Tao::new(random.below(1_000_000)), LOAD_VALIDITY)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn call(&self, random: &mut Random) -> Option<Call> {
+        let hotkey = random.pick(&self.hotkeys)?.account();
+        let netuid = if random.chance(90) { DEV_NETUID } else { random.below(3) as u16 };
+        let milli = 1_000_000 * random.between(1, 2_000);
+        Some(match random.below(6) {
+            0 | 1 => Call::Transfer { to: random.pick(&self.clients)?.account(), amount: Tao::new(milli) },
+            2 | 3 => Call::AddStake { hotkey, netuid, amount: Tao::new(milli) },
+            4 => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(milli) },
+            _ => Call::Transfer { to: hotkey, amount: Tao::new(u64::MAX / 2) },
+        })
+    }
+}
+
+/// Submits to `node` a governance call that replaces the authorities. The transaction is valid for `validity` heights.
+pub fn replace_authorities(
+    world: &mut World,
+    node: usize,
+    authorities: Vec<Authority>,
+    validity: u64,
+) -> Result<(), Violation> {
+    match Keypair::from_uri("//Alice") {
+        Ok(sudo) => submit(world, node, &sudo, Call::SetAuthorities { authorities }, Tao::whole(1), validity),
+        Err(_) => Ok(()),
+    }
+}
+
+/// Submits a call to a node, with the client's next nonce in that node's ledger. The transaction is valid for
+/// `validity` heights. Does nothing if the node is down.
+pub fn submit(
+    world: &mut World,
+    node: usize,
+    client: &Keypair,
+    call: Call,
+    tip: Tao,
+    validity: u64,
+) -> Result<(), Violation> {
+    let Some(replica) = world.replica(node) else { return Ok(()) };
+    let signer = client.account();
+    let (nonce, height) = (accounts::nonce(replica.store(), &signer), replica.head().height);
+    let genesis = world.network().genesis;
+    let body = Body { signer, nonce, genesis, valid_from: 0, valid_until: height + validity, tip, call };
+    world.submit(node, Transaction::sign(client, body))
 }

@@ -1,19 +1,25 @@
-//! The faults of a storm: crashes, lost disks, partitions, one-way cuts, bad links, and calls that change the
-//! authorities. Also the progress that must follow them.
+//! Runs a storm. It injects crashes, lost disks, partitions, one-way cuts, bad links, and calls that change the
+//! authorities, and checks that the network makes progress afterwards.
 //!
-//! Rule: Byzantine nodes have less than a third of the power of every set of authorities, regardless of which of these
-//! calls are executed, and in which order. In stake mode their stake never grows, no other stake falls below that at
-//! genesis, and only one authority, which the others do not need, withdraws its candidacy. A call depends on the ledger
-//! of the node it is submitted to and has the nonce of that ledger, so it is executed with exactly that stake, or not
-//! at all.
+//! Safety needs Byzantine nodes to have less than a third of the power in every set of authorities, whichever calls are
+//! executed. In stake mode their stake therefore never grows, no honest stake falls below its amount at genesis, and at
+//! most one authority of the genesis withdraws its candidacy. Each call is computed from one node's ledger and carries
+//! the nonce of that ledger, so the call cannot be executed after its sender has changed the stake again.
 //!
-//! Rule: honest nodes that are connected, have not lost their disk, and hold more than two thirds of the power decide
-//! the height in progress by the time each of them has been the proposer once, not counting the first [`SLACK`] rounds.
-//! All nodes accept a proposal from the node with the latest lock, but possibly no other one; so the bound counts
-//! proposers instead of rounds. The order of proposers is known.
+//! Liveness is required of honest nodes that are connected, have their disks, and hold more than two thirds of the
+//! power. After [`GRACE_ROUNDS`] rounds, they must decide the current height by the time each of them has proposed
+//! once. The limit counts proposers instead of rounds, because locked nodes may accept only the proposal of the node
+//! with the latest lock.
 
-use super::{Plan, Run};
-use crate::sim::{Link, Random, Violation, World, load, node::observer_key};
+use super::{Failed, Load, Plan, Report, Storm, replace_authorities, submit};
+use crate::sim::{
+    START_MS,
+    checks::Violation,
+    links::Link,
+    node::{Options, observer_key},
+    random::Random,
+    world::World,
+};
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Authority, AuthoritySet, Call, ConsensusMode, Genesis, Keypair,
@@ -28,20 +34,128 @@ use taonet_chain::{
 use taonet_consensus::{Agreement, DoubleSignGuard, Replica, Store, Time};
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// A planned crash happens within this number of store calls: those of a few heights.
+/// The length of a period of faults, in slots.
+const FAULTY_SLOTS: Time = 16;
+
+/// A planned crash happens within this number of writes to the store, which is a few heights.
 const MAX_CALL: u64 = 24;
 
 /// Fewer unsynced operations than this survive a planned crash.
 const MAX_SURVIVING: u64 = 4;
 
+impl Storm {
+    /// Runs the storm.
+    ///
+    /// # Errors
+    /// The first violation, with the trace of the events that led to it.
+    pub fn run(&self) -> Result<Report, Box<Failed>> {
+        self.run_with_trace().map(|(report, _)| report)
+    }
+
+    /// Runs the storm, and returns the last events as well, one line each.
+    ///
+    /// # Errors
+    /// The first violation, with the trace of the events that led to it.
+    pub fn run_with_trace(&self) -> Result<(Report, Vec<String>), Box<Failed>> {
+        let failed = |failure, trace| Box::new(Failed { storm: self.clone(), failure, trace });
+        let mut run = Run::new(self).map_err(|failure| failed(failure, Vec::new()))?;
+        let result = run.run();
+        let trace = run.world.trace().map(ToString::to_string).collect();
+        match result {
+            Ok(()) => Ok((run.report, trace)),
+            Err(failure) => Err(failed(failure, trace)),
+        }
+    }
+}
+
+/// A storm in progress.
+#[derive(Debug)]
+struct Run {
+    plan: Plan,
+    world: World,
+    random: Random,
+    load: Load,
+    faults: Faults,
+    timing: Timing,
+    end: Time,
+    report: Report,
+}
+
+impl Run {
+    fn new(storm: &Storm) -> Result<Run, Violation> {
+        let mut random = Random::new(storm.seed ^ 0x5707_14A1);
+        let plan = Plan::draw(storm, &mut random);
+        let mut options = Options::calm(plan.authorities).observers(plan.observers).powers(&plan.powers);
+        options = options.timing(storm.timing).gossip(plan.gossip).history(plan.history);
+        (options.trace, options.late) = (storm.trace, plan.late.into_iter().collect());
+        options.twins.clone_from(&plan.twins);
+        if plan.by_stake {
+            elect_by_stake(&mut options.genesis, &plan);
+        }
+        let mut world = World::new(options, storm.seed)?;
+        plan.apply(&mut world);
+        let (end, timing) = (world.now() + storm.duration_ms, storm.timing);
+        let (twins, liars) = (plan.twins.len() as u64, plan.byzantine.len() as u64);
+        let report = Report { runs: 1, twins, liars, ..Report::default() };
+        let faults = Faults {
+            twins: (plan.nodes_without_twins()..).zip(plan.twins.iter().copied()).collect(),
+            ..Faults::default()
+        };
+        Ok(Run { plan, world, random, load: Load::new(), faults, timing, end, report })
+    }
+
+    fn run(&mut self) -> Result<(), Violation> {
+        start_late_authority(self)?;
+        while self.world.now() < self.end {
+            self.cause_faults(true)?;
+            recover_everyone(self)?;
+        }
+        self.cause_faults(false)?;
+        recover_quorum(self)?;
+        self.finish_report();
+        Ok(())
+    }
+
+    /// Runs one period of random faults and transactions.
+    fn cause_faults(&mut self, authorities_may_change: bool) -> Result<(), Violation> {
+        let slot = self.timing.slot_ms;
+        let end = self.world.now() + FAULTY_SLOTS * slot;
+        self.world.set_links(bad_link(self.timing, &mut self.random));
+        while self.world.now() < end {
+            self.world.run_for(self.random.between(slot / 20, slot))?;
+            if self.random.chance(50) {
+                self.load.submit_any(&mut self.world, &mut self.random)?;
+            }
+            inject(self)?;
+            if authorities_may_change {
+                change_authorities(self)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn finish_report(&mut self) {
+        let Run { world, report, .. } = self;
+        report.simulated_ms = world.now() - START_MS;
+        report.blocks = world.highest();
+        report.transactions = world.checks().validity.included.len() as u64;
+        report.punished = world.checks().accountability.punished();
+        let furthest = (0..world.len()).max_by_key(|node| world.height(*node));
+        let ledger = furthest.and_then(|node| world.ledger(node));
+        report.eras = ledger.map_or(0, |ledger| era(ledger).number.saturating_sub(1));
+        report.snapshots = world.checks().snapshots();
+        report.digest = world.digest();
+    }
+}
+
 /// The current cuts and lost disks.
-#[derive(Clone, Debug)]
-pub(super) struct Faults {
+#[derive(Debug, Default)]
+struct Faults {
     /// The nodes on one side of a partition.
     side: BTreeSet<usize>,
-    /// Other directions that are cut.
+    /// Directions that are cut besides the partition.
     one_way: BTreeSet<(usize, usize)>,
-    /// One of two nodes with the same key, and a node that is not connected to it.
+    /// Pairs that are disconnected, in which the first node shares its key with a twin.
     hidden_twins: BTreeSet<(usize, usize)>,
     /// Nodes that lost their disk and do not vote yet.
     wiped: BTreeSet<usize>,
@@ -50,21 +164,15 @@ pub(super) struct Faults {
 }
 
 impl Faults {
-    pub(super) fn new(plan: &Plan) -> Faults {
-        let twins = (plan.singles()..).zip(plan.twins.iter().copied()).collect();
-        let (side, one_way) = (BTreeSet::new(), BTreeSet::new());
-        Faults { side, one_way, hidden_twins: BTreeSet::new(), wiped: BTreeSet::new(), twins }
-    }
-
-    /// Removes all cuts, except those around twins.
-    pub(super) fn clear(&mut self, world: &mut World) -> Result<(), Violation> {
+    /// Removes all cuts except those in `hidden_twins`.
+    fn clear(&mut self, world: &mut World) -> Result<(), Violation> {
         self.side.clear();
         self.one_way.clear();
         self.cut(world)
     }
 
     /// Nodes that lost their disk and do not vote yet.
-    pub(super) fn wiped(&mut self, world: &World) -> &BTreeSet<usize> {
+    fn wiped(&mut self, world: &World) -> &BTreeSet<usize> {
         self.wiped.retain(|node| world.replica(*node).map(Replica::guard) != Some(DoubleSignGuard::MayVote));
         &self.wiped
     }
@@ -76,7 +184,7 @@ impl Faults {
         })
     }
 
-    /// Connects every node to one of two nodes with the same key, or to both.
+    /// For each pair of twins, lets every node reach the first twin, the second twin, or both.
     fn hide_twins(&mut self, world: &mut World, random: &mut Random) -> Result<(), Violation> {
         self.hidden_twins.clear();
         for &(twin, original) in &self.twins {
@@ -93,7 +201,7 @@ impl Faults {
 }
 
 /// A link that is slow and loses, duplicates and reorders messages.
-pub(super) fn bad_link(timing: Timing, random: &mut Random) -> Link {
+fn bad_link(timing: Timing, random: &mut Random) -> Link {
     Link {
         latency_ms: random.between(1, timing.vote_ms / 20),
         jitter_ms: random.between(1, timing.vote_ms / 2),
@@ -104,7 +212,7 @@ pub(super) fn bad_link(timing: Timing, random: &mut Random) -> Link {
 }
 
 /// Causes a fault, or ends one.
-pub(super) fn inject(run: &mut Run) -> Result<(), Violation> {
+fn inject(run: &mut Run) -> Result<(), Violation> {
     let Run { world, random, faults, report, timing, .. } = run;
     let count = world.len() as u64;
     let any_node = |random: &mut Random| random.below(count) as usize;
@@ -142,7 +250,7 @@ pub(super) fn inject(run: &mut Run) -> Result<(), Violation> {
     Ok(())
 }
 
-/// Starts a node that is down, or leaves it down; it may lose its disk.
+/// Handles a node that is down: by chance the node loses its disk, and by chance it starts.
 fn restart(run: &mut Run, node: usize) -> Result<(), Violation> {
     if run.plan.wipes && run.random.chance(5) && may_wipe(run, node) {
         run.world.wipe(node);
@@ -157,16 +265,17 @@ fn may_wipe(run: &mut Run, node: usize) -> bool {
     let Run { world, plan, faults, .. } = run;
     let wiped = faults.wiped(world);
     let authorities = world.checks().agreement.authorities();
-    let suspects = (0..plan.singles())
+    let suspects = (0..plan.nodes_without_twins())
         .filter(|other| *other == node || plan.is_byzantine(*other) || wiped.contains(other));
     let power: u128 = suspects.map(|other| u128::from(authorities.power(&world.id(other)))).sum();
     world.height(node) > 0 && world.is_honest(node) && power * 3 < authorities.total()
 }
 
-/// The number of heights for which these calls are valid: few, so that none is executed after the faults have ended.
+/// The number of heights for which a call that changes the authorities is valid. It is small, so that no such call is
+/// executed after the faults have ended.
 const VALIDITY: u64 = 2;
 
-/// The smallest set that works with one Byzantine authority.
+/// The smallest number of authorities that tolerates one Byzantine authority.
 const MIN_AUTHORITIES: usize = 4;
 
 /// The stake for each unit of power at genesis, in whole TAO: ten times the least stake of a candidate.
@@ -179,7 +288,7 @@ const BALANCE: u64 = 100_000;
 const BURN_SHARE: u64 = 8_192;
 
 /// Sometimes submits a call that changes the authorities.
-pub(super) fn change_authorities(run: &mut Run) -> Result<(), Violation> {
+fn change_authorities(run: &mut Run) -> Result<(), Violation> {
     if run.plan.by_stake && run.random.chance(40) {
         change_stakes(run)
     } else if run.plan.replaces_authorities && run.random.chance(8) {
@@ -189,20 +298,20 @@ pub(super) fn change_authorities(run: &mut Run) -> Result<(), Violation> {
     }
 }
 
-/// Governance replaces the authorities by a random set without the next proposer, unless this set would be too small or
-/// Byzantine nodes would have a third of its power.
+/// Lets governance replace the authorities by a random set that lacks the next proposer. Does nothing if this set would
+/// be too small or Byzantine nodes would have a third of its power.
 fn replace(run: &mut Run) -> Result<(), Violation> {
     let Run { world, plan, random, report, .. } = run;
     let node = random.below(world.len() as u64) as usize;
     if !world.is_up(node) {
         return Ok(());
     }
-    // The call is executed in the next block at the earliest, and takes effect in the one after it.
+    // The call is executed in the next block at the earliest, and takes effect one block later.
     let next = world.highest() + 2;
     let removed = world.checks().agreement.authorities().proposer(&world.network().genesis, next, 0);
     let equal = random.chance(50);
     let (mut byzantine, mut authorities) = (0, Vec::new());
-    for node in 0..plan.singles() {
+    for node in 0..plan.nodes_without_twins() {
         let id = world.id(node);
         if removed != Some(id) && random.chance(85) {
             let power = if equal { 1 } else { random.between(1, 5) };
@@ -215,11 +324,11 @@ fn replace(run: &mut Run) -> Result<(), Violation> {
         return Ok(());
     }
     report.set_changes += 1;
-    load::replace_authorities(world, node, authorities, VALIDITY)
+    replace_authorities(world, node, authorities, VALIDITY)
 }
 
 /// Changes a genesis to stake mode: its authorities are elected by stakes in proportion to their powers.
-pub(super) fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
+fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
     genesis.consensus = ConsensusMode::Stake;
     let stakes = genesis.authorities.iter().map(|authority| GenesisRootStake {
         hotkey: authority.account,
@@ -228,7 +337,7 @@ pub(super) fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
     });
     genesis.root.stakes.extend(stakes);
     let authorities = genesis.authorities.iter().map(|authority| authority.account);
-    let observers = usize::from(plan.authorities)..plan.singles();
+    let observers = usize::from(plan.authorities)..plan.nodes_without_twins();
     let nodes: Vec<AccountId> =
         authorities.chain(observers.map(|index| observer_key(index).account())).collect();
     for account in nodes {
@@ -244,11 +353,12 @@ pub(super) fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
     genesis.params.extend(params.map(|(name, value)| (name.to_owned(), ParamText::from(value))));
 }
 
-/// A node changes its stake or its candidacy, or governance changes the mode.
+/// Submits a call by which a node changes its stake or its candidacy, or by which governance changes the consensus
+/// mode.
 fn change_stakes(run: &mut Run) -> Result<(), Violation> {
     let Run { world, plan, random, report, .. } = run;
     let through = random.below(world.len() as u64) as usize;
-    let node = random.below(plan.singles() as u64) as usize;
+    let node = random.below(plan.nodes_without_twins() as u64) as usize;
     let Some(ledger) = world.ledger(through).filter(|_| world.is_up(through)) else { return Ok(()) };
     let (signer, call) = if random.chance(4) {
         let mode = match era(ledger).next_mode {
@@ -261,10 +371,10 @@ fn change_stakes(run: &mut Run) -> Result<(), Violation> {
     };
     let Some((signer, call)) = signer.zip(call) else { return Ok(()) };
     report.set_changes += 1;
-    load::submit(world, through, &signer, call, Tao::whole(1), VALIDITY)
+    submit(world, through, &signer, call, Tao::whole(1), VALIDITY)
 }
 
-/// The next call of a node for itself. Its hotkey is its coldkey too.
+/// The next call by which a node changes its own stake or candidacy. A node uses one key as hotkey and coldkey.
 fn candidate_call(
     ledger: &dyn StateRead,
     plan: &Plan,
@@ -294,25 +404,26 @@ fn candidate_call(
     }
 }
 
-/// The authorities of the next era if nothing changes until then and nobody was jailed.
-pub(super) fn next_set(ledger: &dyn StateRead) -> AuthoritySet {
+/// The authorities of the next era if no stake changes and nobody is jailed until then.
+fn next_set(ledger: &dyn StateRead) -> AuthoritySet {
     match era(ledger).next_mode {
         ConsensusMode::Stake => AuthoritySet::new(ranked(ledger)),
         ConsensusMode::Authority => appointed(ledger),
     }
 }
 
-/// In the first rounds some nodes may still be catching up or be in another round.
-const SLACK: u32 = 2;
+/// The number of rounds after the faults that do not count, because some nodes may still be catching up.
+const GRACE_ROUNDS: u32 = 2;
 
-/// The number of heights that must be decided: the one in progress and another one.
+/// The number of heights that must be decided: the current height and the next.
 const HEIGHTS: u64 = 2;
 
 /// A recovery takes at most this many times the longest timeout.
 const MAX_TIMEOUTS: Time = 60;
 
-/// Lets a new authority start late. At that moment all others fail, except a quorum with the new one.
-pub(super) fn with_late_authority(run: &mut Run) -> Result<(), Violation> {
+/// Starts the late authority, if the plan has one. Only a quorum that includes it stays up, and this quorum must
+/// decide.
+fn start_late_authority(run: &mut Run) -> Result<(), Violation> {
     let Some(late) = run.plan.late else { return Ok(()) };
     let (height, at_most_ms) = (run.random.between(1, 4), MAX_TIMEOUTS * run.timing.max_timeout_ms);
     if !run.world.run_until(at_most_ms, |world| world.highest() >= height)? {
@@ -322,11 +433,11 @@ pub(super) fn with_late_authority(run: &mut Run) -> Result<(), Violation> {
     let quorum = draw_quorum(&run.world, vec![late], &BTreeSet::new(), &mut run.random);
     let others = (0..run.world.len()).filter(|node| !quorum.contains(node));
     others.for_each(|node| run.world.crash(node));
-    decide(run, &quorum)
+    check_progress(run, &quorum)
 }
 
 /// Ends all faults. All honest nodes must decide.
-pub(super) fn of_everyone(run: &mut Run) -> Result<(), Violation> {
+fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
     run.faults.clear(&mut run.world)?;
     let world = &mut run.world;
     world.set_links(Link::CALM);
@@ -337,11 +448,12 @@ pub(super) fn of_everyone(run: &mut Run) -> Result<(), Violation> {
     let wiped = run.faults.wiped(world);
     let voting = (0..world.len()).filter(|node| world.is_honest(*node) && !wiped.contains(node));
     let voting: Vec<usize> = voting.collect();
-    decide(run, &voting)
+    check_progress(run, &voting)
 }
 
-/// Ends all faults of a random quorum of honest authorities, which must decide. All other honest nodes stay broken.
-pub(super) fn of_quorum(run: &mut Run) -> Result<(), Violation> {
+/// Ends the faults of a random quorum of honest authorities, and checks that the quorum decides. All other honest nodes
+/// stay broken.
+fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
     let wiped = run.faults.wiped(&run.world);
     let quorum = draw_quorum(&run.world, Vec::new(), wiped, &mut run.random);
     run.faults.clear(&mut run.world)?;
@@ -355,14 +467,15 @@ pub(super) fn of_quorum(run: &mut Run) -> Result<(), Violation> {
     }
     run.world.set_links(Link::CALM);
     run.report.cores += 1;
-    decide(run, &quorum)
+    check_progress(run, &quorum)
 }
 
 fn start(world: &mut World, node: usize) -> Result<(), Violation> {
     if world.is_up(node) { Ok(()) } else { world.start(node) }
 }
 
-/// Adds random honest authorities that vote to `quorum`, until they are a quorum now and after the end of the era.
+/// Extends `quorum` by random honest authorities that can vote, until it is a quorum in both the current and the next
+/// era.
 fn draw_quorum(
     world: &World,
     mut quorum: Vec<usize>,
@@ -385,9 +498,9 @@ fn draw_quorum(
     quorum
 }
 
-/// Stops a node for good, or cuts it off from the quorum in one direction or both. A Byzantine node may also stay.
+/// Stops a node, or cuts it off from the quorum in one direction or both. A Byzantine node may also stay connected.
 fn isolate(world: &mut World, node: usize, quorum: &[usize], random: &mut Random) -> Result<(), Violation> {
-    let (deaf, mute) = match random.below(4) {
+    let (cuts_incoming, cuts_outgoing) = match random.below(4) {
         _ if !world.is_honest(node) && random.chance(50) => return start(world, node),
         0 => {
             world.crash(node);
@@ -398,10 +511,10 @@ fn isolate(world: &mut World, node: usize, quorum: &[usize], random: &mut Random
         _ => (false, true),
     };
     for &other in quorum {
-        if deaf {
+        if cuts_incoming {
             world.cut(other, node)?;
         }
-        if mute {
+        if cuts_outgoing {
             world.cut(node, other)?;
         }
     }
@@ -409,7 +522,7 @@ fn isolate(world: &mut World, node: usize, quorum: &[usize], random: &mut Random
 }
 
 /// Runs until `nodes` have decided [`HEIGHTS`] heights, and checks the round in which they decided the first.
-fn decide(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
+fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     let world = &mut run.world;
     let began = world.now();
     let height = nodes.iter().map(|node| world.height(*node)).max().unwrap_or(0) + 1;
@@ -435,7 +548,7 @@ fn latest_round(world: &World, nodes: &[usize], authorities: &AuthoritySet, heig
     let genesis = world.network().genesis;
     let members = nodes.iter().map(|node| world.id(*node)).filter(|id| authorities.power(id) > 0);
     let mut waiting: BTreeSet<AccountId> = members.collect();
-    let mut round = from + SLACK;
+    let mut round = from + GRACE_ROUNDS;
     while !waiting.is_empty() {
         round += 1;
         if let Some(proposer) = authorities.proposer(&genesis, height, round) {

@@ -1,0 +1,485 @@
+//! Explains the payments of an epoch, and why some weights did not count (yuma.md sections 4 to 8, emission.md
+//! section 8).
+//!
+//! Rules:
+//! 1. The epoch runs again on its recorded input, with a trace. The result must equal what the chain paid.
+//! 2. All alpha that was set aside for the epoch is paid, withheld, unearned for a known reason, or lost to rounding.
+//!    Rounding may lose one unit for each neuron and each payment, plus about a millionth of the total. A larger
+//!    difference is an error.
+//! 3. The trace of the epoch shows which weights counted. This file only finds the reason for each other weight.
+//! 4. The epoch never sees weights that are still hidden or were not revealed. A note on the validator reports them.
+
+use super::{
+    ChildDividends, EarnedBy, Epoch, Ignored, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned, Weight,
+    no_vote,
+};
+use crate::explain::{
+    Names, amount, decimal, percent, ratio,
+    trace::{BlockTrace, EpochRun, ExplainError, adds_up},
+    wide_decimal,
+};
+use std::collections::BTreeMap;
+use taonet_chain::{
+    AccountId, Event,
+    ledger::{epochs::Mechanism, identities, neurons, stakes},
+    query::{self, CommitsInfo},
+    state::StateRead,
+    step::{Payment, StepEvent},
+};
+use taonet_subnets::{
+    fixed::I32F32,
+    yuma::{
+        self, Ballot, Output, Rows, Step, Trace,
+        mechanisms::{self, Combined},
+    },
+};
+
+/// A neuron without weights is still explained as a validator if it has a permit, no axon, and at least this share of
+/// the stake.
+const VALIDATOR_STAKE: f64 = 0.1;
+
+/// Explains one mechanism of the epoch that a subnet ran in a block. `before` is the state before that block.
+///
+/// # Errors
+/// No epoch ran, or the explanation disagrees with the chain.
+pub fn epoch(
+    trace: &BlockTrace,
+    before: &dyn StateRead,
+    netuid: u16,
+    mechanism: usize,
+    names: &Names,
+) -> Result<Epoch, ExplainError> {
+    let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
+    let ran = ran.ok_or(ExplainError::NoEpoch(netuid, trace.block))?;
+    let ballots = ran.ballots.get(mechanism).ok_or(ExplainError::NoMechanism(netuid, mechanism))?;
+    let Combined { parts: mechanisms, incentive, .. } = run_again(ran)?;
+    let mut steps = Steps::default();
+    let output = yuma::epoch_traced(&ran.subnet, ballots, ran.block, at(&mechanisms, mechanism), &mut steps);
+    // The alpha of mechanisms in which no miner earned anything.
+    let idle =
+        incentive.iter().zip(&mechanisms).filter(|(incentive, _)| incentive.iter().all(|one| *one == 0));
+    let idle = idle.map(|(_, part)| part).sum();
+    let mut epoch = Epoch {
+        block: trace.block,
+        netuid,
+        name: identities::subnet_name(before, netuid),
+        since: ran.subnet.last_step_block.saturating_add(1),
+        rules: rules(ran, &steps),
+        mechanism,
+        mechanisms,
+        neurons: neurons(ran, ballots, &output, &steps, names),
+        entries_checked: trace.entries,
+        events_checked: trace.events.len() + trace.receipts,
+        ..Epoch::default()
+    };
+    for event in &trace.events {
+        if let Event::EpochRan { netuid: of, index, .. } = event
+            && *of == netuid
+        {
+            epoch.index = *index;
+        }
+    }
+    trace.step_events.iter().for_each(|event| add_step_event(event, &mut epoch, ran, names));
+    add_unpaid(&mut epoch, idle)?;
+    for (ballots, part) in ran.ballots.iter().zip(&epoch.mechanisms) {
+        let mined = yuma::epoch(&ran.subnet, ballots, ran.block, *part).server_emission;
+        epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
+    }
+    for (neuron, earned) in epoch.neurons.iter_mut().zip(&ran.earnings) {
+        neuron.owner =
+            stakes::owner(before, &earned.hotkey).map(|owner| names.of(&owner)).unwrap_or_default();
+    }
+    add_reasons(&mut epoch, ran, trace, before);
+    Ok(epoch)
+}
+
+/// Runs an epoch on its recorded input, and compares the result with what the chain paid.
+fn run_again(ran: &EpochRun) -> Result<Combined, ExplainError> {
+    let split = ran.split.as_deref();
+    let combined = mechanisms::epochs(&ran.subnet, &ran.ballots, split, ran.block, ran.emission);
+    let paid = combined.total.server_emission.iter().zip(&combined.total.validator_emission);
+    let differs = paid.zip(&ran.earnings).position(|((&server, &validator), earned)| {
+        (server, validator) != (earned.incentive.units(), earned.dividend)
+    });
+    match differs {
+        Some(uid) => Err(ExplainError::Epoch { netuid: ran.netuid, uid }),
+        None => Ok(combined),
+    }
+}
+
+/// Adds one action of the block step, if it belongs to the epoch.
+fn add_step_event(event: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &Names) {
+    let uid = |hotkey: &AccountId| ran.earnings.iter().position(|earned| earned.hotkey == *hotkey);
+    match event {
+        StepEvent::Took { netuid, pending } if *netuid == epoch.netuid => {
+            epoch.pending = PendingAlpha {
+                miners: pending.server.units(),
+                validators: pending.validator.units(),
+                root: pending.root.units(),
+                owner: pending.owner.units(),
+            };
+        }
+        StepEvent::Paid { netuid, payment, hotkey, amount } if *netuid == epoch.netuid => {
+            let (reason, sum) = kind(*payment, &mut epoch.sums);
+            *sum += amount.units();
+            epoch.payments.push(Paid {
+                reason,
+                hotkey: hotkey.map_or_else(String::new, |hotkey| hotkey.to_string()),
+                uid: hotkey.as_ref().and_then(uid),
+                name: hotkey.map_or_else(|| "nobody".into(), |hotkey| names.of(&hotkey)),
+                amount: amount.units(),
+            });
+        }
+        StepEvent::Earned { netuid, hotkey, earned, dividends } if *netuid == epoch.netuid => {
+            let own = ran.earnings.iter().filter(|earned| earned.hotkey == *hotkey);
+            epoch.earned.push(EarnedBy {
+                hotkey: hotkey.to_string(),
+                uid: uid(hotkey),
+                name: names.of(hotkey),
+                before_sharing: own.map(|earned| earned.dividend).sum(),
+                dividend: earned.dividend,
+                alpha_stake: earned.stake.alpha.units(),
+                root_stake: earned.stake.root.units(),
+                for_alpha: wide_decimal(dividends.alpha),
+                for_root: wide_decimal(dividends.root),
+            });
+        }
+        StepEvent::Shared { netuid, child, parents, kept, recycled } if *netuid == epoch.netuid => {
+            let parents = parents.iter().map(|(parent, part)| (names.of(parent), part.units())).collect();
+            let (name, kept, recycled) = (names.of(child), kept.units(), recycled.units());
+            epoch.shared.push(ChildDividends { uid: uid(child), name, parents, kept, recycled });
+        }
+        StepEvent::Recycled { netuid, amount } if *netuid == epoch.netuid => {
+            epoch.sums.recycled_beside += amount.units();
+        }
+        _ => {}
+    }
+}
+
+/// The name of a kind of payment, and the sum to which it belongs.
+fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
+    match payment {
+        Payment::OwnerCut => ("owner's cut", &mut sums.owner),
+        Payment::Incentive => ("incentive", &mut sums.miners),
+        Payment::Withheld { recycled: true } => ("withheld and recycled", &mut sums.withheld),
+        Payment::Withheld { recycled: false } => ("withheld and burned", &mut sums.withheld),
+        Payment::Take => ("take", &mut sums.takes),
+        Payment::Stakers => ("dividends to stakers", &mut sums.stakers),
+        Payment::RootTake => ("take of root dividends", &mut sums.takes),
+        Payment::RootStakers => ("root dividends to claim", &mut sums.root),
+    }
+}
+
+fn rules(ran: &EpochRun, steps: &Steps) -> Rules {
+    let params = &ran.subnet.params;
+    Rules {
+        kappa: steps.scalar(Step::Kappa),
+        bond_formula: if params.yuma3 { 2 } else { 1 },
+        bond_rate: steps.scalar(Step::BondsAlpha),
+        liquid: params.liquid_alpha && params.yuma3,
+        bond_penalty: steps.scalar(Step::BondsPenalty),
+        activity_cutoff: yuma::activity_cutoff(params),
+        seats: params.max_allowed_validators,
+        tao_weight: ratio(params.tao_weight, u64::MAX),
+    }
+}
+
+/// The element at a position, or the default if the list is shorter.
+fn at<T: Copy + Default>(list: &[T], index: usize) -> T {
+    list.get(index).copied().unwrap_or_default()
+}
+
+fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, names: &Names) -> Vec<Neuron> {
+    let count = ran.subnet.neurons.len();
+    let votes: f64 = (0..count).map(|uid| steps.of(Step::ActiveStake, uid)).sum();
+    let vote = |uid| if votes > 0.0 { steps.of(Step::ActiveStake, uid) / votes } else { 0.0 };
+    let support = |uid| {
+        let backs = |voter: &usize| entry(steps.row(Step::WeightsNorm, *voter), uid) > 0.0;
+        // `sum` would return -0.0 for an empty iterator.
+        (0..count).filter(backs).map(vote).fold(0.0, |sum, vote| sum + vote)
+    };
+    let neuron = |(uid, neuron): (usize, &yuma::Neuron)| {
+        let earned = ran.earnings.get(uid);
+        let hotkey = earned.map(|earned| earned.hotkey).unwrap_or_default();
+        Neuron {
+            uid,
+            name: names.of(&hotkey),
+            hotkey: hotkey.to_string(),
+            alpha_stake: neuron.alpha_stake,
+            tao_stake: neuron.tao_stake,
+            stake: at(&output.stake, uid),
+            stake_share: steps.of(Step::Stake, uid),
+            vote: vote(uid),
+            active: at(&output.active, uid),
+            permit: neuron.validator_permit || ran.subnet.owner_uid.map(usize::from) == Some(uid),
+            new_permit: at(&output.validator_permit, uid),
+            last_update: ballots.get(uid).map_or(0, |ballot| ballot.last_update),
+            weights: weights(steps, uid),
+            consensus: steps.of(Step::Consensus, uid),
+            support: support(uid),
+            rank: steps.of(Step::RanksRaw, uid),
+            validator_trust: steps.of(Step::ValidatorTrust, uid),
+            incentive: steps.of(Step::Incentive, uid),
+            dividends: steps.of(Step::Dividends, uid),
+            mined: earned.map_or(0, |earned| earned.incentive.units()),
+            validated: earned.map_or(0, |earned| earned.dividend),
+            registered_at: neuron.registered_at,
+            ..Neuron::default()
+        }
+    };
+    ran.subnet.neurons.iter().enumerate().map(neuron).collect()
+}
+
+/// The weights of a validator, followed by its bonds with neurons to which it gave no weight.
+fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
+    let weights = steps.row(Step::WeightsNorm, validator);
+    let bonds = steps.row(Step::BondsEmaNorm, validator);
+    let bonds_only = bonds.iter().filter(|(uid, _)| !weights.iter().any(|(other, _)| other == uid));
+    let all = weights.iter().copied().chain(bonds_only.map(|(uid, _)| (*uid, 0.0)));
+    let is_relative = steps.rows.contains_key(&Step::BondsDeltaNorm);
+    let targets =
+        steps.row(if is_relative { Step::BondsDeltaNorm } else { Step::WeightsForBonds }, validator);
+    let (rate, own_rates) = (steps.scalar(Step::BondsAlpha), steps.row(Step::Alphas, validator));
+    all.map(|(uid, weight)| Weight {
+        uid,
+        weight,
+        clipped: entry(steps.row(Step::WeightsClipped, validator), uid),
+        bond_before: entry(steps.row(Step::BondsPrev, validator), uid),
+        bond_target: entry(targets, uid),
+        bond_rate: if own_rates.is_empty() { rate } else { entry(own_rates, uid) },
+        bond: entry(bonds, uid),
+    })
+    .collect()
+}
+
+/// Finds what nobody earned, and what was left by rounding. `idle` is the alpha of mechanisms in which no miner earned
+/// anything.
+fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), ExplainError> {
+    epoch.unearned = unearned(epoch, idle);
+    epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
+    let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;
+    let parts = [owner, miners, withheld, takes, stakers, root, unearned];
+    let whole = epoch.pending.total();
+    let precision = whole >> 20;
+    let max_dust = (epoch.neurons.len() + epoch.payments.len()) as u64 + 2 + precision;
+    let Some(dust) = whole.checked_sub(parts.iter().sum()).filter(|dust| *dust <= max_dust) else {
+        let (netuid, block) = (epoch.netuid, epoch.block);
+        return adds_up(
+            format!("the alpha paid by the epoch of subnet {netuid} in block {block}"),
+            &parts,
+            whole,
+        );
+    };
+    epoch.sums.dust = dust;
+    Ok(())
+}
+
+fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
+    let PendingAlpha { miners, validators, root, owner } = epoch.pending;
+    let mined: u64 = epoch.neurons.iter().map(|neuron| neuron.mined).sum();
+    // If nobody mined, validators get the miners' part as well.
+    let (for_miners, for_validators) =
+        if mined == 0 { (0, validators + miners) } else { (miners, validators) };
+    let whole = u128::from((miners + validators + root).max(1));
+    let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);
+    let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
+    let parts = [
+        (epoch.sums.owner == 0, owner, "the subnet has no owner with a hotkey"),
+        (true, for_miners.saturating_sub(mined).min(idle), "no miner earned anything in a mechanism"),
+        (nobody(|earned| earned.for_alpha), for_validators, "no validator earned anything for alpha"),
+        (nobody(|earned| earned.for_root), root, "no validator that earned anything has stake on root"),
+    ];
+    let missing = parts.into_iter().filter(|(is_missing, amount, _)| *is_missing && *amount > 0);
+    missing.map(|(_, amount, because)| Unearned { amount, because }).collect()
+}
+
+/// A row of a sparse matrix: UIDs and values.
+type Row = Vec<(usize, f64)>;
+
+/// The intermediate results of an epoch. A result that the epoch did not compute reads as 0 or as an empty row.
+#[derive(Default)]
+struct Steps {
+    scalars: BTreeMap<Step, f64>,
+    vectors: BTreeMap<Step, Vec<f64>>,
+    rows: BTreeMap<Step, Vec<Row>>,
+}
+
+impl Steps {
+    fn scalar(&self, step: Step) -> f64 {
+        self.scalars.get(&step).copied().unwrap_or_default()
+    }
+
+    fn of(&self, step: Step, uid: usize) -> f64 {
+        self.vectors.get(&step).map_or(0.0, |values| at(values, uid))
+    }
+
+    fn row(&self, step: Step, uid: usize) -> &[(usize, f64)] {
+        self.rows.get(&step).and_then(|rows| rows.get(uid)).map_or(&[], Vec::as_slice)
+    }
+}
+
+impl Trace for Steps {
+    fn scalar(&mut self, step: Step, value: I32F32) {
+        self.scalars.insert(step, decimal(value));
+    }
+
+    fn vector(&mut self, step: Step, values: &[I32F32]) {
+        self.vectors.insert(step, values.iter().map(|&value| decimal(value)).collect());
+    }
+
+    fn rows(&mut self, step: Step, rows: &Rows) {
+        let row = |i| rows.pairs(i).map(|(uid, value)| (uid, decimal(value))).collect();
+        self.rows.insert(step, (0..rows.len()).map(row).collect());
+    }
+}
+
+/// The value of `uid` in a row, or 0.
+fn entry(row: &[(usize, f64)], uid: usize) -> f64 {
+    row.iter().find(|(other, _)| *other == uid).map_or(0.0, |(_, value)| *value)
+}
+
+/// Adds the reasons to the neurons of an epoch whose payments are known.
+fn add_reasons(epoch: &mut Epoch, ran: &EpochRun, trace: &BlockTrace, before: &dyn StateRead) {
+    let mechanism =
+        Mechanism { netuid: epoch.netuid, number: u8::try_from(epoch.mechanism).unwrap_or(u8::MAX) };
+    let commits = query::open_commits(before, mechanism, None, epoch.block.saturating_sub(1));
+    let ballots = ran.ballots.get(epoch.mechanism).into_iter().flatten();
+    for (uid, (ballot, earned)) in ballots.zip(&ran.earnings).enumerate() {
+        let voter = &epoch.neurons[uid];
+        let of_commits = |commits| commit_notes(commits, earned.hotkey, mechanism, trace);
+        let mut notes = commits.as_ref().map(of_commits).unwrap_or_default();
+        let ignored = ignored(epoch, voter, ballot);
+        if notes.is_empty() && ignored.is_empty() && voter.vote > 0.0 && !voter.rates_anybody() {
+            notes.push(match (ballot.weights.is_empty(), ballot.last_update > voter.registered_at) {
+                (true, false) => "never set weights".into(),
+                (true, true) => {
+                    format!("its weights of block {} were empty or not revealed", ballot.last_update)
+                }
+                (false, _) => "all its weights are 0".into(),
+            });
+        }
+        (epoch.neurons[uid].ignored, epoch.neurons[uid].notes) = (ignored, notes);
+    }
+    let silent = epoch.neurons.iter().filter(|neuron| !neuron.rates_anybody());
+    epoch.silent_stake = silent.fold(0.0, |sum, neuron| sum + neuron.vote);
+    for (uid, earned) in ran.earnings.iter().enumerate() {
+        let serves = neurons::axon(before, epoch.netuid, &earned.hotkey).is_some();
+        epoch.neurons[uid].summary = summary(epoch, &epoch.neurons[uid], serves);
+    }
+}
+
+fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
+    let total = ballot.weights.iter().map(|(_, value)| u64::from(*value)).sum();
+    let one = |&(uid, value): &(u16, u16)| {
+        let Neuron { uid, registered_at, name, .. } = epoch.neurons.get(usize::from(uid))?;
+        let is_older = ballot.last_update <= *registered_at;
+        let counted = voter.vote > 0.0 && voter.weight_for(*uid).weight > 0.0;
+        // The chain sets the weights for a replaced neuron to 0. Other zeros are the validator's own.
+        if counted || value == 0 && !is_older {
+            return None;
+        }
+        let registered = format!("{name} registered in block {registered_at}");
+        let because = no_vote(epoch, voter).unwrap_or_else(|| match ballot.oldest_commit {
+            _ if *uid == voter.uid => "a weight for oneself does not count".into(),
+            Some(commit) if !is_older => {
+                format!("its commit of block {commit} is still hidden, and {registered}")
+            }
+            _ => format!("its weights are from block {}, and {registered}", ballot.last_update),
+        });
+        Some(Ignored { uid: *uid, weight: ratio(value.into(), total), because })
+    };
+    ballot.weights.iter().filter_map(one).collect()
+}
+
+/// Notes on the weight commits that a hotkey had open before the epoch's block and that are still hidden, expired or
+/// were dropped.
+fn commit_notes(
+    commits: &CommitsInfo,
+    hotkey: AccountId,
+    mechanism: Mechanism,
+    trace: &BlockTrace,
+) -> Vec<String> {
+    let due = |epoch: u64| epoch.saturating_add(commits.reveal_period);
+    let by_hash = commits.by_hash.iter().filter(|commit| commit.hotkey == hotkey).map(|commit| {
+        let state = match due(commit.epoch) {
+            due if due < commits.epoch => format!("was not revealed, and expired with epoch {}", due + 1),
+            due => format!("is hidden; it can be revealed after epoch {due}"),
+        };
+        (commit.block, state)
+    });
+    let opened =
+        Event::TimelockedWeightsRevealed { netuid: mechanism.netuid, mechanism: mechanism.number, hotkey };
+    let timelocked =
+        commits.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
+            let state = match due(commit.epoch) {
+                due if due > commits.epoch => format!("is hidden until epoch {due}"),
+                due if due < commits.epoch => "expired before its time lock opened".into(),
+                _ if commit.round > trace.block => format!("is hidden until block {}", commit.round),
+                _ if trace.events.contains(&opened) => return None,
+                _ => "was dropped: it did not contain valid weights".into(),
+            };
+            Some((commit.block, state))
+        });
+    by_hash.chain(timelocked).map(|(block, state)| format!("its commit of block {block} {state}")).collect()
+}
+
+/// What a neuron earned, and the main reason.
+fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
+    let (name, mined, validated) = (&neuron.name, amount(neuron.mined), amount(neuron.validated));
+    if epoch.pending.total() == 0 {
+        return format!("{name} earned nothing: the subnet had no emission.");
+    }
+    let own = || epoch.payments.iter().filter(|paid| paid.uid == Some(neuron.uid) && paid.amount > 0);
+    let has_weights = !neuron.weights.is_empty() || !neuron.ignored.is_empty();
+    let is_validator = has_weights || neuron.permit && !serves && neuron.stake_share >= VALIDATOR_STAKE;
+    let mut sentences = Vec::new();
+    if let Some(paid) = own().find(|paid| paid.reason.starts_with("withheld")) {
+        sentences.push(format!(
+            "{name} mined {mined} α, which was {}: the subnet's owner cannot mine.",
+            paid.reason
+        ));
+    } else if neuron.mined > 0 {
+        let better = epoch.neurons.iter().filter(|other| other.mined > neuron.mined).count();
+        let part = percent(ratio(neuron.mined, epoch.neurons.iter().map(|other| other.mined).sum()));
+        sentences.push(format!("{name} mined {mined} α: {part} of the miners' pay, place {}.", better + 1));
+    } else if serves || neuron.support > 0.0 || !is_validator {
+        sentences.push(format!("{name} mined nothing: {}.", why_no_incentive(epoch, neuron, serves)));
+    }
+    if neuron.validated > 0 {
+        let is_child = epoch.shared.iter().any(|shared| shared.uid == Some(neuron.uid));
+        let shared = if is_child { ", and shares them with the hotkeys that lend it stake" } else { "" };
+        sentences.push(format!("{name} earned dividends of {validated} α{shared}."));
+    } else if is_validator {
+        let because = no_vote(epoch, neuron).unwrap_or_else(|| match neuron.rates_anybody() {
+            true => "it has no bonds to a miner that earned".into(),
+            false if has_weights => "none of its weights counted".into(),
+            false => "it has no weights".into(),
+        });
+        sentences.push(format!("{name} earned no dividends: {because}."));
+    }
+    sentences.join(" ")
+}
+
+fn why_no_incentive(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
+    let ignored = epoch
+        .neurons
+        .iter()
+        .filter_map(|voter| Some((voter, voter.ignored.iter().find(|one| one.uid == neuron.uid)?)));
+    let is_new = |voter: &Neuron| voter.vote == 0.0 || voter.last_update <= neuron.registered_at;
+    if neuron.incentive > 0.0 {
+        "its share of this mechanism's alpha is less than one unit".into()
+    } else if neuron.support > 0.0 {
+        let (support, kappa) = (percent(neuron.support), percent(epoch.rules.kappa));
+        format!("only {support} of the voting stake rates it, and κ = {kappa} is needed")
+    } else if let Some((voter, weight)) = ignored.max_by_key(|(voter, _)| voter.stake) {
+        format!("the weights for it did not count ({}: {})", voter.name, weight.because)
+    } else if epoch.neurons.iter().all(|other| other.support == 0.0) {
+        "no validator had weights that count".into()
+    } else if epoch.neurons.iter().all(is_new) {
+        format!("no validator has set weights since it registered in block {}", neuron.registered_at)
+    } else if serves {
+        "the validators gave it no weight".into()
+    } else {
+        "the validators gave it no weight, and it has published no address at which they could ask it".into()
+    }
+}
