@@ -24,9 +24,9 @@ use std::{
 };
 use taonet_simulator::scenario::{
     BackendKind, Checked, LIBRARY, Report, ScenarioError, broken, bundled,
+    file::nearest,
     read::{of_change, read},
     report::{Case, Page, csv, html, index, junit},
-    requests::nearest,
     run::{CheckResult, distinct},
 };
 

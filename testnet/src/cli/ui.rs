@@ -9,7 +9,7 @@
 
 pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome, system};
 pub(super) use taonet_node::error::wrap;
-pub(super) use taonet_simulator::explain::screen::{amount, grouped};
+pub(super) use taonet_simulator::explain::{amount, grouped};
 
 use super::names;
 use crate::screen::{Screen, WIDTH};
