@@ -172,7 +172,7 @@ fn a_day(network: &Network) {
     let (mut rates, mut costs, mut memory) = (Vec::new(), Vec::new(), Vec::new());
     for part in 1..=PARTS {
         eprintln!("mining a day: part {part} of {PARTS}");
-        let (checks, start) = (verifications(5).median, Instant::now());
+        let (checks, start) = (verifications(2_500), Instant::now());
         network.run(&format!("dev warp --blocks {blocks}"));
         let rate = blocks / start.elapsed().as_secs_f64();
         rates.push(rate);

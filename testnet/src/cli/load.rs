@@ -23,9 +23,6 @@ use taonet_node::{ApiError, cli::Global, proto::Production};
 /// The number of blocks before the measurement starts, so that the queues can fill.
 const WARM_UP: usize = 8;
 
-/// How many times the speed of signature checks is measured.
-const ROUNDS: usize = 3;
-
 #[derive(Debug, Args)]
 pub(super) struct Load {
     /// Transactions per second [default: as many as the network takes]
@@ -87,10 +84,9 @@ impl Load {
         {
             screen.line("blocks are made manually: run `taonet dev blocks interval` in another window");
         }
-        let checks = load::verifications(ROUNDS).median;
         let payers = if self.from.is_empty() { Engine::development_payers() } else { self.from.clone() };
         let nodes = target.nodes.len();
-        let engine = Engine::prepare(target, &payers, self.accounts.into(), &self.mix, checks).await?;
+        let engine = Engine::prepare(target, &payers, self.accounts.into(), &self.mix).await?;
         let accounts = engine.accounts();
         screen.done("accounts", format!("{accounts} with a balance, on {nodes} nodes; {}", self.mix));
         if let count @ 1.. = engine.neurons() {

@@ -5,7 +5,7 @@
 //! themselves, which needs no permit.
 
 use std::{fmt, str::FromStr};
-use taonet_chain::{AccountId, Call};
+use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction};
 use taonet_subnets::amount::Tao;
 
 /// The subnet that is staked on and registered on.
@@ -16,6 +16,13 @@ const STAKE: Tao = Tao::new(5_000_000);
 
 /// The largest number of accounts that set weights: a subnet has few slots.
 const MAX_NEURONS: usize = 16;
+
+/// A transaction without a tip that never expires.
+pub(super) fn sign(key: &Keypair, genesis: Hash, nonce: u64, call: Call) -> Transaction {
+    let signer = key.account();
+    let body = Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip: Tao::ZERO, call };
+    Transaction::sign(key, body)
+}
 
 /// A kind of transaction.
 #[allow(missing_docs)]

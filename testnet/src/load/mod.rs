@@ -10,21 +10,25 @@
 //!    executed and stored. The time from its submission until then is its *wait*.
 //! 5. The blocks after the warm-up are measured. Then nothing more is sent, and everything in flight must arrive.
 //! 6. A refused transaction is counted by the name of its error and submitted again after the next block.
+//! 7. The yardstick is a signature check. It is timed after each block, because the speed of a shared computer changes
+//!    from second to second.
 
 mod mix;
 mod round;
 
 pub use mix::{Kind, Mix};
-pub use round::{Outcome, Round, Spread, cores, load};
+pub use round::{Arrival, Length, Outcome, Plan, Round, Spread, cores, load};
 
 use crate::network::record::{NodeRecord, Record};
+use mix::sign;
 use round::Work;
 use std::{
     collections::{BTreeMap, HashMap},
+    hint::black_box,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
-use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction, keys::DEV_ACCOUNTS};
+use taonet_chain::{AccountId, Call, Hash, Keypair, Transaction, keys::DEV_ACCOUNTS};
 use taonet_node::client::{Access, Client, RawBlock, Signer, Submitted};
 use taonet_subnets::amount::Tao;
 use tokio::{
@@ -42,27 +46,6 @@ const WAVE: usize = 32;
 /// Transactions that are in flight this many blocks after the end are lost.
 const DRAIN: usize = 40;
 
-/// The amount and the duration of the traffic.
-#[derive(Clone, Copy, Debug)]
-pub struct Plan {
-    /// Transactions of each account in flight.
-    pub depth: usize,
-    /// Transactions per second of all accounts together; `None`: as many as the network takes.
-    pub rate: Option<f64>,
-    /// The duration.
-    pub length: Length,
-}
-
-/// The duration of the traffic.
-#[derive(Clone, Copy, Debug)]
-pub enum Length {
-    /// A number of blocks after a warm-up, in which queues fill.
-    #[allow(missing_docs)]
-    Blocks { warm_up: usize, measured: usize },
-    /// Until this number of transactions has arrived.
-    Transactions(usize),
-}
-
 /// Called with each block and the number of transactions in flight.
 pub type Watch<'w> = &'w mut dyn FnMut(&Arrival, usize);
 
@@ -74,7 +57,6 @@ pub struct Load {
     genesis: Hash,
     slot_ms: u64,
     senders: Vec<Sender>,
-    verifications: f64,
 }
 
 /// An account and the call that it repeats.
@@ -103,17 +85,11 @@ impl From<&Record> for Target {
 
 impl Load {
     /// Connects to all nodes, funds `accounts` accounts from `payers`, which send as well, and registers those that set
-    /// weights. `verifications` is the number of signatures that a core checks per second.
+    /// weights.
     ///
     /// # Errors
     /// If a node does not answer, or a payer has no money.
-    pub async fn prepare(
-        target: Target,
-        payers: &[String],
-        accounts: usize,
-        mix: &Mix,
-        verifications: f64,
-    ) -> Outcome<Load> {
+    pub async fn prepare(target: Target, payers: &[String], accounts: usize, mix: &Mix) -> Outcome<Load> {
         let mut clients = Vec::new();
         for (address, access) in &target.nodes {
             clients.push(access.connect(address).await?);
@@ -124,14 +100,8 @@ impl Load {
         let further = (0..accounts).map(|index| format!("//load//{index}"));
         let uris = payers.iter().cloned().chain(further);
         let keys = uris.map(|uri| Keypair::from_uri(&uri)).collect::<Result<Vec<Keypair>, _>>()?;
-        let mut load = Load {
-            clients,
-            pids: target.pids,
-            genesis,
-            slot_ms: status.slot_ms,
-            senders: Vec::new(),
-            verifications,
-        };
+        let mut load =
+            Load { clients, pids: target.pids, genesis, slot_ms: status.slot_ms, senders: Vec::new() };
         let (rich, poor) = keys.split_at(payers.len());
         load.fund(rich, poor).await?;
         load.senders = load.assign(&keys, payers.len(), mix).await?;
@@ -255,7 +225,14 @@ impl Load {
         }
         // The clock starts with the last block of the warm-up.
         let counted = arrivals.get(warm_up - 1..).unwrap_or_default();
-        Ok(Round::of(plan, counted, spent, in_flight.refused(), in_flight.count(), self))
+        Ok(Round::of(
+            plan,
+            counted,
+            spent,
+            in_flight.refused(),
+            in_flight.count(),
+            (self.accounts(), self.pids.len()),
+        ))
     }
 
     /// The number of transactions that each account may need.
@@ -303,40 +280,20 @@ impl Load {
     }
 }
 
-impl Length {
-    /// Blocks before the measurement; the last of them starts the clock.
-    fn warm_up(self) -> usize {
-        match self {
-            Length::Blocks { warm_up, .. } => warm_up.max(1),
-            Length::Transactions(_) => 1,
-        }
-    }
-
-    fn is_over(self, blocks: usize, arrived: usize, total: usize) -> bool {
-        match self {
-            Length::Blocks { measured, .. } => blocks >= self.warm_up() + measured,
-            Length::Transactions(_) => arrived >= total,
-        }
-    }
-}
-
-fn sign(key: &Keypair, genesis: Hash, nonce: u64, call: Call) -> Transaction {
-    let signer = key.account();
-    let body = Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip: Tao::ZERO, call };
-    Transaction::sign(key, body)
-}
-
-/// Measures how many signatures of transfers one core checks per second.
-pub fn verifications(rounds: usize) -> Spread {
-    const AT_A_TIME: u32 = 500;
+/// How many signatures of transfers one core checks per second. It times each of `checks` checks and takes the median,
+/// so that interruptions by other programs do not count.
+pub fn verifications(checks: usize) -> f64 {
     let key = Keypair::from_seed([1; 32]);
     let transfer = sign(&key, Hash::ZERO, 0, mix::transfer(key.account()));
-    Spread::of((0..rounds).map(|_| {
+    let rates = (0..checks).map(|_| {
         let started = Instant::now();
-        let good = (0..AT_A_TIME).filter(|_| std::hint::black_box(&transfer).verify()).count();
-        good as f64 / started.elapsed().as_secs_f64()
-    }))
+        f64::from(black_box(&transfer).verify()) / started.elapsed().as_secs_f64()
+    });
+    Spread::of(rates).median
 }
+
+/// The signature checks that are timed after each block: half a millisecond.
+const CHECKS_PER_BLOCK: usize = 9;
 
 /// With a rate: how often more transactions are allowed; short compared with the time between two blocks.
 const TICK: Duration = Duration::from_millis(5);
@@ -358,22 +315,6 @@ struct Log {
     sent: HashMap<Hash, (usize, Instant)>,
     /// Refused submissions, by the name of the error.
     refused: BTreeMap<String, u64>,
-}
-
-/// A block with the measured transactions in it.
-pub struct Arrival {
-    /// The time when the block was received.
-    pub at: Instant,
-    /// Its height.
-    pub height: u64,
-    /// The round of the decision; above 0 if a proposer was late.
-    pub round: u32,
-    /// The time of the proposal.
-    pub timestamp_ms: u64,
-    /// The wait of each transaction, in seconds.
-    pub waits: Vec<f64>,
-    /// Transactions that were executed and failed.
-    pub failed: usize,
 }
 
 impl InFlight {
@@ -438,7 +379,9 @@ impl InFlight {
         let at = Instant::now();
         let (header, round) = (&block.committed.block.header, block.committed.certificate.round);
         let (height, timestamp_ms) = (header.height, header.timestamp_ms);
-        let mut arrival = Arrival { at, height, round, timestamp_ms, waits: Vec::new(), failed: 0 };
+        let verifications = verifications(CHECKS_PER_BLOCK);
+        let mut arrival =
+            Arrival { at, height, round, timestamp_ms, waits: Vec::new(), failed: 0, verifications };
         let mut log = self.log();
         let mut freed = vec![0; self.room.len()];
         for receipt in &block.receipts {

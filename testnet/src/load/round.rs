@@ -1,8 +1,8 @@
-//! The results of a measurement, and what limited it.
+//! The plan of a measurement, its results, and what limited it.
 
-use super::{Arrival, Load, Plan, mix, sign};
+use super::mix::{self, sign};
 use serde::Serialize;
-use std::{collections::BTreeMap, error::Error, fmt, fs, thread};
+use std::{collections::BTreeMap, error::Error, fmt, fs, thread, time::Instant};
 use taonet_chain::{AccountId, Hash, Keypair, ledger::params::Limits};
 
 /// The measured blocks are divided into this many parts, each with its own rate.
@@ -16,6 +16,62 @@ const KEPT_UP: f64 = 0.95;
 
 /// Processor time in seconds: of all nodes, of this program, and of the whole computer.
 pub(super) type Work = [f64; 3];
+
+/// The amount and the duration of the traffic.
+#[derive(Clone, Copy, Debug)]
+pub struct Plan {
+    /// Transactions of each account in flight.
+    pub depth: usize,
+    /// Transactions per second of all accounts together; `None`: as many as the network takes.
+    pub rate: Option<f64>,
+    /// The duration.
+    pub length: Length,
+}
+
+/// The duration of the traffic.
+#[derive(Clone, Copy, Debug)]
+pub enum Length {
+    /// A number of blocks after a warm-up, in which queues fill.
+    #[allow(missing_docs)]
+    Blocks { warm_up: usize, measured: usize },
+    /// Until this number of transactions has arrived.
+    Transactions(usize),
+}
+
+impl Length {
+    /// Blocks before the measurement; the last of them starts the clock.
+    pub(super) fn warm_up(self) -> usize {
+        match self {
+            Length::Blocks { warm_up, .. } => warm_up.max(1),
+            Length::Transactions(_) => 1,
+        }
+    }
+
+    pub(super) fn is_over(self, blocks: usize, arrived: usize, total: usize) -> bool {
+        match self {
+            Length::Blocks { measured, .. } => blocks >= self.warm_up() + measured,
+            Length::Transactions(_) => arrived >= total,
+        }
+    }
+}
+
+/// A block with the measured transactions in it.
+pub struct Arrival {
+    /// The time when the block was received.
+    pub at: Instant,
+    /// Its height.
+    pub height: u64,
+    /// The round of the decision; above 0 if a proposer was late.
+    pub round: u32,
+    /// The time of the proposal.
+    pub timestamp_ms: u64,
+    /// The wait of each transaction, in seconds.
+    pub waits: Vec<f64>,
+    /// Transactions that were executed and failed.
+    pub failed: usize,
+    /// The signatures that one core checked per second at that time.
+    pub verifications: f64,
+}
 
 /// One measurement.
 #[derive(Debug, Serialize)]
@@ -76,7 +132,7 @@ impl Round {
         [nodes_s, clients_s, computer_s]: Work,
         refused: BTreeMap<String, u64>,
         lost: usize,
-        load: &Load,
+        (accounts, local_nodes): (usize, usize),
     ) -> Round {
         let counted = arrivals.get(1..).unwrap_or_default();
         let waits = sorted(counted.iter().flat_map(|arrival| arrival.waits.iter().map(|wait| wait * 1e3)));
@@ -86,11 +142,12 @@ impl Round {
         let parts = parts.map(|index| rate(&arrivals[index * per_part..=(index + 1) * per_part]));
         let intervals =
             arrivals.windows(2).map(|two| two[1].timestamp_ms.saturating_sub(two[0].timestamp_ms) as f64);
-        let checks_s = waits.len() as f64 * load.pids.len() as f64 / load.verifications;
+        let verifications = Spread::of(arrivals.iter().map(|arrival| arrival.verifications)).median;
+        let checks_s = (waits.len() * local_nodes) as f64 / verifications.max(1.0);
         let mut round = Round {
             asked_per_second: plan.rate,
             depth: plan.depth,
-            on_the_way: plan.depth * load.accounts(),
+            on_the_way: plan.depth * accounts,
             blocks: counted.len(),
             late_blocks: counted.iter().filter(|arrival| arrival.round > 0).count(),
             transactions: waits.len(),
@@ -108,7 +165,7 @@ impl Round {
             node_cores: nodes_s / seconds,
             client_cores: clients_s / seconds,
             busy_cores: computer_s / seconds,
-            signature_checks_per_second: load.verifications,
+            signature_checks_per_second: verifications,
             signature_part: checks_s / nodes_s.max(f64::EPSILON),
             limited_by: String::new(),
         };
