@@ -67,17 +67,25 @@ impl Disk {
         self.tree.apply(outcome.delta);
     }
 
-    /// Makes blocks up to a height, and prints their median time and the memory after them.
+    /// Makes blocks up to a height, and prints their median time, the bytes written to files for each, including
+    /// compactions, and the memory after them.
     fn grow(&mut self, name: &str, height: u64) {
-        let mut times = Vec::new();
+        let (mut times, before) = (Vec::new(), written_kib());
         while self.store.head().height < height {
             let start = Instant::now();
             self.produce(Changes::new());
             times.push(start.elapsed());
         }
         times.sort_unstable();
-        println!("| up to block {height}: {name} | {:.0?} | {} |", times[times.len() / 2], memory());
+        let (time, written) = (times[times.len() / 2], (written_kib() - before) / times.len() as u64);
+        println!("| up to block {height}: {name} | {time:.0?} | {written} KiB | {} |", memory());
     }
+}
+
+fn written_kib() -> u64 {
+    let counts = fs::read_to_string("/proc/self/io").expect("Linux");
+    let bytes = |line: &str| line.strip_prefix("wchar: ")?.parse::<u64>().ok();
+    counts.lines().find_map(bytes).expect("written bytes") >> 10
 }
 
 fn memory() -> String {
@@ -99,7 +107,7 @@ fn main() {
     assert!(create.arg(subnets.to_string()).env(CREATE, dir.path()).status().expect("it starts").success());
     let start = Instant::now();
     let mut disk = Disk::open(world, dir.path());
-    println!("| start | {:.1?} | {} |", start.elapsed(), memory());
+    println!("| start | {:.1?} | | {} |", start.elapsed(), memory());
     disk.grow("quiet", 359);
     // From block 360 on, every block runs the maximum number of epochs, until all subnets had theirs.
     disk.grow("three epochs, and root claims", 360 + u64::from(subnets / u16::from(EPOCHS_PER_BLOCK)));

@@ -7,7 +7,9 @@ use crate::{
     AccountId, Call, DevOptions, Event, Genesis, GenesisError, Hash, RootClaimType, Transaction,
     calls::create_subnet,
     execute::replay,
-    genesis::{DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, GenesisSubnet, ParamText},
+    genesis::{
+        DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, GenesisNeuron, GenesisSubnet, ParamText,
+    },
     ledger::{
         accounts, children, claims, epochs, params, stakes,
         subnets::{self, ROOT, Subnet, SubnetState},
@@ -15,12 +17,15 @@ use crate::{
     memory::MemoryChain,
     params::Param,
     query,
-    state::{MemoryState, Overlay},
+    state::{MemoryState, Overlay, StateRead},
     step::step,
     testing::{account, block, call, chain, dev_state, signed},
     violations,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::{I64F64, I96F32, U96F32},
@@ -64,6 +69,39 @@ fn a_dev_network_runs_epochs_and_pays() {
     let incentives: Vec<u16> = metagraph[3..].iter().map(|neuron| neuron.incentive).collect();
     assert!(incentives.is_sorted_by(|a, b| a > b) && incentives[4] > 0, "{incentives:?}");
     assert!(metagraph[..3].iter().all(|validator| validator.dividends > 0 && validator.validator_permit));
+}
+
+/// A state that records the keys of all entries that are read.
+struct Recording(MemoryState, RefCell<Vec<Vec<u8>>>);
+
+impl StateRead for Recording {
+    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.1.borrow_mut().push(key.to_vec());
+        self.0.get(key)
+    }
+
+    fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
+        Box::new(self.0.scan_from(prefix, from).inspect(|(key, _)| self.1.borrow_mut().push(key.clone())))
+    }
+}
+
+#[test]
+fn a_quiet_block_touches_the_same_entries_however_many_neurons_there_are() {
+    let touched = |more_miners: u8| {
+        let mut genesis = Genesis::dev(DevOptions::default());
+        let miner = |number| account(&format!("//more//{number}"));
+        let miners = (0..more_miners).map(miner);
+        let neuron = |hotkey| GenesisNeuron { hotkey, coldkey: hotkey, permit: false, history: None };
+        genesis.subnets[0].neurons.extend(miners.map(neuron));
+        let recording = Recording(MemoryChain::new(&genesis).expect("it builds").state, RefCell::default());
+        let mut state = Overlay::new(&recording);
+        step(&mut state, &block(1));
+        let written: Vec<_> = state.into_writes().into_keys().collect();
+        (recording.1.take(), written)
+    };
+    let (read, written) = touched(0);
+    assert!(!read.is_empty() && written.len() < 20, "{} entries are written", written.len());
+    assert_eq!(touched(200), (read, written));
 }
 
 #[test]

@@ -33,8 +33,12 @@ const CACHE_BYTES: usize = 12 << 20;
 /// The write buffers of all columns together, in bytes.
 const BUFFERS_BYTES: usize = 8 << 20;
 /// One write buffer, in bytes. Scans pass removed entries until the two buffers and four files of this size are
-/// compacted; the gas of a contract's lists of stakes pays for that many.
+/// compacted into the last level; the gas of a contract's lists of stakes pays for that many.
 const BUFFER_BYTES: usize = 1 << 20;
+/// The first level of the state, and of the indexes, in bytes. Every compaction of new files rewrites that whole level,
+/// because their keys are spread over all of it. With RocksDB's default of 256 MiB, a few blocks would rewrite the
+/// whole state.
+const FIRST_LEVEL_BYTES: u64 = 2 << 20;
 /// RocksDB's own log, in bytes: it limits what a restart must read.
 const WAL_BYTES: u64 = 16 << 20;
 /// The unit in which files of blocks, results and undo records are read, in bytes.
@@ -180,6 +184,15 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     options.set_max_write_buffer_number(2);
     options.set_arena_block_size(BUFFER_BYTES / 8);
     options.set_compression_type(DBCompressionType::Snappy);
+    if matches!(column, Column::State | Column::Heights | Column::Index) {
+        options.set_max_bytes_for_level_base(FIRST_LEVEL_BYTES);
+        options.set_target_file_size_base(FIRST_LEVEL_BYTES / 2);
+        options.set_target_file_size_multiplier(4);
+    }
+    if column == Column::State {
+        // Only the last level drops removed entries, so it should be the second.
+        options.set_max_bytes_for_level_multiplier(128.0);
+    }
     if matches!(column, Column::Heights | Column::Index) {
         let pruned = Arc::clone(pruned);
         // The values of both columns begin with the height.
