@@ -75,8 +75,14 @@ impl Block {
     /// Whether the transactions and the evidence match their roots in the header. Only then does the id identify the
     /// whole block.
     pub fn is_whole(&self) -> bool {
-        transactions_root(&self.transactions) == self.header.transactions_root
-            && evidence_root(&self.evidence) == self.header.evidence_root
+        self.checked_ids().is_some()
+    }
+
+    /// The ids of the transactions, if the block [is whole](Block::is_whole).
+    pub(crate) fn checked_ids(&self) -> Option<Vec<Hash>> {
+        let ids: Vec<Hash> = self.transactions.iter().map(Transaction::id).collect();
+        let roots = (list_root(&ids), evidence_root(&self.evidence));
+        (roots == (self.header.transactions_root, self.header.evidence_root)).then_some(ids)
     }
 }
 

@@ -191,12 +191,10 @@ pub fn execute_with(
     let header = &block.header;
     let mut run = Run::start(network, state, context(head, header.proposer), header.timestamp_ms);
     check_header(network, head, &run.settings, header)?;
-    if !block.is_whole() {
-        return Err(BlockError::Lists);
-    }
+    let ids = block.checked_ids().ok_or(BlockError::Lists)?;
     run.all_evidence(&block.evidence)?;
     run.step();
-    run.all_transactions(&block.transactions, is_checked)?;
+    run.all_transactions(&block.transactions, &ids, is_checked)?;
     let outcome = run.finish(tree);
     let is_same = outcome.root == header.state_root
         && receipts_root(&outcome) == header.receipts_root
@@ -223,7 +221,8 @@ pub fn replay(
     let mut run = Run::start(network, state, context, header.timestamp_ms);
     run.all_evidence(&block.evidence)?;
     run.step_observed(epoch, observer);
-    run.all_transactions(&block.transactions, &|_| true)?;
+    let ids: Vec<Hash> = block.transactions.iter().map(Transaction::id).collect();
+    run.all_transactions(&block.transactions, &ids, &|_| true)?;
     Ok(run.into_replay())
 }
 

@@ -7,7 +7,7 @@
 //!    then the next client request. Both queues are bounded ([`MAX_WAITING_REQUESTS`] and the crate `p2p`).
 //! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. Three things
 //!    are batched until the driver is idle: new transactions, verdicts on transactions, and the writes of blocks that
-//!    need no sync.
+//!    need no sync. Under load, new transactions wait up to [`BATCH_DELAY`] longer.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
 //! 5. With `check_invariants` the invariants of the economy are checked on the committed state when the node starts and
@@ -53,6 +53,13 @@ pub(crate) const MAX_WAITING_REQUESTS: usize = 256;
 
 /// The maximum number of transactions and verdicts in one batch for the network: a few milliseconds of checks.
 const MAX_BATCH: usize = 128;
+
+/// With this many transactions in its mempool, a node is under load.
+const BUSY_MEMPOOL: usize = 256;
+
+/// How long a node under load collects new transactions, unless they fill half a batch. A gossip message costs all
+/// nodes together as much as several signature checks.
+const BATCH_DELAY: Duration = Duration::from_millis(25);
 
 /// A client request that only the driver can handle. The answer goes to `reply`.
 pub(crate) enum Request {
@@ -152,6 +159,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
         mining: None,
         transactions: Vec::new(),
         verdicts: Vec::new(),
+        batch_due: Instant::now(),
     };
     driver.check_invariants()?;
     driver.warn_of_missing_log();
@@ -198,6 +206,8 @@ struct Driver {
     /// The contents of the next [`Command::Batch`].
     transactions: Vec<Transaction>,
     verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)>,
+    /// When `transactions` must be sent even under load.
+    batch_due: Instant,
 }
 
 impl Driver {
@@ -230,7 +240,10 @@ impl Driver {
             }
             self.send_batch().await;
             self.flush();
-            let pause = self.timers.pause(self.clock.now());
+            let mut pause = self.timers.pause(self.clock.now());
+            if !self.transactions.is_empty() {
+                pause = pause.min(self.batch_due.saturating_duration_since(Instant::now()));
+            }
             tokio::select! {
                 _ = &mut *stop => return Ok(()),
                 event = self.network.events.recv() => match event {
@@ -330,6 +343,9 @@ impl Driver {
         for outgoing in out {
             match outgoing {
                 Outgoing::Broadcast(Message::Transaction(new)) if matches!(origin, Origin::Client(_)) => {
+                    if self.transactions.is_empty() {
+                        self.batch_due = Instant::now() + BATCH_DELAY;
+                    }
                     self.transactions.push(new);
                 }
                 Outgoing::Broadcast(message) => self.command(Command::Broadcast(message)).await,
@@ -372,7 +388,11 @@ impl Driver {
     }
 
     async fn send_batch(&mut self) {
-        let (transactions, verdicts) = (mem::take(&mut self.transactions), mem::take(&mut self.verdicts));
+        let may_wait = self.replica.mempool().len() >= BUSY_MEMPOOL
+            && self.transactions.len() < MAX_BATCH / 2
+            && Instant::now() < self.batch_due;
+        let transactions = if may_wait { Vec::new() } else { mem::take(&mut self.transactions) };
+        let verdicts = mem::take(&mut self.verdicts);
         if !transactions.is_empty() || !verdicts.is_empty() {
             self.command(Command::Batch { transactions, verdicts }).await;
         }

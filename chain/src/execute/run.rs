@@ -166,21 +166,25 @@ impl<'a> Run<'a> {
 
     /// Executes a transaction if it is valid and fits; returns whether it did.
     fn try_transaction(&mut self, transaction: &Transaction) -> bool {
-        self.room.after(transaction).is_some_and(|room| self.transaction(transaction, room).is_ok())
+        self.room
+            .after(transaction)
+            .is_some_and(|room| self.transaction(transaction, transaction.id(), room).is_ok())
     }
 
-    /// Executes all transactions. `is_checked` returns whether the signature of a transaction is known to be valid.
+    /// Executes all transactions, given with their ids. `is_checked` returns whether the signature of a transaction is known to be valid.
     pub(super) fn all_transactions(
         &mut self,
         all: &[Transaction],
+        ids: &[Hash],
         is_checked: &dyn Fn(&Hash) -> bool,
     ) -> Result<(), BlockError> {
-        for (index, transaction) in all.iter().enumerate() {
-            if !is_checked(&transaction.id()) && !transaction.verify() {
+        for (index, (transaction, id)) in all.iter().zip(ids).enumerate() {
+            if !is_checked(id) && !transaction.verify() {
                 return Err(BlockError::Transaction(index, InvalidTransaction::BadSignature));
             }
             let room = self.room.after(transaction).ok_or(BlockError::TooMuch)?;
-            self.transaction(transaction, room).map_err(|error| BlockError::Transaction(index, error))?;
+            self.transaction(transaction, *id, room)
+                .map_err(|error| BlockError::Transaction(index, error))?;
         }
         Ok(())
     }
@@ -188,7 +192,12 @@ impl<'a> Run<'a> {
     /// Executes a transaction that fits and whose signature is valid. An invalid one changes nothing; a failed call
     /// changes only fee and nonce. `room` is the block's space after the transaction, not counting the transaction's
     /// entries.
-    fn transaction(&mut self, transaction: &Transaction, room: BlockSpace) -> Result<(), InvalidTransaction> {
+    fn transaction(
+        &mut self,
+        transaction: &Transaction,
+        id: Hash,
+        room: BlockSpace,
+    ) -> Result<(), InvalidTransaction> {
         let body = &transaction.body;
         admit::check_birth(&self.state, self.block.number, transaction)?;
         let fee = admit::check(&self.state, self.block.number, body, 0)?;
@@ -198,7 +207,7 @@ impl<'a> Run<'a> {
                 contracts::transact(&mut self.state, environment, (body, message, hash), fee)?;
             self.room.all = self.room.all.with(transaction.size() as u64, cost);
             self.room.executed = self.room.executed.saturating_add(execution.execution_gas);
-            self.record(transaction, execution.result, fee, execution.events);
+            self.record(id, execution.result, fee, execution.events);
             return Ok(());
         }
         let entries = fees::cost_of_entries(&self.state, &self.block, body);
@@ -229,13 +238,13 @@ impl<'a> Run<'a> {
             Err(error) => (Err(error), Vec::new()),
         };
         self.room = BlockSpace { all: room.all.with(0, entries.units), ..room };
-        self.record(transaction, result, fee, of_fee.into_iter().chain(events));
+        self.record(id, result, fee, of_fee.into_iter().chain(events));
         Ok(())
     }
 
     fn record(
         &mut self,
-        transaction: &Transaction,
+        transaction: Hash,
         result: Result<(), CallError>,
         fee: Tao,
         events: impl IntoIterator<Item = Event>,
@@ -244,7 +253,7 @@ impl<'a> Run<'a> {
         self.events.extend(events);
         let end = u32::try_from(self.events.len()).unwrap_or(u32::MAX);
         let event_count = end.saturating_sub(first_event);
-        self.receipts.push(Receipt { transaction: transaction.id(), result, fee, first_event, event_count });
+        self.receipts.push(Receipt { transaction, result, fee, first_event, event_count });
     }
 }
 
