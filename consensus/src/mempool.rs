@@ -202,6 +202,17 @@ impl Mempool {
         height: u64,
         transaction: Transaction,
     ) -> Result<Hash, MempoolError> {
+        self.insert_with(state, height, transaction, &|_| false)
+    }
+
+    /// [`Mempool::insert`], which skips the signature if `is_checked` knows the id of the transaction.
+    pub(crate) fn insert_with(
+        &mut self,
+        state: &dyn StateRead,
+        height: u64,
+        transaction: Transaction,
+        is_checked: &dyn Fn(&Hash) -> bool,
+    ) -> Result<Hash, MempoolError> {
         if transaction.size() > MAX_TRANSACTION_BYTES {
             return Err(MempoolError::Invalid(InvalidTransaction::TooLarge));
         }
@@ -232,7 +243,7 @@ impl Mempool {
         if others.is_empty() {
             self.check_room(state, &entry)?;
         }
-        if !entry.transaction.verify() {
+        if !is_checked(&entry.id) && !entry.transaction.verify() {
             return Err(MempoolError::Invalid(InvalidTransaction::BadSignature));
         }
         check_execution(state, height, &entry.transaction.body).map_err(MempoolError::Invalid)?;

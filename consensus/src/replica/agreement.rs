@@ -10,7 +10,7 @@ use crate::{
     timing::{self, Time},
 };
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
 };
 use taonet_chain::{
@@ -63,6 +63,12 @@ impl CurrentHeight {
     pub(super) fn block(&self, id: &BlockId) -> Option<&Block> {
         self.blocks.get(id).map(|candidate| &candidate.block)
     }
+
+    /// Whether the signature of a transaction was checked as part of a valid block. Under load, a proposal often
+    /// overtakes the gossip of its transactions.
+    pub(super) fn has_checked(&self, transaction: &Hash) -> bool {
+        self.blocks.values().any(|candidate| candidate.checked.contains(transaction))
+    }
 }
 
 /// A proposed block. It is executed once, and the result is kept for its commit.
@@ -71,6 +77,8 @@ pub(super) struct Candidate {
     block: Block,
     /// `None` if the block has not been executed since the node started.
     result: Option<Result<Outcome, BlockError>>,
+    /// If the block is valid: the ids of its transactions that were not in the mempool.
+    checked: BTreeSet<Hash>,
 }
 
 impl<S: Store> Replica<S> {
@@ -107,7 +115,7 @@ impl<S: Store> Replica<S> {
 
     fn keep_block(&mut self, block: Block) -> BlockId {
         let id = block.id();
-        self.current.blocks.entry(id).or_insert(Candidate { block, result: None });
+        self.current.blocks.entry(id).or_insert(Candidate { block, result: None, checked: BTreeSet::new() });
         id
     }
 
@@ -199,7 +207,8 @@ impl<S: Store> Replica<S> {
         let (block, outcome) = execute::build_from(network, head, store, tree, draft, &mut selection);
         let stale = selection.into_stale();
         self.mempool.forget(stale);
-        let candidate = Candidate { block: block.clone(), result: Some(Ok(outcome)) };
+        let candidate =
+            Candidate { block: block.clone(), result: Some(Ok(outcome)), checked: BTreeSet::new() };
         self.current.blocks.insert(block.id(), candidate);
         block
     }
@@ -228,7 +237,9 @@ impl<S: Store> Replica<S> {
             self.outcome_of(&block)
         });
         let verdict = result.as_ref().map(drop).map_err(|reason| *reason);
-        self.current.blocks.insert(id, Candidate { block, result: Some(result) });
+        let ids = result.iter().flat_map(|outcome| &outcome.receipts).map(|receipt| receipt.transaction);
+        let checked = ids.filter(|id| !self.mempool.contains(id)).collect();
+        self.current.blocks.insert(id, Candidate { block, result: Some(result), checked });
         verdict
     }
 
@@ -246,7 +257,9 @@ impl<S: Store> Replica<S> {
         // The agreement decides only blocks that this node has and that are certified.
         let certificate = received.or_else(|| self.current.agreement.certificate());
         let candidate = self.current.blocks.remove(&value);
-        let (Some(Candidate { block, result }), Some(certificate)) = (candidate, certificate) else { return };
+        let (Some(Candidate { block, result, .. }), Some(certificate)) = (candidate, certificate) else {
+            return;
+        };
         if self.config.trust.is_some_and(|(height, id)| height == self.height() && id != value) {
             return self.halt(BlockError::NotTrusted);
         }

@@ -63,7 +63,8 @@ impl<S: Store> Replica<S> {
             return Err(MempoolError::Invalid(InvalidTransaction::UnknownBlock));
         }
         let height = self.height();
-        self.mempool.insert(&self.chain.store, height, transaction).map(drop)
+        let is_checked = |id: &_| self.current.has_checked(id);
+        self.mempool.insert_with(&self.chain.store, height, transaction, &is_checked).map(drop)
     }
 
     fn on_transaction(&mut self, transaction: Transaction) -> Acceptance {

@@ -35,10 +35,11 @@ const BUFFERS_BYTES: usize = 8 << 20;
 /// One write buffer, in bytes. Scans pass removed entries until the two buffers and four files of this size are
 /// compacted into the last level; the gas of a contract's lists of stakes pays for that many.
 const BUFFER_BYTES: usize = 1 << 20;
-/// The first level of the state, and of the indexes, in bytes. Every compaction of new files rewrites that whole level,
-/// because their keys are spread over all of it. With RocksDB's default of 256 MiB, a few blocks would rewrite the
-/// whole state.
-const FIRST_LEVEL_BYTES: u64 = 2 << 20;
+/// The first level of the state, in bytes. Every compaction of new files rewrites that whole level, because their keys
+/// are spread over all of it. With RocksDB's default of 256 MiB, a few blocks would rewrite the whole state.
+const STATE_LEVEL_BYTES: u64 = 2 << 20;
+/// The same for the indexes of blocks and transactions, which nobody scans.
+const INDEX_LEVEL_BYTES: u64 = 16 << 20;
 /// RocksDB's own log, in bytes: it limits what a restart must read.
 const WAL_BYTES: u64 = 16 << 20;
 /// The unit in which files of blocks, results and undo records are read, in bytes.
@@ -184,16 +185,16 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     options.set_max_write_buffer_number(2);
     options.set_arena_block_size(BUFFER_BYTES / 8);
     options.set_compression_type(DBCompressionType::Snappy);
-    if matches!(column, Column::State | Column::Heights | Column::Index) {
-        options.set_max_bytes_for_level_base(FIRST_LEVEL_BYTES);
-        options.set_target_file_size_base(FIRST_LEVEL_BYTES / 2);
-        options.set_target_file_size_multiplier(4);
-    }
     if column == Column::State {
+        options.set_max_bytes_for_level_base(STATE_LEVEL_BYTES);
         // Only the last level drops removed entries, so it should be the second.
         options.set_max_bytes_for_level_multiplier(128.0);
+        options.set_target_file_size_base(STATE_LEVEL_BYTES / 2);
+        options.set_target_file_size_multiplier(4);
     }
     if matches!(column, Column::Heights | Column::Index) {
+        options.set_max_bytes_for_level_base(INDEX_LEVEL_BYTES);
+        options.set_target_file_size_base(INDEX_LEVEL_BYTES / 2);
         let pruned = Arc::clone(pruned);
         // The values of both columns begin with the height.
         options.set_compaction_filter("pruned", move |_, _, value| {
