@@ -1,4 +1,4 @@
-//! What a block costs, in memory: built and executed, state root included.
+//! Measures the time to build a block and to execute it, including its state root. The state is in memory.
 
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use std::hint::black_box;
@@ -29,7 +29,7 @@ fn transfers(chain: &MemoryChain, count: u64) -> Vec<Transaction> {
 }
 
 fn empty_blocks(criterion: &mut Criterion) {
-    // The average includes epochs: one block in twenty runs one.
+    // The average includes epochs: every twentieth block runs an epoch.
     let mut chain = dev();
     criterion.bench_function("an empty dev block, built and committed", |bencher| {
         bencher.iter(|| black_box(chain.produce(Vec::new())));

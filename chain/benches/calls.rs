@@ -1,5 +1,5 @@
-//! Measures the time per unit of cost for every call in a worst-case state in memory, and for the worst contracts.
-//! A unit of cost should take at most a microsecond.
+//! Measures the time per unit of cost of every call, and of the contracts that are slowest for their gas. Each call
+//! runs on a worst-case state in memory. A unit of cost should take at most a microsecond.
 
 // The crate must not use a clock, but its benchmark needs one.
 #![allow(clippy::disallowed_types)]
@@ -45,7 +45,7 @@ fn measure_calls() {
     }
 }
 
-/// Builds one block for each of the worst contracts, which gets all gas of the block.
+/// Builds one block for each of the slowest contracts. The contract gets all the gas of its block.
 fn measure_contracts() {
     let genesis = wallet::genesis();
     let mut chain = MemoryChain::new(&genesis).expect("the preset builds");

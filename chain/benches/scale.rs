@@ -1,7 +1,8 @@
-//! What a block of the largest network costs: 1,028 subnets of 256 neurons, in memory, state root included. A number
-//! as argument gives another count of subnets. The yardsticks are a signature check, and a copy of the state.
+//! Measures the time to build a block of the largest network, including its state root. That network has 1,028 subnets
+//! of 256 neurons, and its state is in memory. A number on the command line sets another count of subnets. Each time is
+//! also shown as a multiple of the time to check a signature or to copy the state.
 
-/// Times and instructions.
+/// Measures run times and counts CPU instructions.
 #[path = "../../subnets/benches/measure/mod.rs"]
 pub mod measure;
 /// A network as large as the limits allow.
@@ -60,7 +61,7 @@ fn main() {
     grow(&mut chain, 359);
     row("three epochs", &chain, block);
     grow(&mut chain, 709);
-    // Five coldkeys are drawn in each block and claim on all subnets.
+    // Each block draws five coldkeys, and claims their root dividends on all subnets.
     row("root claims", &chain, block);
     row("root claims and a new root stake", &chain, root_stake_change);
 }

@@ -1,13 +1,14 @@
 //! Admission: the checks of a transaction, for the mempool and for blocks (peripherals.md section 5).
 //!
 //! Rules:
-//! 1. Size, network, window, nonce, signature and fee are checked here and nowhere else.
+//! 1. Size, network, range of valid heights, nonce, signature and fee are checked here and nowhere else.
 //! 2. The mempool can hold transactions whose nonce is up to [`MAX_NONCE_AHEAD`] ahead; a block executes only the
 //!    transaction with the next nonce.
 //! 3. A call without a fee must pass its own checks as well, so that failing calls cannot fill blocks. Every call of a
 //!    coldkey with an announced swap must pass them too, so that a thief cannot empty the coldkey with the fees of
 //!    failing calls.
-//! 4. A transaction that would not even fit into an empty block is rejected, because nobody would ever pay for it.
+//! 4. A transaction that would not even fit into an empty block is rejected. It would wait in the mempool without ever
+//!    paying a fee.
 
 use crate::{
     block::{BlockContext, Head},
@@ -126,7 +127,8 @@ pub fn check_body(
     height: u64,
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
-    // The state does not have the hash of the head yet. If the extrinsic names the head, the next block checks it.
+    // The state does not have the hash of the head yet. So if the extrinsic is signed for the head, that hash is
+    // checked only when the next block executes the extrinsic.
     if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
         check_birth(state, height, transaction)?;
     }
@@ -151,8 +153,8 @@ pub(crate) fn check_birth(
 }
 
 impl Extrinsic {
-    /// Whether the extrinsic is signed for a block after `head`, or for another block of that height. The state knows
-    /// only the hashes of earlier blocks, so a mempool needs this check too.
+    /// Whether the extrinsic is signed for a block after `head`, or for a different block at the height of `head`. The
+    /// state knows only the hashes of earlier blocks, so a mempool needs this check too.
     pub fn contradicts(&self, head: &Head) -> bool {
         self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
     }
@@ -204,8 +206,9 @@ pub(crate) fn check(
     Ok(needed)
 }
 
-/// The expensive checks of [`admit_verified`], which run after the check of the signature. A stake must be able to pay
-/// the fee if the balance cannot. A call that must succeed is tried out if it has the signer's next nonce.
+/// The expensive checks of [`admit_verified`], which run after the check of the signature. If the signer's balance
+/// cannot pay the fee, the stake from which the call takes alpha must be able to pay it. A call that may enter a block
+/// only if it succeeds (rule 3) is executed as a trial, provided that it has the signer's next nonce.
 ///
 /// # Errors
 /// The first check that fails.

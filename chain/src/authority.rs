@@ -17,7 +17,8 @@ use std::{fmt, str::FromStr};
 /// The account of an authority; the same key is its identity on the peer-to-peer network.
 pub type AuthorityId = AccountId;
 
-/// The maximum number of authorities. Every vote of a round is kept in memory, and certificates list them all.
+/// The maximum number of authorities. It is limited because nodes keep every vote of a round in memory, and
+/// certificates list the votes.
 pub const MAX_AUTHORITIES: usize = 128;
 
 /// How a network chooses its authorities.
@@ -29,7 +30,7 @@ pub enum ConsensusMode {
     /// A list that governance appoints.
     #[default]
     Authority,
-    /// An election by the TAO staked on root, at the end of every era.
+    /// At the end of every era, the candidates with the most TAO staked on root are elected.
     Stake,
 }
 

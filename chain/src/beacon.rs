@@ -1,7 +1,7 @@
 //! The beacon provides timelock encryption: bytes that are *sealed* (encrypted) to a round cannot be opened before the
 //! block of that round (yuma.md section 10.4).
 //!
-//! The public network locks weights to rounds of an external beacon. Here the chain is its own beacon, so that
+//! The public network seals weights to rounds of an external beacon. Here the chain is its own beacon, so that
 //! timelocked weights work offline.
 //!
 //! Rules:

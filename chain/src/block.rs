@@ -1,7 +1,8 @@
 //! Blocks, headers and receipts.
 //!
 //! Rules:
-//! 1. A header contains the roots *after* its block: a vote for a block is a vote for its result.
+//! 1. A header contains the roots of the state and the receipts *after* its block has been executed. So a vote for a
+//!    block is a vote for its result.
 //! 2. The hash of a header is the id of its block. It covers neither the round nor the certificate, so a block keeps
 //!    its id when it is proposed again in a later round.
 //! 3. Every transaction of a block has one receipt, in the same order. The header commits to the receipts together with

@@ -74,7 +74,7 @@ calls! {
     1 transfer_keep_alive TransferKeepAlive { to: AccountId, amount: Tao } costs 100;
     /// Moves all TAO to another account. With `keep_alive`, the signer keeps the existential deposit.
     2 transfer_all TransferAll { to: AccountId, keep_alive: bool } costs 100;
-    /// Makes several calls. A call in a batch fails if it would cost extra for the entries that it moves.
+    /// Makes several calls. A call in a batch fails if it touches so many state entries that it would cost extra.
     3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls);
     /// Does nothing; its bytes stay in the block.
     4 remark Remark { bytes: Vec<u8> } costs 100, Safe;
@@ -130,7 +130,7 @@ calls! {
     23 burn_alpha BurnAlpha { hotkey: AccountId, amount: Alpha, netuid: u16 } costs 200;
     /// Makes the signer the owner of a hotkey that has none.
     24 try_associate_hotkey TryAssociateHotkey { hotkey: AccountId } costs 200;
-    /// Chooses the hotkey with which the signer's miners stake what they earn.
+    /// Chooses the hotkey to which the earnings of the signer's miners are staked.
     25 set_coldkey_auto_stake_hotkey SetColdkeyAutoStakeHotkey { netuid: u16, hotkey: AccountId } costs 200;
     /// Raises the part of dividends that a hotkey's owner keeps, in 65,535ths.
     26 increase_take IncreaseTake { hotkey: AccountId, take: u16 } costs 100;
@@ -158,7 +158,8 @@ calls! {
     36 trigger_epoch TriggerEpoch { netuid: u16 } costs 200;
     /// Changes the owner hotkey of a subnet.
     38 set_sn_owner_hotkey SetOwnerHotkey { netuid: u16, hotkey: AccountId } costs 300, Governing;
-    /// Removes the neurons that earned least until `max_n` are left, and allows no more; for the subnet's owner.
+    /// Removes the neurons that earned least until `max_n` are left, and lowers the subnet's limit of UIDs to `max_n`;
+    /// for the subnet's owner.
     39 sudo_trim_to_max_allowed_uids TrimSubnet { netuid: u16, max_n: u16 } costs 10_000, Governing;
 
     // Neurons (registration.md sections 2 to 6, peripherals.md section 1).
@@ -199,7 +200,8 @@ calls! {
         costs 200 + 400 * reveals.len() as u64, Free, Safe;
     /// Commits to weights that the chain itself opens: a
     /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), sealed to a round of the
-    /// [`beacon`](crate::beacon). The cost includes the decryption, because nobody pays for it later.
+    /// [`beacon`](crate::beacon). The cost includes the decryption, which happens in a later block without a
+    /// transaction.
     65 commit_timelocked_weights CommitTimelockedWeights {
         netuid: u16, mechanism: u8, commit: Vec<u8>, round: u64, version: u16
     } costs 700 + commit.len() as u64 / 16, Free, Safe;
@@ -221,8 +223,8 @@ calls! {
     73 propose Propose { calls: Vec<Inner> } costs with_calls(10_000, calls), Safe;
     /// Votes with the signer's lock on root. The hotkey of the lock then no longer votes with this lock.
     74 vote Vote { proposal: u32, aye: bool } costs 500, Safe;
-    /// Votes as a hotkey, with the root locks for it whose coldkeys do not vote themselves. The hotkey or its owner
-    /// signs.
+    /// Votes with the locks on root that name a hotkey, except the locks of coldkeys that vote themselves. The hotkey
+    /// or its owner signs.
     75 vote_as_hotkey VoteAsHotkey { proposal: u32, hotkey: AccountId, aye: bool } costs 500, Safe;
     /// Ends the signer's proposal.
     76 withdraw_proposal WithdrawProposal { proposal: u32 } costs 500, Safe;
@@ -235,7 +237,8 @@ calls! {
     79 sudo_set_alpha_values SetAlphaValues { netuid: u16, low: u16, high: u16 } costs 200, Governing;
     /// Sets a parameter of a subnet, or of the network for `None`. The value is in the parameter's own unit.
     80 set_param SetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200, Governing;
-    /// Replaces the appointed authorities, from the next height on in authority mode; for the sudo account.
+    /// Replaces the appointed authorities; for the sudo account. In authority mode, the new list applies from the next
+    /// height on.
     81 set_authorities SetAuthorities { authorities: Vec<Authority> }
         costs 200 + 8 * authorities.len() as u64, Governing;
 
@@ -269,7 +272,7 @@ calls! {
     // Child keys (staking.md section 8).
 
     /// Requests the children of a hotkey on a subnet, each with its proportion of the stake (2^64 - 1 is all of it).
-    /// The cost includes granting the request, which updates each child's list of parents.
+    /// The cost includes the later work of adding the hotkey to each child's list of parents.
     110 set_children SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> }
         costs 1_000 + 300 * children.len() as u64;
     /// Sets the part of its parents' dividends that a child hotkey keeps, in 65,535ths.
@@ -332,7 +335,7 @@ calls! {
 
     /// Mints TAO for an account.
     150 dev_fund DevFund { account: AccountId, amount: Tao } costs 100, Development;
-    /// Sets a parameter at any time, whoever signs.
+    /// Sets a parameter. Any account can sign this call, at any time.
     151 dev_set_param DevSetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200, Development;
     /// Makes a call in the name of any account.
     152 dev_impersonate DevImpersonate { account: AccountId, call: Inner } costs 100 + call.call().cost(), Development;
@@ -365,15 +368,16 @@ impl Call {
     /// Whether the call has no fee. Such a call must pass its own checks before it may enter a block.
     pub fn is_free(&self) -> bool {
         match self {
-            // A longer certificate would be ignored.
+            // The call ignores a longer certificate, so such useless bytes must be paid for.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
             Call::DevImpersonate { call, .. } => call.call().is_free(),
             _ => self.has(Flag::Free),
         }
     }
 
-    /// The memory of those lists in the call whose items can be as short as one byte when encoded. Queues count this
-    /// memory in addition to the encoded size.
+    /// The bytes of memory that the call's lists of inner calls and of commitment fields take. Their items can be one
+    /// byte long when encoded, but are much larger in memory. So queues count this memory in addition to the encoded
+    /// size.
     pub fn extra_memory(&self) -> usize {
         match self {
             Call::Batch { calls, .. } | Call::Propose { calls } => {
@@ -492,7 +496,7 @@ pub struct Voucher {
     /// The branch of the network, which changes when a development network is reverted. Only miners and customers check
     /// it, because the ledger does not know the branch.
     pub branch: u32,
-    /// The price of this question and of all earlier ones.
+    /// The price of the current request plus the prices of all earlier requests in this channel.
     pub total: Tao,
     /// The hash of the request that it pays for.
     pub question: Hash,

@@ -46,7 +46,7 @@ pub enum Write {
 }
 
 /// Stores the emission of each neuron in a recorded epoch. These amounts decide which neuron a registration replaces.
-/// They differ by at most one unit from what the epoch itself would store.
+/// They differ by at most one unit from the amounts that this chain would store if it ran the epoch itself.
 pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings]) {
     let emission = |earned: &Earnings| earned.incentive.units().saturating_add(earned.dividend);
     epochs::set_emission(state, netuid, &recorded.iter().map(emission).collect());

@@ -5,9 +5,9 @@
 //!    that really moved.
 //! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So the limits of guards and frozen
 //!    coldkeys also apply to contracts. In safe mode no Ethereum transaction enters a block.
-//! 3. Gas converts to the units of cost that other calls use: its base price is constant, and it takes room in the
-//!    block. The gas limit must fit into the block, and the sender pays for it in advance. Unused gas is refunded to
-//!    the sender and frees its room in the block.
+//! 3. Gas converts to the units of cost that other calls use. So, like the cost of those calls, gas has a constant base
+//!    price and takes room in the block. The gas limit must fit into the block, and the sender pays for it in advance.
+//!    Unused gas is refunded to the sender and frees its room in the block.
 //! 4. A failed transaction only pays its fee, raises the nonce, and emits the event that says why it failed.
 //! 5. The Ethereum hash of a transaction does not cover the sender. So blocks and mempools use [`Transaction::id`].
 //! 6. All contracts in a block share the block's [execution gas](params::Settings::execution_gas), so that they finish
@@ -141,7 +141,7 @@ pub fn estimate_gas(
     }
     let reserve = if full.gas_used == machine::least_gas(message) { 0 } else { full.gas_used / 4 };
     let limits = std::iter::successors(full.gas_used.checked_add(reserve), |gas| gas.checked_mul(2));
-    // With less gas an inner call can fail while the message succeeds.
+    // With less gas an inner call can fail while the message succeeds. So the number of events must match too.
     let is_same = |other: Execution| other.result.is_ok() && other.events.len() == full.events.len();
     Ok(limits.take(ESTIMATES).find(|gas| *gas < most && is_same(run(*gas))).unwrap_or(most))
 }
@@ -154,7 +154,8 @@ pub(crate) fn check(state: &dyn StateRead, message: &Message) -> Result<(), Call
     ensure(message.gas_limit >= machine::least_gas(message), CallError::OutOfGas)
 }
 
-/// Executes an admitted transaction that pays at most `prepaid`. Returns the fee and the used units of cost as well.
+/// Executes an admitted transaction. The sender pays `prepaid` in advance, and gets a refund for unused gas. Returns
+/// the execution, the final fee, and the used units of cost.
 ///
 /// # Errors
 /// The sender has less than `prepaid`.

@@ -18,8 +18,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use sha2::Sha512;
 use std::{fmt, str::FromStr};
 
-/// The kind of data that a hash or a signature covers: the key of the hash, which is a name padded with dots to 32
-/// bytes.
+/// The kind of data that a hash or a signature covers. A domain is a name, padded with dots to 32 bytes, and is used as
+/// the key of the keyed hash.
 #[derive(Clone, Copy)]
 pub struct Domain(&'static [u8; 32]);
 
@@ -130,7 +130,8 @@ impl<'de> Deserialize<'de> for Hash {
 pub struct Signature(pub [u8; 64]);
 
 impl Signature {
-    /// Whether its last bit is set. That marks sr25519, and no valid ed25519 signature has it.
+    /// Whether the highest bit of the last byte is set. That bit marks an sr25519 signature, and is never set in a
+    /// valid ed25519 signature.
     pub(crate) const fn is_sr25519(&self) -> bool {
         self.0[63] >= 0x80
     }
@@ -222,7 +223,7 @@ impl Keypair {
     }
 
     /// A valid signature from which **anybody can compute the key**. Its nonce is the key itself, so `R` is the public
-    /// key, and no point is multiplied (RFC 8032 section 5.1.6).
+    /// key, and signing needs no slow multiplication of a curve point (RFC 8032 section 5.1.6).
     pub(crate) fn sign_revealing_key(&self, domain: Domain, bytes: &[u8]) -> Signature {
         let (secret, public) = (self.0.to_scalar(), self.account().0);
         let challenge = Sha512::digest([public, public, Hash::of(domain, bytes).0].as_flattened());
@@ -297,7 +298,8 @@ impl WalletKey {
     }
 }
 
-/// Adds nothing to the hash from which schnorrkel takes a nonce. That is safe for a single signer.
+/// A random number generator that returns only zeros. With it, schnorrkel derives a signature's nonce from the secret
+/// and the message alone. That is safe as long as a signature has a single signer.
 struct NoEntropy;
 
 impl rand_core::RngCore for NoEntropy {

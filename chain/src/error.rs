@@ -46,7 +46,7 @@ errors! {
         Era(max: u64) "the era of the extrinsic is longer than {max} blocks, or does not begin with the named block";
         Call "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
         Unavailable(call: &'static str) "{call} cannot be called on this network";
-        Nested "a call inside a batch is a batch itself, or for development";
+        Nested "a batch cannot contain another batch or a development call";
         UnequalLists "the lists of revealed weights have different lengths";
         NotText "a text is not UTF-8";
         Beacon "weights that are sealed to the public randomness beacon cannot be opened here; switch \

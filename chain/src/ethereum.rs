@@ -2,10 +2,11 @@
 //! [`contracts`](crate::contracts) executes the transactions.
 //!
 //! Rules:
-//! 1. A block contains the [`Message`], the nonce, and `r` and `s` as the signature. Nodes encode the message again to
-//!    check the signature, so decoding a block recovers no key.
-//! 2. Nobody can turn a valid transaction into a second valid transaction: `s` is in the lower half (EIP-2), and every
-//!    field that the wallet did not sign has only one valid value.
+//! 1. A block contains the [`Message`], which names its sender, the nonce, and `r` and `s` as the signature. So
+//!    decoding a block does not have to recover the sender's key. To check the signature, nodes encode the message
+//!    again as the wallet did.
+//! 2. Nobody can turn a valid transaction into a second valid transaction: `s` must be in the lower half of its range
+//!    (EIP-2), and every field that the wallet did not sign has only one valid value.
 
 use self::TransactionType::{AccessList, DynamicFee, Legacy};
 use crate::{AccountId, DecodeError, Hash, Signature};
@@ -125,7 +126,7 @@ pub(crate) fn as_hex<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok
     serializer.collect_str(&format_args!("0x{}", hex::encode(bytes)))
 }
 
-/// The nonce, the message and the signature in the bytes of a wallet.
+/// Decodes the bytes that a wallet sent into the nonce, the message and the signature.
 pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), DecodeError> {
     let (kind, list) = match bytes {
         [1, list @ ..] => (AccessList, list),

@@ -75,7 +75,7 @@ pub enum Event {
     AlphaBurned { coldkey: AccountId, hotkey: AccountId, amount: Alpha, netuid: u16 } = 16,
     /// `amount` TAO was staked, and the alpha that it bought was burned.
     AddStakeBurn { netuid: u16, hotkey: AccountId, amount: Tao, alpha: Alpha } = 17,
-    /// A coldkey chose the hotkey with which its miners on a subnet stake what they earn.
+    /// A coldkey chose the hotkey to which the earnings of its miners on a subnet are staked.
     AutoStakeDestinationSet { coldkey: AccountId, netuid: u16, hotkey: AccountId } = 18,
     /// The incentive of the miner `hotkey` was staked with the hotkey that its owner chose.
     AutoStakeAdded {
@@ -109,9 +109,10 @@ pub enum Event {
 
     /// A hotkey got a UID. Subnet 0 is root.
     NeuronRegistered { netuid: u16, uid: u16, hotkey: AccountId } = 40,
-    /// A signer without enough TAO paid the fee of a transaction out of its stake. The author got `tao` for it.
+    /// A signer without enough TAO paid the fee of a transaction out of its stake. The block's author got `tao` from
+    /// the sale.
     TransactionFeePaidWithAlpha { who: AccountId, netuid: u16, alpha: Alpha, tao: Tao } = 41,
-    /// A hotkey lost its UID to another hotkey or in a trim. `score` is its last emission, or on root its stake.
+    /// A hotkey lost its UID to another hotkey or in a trim. `score` is its last emission; on root, it is its stake.
     NeuronRemoved { netuid: u16, uid: u16, hotkey: AccountId, score: Alpha, replaced_by: Option<AccountId> } =
         42,
     /// The price of a registration, a subnet or a key swap was paid, in addition to the fee.
@@ -129,16 +130,17 @@ pub enum Event {
     WeightsRevealed { hotkey: AccountId, netuid: u16, mechanism: u8, hash: Hash } = 62,
     /// A validator revealed several commits at once.
     WeightsBatchRevealed { hotkey: AccountId, netuid: u16, hashes: Vec<Hash> } = 63,
-    /// A validator committed to weights that can be opened from a round of the beacon on.
+    /// A validator committed to encrypted weights, which can be opened once the beacon reaches `round`.
     TimelockedWeightsCommitted { hotkey: AccountId, netuid: u16, mechanism: u8, hash: Hash, round: u64 } = 64,
     /// A timelocked commit was opened and its weights were set.
     TimelockedWeightsRevealed { netuid: u16, mechanism: u8, hotkey: AccountId } = 65,
-    /// The emission of a subnet is divided among its mechanisms in these 65,535ths; `None` for evenly.
+    /// The division of a subnet's emission among its mechanisms was set. The parts are in 65,535ths; `None` means equal
+    /// parts.
     MechanismSplitSet { netuid: u16, split: Option<Vec<u16>> } = 66,
 
     /// An epoch ran and its emission was paid. The first epoch of a subnet has index 1.
     EpochRan { netuid: u16, index: u64, block: u64 } = 70,
-    /// An epoch was deferred to the next block because enough epochs ran in this one.
+    /// An epoch was deferred to the next block because this block already ran the maximum number of epochs.
     EpochDeferred { netuid: u16, from: u64, to: u64 } = 71,
     /// An epoch was skipped because a hotkey held two slots.
     EpochSkipped { netuid: u16, block: u64 } = 72,
@@ -180,7 +182,7 @@ pub enum Event {
     /// The coldkey of the hotkey with most conviction became the owner of a subnet.
     SubnetOwnerChanged { netuid: u16, old_coldkey: AccountId, new_coldkey: AccountId } = 104,
 
-    /// A hotkey requested other children. They are set when the first epoch after `block` is due.
+    /// A hotkey requested new children. The request takes effect at the subnet's first epoch after `block`.
     SetChildrenScheduled { hotkey: AccountId, netuid: u16, block: u64, children: Vec<(u64, AccountId)> } =
         110,
     /// A hotkey got new children, each with its proportion of the stake (2^64 - 1 is all of it).
@@ -226,7 +228,7 @@ pub enum Event {
     CandidateLeft { hotkey: AccountId } = 141,
     /// A jailed authority was freed. It can be an authority again from the next era on.
     AuthorityUnjailed { authority: AccountId } = 142,
-    /// Governance chose another mode, which holds after `last_block`, the last one of this era.
+    /// Governance chose another consensus mode. It applies after `last_block`, the last block of this era.
     ConsensusModeSet { mode: ConsensusMode, last_block: u64 } = 143,
     /// The authorities of the next era were chosen. They decide from the next block on.
     EraStarted { era: u64, first_block: u64, mode: ConsensusMode, authorities: u16, hash: Hash } = 144,
@@ -241,7 +243,7 @@ pub enum Event {
     GovernanceOffered { to: Option<AccountId> } = 160,
     /// Another account governs.
     GovernanceChanged { from: AccountId, to: AccountId } = 161,
-    /// A guardian was named, whose term ends before block `until`, or removed.
+    /// A guardian was named or, for `None`, removed. A new guardian's term ends before block `until`.
     GuardianSet { guardian: Option<AccountId>, until: Option<u64> } = 162,
     /// A proposal was opened. Its votes are first counted in block `ends_at`.
     Proposed { proposal: u32, proposer: AccountId, deposit: Tao, ends_at: u64 } = 163,
@@ -296,7 +298,7 @@ pub enum ProposalStatus {
     Withdrawn,
     /// The guardian ended it.
     Vetoed,
-    /// A proposer with more voice needed its place.
+    /// The list of open proposals was full, and a proposer with more voting power replaced it.
     Replaced,
 }
 

@@ -43,8 +43,8 @@ pub const MAX_EVIDENCE: usize = 16;
 /// The contents of a block that an authority wants to propose.
 #[derive(Clone, Debug)]
 pub struct Draft {
-    /// The time on the proposer's clock. The block's timestamp is raised to one slot after its parent if this is
-    /// earlier.
+    /// The time on the proposer's clock. The block gets this timestamp, or the time one slot after its parent,
+    /// whichever is later.
     pub timestamp_ms: u64,
     /// The authority.
     pub proposer: AuthorityId,
@@ -117,7 +117,7 @@ pub fn build(
 pub trait Waiting {
     /// The next transaction, best first. `was_taken` says whether the block included the previous transaction. If it
     /// did not, no later transaction of the same signer can be in this block. Transactions for which `may_fit` is false
-    /// are skipped unchecked, because nobody would pay for the check.
+    /// are skipped without further checks, because a transaction that stays out of the block pays no fee for that work.
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction>;
 }
 

@@ -75,7 +75,7 @@ pub struct Extrinsic {
 pub struct Era {
     /// The number of blocks, a power of two.
     pub period: u64,
-    /// The height of birth modulo the period.
+    /// The height of the block of birth, modulo the period.
     pub phase: u64,
 }
 
@@ -97,7 +97,7 @@ impl Era {
         }
     }
 
-    /// The height of birth of an extrinsic that was signed at or shortly before height `now`.
+    /// The height of the block of birth of an extrinsic that was signed at or shortly before height `now`.
     pub fn birth(&self, now: u64) -> u64 {
         let back = now.saturating_sub(self.phase) % self.period;
         now.max(self.phase).saturating_sub(back)
@@ -125,7 +125,7 @@ impl<'a> Parts<'a> {
         let input = &mut &*bytes;
         let Compact(length) = Compact::<u32>::decode(input).map_err(format)?;
         let version = <[u8; 2]>::decode(input).map_err(format)?;
-        // The second byte is the form of the address: the account itself.
+        // The second byte gives the form of the signer's address. It must be 0, which means that the account follows.
         if length as usize != input.len().saturating_add(2) || version != [SIGNED, 0] {
             return Err(DecodeError::Format);
         }

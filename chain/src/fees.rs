@@ -7,10 +7,11 @@
 //!    pay. A tip is always paid in TAO.
 //! 3. If the fee is worth less than one base unit of alpha, the whole stake is sold for it. A stake worth less than the
 //!    fee cannot pay.
-//! 4. Some calls cost extra for the entries of the state that they move. This cost is added to the fee, also if a stake
-//!    pays. If no stake can pay and the signer has too little TAO for the entries, the call fails. An announced coldkey
-//!    swap is the exception: it costs at most the signer's balance. The signer has already paid for the announcement,
-//!    and the mempool must know that the swap will succeed without counting its entries.
+//! 4. Some calls cost extra for the entries of the state that they move. This cost is added to the fee, whether the
+//!    balance or a stake pays it. If no stake can pay and the signer has too little TAO for the entries, the call
+//!    fails. An announced coldkey swap is the exception: it costs at most the signer's balance. The signer has already
+//!    paid for the announcement, and the mempool, which does not count the swap's entries, must still know that the
+//!    swap will succeed.
 //! 5. A fee in TAO or in alpha counts against the daily limit of the signer's guard, and no fee is higher than the
 //!    guard allows.
 
@@ -72,7 +73,8 @@ pub struct EntryCost {
     pub error: Option<CallError>,
 }
 
-/// The cost of the entries of a call ([`calls`]), within what the signer can pay after the fee.
+/// Counts the extra cost of the state entries that a call touches ([`calls`]). Counting stops with an error when the
+/// cost exceeds the room of a block, what the signer can pay after the fee, or what its guard allows.
 pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
     if !calls::can_have_entries(&body.call) {
         return EntryCost { units: 0, error: None };
@@ -109,8 +111,8 @@ pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries
     if body.call.stake_taken().is_some() { all } else { all.min(accounts::balance(state, &body.signer)) }
 }
 
-/// Takes a fee of `needed`; returns what the author got, and the event of a fee paid in alpha. If the signer cannot
-/// pay, the error is its balance, and the caller must revert the state.
+/// Takes the fee `needed` from the signer. Returns what the author got, and the event of a fee paid in alpha. If the
+/// signer cannot pay, the error is its balance, and the caller must revert the state.
 pub(crate) fn pay(
     state: &mut Overlay<'_>,
     block: &BlockContext,

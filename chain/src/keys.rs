@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. A URI is `PHRASE//junction//junction…`; an empty phrase means the well-known development phrase.
-//! 2. Each junction is hard: seed' = blake2b-256(SCALE("Ed25519HDKD") ‖ seed ‖ chain code).
-//!    An sr25519 key derives from the same seeds by the rule of schnorrkel.
+//! 2. Each junction is hard: seed' = blake2b-256(SCALE("Ed25519HDKD") ‖ seed ‖ chain code). An sr25519 key starts from
+//!    the same root seed and chain codes, but uses schnorrkel's hard derivation instead.
 //! 3. The chain code of a decimal number is the number as a little-endian `u64`. The chain code of any other text is
 //!    its SCALE encoding, hashed with blake2b-256 if it is longer than 32 bytes. Both are padded with zeros to 32
 //!    bytes.
@@ -45,7 +45,8 @@ impl Keypair {
 pub struct DevKey(Keypair);
 
 impl DevKey {
-    /// The key of a URI such as `//Alice`; `None` if it is invalid or has a phrase. Never pass a user's URI.
+    /// The key of a URI such as `//Alice`; `None` if it is invalid or has a phrase. Never pass a URI that a user
+    /// supplied, because its path may be a secret.
     ///
     /// ```
     /// use taonet_chain::{Domain, keys::DevKey};

@@ -4,8 +4,9 @@
 //!
 //! 1. An account signs a [`Call`] in a [`Transaction`]; [`admit`](admit::admit) checks whether the mempool may accept
 //!    it.
-//! 2. An authority [`build`]s a [`Block`], and the others [`execute`](execute()) it. Both do the same: evidence, the
-//!    block [`step`], then the [`calls`] of the transactions.
+//! 2. An authority [`build`]s a [`Block`], and the others [`execute`](execute()) it. Building and executing do the same
+//!    work: they apply the evidence of misbehavior, run the block [`step`], and then run the [`calls`] of the
+//!    transactions.
 //! 3. Calls and the block step change the tables of the [`ledger`], which are views of one ordered [`state`]. The
 //!    [`params`] are the adjustable numbers of these rules.
 //! 4. [`Receipt`]s and [`Event`]s report the results, and [`query`] reads the state. The header contains the root of

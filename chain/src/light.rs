@@ -3,13 +3,13 @@
 //! Rules:
 //! 1. The anchor is the genesis, or a header whose id the user trusts.
 //! 2. A header is valid if it names the authority set that the client knows for its height, and these authorities have
-//!    signed its certificate. The headers in between are not needed.
+//!    signed its certificate. The client does not need the headers between the anchor and that header.
 //! 3. The authorities change only by an [`AuthoritySetChange`]: a valid header together with the new set, whose hash
 //!    the header contains. A client that applies every change knows the set of every height after the anchor.
 //! 4. A value, or its absence, is valid if a proof leads to the state root of a valid header.
 //!
 //! The client assumes that no set of authorities ever signed another chain with two thirds of its power, not even after
-//! its term. Users who doubt this for old sets should trust a later header.
+//! its term had ended. Users who doubt this for old sets should trust a later header.
 //!
 //! ```
 //! use taonet_chain::{DevOptions, Genesis, light::LightChain};

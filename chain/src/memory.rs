@@ -55,7 +55,7 @@ impl MemoryChain {
         build(&self.network, &self.head, &self.state, &self.tree, draft)
     }
 
-    /// [`MemoryChain::build`] with transactions that are taken only while the block has space.
+    /// Like [`MemoryChain::build`], but takes transactions from `waiting` for as long as the block has space.
     pub fn build_from(&self, draft: Draft, waiting: &mut dyn Waiting) -> (Block, Outcome) {
         build_from(&self.network, &self.head, &self.state, &self.tree, draft, waiting)
     }

@@ -29,7 +29,7 @@ pub struct ParamId(pub u16);
 /// The accounts that can set a parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Who {
-    /// The subnet's owner, in this range, or governance.
+    /// The subnet's owner can set values from the first to the second number. Governance can set the parameter too.
     Owner(i128, i128),
     /// Governance: the sudo account.
     Root,
@@ -154,7 +154,8 @@ impl fmt::Display for Param {
     }
 }
 
-/// The public network's names of events that do not follow from the name of the parameter.
+/// The parameters whose event name on the public network cannot be derived from the parameter's name, each with that
+/// event name.
 const OTHER_NAMES: [(&str, &str); 19] = [
     ("activity_cutoff_factor", "ActivityCutoffFactorMilliSet"),
     ("bonds_reset_enabled", "BondsResetToggled"),
@@ -354,7 +355,8 @@ fn decimal(raw: u128, bits: u32) -> String {
     shown.strip_suffix('.').map_or_else(|| shown.to_owned(), |whole| format!("{whole}.0"))
 }
 
-/// The nearest raw integer, as decimal literals are converted (economics.md section 2); ties upwards.
+/// Converts decimal text to the nearest raw integer of a fixed-point number, with ties rounded up. Decimal literals are
+/// converted in the same way (economics.md section 2).
 fn from_decimal(text: &str, bits: u32) -> Option<i128> {
     let (whole, fraction) = text.split_once('.')?;
     let whole: u128 = whole.parse().ok()?;

@@ -3,11 +3,12 @@
 //!
 //! Rules:
 //! 1. A [`Subnet`] is the same data whether it is read from a state or received from a node.
-//! 2. The seed of a validator's round is a hash of the block and its hotkey. Nobody knows the seed before the block,
-//!    and every validator has a different seed, so that no miner can prepare. A real validator mixes its secret key
-//!    into the block's hash, so that miners cannot compute the seed afterwards either.
+//! 2. The seed of a validator's round of questions is a hash of the block's hash and the validator's hotkey. Nobody
+//!    knows the seed before the block, and every validator has a different seed, so that no miner can prepare. A real
+//!    validator mixes its secret key into the block's hash, so that miners cannot compute the seed afterwards either.
 //! 3. Where the subnet uses commit-reveal, weights are encrypted (sealed) until the height of the epoch that should use
-//!    them. If the tempo changes in between, they are opened earlier or later, but never before that height.
+//!    them. If the tempo changes in between, they may be opened in another block than planned, but never before that
+//!    height.
 
 pub mod payments;
 
@@ -110,8 +111,8 @@ impl Subnet {
         self.neurons.iter().find(|neuron| neuron.hotkey == *hotkey)
     }
 
-    /// The miners that a customer asks, by descending incentive. `buyer` is set if the customer is itself a miner: it
-    /// then asks only other miners, and only those with incentive.
+    /// The miners that a customer asks, by descending incentive. If the customer is itself a miner, `buyer` is its
+    /// hotkey. Such a customer asks only other miners, and only those with incentive.
     pub fn sellers(&self, buyer: Option<AccountId>) -> Vec<&Neuron> {
         let suits = |miner: &&Neuron| buyer.is_none_or(|buyer| miner.hotkey != buyer && miner.incentive > 0);
         let mut miners: Vec<&Neuron> =
@@ -253,7 +254,7 @@ pub struct Ballot {
     pub hotkey: AccountId,
     /// The subnet.
     pub netuid: u16,
-    /// Their version key.
+    /// The version key of the weights.
     pub version_key: u64,
     /// The weight of each UID.
     pub weights: Vec<(Uid, u16)>,
@@ -266,8 +267,8 @@ impl Ballot {
         Call::SetWeights { netuid: self.netuid, uids, values, version_key: self.version_key }
     }
 
-    /// The call that commits the weights sealed to a round of the beacon with this public key. `entropy` must be
-    /// unpredictable.
+    /// The call that commits the weights, encrypted so that they can be opened only when the beacon reaches `round`.
+    /// `round_key` is the public key of that round. `entropy` must be unpredictable.
     pub fn sealed(self, round: u64, round_key: &[u8; 32], entropy: &[u8; 32]) -> Call {
         let Ballot { hotkey, netuid, version_key, weights } = self;
         let (uids, values) = weights.into_iter().unzip();

@@ -9,10 +9,10 @@
 //! 5. Each subnet whose epoch is due takes the alpha that was set aside for it (`epochs`). Then their epochs run one by
 //!    one, and pay everybody (`payout`).
 //! 6. The moving prices are updated. So the emission of this block has used the old moving prices.
-//! 7. On subnets whose epoch was due, the requests for child keys whose cool-down is over are granted.
+//! 7. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
 //! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed.
-//! 9. If a proposal's voting or waiting phase ends, its votes are counted. After the second count, its calls are
-//!    executed if it has passed.
+//! 9. If a proposal's voting or waiting phase ends, its votes are counted. If the proposal passes the count at the end
+//!    of the waiting phase, its calls are executed.
 
 mod coinbase;
 mod epochs;
@@ -157,7 +157,7 @@ fn proportion(subnet: &SubnetState, root_tao: Tao, weight: U96F32) -> U96F32 {
 }
 
 /// Updates the prices of registrations (registration.md sections 3, 3.1 and 6). A price halves in the subnet's
-/// half-life, or is adjusted once per interval under the earlier rule.
+/// half-life. If the subnet's `registration_rule` is `interval`, the price is adjusted once per interval instead.
 fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) {
     // Most subnets have the same half-life, and its factor takes a microsecond to compute.
     let mut factors = BTreeMap::new();
@@ -175,16 +175,16 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
             }
             _ => rule.decayed(subnet.burn, block),
         };
-        // Root's interval ends whenever its epoch is due. Root never runs an epoch, so this happens in every block from
-        // block 100 on (matches subtensor).
+        // Root's interval ends whenever its epoch is due. Root never runs an epoch, so its epoch stays due, and the
+        // interval ends in every block from block 100 on (matches subtensor).
         if *netuid == ROOT && subnet.clock.counters(params.tempo).due(block) {
             subnet.registrations.this_interval = 0;
         }
     }
 }
 
-/// The earlier rule: adjusts price and difficulty in every block whose number is a multiple of the interval, according
-/// to the registrations since the last adjustment.
+/// Applies the `registration_rule` `interval`: adjusts price and difficulty in every block whose number is a multiple
+/// of the interval, according to the registrations since the last adjustment.
 fn adjust_price(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -214,8 +214,8 @@ fn adjust_price(
 
 /// Claims the root dividends of up to `count` coldkeys that the parent block's hash selects (emission.md section 9). A
 /// failing claim is dropped. If `payout_rule` is `fair`, all coldkeys are selected equally often, and a selected
-/// coldkey without root stake is not selected again. Nobody pays for this, so the number of entries read is bounded;
-/// one coldkey can use at most a fifth of that bound.
+/// coldkey without root stake is removed from the list of claimants. Nobody pays for these claims, so the number of
+/// entries read is bounded; one coldkey can use at most a fifth of that bound.
 fn claim_automatically(
     state: &mut Overlay<'_>,
     parent: &Hash,

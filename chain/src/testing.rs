@@ -68,10 +68,10 @@ pub(crate) fn call(
     dispatch(state, &block(number), &account(signer), call)
 }
 
-/// Changes the state before the call of a row.
+/// Prepares the state for the call of a test case.
 pub(crate) type Setup = fn(&mut Overlay<'_>);
 
-/// A row: its name, the change of the state, the signer, the call, and the expected error.
+/// A test case of `check_errors`: its name, the change of the state, the signer, the call, and the expected error.
 pub(crate) type Row = (&'static str, Setup, &'static str, Call, CallError);
 
 /// Checks that the call of each row fails in block `number` with the expected error, and changes nothing.

@@ -5,8 +5,8 @@
 //! 2. A transaction is executed at most once: its nonce must be the next one of its signer.
 //! 3. It is valid on one network (the genesis hash) and in a window of heights, both ends included.
 //! 4. The tools of the public network sign an [`Extrinsic`] instead. The transaction keeps the extrinsic's bytes, and
-//!    the body is decoded from them. An encoded transaction that begins with 32 zero bytes is an extrinsic: these bytes
-//!    would be the burn account, which cannot be a signer.
+//!    the body is decoded from them. An encoded transaction that begins with 32 zero bytes is an extrinsic. All other
+//!    transactions begin with their signer, and 32 zero bytes are the burn account, which cannot be a signer.
 //! 5. If the call is an Ethereum transaction, the signature is Ethereum's, and the body is derived from the message.
 //! 6. Otherwise the signature is ed25519 or, from a wallet of the public network, sr25519.
 
@@ -24,8 +24,8 @@ use taonet_subnets::amount::Tao;
 
 pub use crate::call::MAX_TRANSACTION_BYTES;
 
-/// The number of bytes that cost as much as one microsecond of work. With this rate, a block that reaches its byte
-/// limit pays about the same fees as a block that reaches its cost limit.
+/// The number of bytes that count as one unit of cost, which is one microsecond of work. With this rate, a block that
+/// reaches its byte limit pays about the same fees as a block that reaches its cost limit.
 pub(crate) const BYTES_PER_COST: u64 = 4;
 
 /// Everything a signer signs.

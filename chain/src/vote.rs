@@ -7,7 +7,7 @@
 //!    of one network is invalid on every other one.
 //! 2. A certificate holds precommits from authorities with *more than two thirds* of the power at its height. Each
 //!    authority appears at most once.
-//! 3. Evidence is two signed messages of one authority for the same height, round and kind that differ. Anyone can
+//! 3. Evidence is two different messages that one authority signed for the same height, round and kind. Anyone can
 //!    check it later.
 
 use crate::{
@@ -100,7 +100,7 @@ pub struct Proposal {
     /// The earlier round in which more than two thirds prevoted for this block, if it is proposed again.
     pub valid_round: Option<u32>,
     /// The prevotes of that round. The proposal carries them because a double signer could send its prevote to only
-    /// some nodes, which would stall the chain forever.
+    /// some nodes. The other nodes would then never see these two thirds, and the chain would stall forever.
     pub polka: Vec<Vote>,
     /// The authority that proposes.
     pub proposer: AuthorityId,

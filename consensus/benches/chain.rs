@@ -1,4 +1,5 @@
-//! How fast a chain of empty blocks grows in memory: everything but network and disk, signatures included.
+//! How fast a chain of empty blocks grows in memory. This measures all work, including signatures, except for the
+//! network and the disk.
 //!
 //! `cargo bench -p taonet-consensus`
 
@@ -68,7 +69,7 @@ fn four(c: &mut Criterion) {
     group.finish();
 }
 
-/// Catching up: certificates of three signatures, execution, commit.
+/// A node catches up: for each block, it checks a certificate of three signatures, executes the block and commits it.
 fn catch_up(c: &mut Criterion) {
     let options = Options::calm(4).timing(INSTANT).link(Link::delay(1, 0));
     let mut world = World::new(options, 2).expect("it starts");

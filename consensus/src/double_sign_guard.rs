@@ -3,23 +3,27 @@
 //! Such a node may have voted at the height in progress already. It must not vote there again, because it does not know
 //! what it signed.
 //!
+//! A node that still has its data knows its votes from its write-ahead log. A vote becomes durable in
+//! [`Replica::step`](crate::replica::Replica::step) (`replica.rs`), which syncs the log before it returns the vote for
+//! sending.
+//!
 //! Rules:
 //! 1. A node at block 0 with an empty log observes: it follows the chain and signs nothing.
 //! 2. The node waits until *other* authorities with more than two thirds of the power have reported their heights, and
 //!    none of them is ahead of the node. At least one honest authority among them took part in the last decision before
-//!    the data was lost. So the node may vote again at the highest reported height plus two: by then, the two heights
-//!    at which it may have voted are decided.
+//!    the data was lost. So the node cannot have voted above the highest reported height plus one, and it may vote
+//!    again from the highest reported height plus two.
 //! 3. The node counts only the reports of the authorities of its own height. While the node is behind, these may be
 //!    former authorities whose reports mean nothing, so the node catches up first.
 //! 4. A node whose key has never signed anything votes at once ([`Config::trust_empty`](crate::Config)). The operator
-//!    sets this for a new node. This is also how a network starts.
+//!    sets that option for a new node. The nodes of a new network start in the same way.
 //! 5. An authority that is a quorum by itself votes at once, because it cannot learn from the others what it signed.
 //! 6. The log records that the node observes ([`LogEntry::Observing`](crate::store::LogEntry)), so that the node still
 //!    observes after a restart.
 //!
 //! If a third or more of the authorities lose their data at once, the chain stops until an operator confirms that the
 //! nodes have not voted ([`Config::trust_empty`](crate::Config)). A Byzantine authority can delay a node that lost its
-//! data, but it cannot make it vote.
+//! data, but cannot make that node vote too early.
 
 use crate::message::NodeId;
 use taonet_chain::AuthoritySet;

@@ -2,7 +2,7 @@
 //!
 //! Rules for the code that drives a replica:
 //! 1. Call [`Replica::step`](crate::Replica::step) with one [`Incoming`] at a time, and carry out all outputs in order.
-//!    The next step does not have to wait for this.
+//!    The next step may begin before the outputs have been carried out.
 //! 2. Deliver every [`Outgoing::WakeAt`] as [`Incoming::Wake`] at its time or soon after. If a timer fires early, the
 //!    replica requests it again. Timers of past heights may be delivered or dropped.
 //! 3. Each [`Incoming::Received`] yields exactly one [`Outgoing::Acceptance`], which tells gossip whether to forward
@@ -120,15 +120,15 @@ pub enum Misbehavior {
     Signature,
     /// It sent a vote or proposal of a node that may not vote or propose.
     Unauthorized,
-    /// It sent votes of more than two rounds.
+    /// It sent votes of more than two rounds in one response.
     Votes,
-    /// It sent a proposal that contradicts its block or its proof.
+    /// It sent a proposal that does not match its block, or whose prevotes are not a polka for that block.
     Proposal,
     /// It sent a transaction that can never be valid.
     Transaction,
     /// It sent a block without a valid certificate, or a block that was not requested.
     Block,
-    /// It sent a snapshot, or a chunk that does not match a certified header.
+    /// It sent a snapshot or chunk that does not match a certified header, or a chunk that is too long.
     Snapshot,
 }
 

@@ -9,14 +9,14 @@
 //!
 //! **Synchronization.** Gossip delivers a message at most once. So peers report their progress to each other, and send
 //! each other what is missing: votes and the proposal of the height, or decided blocks with their certificates. A node
-//! that is too far behind for that gets a [`snapshot`] of the state, verified against a certified header.
+//! that is too far behind to catch up by blocks gets a [`snapshot`] of the state, verified against a certified header.
 //!
 //! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled, and the log is durable
 //! before the node sends any signed message ([`store`]). A restarted node replays its log and repeats its messages. A
 //! node that lost its log does not know what it signed, and does not vote for a while ([`double_sign_guard`]).
 //!
-//! **Development networks.** Heights can wait for a command or for transactions, a node can mine blocks at full speed,
-//! and the clock follows them ([`control`]).
+//! **Development networks.** Heights can wait for a command or for transactions. A node can mine blocks at full speed,
+//! and the clocks of the nodes then follow the timestamps of these blocks ([`control`]).
 //!
 //! [`Replica::step`] joins all of this in one function without clock, network or disk. [`interface`] defines its inputs
 //! and outputs. A node or a simulation drives it.

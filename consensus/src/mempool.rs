@@ -11,10 +11,10 @@
 //!    transaction.
 //! 4. An account must have the TAO for all fees and tips of its waiting transactions together.
 //! 5. A transaction replaces the waiting transaction with the same nonce if its tip is at least a tenth higher.
-//! 6. A free call can be checked only when all earlier nonces of its account are used. So the pool accepts a free call
-//!    after a nonce gap only if its signer is a neuron.
-//! 7. A node that never proposes does not notice that a transaction became invalid, or that no proposer has it. So a
-//!    nearly full pool checks some accounts again after each block ([`Mempool::recheck`]).
+//! 6. A *free call* (a call without a fee) can be checked only when all earlier nonces of its account are used. So the
+//!    pool accepts a free call after a nonce gap only if its signer is a neuron.
+//! 7. A node that never proposes would not notice that a waiting transaction has become invalid, or that it never
+//!    reached any proposer. So a nearly full pool checks some accounts again after each block ([`Mempool::recheck`]).
 //! 8. Neurons cannot add a tip to their free calls, such as weights. So a full pool keeps one small free call of each
 //!    neuron, however high the tips of others are. After such a call has missed two blocks, it goes before all
 //!    transactions with tips; the call that has waited longest goes first.
@@ -23,8 +23,9 @@
 //!    expire earlier, and needs a higher tip (rule 5). The same tip is enough if the new freeze never expires and the
 //!    old one does.
 //! 10. A tip costs nothing if no block takes its transaction. So an account ranks below the other accounts, whatever it
-//!     tips, if one of its transactions needs more than a third of a block's cost limit or execution gas, or expires
-//!     soon after it arrives. A transaction that expires so soon cannot replace another transaction.
+//!     tips, if a block is unlikely to take one of its transactions. That is the case if the transaction needs more
+//!     than a third of a block's cost limit or execution gas, or expires soon after it arrives. A transaction that
+//!     expires so soon cannot replace another transaction.
 //! 11. The cost of some calls depends on how many state entries they touch ([`can_have_entries`]). The pool drops such
 //!     a call if a block has room for it but refuses it. Otherwise an earlier transaction could make the call invalid
 //!     in every block, and the call would stay in the pool without paying.
@@ -58,10 +59,11 @@ pub const MAX_BYTES: usize = 16 * 1024 * 1024;
 pub const MAX_PER_ACCOUNT: usize = 64;
 
 /// The maximum number of accounts that a nearly full mempool checks again after a block. This is more than the number
-/// of accounts that it takes to fill the mempool.
+/// of accounts that fill the mempool if each has [`MAX_PER_ACCOUNT`] transactions.
 const MAX_RECHECKED: usize = 320;
 
-/// The highest cost of a free call that a full mempool protects: enough for the weights of a full subnet.
+/// A full mempool keeps a neuron's free call (rule 8) only up to this cost, which is enough for the weights of a full
+/// subnet.
 const MAX_PROTECTED_COST: u64 = 1_000;
 
 /// The maximum memory of a protected call, so that a few hundred of them cannot fill the mempool.
@@ -114,7 +116,7 @@ impl fmt::Display for MempoolError {
             MempoolError::Invalid(reason) => reason.fmt(f),
             MempoolError::Known => f.write_str("the transaction is already waiting for a block"),
             MempoolError::AccountFull => {
-                write!(f, "the account has too many waiting transactions, at most {MAX_PER_ACCOUNT}")
+                write!(f, "the account has {MAX_PER_ACCOUNT} waiting transactions, or one with this nonce")
             }
             MempoolError::Full => f.write_str("the mempool is full of transactions with higher tips"),
         }
@@ -268,7 +270,8 @@ impl Mempool {
         let since = arrived.max(queue.settled);
         let overdue =
             if is_protected && position == 0 { height.saturating_sub(since).saturating_sub(1) } else { 0 };
-        // The first block of waiting does not count, because it only shows which node committed the last block first.
+        // Waiting since this height and since the previous height count as equal. Which of the two a new transaction
+        // gets depends only on how early this node committed the last block.
         let waits_since = Reverse(since.min(height.saturating_sub(1)));
         Some(Next {
             overdue,
@@ -280,7 +283,7 @@ impl Mempool {
         })
     }
 
-    /// Removes the transactions of [`Selection::into_stale`].
+    /// Removes the transactions that [`Selection::into_stale`] returned.
     pub fn forget(&mut self, stale: Vec<(AccountId, u64)>) {
         for (account, nonce) in stale {
             self.remove(&account, nonce);
@@ -313,8 +316,8 @@ impl Mempool {
     }
 
     /// If the pool is nearly full, takes the least recently checked accounts and checks the first transaction of each.
-    /// Removes the invalid transactions, so that their accounts rank lowest. Returns the valid transactions, which the
-    /// replica broadcasts again.
+    /// Removes the invalid transactions. That leaves a nonce gap, so their accounts then rank lowest. Returns the valid
+    /// transactions, which the replica broadcasts again.
     pub fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
         let mut valid = Vec::new();
         if self.len() < self.max_count - self.max_count / 8
@@ -437,9 +440,10 @@ fn freezes(state: &dyn StateRead, entry: &Entry) -> bool {
         && body.nonce == accounts::nonce(state, &body.signer)
 }
 
-/// The transactions for one block, best first. A block takes them until it is full, so invalid transactions take no
-/// room. If the block refuses a transaction, the selection skips the later ones of that account, because they need its
-/// nonce. So an account can waste at most one attempt per block, however many of its transactions wait.
+/// The transactions for one block, best first. The block asks for one transaction after another until it is full, so
+/// transactions that turn out to be invalid take no room. If the block refuses a transaction, the selection skips the
+/// later ones of that account, because they need its nonce. So an account can waste at most one attempt per block,
+/// however many of its transactions wait.
 pub struct Selection<'a> {
     pool: &'a Mempool,
     state: &'a dyn StateRead,

@@ -30,7 +30,8 @@ pub const MAX_MESSAGE_BYTES: usize = 1024 * 1024 + 128 * 1024;
 /// The maximum number of blocks in a response: a quarter of a second of work for the requesting node.
 pub const MAX_BLOCKS_PER_RESPONSE: usize = 512;
 
-/// The maximum number of votes in a response: two kinds in two rounds of the largest authority set.
+/// The maximum number of votes in a response: the prevotes and precommits of two rounds, from the largest possible
+/// authority set.
 pub const MAX_VOTES_PER_RESPONSE: usize = 4 * MAX_AUTHORITIES;
 
 /// A proposal with its block.
@@ -78,7 +79,8 @@ pub enum Message {
     Fetch(u64),
     /// The response: consecutive blocks with their certificates.
     Blocks(Vec<CommittedBlock>),
-    /// The response of a node that no longer has these blocks: a snapshot of the state after a later block.
+    /// The response to `Fetch` from a node that no longer has the requested blocks: a snapshot of the state after a
+    /// later block.
     Snapshot(Box<SnapshotManifest>),
     /// Requests the header of this height, if the peer still has it, and all later changes of authorities.
     FetchAuthoritySetChanges(u64),
@@ -91,7 +93,8 @@ pub enum Message {
     Chunks { height: u64, from: Position, chunks: Vec<Chunk>, unfinished: bool },
 }
 
-/// The priority of a message. A full queue drops from the last lane first.
+/// The priority of a message. The lanes are listed by descending priority. Each lane has its own limits, and the
+/// agreement lane never drops a message (see `p2p/src/queue.rs`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Lane {
     /// Messages about the height in progress. They are small, and all nodes wait for them.

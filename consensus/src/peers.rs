@@ -4,8 +4,8 @@
 //! 1. Every node sends each peer its [`Status`] once per heartbeat and when they connect. Gossip never retransmits, so
 //!    the status repairs losses: the peer responds with the messages that the sender lacks.
 //! 2. A node that is behind requests blocks from *one* peer that is ahead, and from another peer if that request fails.
-//!    A peer that is one height ahead is asked only after a heartbeat, because the node's own decision is probably on
-//!    its way.
+//!    A peer that is only one height ahead is asked only after a heartbeat, because the node will probably soon decide
+//!    that height itself.
 //! 3. Peers with the fewest failures are asked first. A failure is a timeout or a wrong response; a useful response
 //!    cancels one failure. So a peer that keeps failing delays the node once by [`MAX_RESPONSE_MS`], and is then asked
 //!    last. But keys cost nothing, so a *stranger* (a peer that is not an authority) can always reconnect with a new
@@ -25,8 +25,8 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_chain::AuthoritySet;
 
-/// The maximum number of peers that are kept. The transport never has more strangers, authorities and configured peers
-/// together.
+/// The maximum number of peers that are kept. The transport never connects to more peers than this, counting strangers,
+/// authorities and configured peers together.
 pub(crate) const MAX_PEERS: usize = 512;
 
 /// How long a response may take: ten times what a full response needs on a slow link.
@@ -52,7 +52,7 @@ const REQUEST_BYTES: i64 = 1_024;
 /// Limits the bytes that one peer gets from this node.
 #[derive(Clone, Copy, Debug, Default)]
 struct RateLimiter {
-    /// The bytes that are left; negative after a response that was longer.
+    /// The bytes that the peer may still get; negative after a response that was longer than this allowance.
     left: i64,
     updated: Time,
 }
@@ -92,7 +92,7 @@ struct Peer {
 }
 
 impl Peer {
-    /// The order in which peers are asked for the block at `height`, lowest first.
+    /// The peer's rank for a request of the block at `height`. Peers with the lowest rank are asked first.
     fn rank(&self, height: u64) -> (u32, bool) {
         (self.failures, self.oldest > height)
     }
@@ -235,8 +235,8 @@ impl Peers {
         }
     }
 
-    /// Whether another peer should be asked for the block at `height` before `peer`. If `peer` is an authority, only
-    /// other authorities count.
+    /// Whether another peer is a better choice than `peer` for requesting the block at `height`. If `peer` is an
+    /// authority, only other authorities count.
     pub(crate) fn has_better(&self, peer: &NodeId, height: u64, authorities: &AuthoritySet) -> bool {
         let own = self.all.get(peer).map(|peer| peer.rank(height));
         let counts = |other: &NodeId| authorities.power(peer) == 0 || authorities.power(other) > 0;

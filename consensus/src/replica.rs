@@ -6,7 +6,8 @@
 //! 2. *Durable before sent.* Every input of the height in progress is appended to the write-ahead log before it is
 //!    handled. A step returns its outputs at its end, after syncing the store if it signed anything. Opening a store
 //!    replays the log; by rule 1 this restores the state from before the crash and repeats the same signatures.
-//! 3. Only [`Agreement`] decides. Synchronization feeds it certificates, so all blocks are committed by the same code.
+//! 3. Only [`Agreement`] decides. Synchronization passes the certificates of received blocks to the agreement, so all
+//!    blocks are committed by the same code.
 //! 4. A step executes at most one block, so that other inputs do not wait long. [`Timer::Work`] continues with the
 //!    rest. The exception: if a crash lost the outcome of a decided block, the step executes that block too.
 //! 5. A signature is checked once: a vote that equals an already counted vote is not verified again.
@@ -52,7 +53,7 @@ pub struct Replica<S> {
     peers: Peers,
     received: Option<ReceivedBlocks>,
     restore: Option<Restore>,
-    /// The authorities that sent a chunk beyond the current limit ([`crate::snapshot`], rule 6).
+    /// The authorities that sent a snapshot chunk longer than the current limit ([`crate::snapshot`], rule 6).
     sent_long_chunk: BTreeSet<NodeId>,
 
     /// Whether this step has executed a block.
@@ -186,7 +187,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Handles one early proposal or one received block.
+    /// Handles one proposal that arrived before its height began, or else one decided block that a peer has sent.
     fn work(&mut self) {
         match self.current.early_proposals.pop_front() {
             Some(proposed) => drop(self.on_verified_proposal(proposed)),
@@ -194,7 +195,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Rule 2: durable before sent.
+    /// Syncs the store if necessary, and only then hands the outputs of this step to the caller (rule 2).
     fn release(&mut self, out: &mut Vec<Outgoing>) {
         if std::mem::take(&mut self.must_sync) {
             self.chain.store.sync();

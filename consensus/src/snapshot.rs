@@ -3,10 +3,10 @@
 //! Rules:
 //! 1. A node that no longer has a requested block responds with a [`SnapshotManifest`]: the certified header of a later
 //!    block, the authorities after it, and the hashes of all chunks of the state after it.
-//! 2. A node uses the snapshot only if no more reliable peer may have the block. The node first verifies the changes of
-//!    authorities ([`AuthoritySetChange`]) up to the offered header. It starts at its own head, or at the block that
-//!    its operator trusts. It also checks that the chunk hashes give the state root of that header. Then it requests
-//!    the chunks and verifies each chunk against its hash.
+//! 2. A node uses the snapshot only if it cannot expect the block from a peer that is more reliable. The node first
+//!    verifies the changes of authorities ([`AuthoritySetChange`]) up to the offered header. It starts at its own head,
+//!    or at the block that its operator trusts. It also checks that the chunk hashes give the state root of the offered
+//!    header. Then it requests the chunks and verifies each chunk against its hash.
 //! 3. Verified chunks are stored. They survive a restart and a change of the server: if another peer offers the same
 //!    snapshot, the node fetches only the missing chunks.
 //! 4. One atomic operation of the store replaces the state by the complete snapshot. The chain then begins at its
@@ -44,7 +44,8 @@ pub const MAX_SET_CHANGES: usize = 32;
 /// chunk turns out to be wrong. The limit is enough for a state of 50 GB whose keys are spread evenly over the chunks.
 pub const MAX_CHUNK_BYTES: usize = 128 * 1024 * 1024;
 
-/// The longest key in a request, which the response repeats: many times the length of any key of the state.
+/// The maximum length of the key in a request for chunks; the response repeats this key. Every key of the state is many
+/// times shorter.
 pub const MAX_KEY_BYTES: usize = 1_024;
 
 /// The encoded length of an entry besides its key and value.
@@ -58,7 +59,7 @@ const ENTRY_MEMORY: usize = 80;
 pub struct SnapshotManifest {
     /// The header, its certificate, and the authorities after it.
     pub change: AuthoritySetChange,
-    /// The hashes of all chunks of the state after it.
+    /// The hashes of all chunks of the state after the block with that header.
     pub chunks: Vec<Hash>,
 }
 
@@ -153,7 +154,7 @@ impl Pieces {
     /// Where the next piece begins.
     pub(crate) fn position(&self) -> Position {
         let Some((key, value)) = self.entries.last() else { return Position::default() };
-        // No value of the state is that long.
+        // The length always fits, because no value of the state has 4 GiB.
         Position { key: key.clone(), bytes: u32::try_from(value.len()).unwrap_or(u32::MAX) }
     }
 

@@ -4,8 +4,10 @@
 //! 1. Every method is synchronous: later calls see its effect. Only a snapshot may be taken in the background. A
 //!    store that fails ends the process.
 //! 2. Inputs of the height in progress are appended to the write-ahead log before they are handled, and the log is
-//!    synced before the node sends any signed message. Replaying the log restores the state, so that a node repeats
-//!    after a crash exactly what it signed before.
+//!    synced before the node sends any signed message. A vote becomes durable in
+//!    [`Replica::step`](crate::replica::Replica::step) (`replica.rs`), which calls [`Store::sync`] before it returns
+//!    the vote for sending. After a crash, replaying the log restores the state of the agreement, so that the node
+//!    signs exactly the same messages again.
 //! 3. A commit is atomic: state, block, head and the new log change together.
 //! 4. Every change of authorities is kept forever ([`AuthoritySetChange`]), because new nodes follow these changes from
 //!    the genesis to verify a snapshot.
@@ -86,7 +88,7 @@ pub trait Store: StateRead {
     /// Appends to the log.
     fn append(&mut self, record: &LogEntry);
 
-    /// The developer's settings, or the default.
+    /// The developer's settings for block production and the clock; the default if none were stored.
     fn control(&self) -> Control;
 
     /// Keeps the developer's settings.
@@ -123,7 +125,7 @@ pub trait Store: StateRead {
         false
     }
 
-    /// Whether a snapshot may replace the stored blocks.
+    /// Whether a snapshot from a peer may be installed, which deletes all stored blocks.
     fn accepts_snapshot(&self) -> bool {
         true
     }
@@ -139,7 +141,8 @@ pub trait Store: StateRead {
     fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]);
 }
 
-/// Whether new nodes need the header of this block: it changes the authorities, or it is the first one.
+/// Whether new nodes need the header of this block. They do if the block changes the authorities, or if it is the first
+/// block of the network.
 pub fn changes_authorities(header: &Header) -> bool {
     is_first(header) || header.authorities != header.next_authorities
 }
@@ -187,7 +190,7 @@ enum Operation {
 }
 
 impl MemoryStore {
-    /// A store at block 0 of a genesis that keeps the last `history` blocks, at least one.
+    /// A store at block 0 of a genesis. The store keeps the last `history` blocks, and at least one block.
     pub fn new(head: Head, genesis: &Changes, history: u64) -> MemoryStore {
         let mut state = MemoryState::default();
         state.apply(genesis);

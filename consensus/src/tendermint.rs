@@ -11,16 +11,16 @@
 //! 1. *A proposal contains its proof.* A value that is proposed again comes with its *polka*: the prevotes of more than
 //!    two thirds of the power. These prevotes count even if the node first saw a different vote of the same authority.
 //!    The paper assumes that all correct processes see the same messages, which is false if one authority votes twice.
-//!    A node could then be locked on a value whose prevotes the other nodes did not count, and both sides would reject
-//!    each other's proposals forever.
+//!    Without the polka in the proposal, a node could be locked on a value whose prevotes the other nodes did not
+//!    count, and both sides would reject each other's proposals forever.
 //! 2. *Memory is bounded.* Messages are kept from [`ROUNDS_BEHIND`] rounds back to [`ROUNDS_AHEAD`] rounds ahead, with
 //!    two proposals per round; of later rounds, only the latest vote of each authority is kept (for L55).
-//!    Synchronization recovers what this loses.
+//!    If a node needed a message that it dropped, it recovers by synchronization.
 //! 3. *A late timestamp does not make a block invalid.* A block stamped in the future is not prevoted (L22), but it can
 //!    be locked and decided if more than two thirds accepted it.
 //! 4. *A certificate counts as the precommits in it* (L49). This is how a node decides the blocks that it gets by
 //!    synchronization.
-//! 5. L55 counts votes, not proposals.
+//! 5. *Only votes make a node skip to a later round* (L55). Proposals do not count for this.
 
 mod rules;
 mod votes;
@@ -110,7 +110,7 @@ pub struct Agreement {
     valid: Option<ValidValue>,
     /// The messages of the rounds around the current one.
     window: Window,
-    /// The latest vote of each authority beyond the window.
+    /// The latest vote of each authority in the rounds after those that `window` covers.
     beyond: BTreeMap<AuthorityId, Vote>,
     decided: Option<(u32, BlockId)>,
 }
@@ -243,7 +243,8 @@ impl Agreement {
         Window::covers(self.round, round)
     }
 
-    /// Whether a proposal would change anything: it is not far ahead, not known, and not the third of its round.
+    /// Whether a proposal would change anything. It must come from the proposer of its round, be at most one round
+    /// ahead, be new, and not be the third proposal of its round.
     pub fn wants_proposal(&self, proposal: &Proposal) -> bool {
         let ours = proposal.height == self.height && self.proposer(proposal.round) == Some(proposal.proposer);
         let near =

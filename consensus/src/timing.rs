@@ -3,14 +3,14 @@
 //! Rules:
 //! 1. A height starts one slot after the timestamp of its parent, or at once if that time has passed. All nodes derive
 //!    the start from the same block, so local delays do not add up. A late block shifts the schedule permanently. If
-//!    the parent is stamped in the future, the slot begins when the node decided the parent, but no earlier than the
-//!    parent's timestamp minus the allowed drift.
+//!    the parent is stamped in the future, the node instead waits one slot from the time when it decided the parent. If
+//!    that time is before the parent's timestamp minus the allowed drift, it waits from the latter.
 //! 2. A proposer stamps its block with the start of the height, or with the current time if it is late by more than a
 //!    tenth of a slot. The tolerance keeps a timer that fires a millisecond late from moving the schedule. So the same
 //!    genesis and transactions give the same timestamps, and the same blocks, in simulations and real networks.
 //! 3. A block that is stamped later than now plus the allowed drift is not prevoted. (A block that is stamped before
 //!    its slot is invalid by the rules of the ledger.)
-//! 4. The timeout of a step grows with the round, up to a limit, until messages arrive in time.
+//! 4. The timeout of a step grows with each round, up to a limit, so that slow messages eventually arrive in time.
 
 use crate::tendermint::Step;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -19,7 +19,7 @@ use taonet_chain::genesis::Timing;
 /// Milliseconds since the Unix epoch.
 pub type Time = u64;
 
-/// The tolerance of rule 2, as a divisor of the slot.
+/// The tolerance of rule 2 is the length of a slot divided by this number.
 const PUNCTUAL_PART: u64 = 10;
 
 /// When the next height starts. `parent` is the timestamp of the last block; this node decided it at `decided`.
@@ -55,7 +55,8 @@ pub fn heartbeat(timing: &Timing) -> Time {
     timing.vote_ms.saturating_mul(2).max(MIN_HEARTBEAT_MS)
 }
 
-/// The shortest heartbeat for any genesis, because each heartbeat sends a message to every peer.
+/// The shortest heartbeat interval, whatever the genesis says. There is a minimum because each heartbeat sends a
+/// message to every peer.
 const MIN_HEARTBEAT_MS: Time = 50;
 
 fn slot_after(timing: &Timing, parent: Time) -> Time {

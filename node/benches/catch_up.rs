@@ -1,5 +1,5 @@
-//! How fast a node catches up: 10,000 empty blocks in answers of a peer, through the replica, in memory and on RocksDB.
-//! Certificates are verified, blocks executed, state roots compared.
+//! Measures how fast a node catches up. A replica receives 10,000 empty blocks from a peer, once with a store in memory
+//! and once with RocksDB. It verifies the certificates, executes the blocks and compares the state roots.
 
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use std::hint::black_box;
@@ -14,7 +14,7 @@ use taonet_consensus::{
 use taonet_node::store::{DEFAULT_HISTORY, History, RocksStore};
 
 const BLOCKS: usize = 10_000;
-/// The present, milliseconds: later than all blocks.
+/// The replica's current time, in milliseconds since the Unix epoch. It is later than the timestamps of all blocks.
 const NOW: u64 = 1_900_000_000_000;
 
 fn authority(index: u16) -> Keypair {
@@ -47,7 +47,7 @@ fn decided(genesis: &Genesis, authorities: u16) -> Vec<CommittedBlock> {
     (0..BLOCKS).map(|_| decide()).collect()
 }
 
-/// A peer that has all blocks, and the node that asks it for them.
+/// Opens a replica on `store`, and answers its requests like a peer that has all `blocks`, until it has caught up.
 fn catch_up<S: Store>(genesis: &Genesis, store: S, blocks: &[CommittedBlock]) -> Replica<S> {
     let network = Network { genesis: genesis.hash(), branch: 0 };
     let (key, timing) = (Keypair::from_seed([7; 32]), genesis.timing());

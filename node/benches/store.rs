@@ -1,6 +1,6 @@
-//! What the largest network costs on RocksDB: the time of its blocks, built, committed and synced, and the memory of
-//! its store and state tree. A number as argument gives another count of subnets than 1,028. The bench `scale` of the
-//! chain crate builds the same blocks in memory.
+//! Measures what the largest network costs on RocksDB: the time to build, commit and sync a block, and the memory of
+//! the store and the state tree. The network has 1,028 subnets, unless an argument gives another number. The bench
+//! `scale` of the chain crate builds the same blocks in memory.
 
 /// A network as large as the limits allow.
 #[path = "../../chain/benches/world/mod.rs"]
@@ -20,7 +20,8 @@ use world::World;
 /// The fewest epochs per block with which 1,028 subnets of tempo 360 all get their turn.
 const EPOCHS_PER_BLOCK: u8 = 3;
 
-/// Names the folder in which a child process creates the database, so that its memory does not count.
+/// The environment variable that tells a child process in which folder to create the database. A child does this, so
+/// that the memory for the creation is not measured.
 const CREATE: &str = "TAONET_BENCH_CREATE";
 
 /// A chain on disk, without agreement.
@@ -50,7 +51,7 @@ impl Disk {
         build(&self.network, &head, &self.store, &self.tree, draft)
     }
 
-    /// Makes a block in which `more` changes as well, and keeps it as a node does.
+    /// Builds a block, adds the state changes `more` to its outcome, and stores the block as a node does.
     fn produce(&mut self, more: Changes) {
         let (mut block, mut outcome) = self.build();
         if !more.is_empty() {
@@ -67,8 +68,8 @@ impl Disk {
         self.tree.apply(outcome.delta);
     }
 
-    /// Makes blocks up to a height, and prints their median time, the bytes written to files for each, including
-    /// compactions, and the memory after them.
+    /// Makes blocks up to a height. Prints the median time of a block, the bytes written to files per block (including
+    /// compactions), and the memory in use after the last block.
     fn grow(&mut self, name: &str, height: u64) {
         let (mut times, before) = (Vec::new(), written_kib());
         while self.store.head().height < height {
@@ -109,7 +110,7 @@ fn main() {
     let mut disk = Disk::open(world, dir.path());
     println!("| start | {:.1?} | | {} |", start.elapsed(), memory());
     disk.grow("quiet", 359);
-    // From block 360 on, every block runs the maximum number of epochs, until all subnets had theirs.
+    // From block 360 on, every block runs the maximum number of epochs, until each subnet has had one.
     disk.grow("three epochs, and root claims", 360 + u64::from(subnets / u16::from(EPOCHS_PER_BLOCK)));
     disk.grow("root claims", 719);
 }

@@ -5,7 +5,8 @@
 //!    *remedy* that says what to try.
 //! 2. On the wire, an error is the standard `google.rpc.Status` with one [`proto::ErrorDetail`], which every gRPC tool
 //!    shows.
-//! 3. A status without that detail, such as a status from a proxy, still becomes a sentence with a remedy.
+//! 3. A status without that detail, such as a status from a proxy, is still converted into an error with a sentence and
+//!    a remedy.
 
 use crate::proto;
 use prost::Message;
@@ -75,7 +76,7 @@ impl ApiError {
 
     /// The node is stopping.
     pub fn stopping() -> ApiError {
-        let remedy = "Ask another node, or start it again.";
+        let remedy = "Ask another node, or restart this one.";
         ApiError::new(Kind::Internal, "Stopping", "the node is stopping", remedy)
     }
 

@@ -49,7 +49,7 @@ pub mod header {
     pub const RECEIVER: &str = "X-Bittensor-Receiver";
 }
 
-/// The version that the first header names.
+/// The value of the header [`header::VERSION`].
 const VERSION: &str = "1";
 
 /// The scheme with which taonet signs.
@@ -207,8 +207,9 @@ impl Verifier {
         self.verify_of(request, header, now, |_| true)
     }
 
-    /// Like [`Verifier::verify`], but remembers only requests of `known` senders. An attacker can generate any number
-    /// of keys, and must not fill the memory with them. The caller refuses unknown senders anyway.
+    /// Like [`Verifier::verify`], but remembers a request only if `known` returns `true` for its sender. An attacker
+    /// can generate any number of keys, and must not fill the memory with them. The code that calls this must refuse
+    /// unknown senders itself.
     pub fn verify_of<'h>(
         &mut self,
         request: &Request<'_>,
@@ -325,7 +326,7 @@ struct ReplayMemory {
 }
 
 impl ReplayMemory {
-    /// Remembers a request, and forgets those older than `oldest`, which are refused for their age.
+    /// Remembers a request. Forgets the requests older than `oldest`, because the check of the age refuses them anyway.
     fn remember(&mut self, nonce: u64, sender: AccountId, oldest: u64) -> Result<(), AuthError> {
         self.forget(oldest);
         let now = oldest.saturating_add(MAX_AGE_NS);

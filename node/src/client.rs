@@ -6,7 +6,8 @@
 //!    for, or runs another version. A stream ends with a status when the node stops or no longer keeps a block.
 //! 3. A token is sent unencrypted only to this computer, unless the user passes `--insecure`.
 //! 4. `https://` accepts a node only if its certificate is in the file of `--ca`, or signed by a certificate in that
-//!    file. The certificate authorities of the system are not trusted: a node needs none of them.
+//!    file. The certificate authorities of the system are not trusted: a node does not need a certificate from any of
+//!    them.
 
 mod blocking;
 mod light;
@@ -245,8 +246,8 @@ impl Client {
         Ok(RawBlock { committed, receipts, events: decoded(&raw.events)? })
     }
 
-    /// Searches all kept blocks up to the height `last` for events with these numbers. Returns the height of the first
-    /// kept block, and each event with its height.
+    /// Searches all kept blocks up to the height `last` for certain kinds of events. `numbers` names the kinds by the
+    /// first byte of their encoding. Returns the height of the first kept block, and each event with its height.
     pub async fn past_events(&self, last: u64, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
         let (mut last_height, mut events) = (last, Vec::new());
         while last_height > 0 {
@@ -262,7 +263,7 @@ impl Client {
         Ok((last_height.saturating_add(1), events))
     }
 
-    /// The checkpoints of the node, by name.
+    /// The checkpoints of the node, sorted by name.
     pub async fn checkpoints(&self) -> Result<Vec<proto::Checkpoint>, ApiError> {
         let answer = self.development().list_checkpoints(proto::ListCheckpointsRequest {}).await?;
         Ok(answer.into_inner().checkpoints)
@@ -330,7 +331,7 @@ impl proto::ExecutedTransaction {
     }
 }
 
-/// How long a connection may take.
+/// How long it may take to establish a connection.
 const CONNECT_TIME: Duration = Duration::from_secs(3);
 /// The interval of HTTP/2 pings while a request or a stream is open. They detect a node that is suspended and would
 /// otherwise keep its streams open.

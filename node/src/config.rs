@@ -74,8 +74,8 @@ pub struct NodeFile {
     /// Lets a node vote without a write-ahead log, because the operator knows that it never voted, or that all nodes
     /// have lost their data.
     pub trust_empty: bool,
-    /// A block that the operator knows to be decided. Snapshot sync then trusts this block instead of all authorities
-    /// since the genesis.
+    /// A block that the operator knows to be decided. Snapshot sync then verifies the changes of authorities from this
+    /// block on, instead of trusting all authorities since the genesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust: Option<TrustedBlock>,
     /// On a development network, a node without blocks waits for a developer's command before it starts the first
@@ -98,7 +98,7 @@ pub struct NodeFile {
 pub struct P2pSettings {
     /// Multiaddresses to listen on.
     pub listen: Vec<String>,
-    /// Multiaddresses of the peers to dial first, each ending in `/p2p/<peer id>`.
+    /// Multiaddresses of the peers to dial first. Each may end in `/p2p/<peer id>`.
     pub peers: Vec<String>,
 }
 
@@ -135,7 +135,7 @@ pub struct TlsSettings {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct StorageSettings {
-    /// For how many blocks undo records are kept; at least 1.
+    /// For how many blocks the node keeps undo records, from which it computes past states; at least 1.
     pub history: u64,
     /// Keeps all history, and ignores `history`.
     pub archive: bool,
@@ -292,7 +292,7 @@ impl NodeFile {
 /// Reads a genesis file.
 pub fn load_genesis(file: &Path) -> Result<Genesis, ConfigError> {
     let remedy = "copy the network's genesis file there, or correct its path in node.toml";
-    // The genesis of a fork can be longer than other files.
+    // This does not use `files::read`, because the genesis of a fork can exceed that function's limit on the length.
     let text = fs::read_to_string(file).map_err(|error| unreadable(file, error, remedy))?;
     Genesis::from_toml(&text).map_err(|error| {
         let sentence = match error.field.as_str() {

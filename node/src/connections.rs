@@ -40,7 +40,8 @@ tokio::task_local! {
     pub(crate) static CLIENT: Option<IpAddr>;
 }
 
-/// Listens on an address. Returns it with the port that the system chose for port 0.
+/// Listens on an address. Returns the listener and its actual address, in which the system has replaced port 0 by a
+/// free port.
 pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), Error> {
     let failed = |source| Error::Listen { address, source };
     let listener = TcpListener::bind(address).await.map_err(failed)?;
@@ -207,7 +208,8 @@ pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The address whose share a connection uses; `None` for loopback. An IPv6 client usually owns 2^64 addresses.
+/// The address whose share a connection uses; `None` for loopback. IPv6 addresses with the same first 64 bits use one
+/// share, because a client usually owns all of them.
 fn share_address(address: IpAddr) -> Option<IpAddr> {
     match address.to_canonical() {
         address if address.is_loopback() => None,
@@ -248,7 +250,7 @@ impl Connection {
         Some(RequestPermit(Arc::clone(self)))
     }
 
-    /// Waits until the connection has been idle for `time`. Returns early if the first request does not begin within
+    /// Waits until the connection has been idle for `time`. Returns early if no request begins within the duration
     /// `first`.
     pub(crate) fn unused(&self, first: Duration, time: Duration) -> impl Future<Output = ()> {
         let mut in_progress = self.in_progress.subscribe();
@@ -276,7 +278,7 @@ impl Connection {
         self.end.notified().await;
     }
 
-    /// Counts a part of an answer until it has been sent; `None` if the share of the address is used up.
+    /// Counts a part of an answer as unread until it has been sent; `None` if the share of the address is used up.
     pub(crate) fn count_bytes(self: &Arc<Connection>, bytes: Bytes) -> Option<Bytes> {
         let mut counts = self.limiter.lock();
         if let Some(address) = self.address {

@@ -6,8 +6,9 @@
 //! 2. Each pass of the loop handles one due timer or mines one block, then handles the most urgent network event, and
 //!    then the next client request. Both queues are bounded ([`MAX_WAITING_REQUESTS`] and the crate `p2p`).
 //! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. Three things
-//!    are batched until the driver is idle: new transactions, verdicts on transactions, and the writes of blocks that
-//!    need no sync. Under load, new transactions wait up to [`BATCH_DELAY`] longer.
+//!    are batched until the driver is idle: new transactions, verdicts on gossiped transactions (accept, ignore or
+//!    reject), and the writes of blocks that need no sync. Under load, new transactions wait up to [`BATCH_DELAY`]
+//!    longer.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
 //! 5. With `check_invariants` the invariants of the economy are checked on the committed state when the node starts and
@@ -51,14 +52,15 @@ use tokio::{
 /// The maximum number of client requests in the driver's queue; further clients wait until there is room.
 pub(crate) const MAX_WAITING_REQUESTS: usize = 256;
 
-/// The maximum number of transactions and verdicts in one batch for the network: a few milliseconds of checks.
+/// The maximum number of transactions and verdicts in one batch for the network. Checking this many transactions takes
+/// a few milliseconds.
 const MAX_BATCH: usize = 128;
 
 /// With this many transactions in its mempool, a node is under load.
 const BUSY_MEMPOOL: usize = 256;
 
-/// How long a node under load collects new transactions, unless they fill half a batch. A gossip message costs all
-/// nodes together as much as several signature checks.
+/// How long a node under load collects new transactions, unless they fill half a batch. Fewer, larger messages save
+/// work: each gossip message costs the whole network as much processor time as several signature checks.
 const BATCH_DELAY: Duration = Duration::from_millis(25);
 
 /// A client request that only the driver can handle. The answer goes to `reply`.
@@ -256,8 +258,8 @@ impl Driver {
         }
     }
 
-    /// An authority without a write-ahead log does not vote at first, because it may have lost the log. Its operator
-    /// can allow it to vote if the key is new.
+    /// Warns if this node is an authority that may not vote yet. An authority without a write-ahead log does not vote
+    /// at first, because it may have lost the log. Its operator can allow it to vote if the key is new.
     fn warn_of_missing_log(&self) {
         let is_authority = self.replica.head().authorities.power(&self.replica.id()) > 0;
         if is_authority && !self.replica.guard().is_open() {
@@ -292,7 +294,7 @@ impl Driver {
 
     /// Sending a reply fails only if the client has left; these errors are ignored.
     async fn handle_request(&mut self, request: Request) -> Result<(), Error> {
-        // The client may read the database next, and must find the same block there.
+        // The client may read the database next, and must find there every block that the driver has committed.
         self.flush();
         match request {
             Request::Submit { transaction, reply } => {

@@ -11,7 +11,7 @@ use taonet_chain::{Code, Hash, Violation, execute::BlockError};
 
 /// A call, a query or a command failed.
 pub const EXIT_FAILED: u8 = 1;
-/// The database failed or is damaged.
+/// The database failed or is damaged, or the node found an inconsistency and cannot continue.
 pub const EXIT_STORAGE: u8 = 74;
 /// A port or a directory is in use.
 pub const EXIT_IN_USE: u8 = 75;

@@ -200,8 +200,8 @@ impl Endpoint {
     }
 }
 
-/// The environment of a simulation. It runs as the first transaction after the block `tag`, but without the next block
-/// step.
+/// The environment of a simulation. The simulation runs as the first transaction after the block that `tag` names. The
+/// block step, which the chain runs by itself in every block, is left out.
 fn environment(chain: &Chain<'_>, tag: &Value) -> Answer<Environment> {
     let height = chain.height(tag)?;
     let (parent_hash, timestamp_ms) = chain.hash_and_time(height)?;
@@ -209,7 +209,8 @@ fn environment(chain: &Chain<'_>, tag: &Value) -> Answer<Environment> {
     Ok(Environment { block, timestamp_ms: timestamp_ms.saturating_add(chain.context.genesis.timing.slot_ms) })
 }
 
-/// The base price is constant, so no block is read: all blocks are reported as empty and without tips.
+/// The answer to `eth_feeHistory`. The base price is constant, so no block is read: all blocks are reported as empty
+/// and without tips.
 fn fee_history(chain: &Chain<'_>, params: &Value) -> Answer {
     let end = chain.height(&params[1])?.min(chain.head.height).saturating_add(1);
     let count = number::<u64>(&params[0])?.min(MAX_FEE_HISTORY).min(end);
@@ -222,7 +223,8 @@ fn fee_history(chain: &Chain<'_>, params: &Value) -> Answer {
     }))
 }
 
-/// The error from which tools decode the reason of a revert.
+/// The error of a failed simulation. After a revert it contains the contract's output, from which tools decode the
+/// reason.
 fn failure(execution: &Execution, settings: &Settings) -> RpcError {
     let most = settings.execution_gas();
     match execution.result {

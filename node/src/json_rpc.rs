@@ -44,8 +44,8 @@ impl RpcError {
     pub(crate) fn refused(error: &ApiError) -> RpcError {
         // SDK 11 signs again with the next nonce if it finds this wording of the public network.
         let public = if error.name == "NonceUsed" { "Transaction is outdated. " } else { "" };
-        // After a revert, a client may still sign with the hash of a reverted block, while the node checks the hash of
-        // the new block at that height.
+        // After a revert to a checkpoint, a client may still sign with the hash of a reverted block, while the node
+        // checks the hash of the new block at that height.
         let revert = if error.name == "BadSignature" { " After a revert, connect again." } else { "" };
         let data = Some(format!("{public}{}{revert}", describe(error)));
         RpcError { code: 1010, message: "Invalid Transaction".to_owned(), data }

@@ -1,4 +1,4 @@
-//! `links.toml`: the link faults of a node of a development network when it starts.
+//! `links.toml`: the link faults with which a node of a development network starts.
 //!
 //! ```toml
 //! seed = 7                       # of the random numbers
@@ -29,7 +29,7 @@ use taonet_p2p::{FaultControl, LinkFaults, LinkStatus, NodeFaults};
 /// The name of the file in a node's directory.
 pub const LINKS_FILE: &str = "links.toml";
 
-/// In the order of `LinkStatus` in `links.proto`.
+/// The statuses, indexed by their numbers in `LinkStatus` of `links.proto`.
 const STATUSES: [LinkStatus; 3] = [LinkStatus::Open, LinkStatus::Mute, LinkStatus::Cut];
 
 #[derive(Default, Serialize, Deserialize)]
@@ -101,7 +101,7 @@ pub fn save(dir: &Path, link_faults: &NodeFaults) -> io::Result<()> {
 }
 
 fn entries(link_faults: &NodeFaults) -> impl Iterator<Item = LinkEntry> + '_ {
-    // The transport allows at most a second.
+    // The conversion cannot overflow, because the transport allows delays of at most a second.
     let milliseconds = |duration: Duration| u32::try_from(duration.as_millis()).unwrap_or(u32::MAX);
     link_faults.links.iter().map(move |(peer, link)| LinkEntry {
         peer: peer.to_string(),

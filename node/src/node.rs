@@ -145,7 +145,8 @@ async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, 
     Ok(Handle { address, access, peer_addresses, stop, ended, reverts, server })
 }
 
-/// Serves the API and the Substrate endpoint until the driver has ended. When this returns, neither uses the database.
+/// Serves the API and the Substrate endpoint until the driver has ended. When this returns, neither server uses the
+/// database any more.
 async fn serve(
     api: TcpListener,
     substrate: Option<TcpListener>,

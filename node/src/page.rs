@@ -43,7 +43,8 @@ pub struct Request {
     pub body: String,
 }
 
-/// Serves forever. Each file is a path, a content type and a text; `api` answers all other requests with JSON.
+/// Serves forever. Each entry of `files` is the path, the content type and the text of a static file; `api` answers all
+/// other requests with JSON.
 pub async fn serve(
     listener: &TcpListener,
     token: &str,

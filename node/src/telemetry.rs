@@ -2,8 +2,9 @@
 //!
 //! Rules:
 //! 1. Logs go to stderr, one line each. The filter comes from the variable `TAONET_LOG` or from `node.toml`.
-//! 2. A program that starts a process with its output in a file names that file in [`LOG_FILE_VARIABLE`]. When the file
-//!    is too long, the process moves its contents to `<file>.old`, and overwrites any earlier file of that name.
+//! 2. A program that starts a process and redirects its output to a file puts the path of that file into
+//!    [`LOG_FILE_VARIABLE`]. When the file is too long, the process moves its contents to `<file>.old`, and overwrites
+//!    any earlier file of that name.
 //! 3. Metrics are served at `/metrics` in the Prometheus text format, together with those of the peer-to-peer network.
 
 use crate::files;
@@ -41,19 +42,21 @@ pub const LOG_FILE_VARIABLE: &str = "TAONET_LOG_FILE";
 /// messages.
 pub(crate) const DEFAULT_LOG: &str = "info,libp2p=error";
 
-/// A longer log is moved to `<file>.old`. This is enough for days of ordinary logs, and small compared to a disk.
+/// A log with more bytes than this is moved to `<file>.old`. This is enough for days of ordinary logs, and small
+/// compared to a disk.
 const MAX_LOG_BYTES: u64 = 32 << 20;
 /// How often the length of the log is checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
-/// The bytes that are first read from the end of a log. The number doubles until the bytes hold enough lines.
+/// How many bytes [`last_lines`] first reads from the end of a log. It doubles this number until it has enough lines.
 const FIRST_READ: u64 = 16 << 10;
 
-/// Upper bounds of the buckets of times between blocks, in seconds: around slots of 250 ms and of 12 s.
+/// Upper bounds of the buckets of times between blocks, in seconds. They are chosen for slots of 250 ms and of 12 s.
 const INTERVALS: [f64; 12] = [0.1, 0.2, 0.25, 0.275, 0.3, 0.4, 0.6, 1.0, 2.0, 6.0, 12.5, 30.0];
-/// Upper bounds of the buckets of the time of a step, in seconds: a step must be much shorter than a slot.
+/// Upper bounds of the buckets for the duration of one step of the replica, in seconds. They are small, because a step
+/// must be much shorter than a slot.
 const WORK: [f64; 10] = [0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.25, 1.0];
 
-/// Whether `NO_COLOR` allows colors.
+/// Whether colors are allowed: the variable `NO_COLOR` is unset or empty.
 pub fn wants_color() -> bool {
     env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }

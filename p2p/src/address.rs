@@ -5,7 +5,8 @@
 //!    converted into the other without a table.
 //! 2. `127.0.0.1:4000` and `/ip4/127.0.0.1/tcp/4000` are the same address. TCP is the only transport.
 //! 3. With the suffix `/p2p/PEER` an address is only valid for the node with that key.
-//! 4. A peer may have a host name: `/dns4/NAME/tcp/4000`. Every dial resolves it, because its address can change.
+//! 4. A peer may have a host name: `/dns4/NAME/tcp/4000`. The name is resolved for every dial, because the host's IP
+//!    address can change.
 
 use crate::Error;
 use libp2p::{
@@ -99,7 +100,7 @@ impl Address {
             _ => return Err(invalid("it must begin with /ip4, /ip6 or /dns4")),
         };
         let Some(Protocol::Tcp(port)) = parts.next() else {
-            return Err(invalid("/tcp/PORT must follow the IP address"));
+            return Err(invalid("/tcp/PORT must follow the IP address or host name"));
         };
         let node = match (parts.next(), parts.next()) {
             (None, _) => None,

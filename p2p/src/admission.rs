@@ -36,7 +36,7 @@ pub(crate) struct Admission {
     memory_bytes: usize,
     next_check: Instant,
     pub(crate) authorities: HashSet<PeerId>,
-    /// The incoming connections, each with the IP address whose limit it uses.
+    /// The incoming connections, each with the IP address against whose limit it counts.
     incoming: HashMap<ConnectionId, (PeerId, Option<IpAddr>)>,
     /// Connections to be closed.
     displaced: VecDeque<(PeerId, ConnectionId)>,

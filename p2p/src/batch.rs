@@ -1,4 +1,5 @@
-//! Several transactions in one gossip message, because a gossip message costs more than the check of a signature.
+//! Puts several transactions into one gossip message, because handling a gossip message takes longer than checking a
+//! signature.
 //!
 //! Rules:
 //! 1. The node gets the transactions one by one, and each verdict affects the peer's record as if the transaction had

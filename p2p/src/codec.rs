@@ -6,8 +6,8 @@
 //! 2. A direct frame is its length (`u32`, little endian) and its borsh bytes. A length above the limit is rejected
 //!    before the content is read, and memory grows with the received bytes, not with the claimed length.
 //! 3. Bytes that cannot be decoded are errors of kind `InvalidData`: the sender is at fault, not the connection. libp2p
-//!    reports a malformed response, but not a malformed request. So the codec returns [`Malformed`] as if it were a
-//!    request.
+//!    reports a malformed response, but not a malformed request. So for a malformed request the codec reports success,
+//!    and passes on [`Malformed`] in place of the request.
 //! 4. Every protocol and topic name contains the genesis hash and the branch, so that nodes of different networks have
 //!    no protocol in common.
 

@@ -19,8 +19,8 @@ pub struct Limits {
     pub bytes_per_second: u32,
     /// How long a peer may take to read one message. After this time its connection is closed.
     pub unread_time: Duration,
-    /// Valid but useless messages that one peer may send at once. A quarter of this number is forgiven per second.
-    /// Exceeding the limit is a violation.
+    /// How many valid but useless messages one peer may send in a burst. The peer's count falls by a quarter of this
+    /// number per second. Exceeding the limit is a violation.
     pub useless: u32,
 }
 
@@ -43,13 +43,14 @@ const STRANGER_BYTES: u32 = 16 << 20;
 /// strangers get their turn: a few hundred votes or transactions.
 pub(crate) const TURN_BYTES: usize = 64 * 1024;
 
-/// Strangers may send a burst of as many bytes as their rate allows in this time: a few of the longest messages.
+/// Strangers may send a burst of as many bytes as their rate allows in this time. At the default rate, this is enough
+/// for a few of the longest messages.
 pub(crate) const BURST_TIME: Duration = Duration::from_millis(250);
 
 /// How often the memory of the process is measured while strangers are connected.
 pub(crate) const MEMORY_CHECK: Duration = Duration::from_millis(100);
 
-/// How long a connection may take to close. Until then, everything that waits for the peer is kept.
+/// How long a connection may take to close. Until it is closed, the messages for the peer stay in memory.
 pub(crate) const CLOSE_TIME: Duration = Duration::from_millis(500);
 
 /// Commands that wait for the swarm loop. The sender waits while the queue is full.
@@ -71,7 +72,7 @@ pub(crate) const BATCH_BYTES: usize = 16 * 1024;
 /// can also hold 8 KiB of the next frame.
 pub(crate) const GOSSIP_FRAME_BYTES: usize = GOSSIP_BYTES + 16 * 1024;
 
-/// The longest gossip frame without a message: the subscriptions to both topics.
+/// The longest gossip frame without a message. This is enough for the subscriptions to both topics.
 pub(crate) const GOSSIP_CONTROL_BYTES: usize = 256;
 
 /// The maximum number of control frames on one connection in a [`CONTROL_PERIOD`]. Control frames are gossip frames
@@ -101,7 +102,7 @@ pub(crate) const DIRECT_WAITING_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 /// from authorities do not count, so other peers cannot block proposals by announcing messages and never sending them.
 pub(crate) const FETCHES: usize = 16;
 
-/// Concurrent fetches of announced bodies from one peer, so that it cannot use up the total.
+/// Concurrent fetches of announced bodies from one peer, so that one peer cannot use up all [`FETCHES`].
 pub(crate) const FETCHES_PER_PEER: usize = 4;
 
 /// Bytes of announced bodies that are kept for other peers; the oldest are dropped first.
@@ -117,8 +118,8 @@ pub(crate) const REFUSAL_GRACE: Duration = Duration::from_millis(200);
 pub(crate) const VIOLATIONS: u32 = 8;
 
 /// The default of [`Limits::useless`]. An honest peer forwards only what its own replica accepted, so few of its
-/// messages are useless: late votes, and transactions for which this mempool is too full. A quarter of this number per
-/// second is about as many transactions as a network on two cores sustains.
+/// messages are useless: late votes, and transactions for which this mempool is too full. A quarter of this number is
+/// forgiven per second, which is about the rate of transactions that a network on two cores sustains.
 pub(crate) const USELESS_MESSAGES: u32 = 16_384;
 
 /// If a peer announces a message and then does not have it, this counts as this many useless messages. It is not a
@@ -127,7 +128,7 @@ pub(crate) const USELESS_MESSAGES: u32 = 16_384;
 pub(crate) const MISSING_BODY_COST: u32 = 64;
 
 /// One violation is forgiven after this time without a new violation. The time is longer than [`DIRECT_TIMEOUT`];
-/// otherwise a peer could let every fetch time out.
+/// otherwise a peer could let every fetch time out and never be banned.
 pub(crate) const FORGIVE_AFTER: Duration = Duration::from_secs(60);
 
 /// Disconnected peers whose violations are remembered; the oldest are dropped first.
@@ -151,7 +152,7 @@ pub(crate) const LAST_RETRY: Duration = Duration::from_secs(2);
 /// The pause after a peer was refused or banned.
 pub(crate) const REFUSED_RETRY: Duration = Duration::from_secs(30);
 
-/// Connections to one peer: both sides may dial at once, at more than one address.
+/// The maximum number of incoming connections from one peer, which may dial several addresses of this node at once.
 pub(crate) const CONNECTIONS_PER_PEER: usize = 4;
 
 /// One IP address may use the limit of incoming connections divided by this number.
@@ -169,13 +170,13 @@ pub(crate) const STREAMS: usize = 64;
 /// Gossip messages that wait for one peer. Those older than [`GOSSIP_WAIT`] are dropped when their turn comes.
 pub(crate) const GOSSIP_QUEUE: usize = 2048;
 
-/// How long a gossip message may wait. `Status` messages repair the loss.
+/// How long a gossip message may wait in the queue for a peer. If it is dropped, `Status` messages repair the loss.
 pub(crate) const GOSSIP_WAIT: Duration = Duration::from_secs(5);
 
 /// The interval of gossip's heartbeats.
 pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 
-/// The first heartbeat of gossip, so that a new node finds its peers soon.
+/// The delay before the first heartbeat of gossip. It is short, so that a new node finds its peers soon.
 pub(crate) const FIRST_HEARTBEAT: Duration = Duration::from_millis(100);
 
 /// Heartbeats for which gossip keeps a message. If the verdict comes later, the message is not forwarded.
@@ -186,5 +187,5 @@ pub(crate) const HISTORY: usize = 10;
 /// Under load, each additional second means thousands more ids in memory; the default of the library is a minute.
 pub(crate) const DUPLICATES: Duration = Duration::from_secs(15);
 
-/// Connections are never closed for being idle.
+/// The timeout of idle connections. It is so long that they are in effect never closed.
 pub(crate) const IDLE_TIME: Duration = Duration::from_secs(365 * 24 * 3600);

@@ -99,7 +99,7 @@ impl Dialer {
         }
     }
 
-    /// Sets the pause before the next dial of a peer(rule 2).
+    /// Sets the pause before the next dial of a peer (rule 2).
     pub(crate) fn set_pause(&mut self, peer: PeerId, pause: Duration) {
         for target in self.targets.iter_mut().filter(|target| target.peer == Some(peer)) {
             target.pause = pause;

@@ -128,7 +128,7 @@ const PACKET_BYTES: usize = 1_400;
 /// The time after which a lost packet is sent again, as Linux does it on a short link.
 const RETRANSMISSION: Duration = Duration::from_millis(200);
 
-/// How often a packet can be lost. After that many losses it arrives three seconds late.
+/// The most times that one packet can be lost. After that many losses it arrives three seconds late.
 const RETRIES: u32 = 4;
 
 /// The unit of probabilities.
@@ -137,7 +137,7 @@ const MILLION: u64 = 1_000_000;
 /// Computes when the bytes of one connection leave.
 ///
 /// Rules:
-/// 1. A write is divided into packets, and is delayed as long as its slowest packet.
+/// 1. A write is divided into packets. The whole write gets the delay of its slowest packet.
 /// 2. Each packet takes the latency plus or minus the jitter. A lost packet is sent again after [`RETRANSMISSION`].
 ///    This time doubles with each further loss, up to [`RETRIES`] losses.
 /// 3. A write never leaves before an earlier write of the same connection.
@@ -175,7 +175,7 @@ impl Delays {
         delay
     }
 
-    /// A random number below `bound`, which is not 0. The bias of the remainder is far below a millionth.
+    /// A random number below `bound`, which is not 0. The modulo bias is far below a millionth.
     fn below(&mut self, bound: u64) -> u64 {
         self.random = self.random.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mixed = (self.random ^ (self.random >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);

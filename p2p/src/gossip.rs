@@ -8,8 +8,8 @@
 //! 3. A node sends its own messages to all subscribed peers at once, so that a vote needs one hop. Other messages are
 //!    forwarded to the four peers of the node's mesh.
 //! 4. A frame contains one message, one control message, or subscriptions. Any other frame is refused, and frames
-//!    without a message are counted ([`CONTROL_FRAMES`]). The library does not limit their cost: for each id of
-//!    IDONTWANT it searches all messages that wait for the peer.
+//!    without a message are counted ([`CONTROL_FRAMES`]). The reason is that the library does not limit the work that
+//!    such frames cause: for each id in an IDONTWANT control message, it searches all messages that wait for the peer.
 //!
 //! Deviations from the defaults of gossipsub:
 //! - Peers have no score, because scoring treats many nodes at one address as an attack. [`crate::peers`] counts
@@ -54,7 +54,7 @@ pub(crate) enum GossipEvent {
 pub(crate) struct Gossip {
     pub(crate) inner: Gossipsub,
     topics: [TopicHash; 2],
-    /// The frames without a message since the start of the current [`CONTROL_PERIOD`].
+    /// For each connection, the number of frames without a message since the start of the current [`CONTROL_PERIOD`].
     control_frames: HashMap<ConnectionId, u32>,
     period_start: Instant,
     /// Holds at most one violation, because the swarm takes it before it passes the next frame.
@@ -92,7 +92,8 @@ impl Gossip {
     /// Whether a message has one of our topics, and is neither too long nor padded. Gossip would forward the padding,
     /// and the next node would refuse the frame.
     fn is_well_formed(&self, message: &RawMessage) -> bool {
-        // Anonymous gossip refuses the other fields itself. The data begins with a tag.
+        // In anonymous mode, the library itself refuses a source, sequence number or signature, but not a key. The data
+        // may be one byte longer than a message, because it begins with a tag.
         message.key.is_none()
             && message.data.len() <= GOSSIP_BYTES + 1
             && self.topics.contains(&message.topic)

@@ -20,8 +20,8 @@
 //! 4. Gossip and direct messages can be lost. The `Status` messages of the replica repair this.
 //! 5. **Votes before transactions.** They have separate topics, and separate lanes in the event queue ([`Events`]).
 //! 6. **Peers are not trusted.** All frames, queues and lists have the limits of `config.rs`. Only `codec.rs` decodes
-//!    bytes. Violations are counted and lead to a ban. Everything that waits for a peer has a timeout, and the limits
-//!    for other peers cannot keep out authorities.
+//!    bytes. Violations are counted and lead to a ban. Everything that waits for a peer has a timeout, and authorities
+//!    can connect even when other peers have used up the limits.
 //! 7. **Link faults** apply in the transport, below these protocols: a link can be cut, mute, slow or lossy while the
 //!    node runs ([`FaultControl`]).
 //!

@@ -174,7 +174,7 @@ impl SwarmLoop {
 
     /// Tells gossip whether to forward a message.
     pub(crate) fn report(&mut self, id: &MessageId, peer: &PeerId, acceptance: MessageAcceptance) {
-        // It makes no difference whether gossip still has the message.
+        // The result says whether gossip still had the message, which makes no difference here.
         self.swarm.behaviour_mut().gossip.inner.report_message_validation_result(id, peer, acceptance);
     }
 
@@ -218,8 +218,8 @@ impl SwarmLoop {
             },
             Request::Message(bytes) => {
                 match codec::read_message(&bytes) {
-                    // A direct transaction would not be forwarded, and could fill one mempool without ever reaching a
-                    // proposer.
+                    // A transaction that is sent directly would not be forwarded, and could fill one mempool without
+                    // ever reaching a proposer.
                     Ok(Message::Transaction(_)) => self.add_violation(peer, Violation::WrongTopic),
                     Ok(message) => drop(self.deliver(peer, message, bytes.len(), None)),
                     Err(_) => self.add_violation(peer, Violation::BadBytes),

@@ -29,7 +29,7 @@ pub(crate) enum DropReason {
     NotAcknowledged,
     /// Our own message is too long.
     TooLong,
-    /// An announced body could not be fetched.
+    /// A long message that a peer announced could not be fetched.
     NotFetched,
 }
 
@@ -42,7 +42,7 @@ pub(crate) enum Violation {
     WrongTopic,
     /// A message that the replica rejected.
     Rejected,
-    /// The peer did not send an announced body, or sent a different body.
+    /// The peer announced a long message, and then did not send it or sent a different one.
     FalseAnnouncement,
     /// Too many useless messages.
     Useless,

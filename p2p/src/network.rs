@@ -36,7 +36,7 @@ pub struct Config {
     pub peers: Vec<Address>,
     /// The limits for peers.
     pub limits: Limits,
-    /// Link faults from the first connection on; none by default.
+    /// The link faults with which the node starts; none by default.
     pub link_faults: NodeFaults,
 }
 

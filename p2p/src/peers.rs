@@ -48,7 +48,7 @@ impl Record {
 #[derive(Debug)]
 pub(crate) struct Peers {
     connected: HashMap<PeerId, Peer>,
-    /// The last [`FORMER_PEERS`], oldest first.
+    /// The records of the last [`FORMER_PEERS`] peers that disconnected, oldest first.
     former: VecDeque<(PeerId, Record)>,
     bans: VecDeque<(PeerId, Instant)>,
     useless: u32,

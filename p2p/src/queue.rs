@@ -9,7 +9,8 @@
 //!    transaction can repeat it.
 //! 4. A full lane still takes the messages of a peer that stays within its share. A share is the lane's limits divided
 //!    by the number of peers with waiting messages. So a peer that floods the lane loses only its own messages. In the
-//!    worst case the shares add up to 1/2 + 1/3 + … of the limits, which is less than nine times the limits.
+//!    worst case, peers arrive one after the other and each fills its share. Then the lane exceeds its limits by 1/2 +
+//!    1/3 + … of them, and this sum stays below nine.
 //! 5. After this node sends a sync request to a peer, the sync lane takes one message of that peer even if the lane is
 //!    full.
 //!
@@ -45,7 +46,8 @@ pub enum Event {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GossipId(pub(crate) MessageId, pub(crate) Lane);
 
-/// The events and bytes in each lane. A lane is full when it reaches either limit.
+/// The limits for events and bytes of the agreement, sync and transaction lanes. A lane is full when it reaches either
+/// limit.
 const LIMITS: [(usize, usize); 3] = [
     // A few rounds of 128 authorities with 256 votes each, and a few proposals.
     (2048, 4 * MAX_MESSAGE_BYTES),
@@ -55,7 +57,8 @@ const LIMITS: [(usize, usize); 3] = [
     (8192, 2 * MAX_MESSAGE_BYTES),
 ];
 
-/// The transactions that go between two sync messages: verifying them takes about as long as a response with blocks.
+/// How many waiting transactions the node gets between two sync messages. Verifying them takes about as long as
+/// handling a response with blocks.
 const TRANSACTIONS_PER_SYNC: usize = 64;
 
 #[derive(Default)]

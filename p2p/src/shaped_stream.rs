@@ -9,8 +9,9 @@
 //! 3. A pipe holds at most [`PIPE_BYTES`]; then the writer waits. As with a socket, a flush succeeds while bytes are
 //!    still delayed, and closing waits until they have left. Bytes of a dropped stream are still sent.
 //! 4. A mute link sends nothing, and the delayed bytes of dropped streams are lost.
-//! 5. Without faults, a connection fails if a stream waits longer than [`Limits::unread_time`](crate::Limits) between
-//!    two flushes. Gossip flushes after each message, and would otherwise wait forever with a full queue.
+//! 5. On a link without faults, a connection fails if one of its streams is blocked and completes no flush within
+//!    [`Limits::unread_time`](crate::Limits). Gossip flushes after each message, and would otherwise wait forever with
+//!    a full queue.
 //! 6. Closing a connection takes at most [`CLOSE_TIME`].
 
 use crate::{
@@ -42,8 +43,8 @@ use tokio::{
     time::{Instant, Sleep, sleep, sleep_until},
 };
 
-/// The delayed bytes of one stream: enough for two mebibits a second at the longest latency. A connection has at most
-/// 64 streams, and an honest peer uses only three of them for longer than one message.
+/// The most bytes that one stream can hold back: enough for two mebibits a second at the longest latency. A connection
+/// has at most 64 streams, and with an honest peer only three of them stay open for more than one message.
 const PIPE_BYTES: usize = 256 * 1024;
 
 /// A longer write is divided into pieces of this length, each with its own delay.
@@ -64,7 +65,7 @@ struct Pipe<S> {
     waiting: AtomicWaker,
     /// The error of a delayed write.
     failed: Option<io::ErrorKind>,
-    /// Whether the user has dropped the stream.
+    /// Whether the protocol that used the stream has dropped it.
     abandoned: bool,
 }
 
@@ -92,8 +93,8 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         self.failed.map_or(Ok(()), |kind| Err(kind.into()))
     }
 
-    /// Adds as much of `bytes` to the pipe as fits into one piece. `due` returns the time at which a number of bytes
-    /// leaves.
+    /// Adds as much of `bytes` to the pipe as fits into one piece. `due` gets the length of the piece, and returns the
+    /// time at which the piece leaves.
     fn delay(
         &mut self,
         bytes: &[u8],
@@ -223,7 +224,7 @@ struct LinkState {
     delays: Mutex<Delays>,
     /// The pipes with delayed bytes.
     pipes: Mutex<Vec<SharedPipe>>,
-    /// Wakes the task of the connection, which sends them.
+    /// Wakes the task of the connection, which sends the delayed bytes.
     task: AtomicWaker,
     /// Whether a stream has waited too long (rule 5).
     is_unread: AtomicBool,

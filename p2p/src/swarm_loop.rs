@@ -1,7 +1,7 @@
 //! The task that owns the libp2p swarm: its state, its loop, the commands of the node, and its connections.
 //!
 //! Rules:
-//! 1. Commands are always taken, so that the node and the network never wait for each other.
+//! 1. The loop takes commands even while the event queue is full, so that the node and the network cannot deadlock.
 //! 2. The swarm is polled only while the agreement lane has room. A full lane therefore slows down the peers instead of
 //!    dropping votes.
 //! 3. There is no reply to a command. A message that cannot be sent now is dropped and counted, because it would be
@@ -45,7 +45,8 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-/// A command of the node. There is no reply: a failure is counted, and the `Status` messages of the replica repair it.
+/// A command of the node. There is no reply: a failure is counted, and the `Status` messages of the replica make up for
+/// lost messages.
 #[derive(Clone, Debug)]
 #[allow(missing_docs)]
 pub enum Command {
@@ -57,7 +58,7 @@ pub enum Command {
     Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)> },
     /// Send a message to one connected node.
     Send { to: NodeId, message: Message },
-    /// Count a violation for an earlier message of a peer, which already has its verdict.
+    /// Count a violation of a peer for a message that has already got its verdict.
     Penalty { peer: NodeId, misbehavior: Misbehavior },
     /// Set the authorities. Their connections do not count against the limits.
     Authorities(Vec<NodeId>),
@@ -111,7 +112,7 @@ pub(crate) fn direct(names: &Names, frames: Frames) -> request_response::Behavio
     request_response::Behaviour::with_codec(frames, protocol, config)
 }
 
-/// A direct request without a response so far.
+/// A direct request that still waits for its response.
 #[derive(Debug)]
 pub(crate) struct Pending {
     pub(crate) peer: PeerId,
@@ -175,7 +176,7 @@ impl SwarmLoop {
                 },
                 event = self.swarm.select_next_some(), if has_room => self.on_swarm_event(event),
                 () = self.events.drained() => {}
-                // A repaired link is used at once, without the pause after its failures.
+                // When the link faults change, a link may work again. So the dialer retries without its pause.
                 Ok(()) = self.links.changed() => self.dialer.retry_now(Instant::now()),
                 () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {}
             }
@@ -276,7 +277,8 @@ impl SwarmLoop {
     }
 
     fn on_verdicts(&mut self, verdicts: &[(NodeId, Option<GossipId>, Acceptance)]) {
-        // Computing a peer id costs a tenth of a signature check, so it is done once per run of verdicts.
+        // Computing a peer id costs a tenth of a signature check, so it is done once for consecutive verdicts about the
+        // same node.
         for of_node in verdicts.chunk_by(|a, b| a.0 == b.0) {
             let Some(peer) = peer_id(&of_node[0].0) else { continue };
             of_node.iter().for_each(|(_, id, verdict)| self.on_verdict(peer, id.as_ref(), *verdict));
@@ -431,8 +433,8 @@ impl SwarmLoop {
         self.events.push(Lane::Agreement, Event::Refused { node, network: theirs }, 0);
     }
 
-    /// Counts a violation. Too many of them end the connection and ban the peer for a while. Messages that it sent
-    /// before still get a verdict, but are not counted.
+    /// Counts a violation. Too many of them end the connection and ban the peer for a while. Messages that the peer
+    /// sent before its ban still get a verdict, but do not count as further violations.
     pub(crate) fn add_violation(&mut self, peer: PeerId, violation: Violation) {
         let now = Instant::now();
         let Some(node) = node_id(&peer).filter(|_| !self.peers.is_banned(&peer)) else { return };

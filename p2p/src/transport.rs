@@ -6,8 +6,8 @@
 //! Rules for handshakes:
 //! 1. A handshake that takes longer than [`HANDSHAKE_TIME`] fails.
 //! 2. At most [`HANDSHAKES`] incoming handshakes are in progress. At that limit, a new handshake ends the oldest
-//!    handshake of the IP address that has the most. So connections that send nothing displace each other, and an
-//!    honest handshake finishes long before it becomes the oldest.
+//!    handshake of the IP address that has the most handshakes. So connections that send nothing displace each other,
+//!    and an honest handshake finishes long before it becomes the oldest.
 //!
 //! Rules for the [`Throttle`], which limits how fast a node reads from *strangers* (peers that dialed this node and are
 //! not authorities):
@@ -81,10 +81,10 @@ pub(crate) fn build(
     Ok(Handshakes { transport: shaped.boxed(), incoming: Incoming::default() }.boxed())
 }
 
-/// Incoming connections that the operating system keeps until they are accepted.
+/// How many incoming connections the operating system queues until they are accepted.
 const BACKLOG: u32 = 1024;
 
-/// TCP as a libp2p transport: the events of all listening sockets. They are never removed.
+/// TCP as a libp2p transport: the events of all listening sockets. A listening socket is never removed.
 #[derive(Default)]
 struct Tcp(SelectAll<BoxStream<'static, TcpEvent>>);
 
@@ -238,8 +238,8 @@ async fn unless<T>(
     }
 }
 
-/// The IP address whose limits a connection uses. With IPv6 this is the /64 prefix, because one host usually owns all
-/// addresses in it.
+/// The IP address against whose limits a connection counts. With IPv6 this is the /64 prefix, because one host usually
+/// owns all addresses in it.
 pub(crate) fn origin(address: &Multiaddr) -> Option<IpAddr> {
     match address.iter().next()? {
         Protocol::Ip4(ip) => Some(ip.into()),
@@ -305,7 +305,7 @@ impl Throttle {
     }
 }
 
-/// Starts yamux on a connection to `peer`, which is throttled if it is incoming.
+/// Starts yamux on a connection to `peer`. Only incoming connections are throttled.
 #[derive(Clone)]
 struct ThrottledYamux {
     yamux: yamux::Config,

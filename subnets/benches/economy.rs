@@ -1,4 +1,4 @@
-//! What the economy costs per operation: the trades, deposits and prices that a block is made of.
+//! Measures the time of single economic operations: the trades, deposits and prices that a block computes.
 
 use std::hint::black_box;
 
@@ -10,7 +10,7 @@ use taonet_subnets::pool::{DEFAULT_BUY_LIMIT, Pool, QuoteWeight, Side, WEIGHT_SC
 use taonet_subnets::registration::decay_factor;
 use taonet_subnets::share_pool::{SafeFloat, SharePool};
 
-/// A pool of 100,000 TAO and two million alpha with a weight of TAO in 10^-18ths.
+/// A pool of 100,000 TAO and two million alpha. `quote_weight` is the weight of TAO, in units of 10^-18.
 fn pool(quote_weight: u64) -> Pool {
     let quote_weight = QuoteWeight::new(quote_weight).unwrap_or_default();
     Pool { quote_weight, initialised: true, ..Pool::new(Tao::whole(100_000), Alpha::whole(2_000_000)) }

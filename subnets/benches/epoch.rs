@@ -1,15 +1,16 @@
-//! One epoch of a full subnet, with all weights and bonds different. Dense: every validator weighs every miner; sparse:
-//! one in sixteen. The yardstick is the naive epoch, the oracle of the tests; for large subnets, where that takes too
-//! long, it is the same epoch with 256 neurons.
+//! Measures one epoch of a full subnet with random weights and bonds. In a dense subnet, every validator sets a weight
+//! for every miner; in a sparse subnet, for one miner in sixteen. The time is compared with that of the naive
+//! implementation, which the tests use as their oracle. For large subnets the naive implementation takes too long, so
+//! they are compared with a subnet of 256 neurons instead.
 
-/// Times and instructions.
+/// Measures times and counts instructions.
 pub mod measure;
 
 use std::hint::black_box;
 
 use taonet_subnets::yuma::{Ballot, Neuron, Output, Params, Row, Subnet, epoch, oracle};
 
-/// Neurons, and how many of them vote.
+/// The number of neurons, and how many of them are validators.
 const SMALL: (u16, u16) = (256, 64);
 const LARGE: (u16, u16) = (4_096, 256);
 const BLOCK: u64 = 5_000_000;
@@ -26,7 +27,7 @@ impl Numbers {
         mixed ^ (mixed >> 31)
     }
 
-    /// A weight or a bond of every miner, or of one in `fill`.
+    /// A row of random weights or bonds. Each miner is included with probability 1 / `fill`.
     fn row(&mut self, (uids, validators): (u16, u16), fill: u16) -> Row {
         let chosen =
             (validators..uids).filter(|_| self.next().is_multiple_of(fill.into())).collect::<Vec<_>>();
@@ -68,7 +69,8 @@ fn main() {
     let formulas = [
         ("relative bonds", Params::default()),
         ("absolute bonds", Params { yuma3: true, ..Params::default() }),
-        // Without the clipping of V nearly every pair has a different distance, and needs an exponential.
+        // Without a bonds penalty, weights are not clipped to the consensus. So nearly every pair of validator and
+        // miner has a different input to the sigmoid, and needs its own exponential.
         ("liquid alpha", Params { yuma3: true, liquid_alpha: true, bonds_penalty: 0, ..Params::default() }),
     ];
     for (formula, params) in &formulas {
@@ -82,7 +84,7 @@ fn main() {
         for (formula, params) in &formulas {
             let (small, large) = (subnet(SMALL, 1, params.clone()), subnet(LARGE, fill, params.clone()));
             let more = weights(&large) / weights(&small);
-            let ratio = |ratio: f64| format!("{:.1} times the time per weight at 256 uids", ratio / more);
+            let ratio = |ratio: f64| format!("{:.1} times as long per weight as with 256 uids", ratio / more);
             measure::row(
                 &format!("epoch of 4,096 uids, {filling}, {formula}"),
                 || run(&large),

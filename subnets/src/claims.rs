@@ -6,7 +6,8 @@
 //! 2. A coldkey is owed `rate * stake - claimed`, but never less than 0. The amount `claimed` is called the
 //!    *watermark*.
 //! 3. When the root stake of a coldkey changes, its watermark is adjusted so that the owed amount stays the same.
-//! 4. Each block claims for a few coldkeys, which are selected by the hash of the parent block.
+//! 4. Each block automatically claims the dividends of a few coldkeys, which are selected by the hash of the parent
+//!    block.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,7 @@ use crate::fixed::I96F32;
 /// The default threshold: less alpha than this is not claimed.
 pub const DEFAULT_CLAIM_THRESHOLD: u64 = 500_000;
 
-/// A hotkey's rate after `amount` alpha is credited to its `root_stake`.
+/// A hotkey's rate after a dividend of `amount` alpha is shared among its root stakers, whose total is `root_stake`.
 ///
 /// `None` if the amount exceeds the stake, because a tiny stake would make the rate far too high. The amount is then
 /// staked to the hotkey's owner instead.
@@ -27,12 +28,13 @@ pub fn credit(rate: I96F32, amount: Alpha, root_stake: Tao) -> Option<I96F32> {
     Some(rate.add(I96F32::from_ratio(amount.units(), root_stake.units())))
 }
 
-/// What a coldkey with `root_stake` on the hotkey is owed after it has `claimed`; 0 if it claimed more.
+/// The alpha that a coldkey is owed for its root stake with the hotkey (rule 2). `claimed` is the coldkey's watermark.
 pub fn owed(rate: I96F32, root_stake: Tao, claimed: i128) -> I96F32 {
     earned(rate, root_stake).sub(I96F32::from_int(claimed)).max(I96F32::ZERO)
 }
 
-/// The whole alpha to claim of what is [`owed`]; `None` below the subnet's `threshold` and below one unit.
+/// The alpha that can be claimed: the [`owed`] amount, rounded down to base units. `None` if the owed amount is below
+/// the subnet's `threshold` or below one base unit.
 pub fn claimable(owed: I96F32, threshold: I96F32) -> Option<Alpha> {
     let whole = Alpha::new(owed.to_u64());
     (owed >= threshold && !whole.is_zero()).then_some(whole)
@@ -43,8 +45,9 @@ pub fn watermark_after_stake(claimed: i128, rate: I96F32, added: Tao) -> i128 {
     claimed.saturating_add(earned(rate, added).floor())
 }
 
-/// The watermark after root stake has shrunk by `removed`. On the public network it stops at 0, so that a part of the
-/// unclaimed dividends is lost. With `below_zero` nothing is lost.
+/// The watermark after root stake has shrunk by `removed`. On the public network the watermark stops at 0, so that a
+/// part of the unclaimed dividends is lost. If `below_zero` is true, the watermark can become negative and nothing is
+/// lost.
 pub fn watermark_after_unstake(claimed: i128, rate: I96F32, removed: Tao, below_zero: bool) -> i128 {
     let claimed = claimed.saturating_sub(earned(rate, removed).floor());
     if below_zero { claimed } else { claimed.max(0) }
@@ -60,7 +63,7 @@ fn earned(rate: I96F32, root_stake: Tao) -> I96F32 {
 /// The hash is read in words of eight bytes, repeatedly. Each word is added to the last index, modulo `n`.
 ///
 /// Matches subtensor: the sum saturates at 2^64 - 1, so that half of all hashes select the same index.
-/// [`fair_claim_indices`] selects all with the same probability.
+/// [`fair_claim_indices`] selects every index with the same probability.
 pub fn auto_claim_indices(parent_hash: &[u8; 32], k: u64, n: u64) -> BTreeSet<u64> {
     let first = parent_hash.first_chunk().map_or(0, |word| u64::from_be_bytes(*word));
     select(parent_hash, k, n, first)

@@ -26,8 +26,7 @@ pub fn tao_weight(stored: u64) -> U96F32 {
     U96F32::from_ratio(stored, u64::MAX)
 }
 
-/// Root's proportion of a subnet: its weighted TAO over the sum of that and the subnet's alpha (emission.md section
-/// 5.1); 0 if there is neither.
+/// Root's proportion of a subnet: `weighted TAO / (weighted TAO + alpha)` (emission.md section 5.1); 0 if both are 0.
 ///
 /// `root_tao` is all TAO staked to root, `tao_weight` comes from [`tao_weight`], `alpha_issuance` is the subnet's alpha
 /// in the pool and outside.
@@ -62,7 +61,7 @@ pub struct Candidate {
     pub moving_price: I96F32,
     /// The fraction of the last tempo's miner incentive that was withheld from the owner's own keys.
     pub miner_burned: U96F32,
-    /// Whether governance allows it to get TAO.
+    /// Whether governance allows the subnet to get TAO.
     pub emission_enabled: bool,
     /// Averages of the TAO flows; only [`ShareRule::Flow`] reads them.
     pub flow: FlowAverages,
@@ -146,8 +145,9 @@ fn sum(parts: impl Iterator<Item = U64F64>) -> U64F64 {
 /// How much alpha may enter the pool with the TAO of a block: the current rule and the two before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectionRule {
-    /// If the subnet's share of the block's TAO is above its price, at most one alpha for each TAO of the whole block.
-    /// Otherwise the subnet's TAO divided by its price. In force from February to autumn 2025.
+    /// If the subnet's share of the block's TAO is above its price, the pool gets at most as much alpha as the block
+    /// has TAO. Otherwise there is no cap: the pool gets as much alpha as the subnet's TAO is worth. In force from
+    /// February to autumn 2025.
     BlockEmission,
     /// At most the subnet's alpha emission, and at most as much alpha as the block has TAO: November 2025 to June 2026.
     AlphaEmission,
@@ -157,8 +157,8 @@ pub enum InjectionRule {
 }
 
 impl InjectionRule {
-    /// Whether alpha that was bought with the excess stays in circulation, owned by the protocol. `BlockEmission` takes
-    /// it out of circulation.
+    /// Whether the alpha that the excess TAO buys (see [`terms`]) stays in circulation, owned by the protocol.
+    /// `BlockEmission` takes that alpha out of circulation.
     pub fn keeps_bought_alpha(self) -> bool {
         self != Self::BlockEmission
     }
@@ -267,7 +267,7 @@ pub struct FlowAverages {
 }
 
 impl FlowAverages {
-    /// The averages after a block with these flows (RAO), which count with a weight of `smoothing / (2^63 - 1)`.
+    /// The averages after a block with these flows, in RAO. The new flows get the weight `smoothing / (2^63 - 1)`.
     #[must_use]
     pub fn after(self, smoothing: u64, user_flow: i64, protocol_flow: i64) -> Self {
         let weight = I64F64::from_ratio(smoothing, i64::MAX);
@@ -284,7 +284,7 @@ pub struct FlowRule {
     pub net: bool,
     /// A subnet with a lower flow gets nothing.
     pub cutoff: I64F64,
-    /// The power to which claims are raised, from 1 to 2.
+    /// The power to which a subnet's flow above the cutoff is raised, from 1 to 2.
     pub exponent: U64F64,
 }
 

@@ -81,7 +81,8 @@ macro_rules! fixed_point {
                 }
             }
 
-            /// Kept out of line, so that a sum that fits costs one predictable branch.
+            /// The result of a sum that overflows. This is a separate function, so that a sum that fits costs only one
+            /// predictable branch.
             #[cold]
             const fn saturated_sum(self, other: Self) -> Self {
                 Self(self.0.saturating_add(other.0))
@@ -248,7 +249,7 @@ fn divide_i64(a: i64, b: i64, fraction: u32) -> Option<i64> {
 const fn multiply_signed(a: i128, b: i128, fraction: u32) -> i128 {
     let (low, high) = product(a.unsigned_abs(), b.unsigned_abs());
     let negative = (a < 0) != (b < 0);
-    // Towards minus infinity: a negative product loses one more unit when the shift drops anything.
+    // To round toward minus infinity, a negative product is lowered by one unit if the shift drops a bit that is set.
     let dropped = low & ((1 << fraction) - 1) != 0;
     let (magnitude, carried) =
         shifted_right(low, high, fraction).overflowing_add((negative && dropped) as u128);

@@ -13,12 +13,12 @@ use crate::amount::{Alpha, MAX_SUPPLY, RAO_PER_TAO, Tao};
 /// After this many halvings `10^9 >> k` is zero.
 const HALVINGS: u32 = 30;
 
-/// The TAO that a block emits when `issued` exists.
+/// The TAO that a block emits when the total issuance is `issued`.
 pub fn block_emission(issued: Tao) -> Tao {
     Tao::new(emission(issued.units()))
 }
 
-/// The alpha that a subnet emits per block when `issued` of it exists, in the pool and outside.
+/// The alpha that a subnet emits per block when its total alpha, in the pool and outside, is `issued`.
 pub fn alpha_emission(issued: Alpha) -> Alpha {
     Alpha::new(emission(issued.units()))
 }

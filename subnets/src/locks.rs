@@ -13,7 +13,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use crate::amount::Alpha;
 use crate::fixed::{I64F64, U64F64};
 
-/// The default of both time constants, in blocks: half is gone after about 90 days.
+/// The default of both time constants, in blocks. It gives a half-life of about 90 days.
 pub const DEFAULT_TIME_CONSTANT: u64 = 934_866;
 
 /// A lock below this mass and this conviction is removed.
@@ -30,7 +30,7 @@ const MAX_TIME_CONSTANTS: i128 = 40;
 pub struct Lock {
     /// Alpha that cannot be unstaked.
     pub mass: Alpha,
-    /// The weight that it gives the hotkey, in alpha.
+    /// The weight that the lock gives the hotkey, in alpha.
     pub conviction: U64F64,
     /// The block for which these values hold.
     pub last_update: u64,
@@ -80,7 +80,8 @@ impl Lock {
     }
 }
 
-/// The conviction that one unit of mass gains in `elapsed` blocks.
+/// The conviction that one unit of mass gains in `elapsed` blocks. `unlock` and `maturity` are the results of [`decay`]
+/// for the two time constants.
 fn matured(elapsed: u64, terms: &LockTerms, unlock: U64F64, maturity: U64F64) -> U64F64 {
     if terms.perpetual {
         return U64F64::ONE.sub(maturity);

@@ -32,7 +32,7 @@ use crate::{
 };
 use power::{SCALE, scaled_power};
 
-/// A weight of this many units is the whole pool.
+/// This many units stand for a weight of 1. The weights of TAO and alpha add up to this number.
 pub const WEIGHT_SCALE: u64 = SCALE;
 
 /// The weight of TAO in a pool, in units of 10^-18. Both sides weigh at least 0.01 (pools.md section 1).
@@ -47,7 +47,7 @@ impl QuoteWeight {
     /// One half, as in a constant-product pool.
     pub const EQUAL: Self = Self(WEIGHT_SCALE / 2);
 
-    /// A weight of `units`; `None` outside the range.
+    /// A weight of `units` / 10^18; `None` if that is not between 0.01 and 0.99.
     pub const fn new(units: u64) -> Option<Self> {
         if Self::MIN.0 <= units && units <= Self::MAX.0 { Some(Self(units)) } else { None }
     }
@@ -157,7 +157,7 @@ impl Pool {
     /// Changes the weights so that the price stays the same when [`Pool::deposit`] adds these amounts (pools.md section
     /// 9).
     ///
-    /// Returns false if a weight would be out of range. The weights then stay, and nothing may be deposited.
+    /// Returns false if a weight would be out of range. The weights then do not change, and nothing may be deposited.
     ///
     /// Reweighing and depositing are separate steps because the protocol buys alpha between them, with the new weights
     /// and the old reserves (emission.md section 5).
@@ -207,8 +207,8 @@ impl Pool {
         Self { tao, alpha, ..*self }
     }
 
-    /// The part of the outgoing reserve that is left after `net` was paid in: `(in / (in + net))^(weight in / weight
-    /// out)`, floored to 2^-64 and at most 1 (pools.md section 4).
+    /// The fraction of the output reserve that is left after a trade pays in the amount `net` (the input without the
+    /// fee): `(in / (in + net))^(weight in / weight out)`, floored to 2^-64 and at most 1 (pools.md section 4).
     pub fn remaining_factor(&self, side: Side, net: u64) -> U64F64 {
         let [(reserve, weight_in), (_, weight_out)] = self.sides(side);
         let grown = reserve.saturating_add(net);
@@ -216,8 +216,8 @@ impl Pool {
         U64F64::from_ratio(power.min(SCALE), SCALE)
     }
 
-    /// What the pool pays for `net` (pools.md section 4). As in subtensor, the floored factor can give the trader one
-    /// unit more than the exact result.
+    /// What the pool pays out for the input `net`, which excludes the fee (pools.md section 4). As in subtensor, the
+    /// floored factor can give the trader one unit more than the exact result.
     fn amount_out(&self, side: Side, net: u64) -> u64 {
         let [_, (reserve, _)] = self.sides(side);
         let share = U64F64::ONE.sub(self.remaining_factor(side, net));
@@ -237,7 +237,8 @@ impl Pool {
     }
 }
 
-/// `round(weight * other * (reserve + addition) / 10^18)`, halves up; the product of reserves saturates at 2^128 - 1.
+/// `round(weight * other * (reserve + addition) / 10^18)`, where .5 is rounded up. The product of the reserves
+/// saturates at 2^128 - 1.
 fn weighted(weight: u64, other: u64, reserve: u64, addition: u64) -> u128 {
     let grown = u128::from(reserve) + u128::from(addition);
     let product = U256::from(weight) * U256::from(u128::from(other).saturating_mul(grown));
@@ -248,14 +249,16 @@ fn weighted(weight: u64, other: u64, reserve: u64, addition: u64) -> u128 {
 /// How fast a moving price follows the price.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Averaging {
-    /// The weight of one block's price in the average, for an old subnet.
+    /// The weight of one block's price in the average. A new subnet uses a lower weight, which approaches this value as
+    /// the subnet ages.
     pub alpha: I96F32,
-    /// The age in blocks at which half of that weight is reached.
+    /// The age of a subnet, in blocks, at which the weight is half of `alpha`.
     pub halving_blocks: u64,
 }
 
 impl Default for Averaging {
-    /// A weight of 0.000003, which means a half-life of 231,000 blocks (32 days); half of it after 201,600 blocks.
+    /// The full weight is 0.000003, which means a half-life of 231,000 blocks (32 days). A subnet reaches half of this
+    /// weight at an age of 201,600 blocks.
     fn default() -> Self {
         Self { alpha: I96F32::from_bits(12_885), halving_blocks: 201_600 }
     }

@@ -27,7 +27,7 @@ const ONE_Q32: u64 = 1 << 32;
 pub struct BurnRule {
     /// Blocks after which the price is halved; 0 if it does not fall.
     pub half_life: u16,
-    /// The factor of a registration, at least 1.
+    /// The factor by which each registration multiplies the price. A factor below 1 counts as 1.
     pub increase: U64F64,
     /// The lowest price.
     pub min: Tao,
@@ -48,7 +48,7 @@ impl Default for BurnRule {
 }
 
 impl BurnRule {
-    /// The price at the start of block `block`; it does not fall in the first one.
+    /// The price at the start of `block`, if it was `burn` after the block before. The price does not fall in block 1.
     pub fn decayed(&self, burn: Tao, block: u64) -> Tao {
         let factor = if block <= 1 { ONE_Q32 } else { decay_factor(self.half_life) };
         self.decayed_by(burn, factor)
@@ -73,7 +73,8 @@ impl BurnRule {
     }
 }
 
-/// The largest factor, in units of 2^-32, whose `half_life`-th power is at most one half; 2^32 (no decay) for 0.
+/// The factor by which the burn price falls in each block, in units of 2^-32. It is the largest factor whose
+/// `half_life`-th power is at most one half. A half-life of 0 gives 2^32, which means no decay.
 ///
 /// It is found by bisection with floored products, so that every machine gets the same one.
 pub fn decay_factor(half_life: u16) -> u64 {
@@ -121,7 +122,7 @@ pub struct NeuronSlot {
 pub struct PruneRule {
     /// Blocks after its registration in which a neuron is immune.
     pub immunity_period: u64,
-    /// Immune neurons are replaced only if at most this many others are left.
+    /// An immune neuron is replaced only if at most this many non-immune neurons could be replaced instead.
     pub min_non_immune: usize,
 }
 
@@ -145,10 +146,10 @@ pub fn immortal_uids(owned: &[NeuronSlot], owner_hotkey: Option<u16>, limit: usi
     uids
 }
 
-/// The neuron that is replaced in block `now`; `None` if all are immortal.
+/// The neuron that is replaced in block `now`; `None` if there is no candidate. Immortal neurons are never candidates.
 ///
-/// It is the one with the lowest emission, then the oldest, then the one with the lowest UID. Immune neurons are
-/// considered only if not enough others remain.
+/// The candidates are the non-immune neurons if there are more than `rule.min_non_immune` of them, and otherwise the
+/// immune neurons. The candidate with the lowest emission is replaced. Ties go to the oldest, then to the lowest UID.
 pub fn neuron_to_prune(slots: &[NeuronSlot], immortal: &[u16], now: u64, rule: PruneRule) -> Option<u16> {
     let is_immune = |slot: &NeuronSlot| now.saturating_sub(slot.registered) < rule.immunity_period;
     let mortal = slots.iter().filter(|slot| !immortal.contains(&slot.uid));
@@ -159,20 +160,20 @@ pub fn neuron_to_prune(slots: &[NeuronSlot], immortal: &[u16], now: u64, rule: P
     if exposed.len() > rule.min_non_immune { first(&exposed) } else { first(&immune) }
 }
 
-/// Blocks in which the lock cost falls to the last price while a block emits one whole TAO: 14 days.
+/// The number of blocks (14 days) in which the lock cost falls back to the last price, at a block emission of one TAO.
 pub const LOCK_REDUCTION_INTERVAL: u64 = 100_800;
 
-/// The default minimum of a lock, and the last price before the first lock.
+/// The default minimum of the lock cost. Until the first subnet is created, this also counts as the last price.
 pub const MIN_LOCK: Tao = Tao::whole(1_000);
 
-/// The input of the lock cost.
+/// The values from which the lock cost of a new subnet is computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LockPrice {
     /// The minimum.
     pub min: Tao,
     /// The amount of the last lock.
     pub last: Tao,
-    /// The block of the last creation; 0 if there was none.
+    /// The block in which the last subnet was created; 0 if there was none.
     pub last_block: u64,
     /// The interval from [`reduction_interval`].
     pub interval: u64,
@@ -182,7 +183,7 @@ impl LockPrice {
     /// The lock cost in block `now`.
     pub fn at(&self, now: u64) -> Tao {
         let start = if self.last_block == 0 { self.last } else { self.last.saturating_mul(2) };
-        // Without an interval, when no TAO is emitted any more, the cost does not fall.
+        // The interval is 0 once no TAO is emitted any more. The cost then does not fall.
         let per_block = self.last.units().checked_div(self.interval).unwrap_or(0);
         let fallen = per_block.saturating_mul(now.saturating_sub(self.last_block));
         start.saturating_sub(Tao::new(fallen)).max(self.min)
@@ -231,8 +232,8 @@ pub fn subnet_to_prune(subnets: &[SubnetSlot], now: u64, immunity: u64) -> Optio
 
 /// Divides the `pot` of a dissolved subnet in proportion to `claims`; nobody gets anything if all claims are zero.
 ///
-/// Parts are rounded down. The remainder goes, one unit each, to the claims with the largest fractions, the earlier one
-/// among equals, so that the parts sum to the pot exactly.
+/// Parts are rounded down. The claims that lost the largest fractions by rounding then get one more unit each, until
+/// the parts sum to the pot exactly. Among equal fractions, the earlier claim comes first.
 pub fn divide_pot(pot: Tao, claims: &[u64]) -> Vec<Tao> {
     let total: u128 = claims.iter().map(|&claim| u128::from(claim)).sum();
     if total == 0 {

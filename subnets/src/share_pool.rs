@@ -4,7 +4,7 @@
 //! 1. A pool has a total value `V` and a denominator `D`. A coldkey with share `s` owns `floor(V * s / D)`.
 //! 2. A dividend raises only `V`, so that everyone gains in proportion and no staker's entry changes.
 //! 3. A deposit adds `amount * D / V` to the share and to the denominator. The first deposit sets both to the amount.
-//! 4. A withdrawal subtracts the same, if the share is worth that much; else it does nothing.
+//! 4. A withdrawal subtracts `amount * D / V` from both. It does nothing if the share is worth less than the amount.
 //! 5. Shares and denominators are decimal numbers with 21 digits ([`SafeFloat`]). Every step rounds down.
 //!
 //! Consequences, which match subtensor:
@@ -80,7 +80,7 @@ impl SharePool {
         self.value = self.value.saturating_sub(amount);
     }
 
-    /// Whether a deposit of `amount` would get a share: the precision test before staking.
+    /// Whether a deposit of `amount` would get a share above zero. Callers check this before they stake.
     pub fn accepts(&self, amount: Alpha) -> bool {
         self.denominator.is_zero() || !self.shares_for(amount).is_zero()
     }
@@ -119,7 +119,7 @@ impl SharePool {
         value
     }
 
-    /// Counts the `new` share of a staker instead of the `old` one, and returns it.
+    /// Replaces a staker's `old` share by the `new` share in the sum of all shares, and returns `new`.
     fn replace(&mut self, old: SafeFloat, new: SafeFloat) -> SafeFloat {
         self.shares.subtract(old);
         self.shares.add(new);
@@ -157,7 +157,7 @@ struct ShareSum {
 }
 
 impl ShareSum {
-    /// The digits that it keeps beyond those of a share.
+    /// How many more digits the sum keeps than a single share.
     const MORE_DIGITS: i64 = 40;
 
     fn of(share: SafeFloat) -> ShareSum {
@@ -168,7 +168,7 @@ impl ShareSum {
         ShareSum { mantissa: mantissa.into_limbs(), exponent: if mantissa.is_zero() { 0 } else { exponent } }
     }
 
-    /// The mantissa for another exponent, rounded by `divide`.
+    /// The mantissa that the sum would have with this `exponent`. If digits are lost, `divide` decides the rounding.
     fn at(self, exponent: i64, divide: fn(U256, U256) -> U256) -> U256 {
         let mantissa = U256::from_limbs(self.mantissa);
         let factor = U256::from(10).saturating_pow(U256::from(exponent.abs_diff(self.exponent)));
@@ -191,7 +191,7 @@ impl ShareSum {
         *self = ShareSum::new(U256::from_limbs(self.mantissa).saturating_sub(share), self.exponent);
     }
 
-    /// Its first 21 digits.
+    /// The sum, cut to its first 21 digits.
     fn to_float(self) -> SafeFloat {
         // Each dropped decimal digit removes more than three bits, so the remaining mantissa fits into 128 bits.
         let dropped = U256::from_limbs(self.mantissa).bit_len().saturating_sub(128).div_ceil(3);
@@ -332,7 +332,8 @@ fn power_of_ten(digits: u64) -> u128 {
     10u128.pow(digits.min(SHIFT_LIMIT) as u32)
 }
 
-/// `floor(x * y / divisor)` of three mantissas: below 10^22, as the divisor is above 10^20; `None` for a divisor of 0.
+/// `floor(x * y / divisor)` of three mantissas; `None` for a divisor of 0. The result is below 10^22, because every
+/// other divisor is above 10^20.
 fn wide_quotient(x: u128, y: u128, divisor: u128) -> Option<u128> {
     let quotient = (U256::from(x) * U256::from(y)).checked_div(U256::from(divisor))?;
     Some(quotient.saturating_to())

@@ -16,7 +16,7 @@
 //! counts. Bonds reward validators that recognize good miners early, so that copying the weights of others pays less.
 //!
 //! Around the epoch: [`stake`] computes the voting power of a neuron, [`schedule`] decides when an epoch runs,
-//! [`mechanisms`] runs several in one subnet, and [`submission`] prepares weights for storage.
+//! [`mechanisms`] runs one epoch for each mechanism of a subnet, and [`submission`] prepares weights for storage.
 //!
 //! The code differs from the definition only in speed: one sparse matrix becomes W, V and B in turn, a large subnet is
 //! computed in ranges of columns, medians come from histograms, and divisions by a common divisor become
@@ -47,7 +47,8 @@ use masks::Validators;
 use matrix::{normalize, pay, proportion_from_u16, proportion_to_u16, sum};
 use stake::Voters;
 
-/// The weights that are computed together. Their matrix takes 640 KiB.
+/// The number of weights in one part, which is a range of columns that is computed together (see `masks.rs`). A matrix
+/// of this many weights takes 640 KiB.
 const WEIGHTS_PER_PART: usize = 1 << 16;
 
 /// Runs one epoch of one mechanism in `block`, distributing `emission` RAO.
@@ -159,8 +160,9 @@ fn epoch_in_parts(
 
 /// Each neuron's share of the emission as a miner, as a validator, and in total (section 8).
 ///
-/// These are incentive and dividends over their common sum. If that is 0, there are no usable weights, and the emission
-/// follows the active stake or, without any, all stake.
+/// The shares are the incentives and the dividends, each divided by the sum of all incentives and dividends. If this
+/// sum is 0, there are no usable weights. The emission is then divided by active stake or, if no stake is active, by
+/// all stake.
 fn shares(
     incentive: &[I32F32],
     dividends: &[I32F32],

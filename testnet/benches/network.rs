@@ -1,7 +1,7 @@
 //! What a whole network costs: four nodes and the subnet `tour` as real processes, measured through the command line.
 //!
-//! It prints rows of the table of `make bench`, in about three minutes. The yardstick is a signature check, which
-//! `taonet load` measures. The load generator shares the computer with the nodes.
+//! It prints rows of the table of `make bench`, in about three minutes. Costs are given relative to the time of one
+//! signature check, which `taonet load` measures. The load generator shares the computer with the nodes.
 //!
 //! With the argument `contracts` it times the blocks of the default network under each of the worst contracts instead,
 //! in about five minutes. Further arguments choose contracts by a part of their names.
@@ -33,7 +33,7 @@ const DAY: u32 = 345_600;
 /// The day is mined in this many parts, each with its own rate and its own sample of the memory.
 const PARTS: u32 = 8;
 
-/// The blocks in a row that each contract fills.
+/// The number of consecutive blocks that each contract fills with its calls.
 const FULL_BLOCKS: usize = 8;
 
 /// A running network, which ends when this is dropped.
@@ -44,7 +44,7 @@ struct Network {
 }
 
 impl Network {
-    /// Starts it, and waits for the first epoch.
+    /// Starts a network with this `taonet` command, and waits for its first epoch.
     fn up(command: &str) -> Network {
         let mut network = Network { home: TempDir::new().expect("a folder"), up: Value::Null };
         network.up = network.run(command);
@@ -118,7 +118,8 @@ async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> 
                     _ => None,
                 },
             );
-        // The rest of the block is for the weights of validators, which would otherwise make the contract wait.
+        // The call takes 95 % of a block's gas. The rest leaves room for validators' weights, which would otherwise
+        // push the call into a later block.
         let message =
             Message { gas_limit: limits.block_gas() / 20 * 19, value: 1, ..wallet::message(to, input) };
         time_blocks(&client, &name, &[(); FULL_BLOCKS].map(|()| sign(message.clone()))).await?;
@@ -126,8 +127,9 @@ async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> 
     Ok(())
 }
 
-/// Prints a row about the blocks that contain these transactions, or about the next blocks if there are none: how long
-/// after their timestamps the following blocks began, and how long after them a client knew that they were final.
+/// Prints a row about the blocks that contain these transactions, or about the next blocks if there are none. The row
+/// shows two times, both measured from a block's timestamp: until the timestamp of the next block, and until a client
+/// learned that the block was final.
 async fn time_blocks(client: &Client, name: &str, transactions: &[Transaction]) -> Result<(), ApiError> {
     let (mut heads, mut before) = (client.heads(None).await?, None);
     for transaction in transactions {

@@ -49,7 +49,7 @@ const PYTHON_FILES: [(&str, &str); 10] = [
     ("scenarios/quality-pays.toml", include_str!("../python/skeleton/quality-pays.toml")),
 ];
 
-/// Names that crates cannot have: keywords of Rust, and crates that the skeleton uses.
+/// Names that the new crate cannot have: the keywords of Rust, and the names of crates that the skeleton uses.
 const RESERVED: &str = "abstract alloc as async await become box break const continue core crate do dyn else enum \
     extern false final fn for gen if impl in let loop macro match mod move mut override priv pub ref return self serde \
     serde-json static std struct super taonet test trait true try type typeof unsafe unsized use virtual where while \

@@ -90,7 +90,8 @@ impl Screen {
         if self.terminal { self.status(text) } else { self.line(text) }
     }
 
-    /// Rewrites the status line; without a terminal it prints a line after two seconds, and then every ten.
+    /// Rewrites the status line. Without a terminal, prints the text as a line instead: first after two seconds, and
+    /// then at most every ten seconds.
     pub fn long_progress(&mut self, text: &str) {
         if self.terminal || self.seconds() >= self.next_line {
             self.next_line = self.seconds() + 10.0;

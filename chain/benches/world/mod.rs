@@ -1,9 +1,10 @@
-//! A network as large as the limits allow, for benches: many subnets, each with 256 neurons of which 64 vote.
+//! A network as large as the limits allow, for benches: many subnets, each with 256 neurons of which 64 are validators.
 //!
 //! Rules:
 //! 1. The chain's own code builds it: a genesis, calls through `dispatch`, and blocks.
-//! 2. Every validator weighs all miners of its subnet, and 64 validators serve all subnets, as root's do.
-//! 3. It is the same in every run.
+//! 2. The same 64 validators are registered on all subnets, as root validators usually are. On each subnet, each of
+//!    them sets a weight for every miner.
+//! 3. The network is the same in every run.
 
 use taonet_chain::{
     AccountId, BlockContext, Call, Domain, Genesis, Hash, MainnetOptions, dispatch,
@@ -13,9 +14,9 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// Neurons of a subnet.
+/// The number of neurons on each subnet.
 pub const UIDS: u32 = 256;
-/// Those that vote.
+/// How many of a subnet's neurons are validators.
 pub const VALIDATORS: u32 = 64;
 /// Coldkeys with root stake.
 pub const ROOT_STAKERS: u32 = 1_000;
@@ -48,7 +49,7 @@ pub fn root_staker(index: u32) -> AccountId {
 }
 
 impl World {
-    /// The network, its weights set.
+    /// Builds the network, and lets all validators set their weights.
     pub fn build(self) -> MemoryChain {
         let mut chain = MemoryChain::new(&self.genesis()).expect("the genesis builds");
         let changes = self.weights(&chain.state);
@@ -78,7 +79,7 @@ impl World {
         genesis
     }
 
-    /// What changes when every validator weighs all miners of every subnet.
+    /// The changes of the state when every validator sets weights for all miners of every subnet.
     pub fn weights(self, state: &dyn StateRead) -> Changes {
         let block = BlockContext { number: 1_000, author: None, parent_hash: Hash::default() };
         let mut state = Overlay::new(state);

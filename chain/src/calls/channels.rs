@@ -3,10 +3,11 @@
 //! Rules:
 //! 1. The payee collects the part of a voucher's total that it has not collected yet, as far as the channel has TAO.
 //! 2. A hotkey usually has no TAO for fees, so the fee of collecting is taken from the collected amount.
-//! 3. The rest buys alpha of the subnet, which is staked with the payee for its owner. The owner gets TAO instead if
-//!    the pool cannot trade within the limit price. So nobody can make a collection fail by trading first.
+//! 3. The rest buys alpha of the subnet. The coldkey that owns the payee gets this alpha as stake with the payee. The
+//!    owner gets TAO instead if the pool cannot trade within the limit price. So nobody can make a collection fail by
+//!    trading first.
 //! 4. If the payee is no longer a neuron of the subnet, the TAO goes to the payee itself and not to its owner. The
-//!    payee may be a swapped hotkey, and anybody can become the owner of such a hotkey.
+//!    reason is that a hotkey swap may have replaced the payee, and anybody can become the owner of a replaced hotkey.
 //! 5. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
 //!    still collect. The second call returns the remaining TAO to the payer. Nobody can collect in safe mode, so the
 //!    period restarts when safe mode ends.

@@ -5,10 +5,10 @@
 //!    alpha price of all subnets.
 //! 2. When the limit of subnets is reached, the subnet with the lowest moving price is dissolved, and the new subnet
 //!    gets its netuid. Subnets in their immunity period are exempt.
-//! 3. The creator owns the subnet. Its hotkey gets UID 0 and becomes the owner hotkey. Root validators make that hotkey
-//!    their child, which lends it their stake weight.
-//! 4. Each creation doubles the lock cost. So a call that was signed before the last creation fails
-//!    ([`check_price_signed`]), and nobody pays more than they expected.
+//! 3. The creator owns the subnet. Its hotkey gets UID 0 and becomes the owner hotkey. Root validators lend their stake
+//!    weight to that hotkey by making it their child.
+//! 4. Each creation doubles the lock cost. So that nobody pays more than they expected, the call fails if another
+//!    subnet was created after it was signed ([`check_price_signed`]).
 //! 5. Nobody can stake to the subnet until its start call. Governance decides whether the subnet gets a share of the
 //!    TAO emission.
 //! 6. A token has a symbol from a fixed list, and each symbol belongs to at most one subnet. A new subnet gets the
@@ -70,7 +70,7 @@ pub(crate) fn check_price_signed(state: &dyn StateRead, body: &Body) -> Result<(
     ensure(!was_raised, CallError::LockCostHasRisen)
 }
 
-/// Creates a subnet owned by `origin` and its `hotkey`.
+/// Creates a subnet with `origin` as its owner and `hotkey` as its owner hotkey.
 pub(super) fn register_network(
     state: &mut Overlay<'_>,
     now: u64,

@@ -1,4 +1,4 @@
-//! The table of contents of the chain: the function of each call.
+//! Routes each call to the function that executes it.
 
 use super::{
     channels, count_entries, create, dissolve,
@@ -330,8 +330,8 @@ fn transfer(state: &mut Overlay<'_>, origin: &AccountId, to: &AccountId, amount:
     Ok(vec![Event::Transfer { from: *origin, to: *to, amount }])
 }
 
-/// Makes the calls of a batch. A call fails if it has entries that cost extra, because the signer has not paid for
-/// them.
+/// Makes the calls of a batch. A call fails if it touches so many state entries that it would cost extra (see
+/// `entries.rs`), because the fee of a batch does not include that cost.
 fn batch(
     state: &mut Overlay<'_>,
     block: &BlockContext,

@@ -2,12 +2,13 @@
 //!
 //! Rules, in this order:
 //! 1. Unclaimed root dividends of the subnet are lost.
-//! 2. The TAO of the pool is divided among the stakers and the protocol, in proportion to their alpha. The protocol
-//!    owns the alpha that it bought, and the alpha in the pool. In a genesis subnet the alpha in the pool does not
-//!    count (matches subtensor), so even a last-minute buyer gets a part of the whole pool. If `payout_rule` is `fair`,
-//!    it counts there too. The TAO of a failed payment stays in the subnet's account.
-//! 3. The owner of a subnet older than `network_registration_start_block` gets the lock cost back, minus the value of
-//!    the owner's cut in the last epoch.
+//! 2. The TAO of the pool is divided among the stakers and the protocol, in proportion to their alpha. The protocol is
+//!    the network itself. It owns the alpha that it bought, and the alpha in the pool. In a genesis subnet the alpha in
+//!    the pool does not count (matches subtensor), so even a last-minute buyer gets a part of the whole pool. If
+//!    `payout_rule` is `fair`, the alpha in the pool counts in genesis subnets too. The TAO of a failed payment stays
+//!    in the subnet's account.
+//! 3. If the subnet was created before `network_registration_start_block`, its owner gets the lock cost back, minus the
+//!    value of the owner's cut in the last epoch.
 //! 4. The remaining TAO in the subnet's account above the existential deposit is recycled.
 //! 5. Everything about the subnet is removed, except what the next subnet with its netuid inherits (matches subtensor):
 //!    some parameters ([`inherited`]), the root proportion, and the auto-stake hotkeys that coldkeys chose on the
@@ -39,7 +40,8 @@ use taonet_subnets::{
     registration::{SubnetSlot, divide_pot, subnet_to_prune},
 };
 
-/// How many share pools one block adds up, or how many stakers and other entries it removes. Nobody pays for this work.
+/// Bounds one block's work on a long dissolution, for which nobody pays a fee. A block adds up the stake of this many
+/// hotkeys, or it removes this many stakers and this many state entries of each other kind.
 const PER_BLOCK: usize = 1_000;
 
 /// The cost of paying a staker and removing the stake.
@@ -127,7 +129,8 @@ fn start_dissolution(state: &mut Overlay<'_>, netuid: u16) {
     sum_pools(state, netuid, Dissolution { pot, claims, summed_to: None });
 }
 
-/// Adds the alpha of the next share pools to the total among which a dissolution divides the TAO.
+/// Adds the stake of the next `PER_BLOCK` hotkeys to `claims`, the total alpha among which a dissolution divides the
+/// TAO.
 fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
     let totals = stakes::totals_after(state, netuid, before.summed_to, PER_BLOCK);
     let claims =
@@ -136,8 +139,8 @@ fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
     subnets::put_dissolution(state, netuid, &Dissolution { claims, summed_to, ..before });
 }
 
-/// Continues one dissolution. Subnets that still have stakers come first, because an attacker can prolong the other
-/// dissolutions by adding entries.
+/// Continues one dissolution. Subnets that still have stakers come first, so that an attacker cannot delay their
+/// payments by adding state entries to another subnet that is being dissolved.
 pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
     let is_paid = |(netuid, _): &(u16, _)| stakes::first_stakes(state, *netuid, 1).is_empty();
     let Some((netuid, dissolution)) = subnets::dissolutions(state).into_iter().min_by_key(is_paid) else {
@@ -231,7 +234,7 @@ fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     }
 }
 
-/// Refunds the lock cost if the subnet is older than `network_registration_start_block` (rule 3).
+/// Refunds the lock cost if the subnet was created before `network_registration_start_block` (rule 3).
 fn refund_lock(state: &mut Overlay<'_>, netuid: u16) {
     let network = params::network(state);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();

@@ -1,14 +1,14 @@
-//! The additional cost of calls that move entries of others.
+//! The additional cost of calls that read or move long lists of state entries.
 //!
 //! Rules:
 //! 1. An *entry* is a key of the state. Most lists of entries are short, and the constant cost of a call covers reading
-//!    them at their maximum length. These lists can be long: the stakers and locks of a swapped hotkey, the stakes of a
-//!    swapped coldkey, the stakers of a dissolved subnet, the root dividends that a coldkey has with several
-//!    validators, and the hotkeys of a coldkey.
+//!    them at their maximum length. But the following lists can be long: the stakers and locks of a swapped hotkey, the
+//!    stakes of a swapped coldkey, the stakers of a dissolved subnet, the root dividends that a coldkey has with
+//!    several validators, and the hotkeys of a coldkey.
 //! 2. The entries of long lists are counted before the call runs. The signer pays for them in addition to the fee, and
 //!    they take room in the block.
-//! 3. A call with more entries than the signer can pay, or than fit into a block, is not executed. Counting stops at
-//!    that limit, and the signer pays one unit for each entry that was counted.
+//! 3. A call is not executed if its entries cost more than the signer can pay, or more than fits into a block. Counting
+//!    stops at that limit, and the signer pays one unit for each entry that was counted.
 
 use super::{
     CostMeter, FEW_HOTKEYS,
@@ -28,7 +28,8 @@ const PER_HOTKEY: u64 = 4;
 /// The cost of checking whether a stake can pay a fee, without the lists that the check reads.
 const FEE_CHECK: u64 = 100;
 
-/// How many rates of root dividends the constant costs cover, summed over all hotkeys of the signer.
+/// How many rates of root dividends a call can read at no extra cost, summed over all hotkeys of the signer. A hotkey
+/// has one rate for each subnet on which it earns root dividends.
 const FEW_DIVIDENDS: usize = 256;
 
 /// The cost of reading the dividends of a hotkey on a subnet, and marking them as claimed.
@@ -92,7 +93,7 @@ pub fn count_entries(
             let swap = Swap { old, new, netuid: *netuid, keep_stake: *keep_stake };
             swap_hotkey::count(state, now, origin, &swap, &mut meter);
         }
-        // The announcement counts what the swap will move.
+        // The first announcement checks that the swap will fit into a block, and reads these dividends to do so.
         Call::AnnounceColdkeySwap { .. } if swaps::announcement(state, origin).is_none() => {
             count_dividends(state, stakes::staking_hotkeys(state, origin), &mut meter);
         }
@@ -112,8 +113,8 @@ pub fn count_entries(
         Call::DissolveNetwork { netuid } if ensure_sudo(state, origin).is_ok() => {
             dissolve::count(state, *netuid, &mut meter);
         }
-        // A higher minimum can force the sale of any stake. If a proposal sets it, these sales run in the block step,
-        // whose work must be bounded.
+        // A higher minimum can force the sale of any stake. If a proposal of the holders raises the minimum, these
+        // sales run in the block step, whose work must be bounded.
         Call::SetParam { param: ParamId::nominator_min_required_stake, value, .. }
             if *origin == HOLDERS && *value > params::network(state).nominator_min_required_stake.into() =>
         {

@@ -6,8 +6,8 @@
 //!    limits apply only to subnet owners.
 //! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms resets their
 //!    emission split to even shares. Raising the minimum nomination unstakes all nominations below it.
-//! 3. On development networks anybody can set any parameter that is not built in, at any time, to any value in its
-//!    range.
+//! 3. On development networks anybody can set any parameter except the built-in constants (`Who::Constant`), at any
+//!    time, to any value in its range.
 //!
 //! Rules for authorities:
 //! 4. Governance appoints the list of authorities and chooses the consensus mode.

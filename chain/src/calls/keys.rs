@@ -3,8 +3,8 @@
 //!
 //! Rules:
 //! 1. A coldkey claims a hotkey without the hotkey's signature, as on the public network. To undo an unwanted claim,
-//!    the hotkey can sign the same call itself. It then becomes its own owner, provided that the claimant has not used
-//!    it.
+//!    the hotkey can sign the same call itself. The hotkey then becomes its own owner, provided that the claiming
+//!    coldkey has not used it (see `is_unused_by`).
 //! 2. Each coldkey has a bounded list of the hotkeys that it owns or stakes to. Other accounts can add to this list by
 //!    transferring stake to the coldkey. They can fill only half of the list, and add only a few hotkeys with root
 //!    stake.
@@ -20,7 +20,8 @@ use crate::ledger::{children::Link, identities::Identity, params::has_waited, st
 use std::collections::BTreeSet;
 
 /// If a coldkey has root stake with this many hotkeys, other accounts cannot give it root stake with another hotkey.
-/// Each root stake has an entry on every subnet, so more could make a swap of the coldkey too large for a block.
+/// Each root stake can have a state entry for its dividends on every subnet. So with more root stakes, a swap of the
+/// coldkey could be too large for a block.
 const MAX_GIVEN_ON_ROOT: usize = 32;
 
 /// If the call adds a hotkey to a coldkey's list of hotkeys, checks that the list has room for it.
@@ -83,7 +84,7 @@ fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) ->
     !has_stake && !has_role && locks::lockers(state, ROOT, hotkey).next().is_none()
 }
 
-/// Sets the hotkey with which the miners of `coldkey` on a subnet stake their incentive.
+/// Sets the hotkey to which the incentive of `coldkey`'s miners on a subnet is staked.
 pub(super) fn set_auto_stake(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -112,7 +113,7 @@ pub(super) fn increase_take(
     let network = params::network(state);
     ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh)?;
     let (last, limit) = (stakes::take_clock(state, hotkey), network.tx_delegate_take_rate_limit);
-    // The public network waits one block longer here than elsewhere.
+    // On the public network, this rate limit lasts one block longer than most others.
     let has_waited = limit == 0 || has_waited(last, now, limit.saturating_add(1));
     ensure(has_waited, CallError::DelegateTxRateLimitExceeded)?;
     stakes::set_take(state, hotkey, take, now);

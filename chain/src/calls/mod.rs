@@ -1,9 +1,8 @@
-//! The calls of accounts. [`dispatch`] is the table of contents: it shows the function of each call.
+//! The calls of accounts. Start reading at [`dispatch`], which routes each call to the function that executes it.
 //!
 //! Rules:
 //! 1. Calls enter through [`dispatch`], after the checks of signature, nonce and fee. A failed call changes nothing.
-//! 2. Every call makes its checks before it changes the state. The checks run in the same order as on the public
-//!    network, so that a call fails with the same error.
+//! 2. The checks of a call run in the same order as on the public network, so that a call fails with the same error.
 
 mod channels;
 mod create;
@@ -96,10 +95,11 @@ fn ensure_sudo(state: &dyn StateRead, origin: &AccountId) -> Result<(), CallErro
     ensure(crate::ledger::governance::governance(state).account == *origin, CallError::BadOrigin)
 }
 
-/// The number of a signer's hotkeys that the constant costs cover.
+/// How many of the signer's hotkeys a call can read at no extra cost (see `entries.rs`).
 pub(crate) const FEW_HOTKEYS: usize = 16;
 
-/// Adds up the costs of entries, and stops counting when the sum is above `most`.
+/// Adds up the extra costs of the state entries that a call touches (see `entries.rs`), and stops counting when the sum
+/// is above `most`.
 struct CostMeter {
     sum: u64,
     most: u64,

@@ -2,9 +2,10 @@
 //!
 //! Rules:
 //! 1. After the start call a subnet's token can be traded, and the subnet emits.
-//! 2. A trim removes the neurons that earned least in the last epoch, the highest UID first among equals. Neurons in
-//!    their immunity period stay, and so do the owner's neurons that are never pruned. Together they must hold less
-//!    than four fifths of the remaining slots. The neurons that stay get new UIDs in their old order.
+//! 2. A trim removes the neurons that earned least in the last epoch. Among neurons that earned the same, the highest
+//!    UID is removed first. Neurons in their immunity period stay, and so do the owner's neurons that are never pruned.
+//!    These two groups together must hold less than four fifths of the remaining slots. The neurons that stay get new
+//!    UIDs in their old order.
 //! 3. A triggered epoch runs `admin_freeze_window` blocks later, so that it surprises nobody. Until then the parameters
 //!    are frozen. A subnet with commit-reveal cannot trigger an epoch, because an early epoch would make commits
 //!    expire.
@@ -72,9 +73,9 @@ pub(super) fn update_symbol(
     Ok(vec![Event::SymbolUpdated { netuid, symbol: symbol.to_owned() }])
 }
 
-/// Makes `hotkey` the owner hotkey of a subnet, which gets the owner's cut. The hotkey must be unowned or belong to the
-/// subnet's owner. Otherwise the owner could have another coldkey's incentive withheld. The rate limit also applies to
-/// governance.
+/// Makes `hotkey` the owner hotkey of a subnet, that is, the hotkey that gets the owner's cut. The hotkey must be
+/// unowned or belong to the subnet's owner. The incentive of an owner hotkey is withheld, so without this check the
+/// owner could deprive another coldkey's miner of its incentive. The rate limit also applies to governance.
 pub(super) fn set_owner_hotkey(
     state: &mut Overlay<'_>,
     now: u64,
@@ -158,7 +159,7 @@ fn survivors(state: &dyn StateRead, netuid: u16, now: u64, max: usize) -> Result
     Ok(uids)
 }
 
-/// Requests an epoch after the freeze window.
+/// Requests an early epoch, which runs `admin_freeze_window` blocks from now (rule 3).
 pub(super) fn trigger_epoch(
     state: &mut Overlay<'_>,
     now: u64,

@@ -14,12 +14,13 @@
 //! 3. The votes on a proposal are counted twice: after `voting_period`, and again `enactment_period` later. The
 //!    proposal must pass both times. Holders can vote until the second count.
 //! 4. After the second count, the block step executes the proposal's calls as [`HOLDERS`], all or none. A block counts
-//!    the votes of at most one proposal. The calls of a proposal, with their entries, can cost at most as much as one
-//!    block.
-//! 5. A coldkey can have one open proposal. If the list of open proposals is full, a new proposal can replace one that
-//!    is not passing: the one whose proposer has the least voice. The new proposer must have more voice. So nobody can
-//!    block the list just by paying deposits.
-//! 6. The deposit is returned if a tenth of the voice has voted, and always in safe mode. Otherwise it is recycled.
+//!    the votes of at most one proposal. The calls of a proposal, including the extra cost of the state entries that
+//!    they touch, can cost at most as much as one block.
+//! 5. A coldkey can have one open proposal. If the list of open proposals is full, a new proposal can replace another.
+//!    Of the proposals that would fail if counted now, it replaces the one whose proposer has the least voice. The new
+//!    proposer must have more voice than that proposer. So nobody can block the list just by paying deposits.
+//! 6. A proposer pays a deposit. It is returned if at least a tenth of the voice has voted, and always in safe mode.
+//!    Otherwise it is recycled.
 //! 7. A veto ends a proposal. But a proposal that only replaces the guardian stays open after a veto, with a higher
 //!    quorum.
 
@@ -33,7 +34,7 @@ use crate::{
     },
 };
 
-/// The maximum number of calls of a proposal, so that none can hide among the others.
+/// The maximum number of calls of a proposal, so that voters do not overlook a harmful call in a long list.
 const MAX_PROPOSED_CALLS: usize = 16;
 
 /// Offers governance to another account. An offer to `origin` itself withdraws the pending offer.
@@ -118,7 +119,8 @@ pub(super) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
 }
 
 /// Checks that `origin` can open a proposal, and ends a weaker proposal if the list is full (rule 5). It compares the
-/// proposers' current voice, because they could have passed one lock from one to the next.
+/// proposers' current voice, not their voice when they proposed. Otherwise several coldkeys could fill the list by
+/// passing a single lock from each proposer to the next.
 fn make_room(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> Result<Option<Event>, CallError> {
     let (voice, open) = (proposals::voice_of(state, origin, now), proposals::open(state));
     ensure(!voice.is_zero(), CallError::NoVoice)?;
@@ -191,8 +193,8 @@ pub(super) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number
     Ok(vec![Event::QuorumRaised { proposal: number, quorum: proposal.quorum() }])
 }
 
-/// Runs in the block step. Counts the holders' voice if a handover waits for it, and ends the phase of the proposal
-/// that is due first.
+/// Runs in the block step. Counts the holders' voice if governance is offered to them and the next count is due (rule
+/// 1). Then counts the votes on the proposal whose count has been due the longest, if there is one (rule 3).
 pub(crate) fn end_phases(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     let (agenda, now) = (proposals::agenda(state), block.number);
     let mut events = Vec::new();
@@ -263,7 +265,8 @@ pub(crate) fn enact(
     })
 }
 
-/// Whether a call could restrict the account of the holders, or end the proposal that is being executed.
+/// Whether a call is forbidden in a proposal, because it could restrict the account of the holders, or end the proposal
+/// that is being executed.
 fn needs_a_key(call: &Call) -> bool {
     matches!(
         call,

@@ -2,8 +2,8 @@
 //!
 //! Rules for safe mode:
 //! 1. Only calls with the flag `Safe` are allowed; governance can also make those with `Governing`. During one safe
-//!    mode, every other account can tip at most [`MAX_URGENT_TIP`] in total. That is enough to enter a full mempool,
-//!    but a thief who is also a block author gains little from it.
+//!    mode, each account except governance can tip at most [`MAX_URGENT_TIP`] in total. That is enough to enter a full
+//!    mempool. But a thief who also builds blocks, and so receives the tips, can take only that much from a stolen key.
 //! 2. Safe mode ends after `safe_mode_duration`. Governance can enter, extend and leave it at any time. The guardian
 //!    can only enter it. After a safe mode, the guardian must wait for as many blocks as that safe mode lasted.
 //!
@@ -17,7 +17,7 @@
 //!    freeze as a disputed swap. Freezing removes the rescuer, so that the rescuer cannot freeze the coldkey again
 //!    after governance has reset it.
 //! 6. A coldkey that freezes itself or makes its announced swap can tip [`MAX_URGENT_TIP`] despite rules 1 and 4,
-//!    because a thief may have used up both limits.
+//!    because a thief may have used up both the tips allowed in safe mode and the guard's allowance.
 
 use super::{prelude::*, swap_coldkey::set_disputed};
 use crate::{
@@ -93,7 +93,8 @@ pub(super) fn within_guard(
     execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
 ) -> CallResult {
     let allowance = guards::guard(state, origin, now).allowance().filter(|_| match call {
-        // Inner calls are checked one by one. An announced swap has already waited as long as removing the guard takes.
+        // Inner calls are checked one by one. An announced swap is exempt, because its delay was long enough to remove
+        // the guard anyway.
         Call::Batch { .. } | Call::DevImpersonate { .. } | Call::SwapColdkeyAnnounced { .. } => false,
         _ => !(call.is_governing() && ensure_sudo(state, origin).is_ok()),
     });

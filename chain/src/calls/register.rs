@@ -6,9 +6,9 @@
 //!    account (matches subtensor).
 //! 2. If `registration_rule` is `interval`, the public network's earlier rule, a registration does not raise the price
 //!    at once. Instead the number of registrations per block and per interval is limited.
-//! 3. Root accepts anybody while it has room, and then only hotkeys with more root stake than its weakest member. If an
-//!    account other than the hotkey or its owner registers it, the hotkey does not lend its stake weight to new subnets
-//!    until its owner opts in.
+//! 3. Root accepts anybody while it has room, and then only hotkeys with more root stake than its weakest member. If a
+//!    hotkey is registered by an account other than itself or its owner, the hotkey does not lend its stake weight to
+//!    new subnets until its owner opts in.
 //! 4. Proof of work needs the network's option `pow_registration` and a subnet with the interval rule, which adjusts
 //!    the difficulty. The hotkey signs and names its owner. The call has no fee, because the hotkey may have no TAO.
 
@@ -26,7 +26,7 @@ pub(super) struct Work {
     pub(super) number: u64,
     /// The nonce that was found.
     pub(super) nonce: u64,
-    /// The seal of block, nonce and hotkey.
+    /// The hash that is computed from the block's hash, the nonce and the hotkey. It must meet the subnet's difficulty.
     pub(super) seal: Hash,
 }
 

@@ -45,7 +45,7 @@ pub(super) fn serve_axon(
     Ok(vec![Event::AxonServed { netuid, hotkey: *origin }])
 }
 
-/// Publishes the Prometheus metrics of the hotkey `origin`.
+/// Publishes the address at which the hotkey `origin` serves Prometheus metrics.
 pub(super) fn serve_prometheus(
     state: &mut Overlay<'_>,
     now: u64,

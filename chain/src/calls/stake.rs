@@ -1,11 +1,12 @@
 //! Staking, unstaking, and burning and recycling stake (staking.md sections 3, 4, 6 and 9).
 //!
 //! Rules:
-//! 1. A trade is simulated before anything moves, and checked in the public network's order.
+//! 1. A trade is simulated before anything moves. Its checks run in the same order as on the public network.
 //! 2. With a limit price, a call first computes how much it can trade within the limit. So an error of that computation
 //!    is reported before other errors.
 //! 3. After an unstake by a nominator, its remaining stake is sold too if it is below the minimum nomination.
-//! 4. A call that trades has a limit price or a minimum result, because the author of a block can trade before it.
+//! 4. A caller can protect a trade with a limit price or a minimum amount to receive. This matters because the author
+//!    of a block can move the price by trading first.
 //! 5. Recycled alpha is subtracted from the subnet's `alpha_out`, and can be emitted again. Burned alpha still counts
 //!    in `alpha_out`, but belongs to nobody.
 
@@ -134,8 +135,9 @@ pub(super) fn remove_stake(
     Ok(events)
 }
 
-/// The checks of unstaking; returns the amount that will be sold. With a limit the amount is not reduced to the
-/// stake, and the subtoken need not be enabled (matches subtensor).
+/// The checks of unstaking; returns the amount that will be sold. Without a limit price, an amount above the stake is
+/// reduced to the stake. With a limit price, such an amount is an error, but the sale is allowed even if
+/// `subtoken_enabled` is off (matches subtensor).
 fn check_remove(
     state: &dyn StateRead,
     now: u64,

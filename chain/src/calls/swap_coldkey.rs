@@ -1,23 +1,25 @@
 //! Swapping a coldkey (peripherals.md section 4).
 //!
 //! Rules:
-//! 1. The coldkey announces the hash of its successor and waits. It pays only for the first announcement.
-//!    `coldkey_swap_reannounce_delay` blocks after the swap became possible, the coldkey can replace or withdraw the
-//!    announcement.
+//! 1. The coldkey announces the hash of its successor and waits. It pays only for the first announcement. The coldkey
+//!    can replace or withdraw the announcement once the swap has been possible for `coldkey_swap_reannounce_delay`
+//!    blocks.
 //! 2. The successor must be unused: it has never staked, and is not a hotkey. But an attacker could block the swap by
 //!    giving stake to the successor or by claiming it as a hotkey. So a used successor is allowed if it has accepted
-//!    this swap, or if it accepts locked stake from everybody. Anybody can announce the same hash, so a swap can fill
-//!    more than half of the successor's list of hotkeys only if the successor has accepted that swap.
+//!    this swap, or if it accepts locked stake from everybody. A stranger could announce the same successor in order to
+//!    fill the successor's bounded list of hotkeys. So a swap may fill more than half of that list only if the
+//!    successor has accepted that swap.
 //! 3. Everything moves: identity, subnets, stakes with their claimed root dividends (watermarks), hotkeys, locks, and
 //!    finally the balance. A successor that is already in use keeps its settings. The old coldkey's guard is removed;
 //!    the successor must set a guard itself.
 //! 4. The swap must fit into one block, which is checked when it is announced. From then on nobody can give stake to
-//!    the coldkey, because others could make the swap too large.
+//!    the coldkey, because additional stakes could make the swap too large.
 //! 5. If a coldkey is stolen, its owner can still sign with it to dispute the thief's announcement. Then nothing moves
 //!    until governance resets the coldkey. Governance can also swap directly.
-//! 6. Nobody can block governance from swapping a frozen coldkey. In such a swap, and in every swap by a proposal of
-//!    the holders, the successor may be in use. If moving the stakes of a frozen coldkey costs more than half a block,
-//!    only the oldest stakes move. The coldkey stays frozen with the other stakes until the next swap.
+//! 6. Nobody can block governance from swapping a *frozen* coldkey, that is, a coldkey whose swap is disputed (rule 5)
+//!    or that was frozen with `freeze_coldkey`. In such a swap, and in every swap by a proposal of the holders, the
+//!    successor may be in use. If moving the stakes of a frozen coldkey costs more than half a block, only the oldest
+//!    stakes move. The coldkey stays frozen with the other stakes until the next swap.
 
 use super::{CostMeter, prelude::*, swap_hotkey::pay};
 use crate::ledger::{
@@ -27,7 +29,7 @@ use crate::ledger::{
     swaps::{Announcement, coldkey_hash},
 };
 
-/// The cost of moving a share to another coldkey.
+/// The cost of moving one stake (a share in a hotkey's pool on one subnet) to another coldkey.
 const PER_SHARE: u64 = 20;
 
 /// The cost of moving the watermark of a stake on one subnet.

@@ -2,17 +2,19 @@
 //!
 //! Rules:
 //! 1. The new hotkey gets the slot of the old hotkey and everything that belongs to the slot: addresses, commits, links
-//!    to children and parents, takes, the role of owner hotkey, the auto-stakes of miners, locks and stake.
-//! 2. On root, the new hotkey also gets the unclaimed root dividends, so it must not have any yet. A candidacy for
-//!    authority ends, because the candidate's node still signs with the old key. A jail term is copied to the new
-//!    hotkey. Stake that can be slashed cannot move.
+//!    to children and parents, takes, the role of owner hotkey, the role of auto-stake hotkey for miners, locks and
+//!    stake.
+//! 2. On root, the new hotkey also gets the unclaimed root dividends, so it must not have root dividends of its own. If
+//!    the stake moves, a candidacy for authority ends, because the candidate's node still signs with the old key. A
+//!    jail term is then copied to the new hotkey. Stake that can be slashed cannot move.
 //! 3. In a swap on all subnets, the new hotkey also gets the owner and the take.
 //! 4. With `keep_stake`, stake and dividends stay with the old hotkey. The old hotkey then keeps its owner, because
 //!    nobody can unstake from a hotkey without an owner.
 //! 5. A swap never raises the take that the stakers pay.
 //! 6. Anybody can register a hotkey on root, stake to it and lock for it. So neither an unwanted slot on root nor the
 //!    stake of other coldkeys may prevent a swap. A swap with `keep_stake` always fits into a block: if there are too
-//!    many locks or links to move, the locks and links on the last subnets stay with the old hotkey.
+//!    many locks or links to move, the locks and links on the subnets with the highest netuids stay with the old
+//!    hotkey.
 //! 7. Swaps cannot fill a staker's list of hotkeys. In a swap on all subnets, the new hotkey replaces the old hotkey in
 //!    that list. In a swap on one subnet, a staker whose list is half full keeps its stake with the old hotkey.
 
@@ -29,10 +31,10 @@ const PER_WATERMARK: u64 = 11;
 /// The cost of moving a lock with its index.
 const PER_LOCK: u64 = 20;
 
-/// The cost of moving a lock on root, which is first stored for the open proposals.
+/// The cost of moving a lock on root. Before such a lock changes, a copy is stored for the votes on open proposals.
 const PER_ROOT_LOCK: u64 = 50;
 
-/// The cost of finding the hotkey with which a miner stakes.
+/// The cost of looking up the auto-stake hotkey of one neuron, which may be the swapped hotkey.
 const PER_NEURON: u64 = 3;
 
 /// The cost of reading a request for children. A swap reads all requests of a subnet.
@@ -63,15 +65,15 @@ impl Swap<'_> {
     }
 }
 
-/// The netuid from which on locks stay with the old hotkey, and the netuid from which on links to parents and children
-/// stay (rule 6). `None` means that all of them move.
+/// What stays with the old hotkey (rule 6). Locks stay on all subnets whose netuid is at least `locks`. Links to
+/// parents and children stay on all subnets whose netuid is at least `links`. `None` means that all of them move.
 #[derive(Clone, Copy, Default)]
 struct Staying {
     locks: Option<u16>,
     links: Option<u16>,
 }
 
-/// Adds the entries that a swap moves to `meter`. A swap that would fail adds nothing.
+/// Charges `meter` for the state entries that a swap moves. A swap that would fail adds nothing.
 pub(super) fn count(
     state: &dyn StateRead,
     now: u64,
@@ -91,7 +93,8 @@ pub(super) fn count(
     }
 }
 
-/// Adds the neurons, locks and links of a swap to an empty `meter`, except those that stay.
+/// Charges `meter`, which must be empty, for the neurons that a swap reads and for the locks and links that it moves.
+/// Returns which locks and links stay with the old hotkey.
 fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostMeter) -> Staying {
     let netuids = swap.netuids(state);
     let mut all = netuids.iter().flat_map(|netuid| locks::lockers(state, *netuid, swap.old).map(|_| *netuid));
@@ -195,8 +198,8 @@ pub(super) fn pay(
     Ok(Event::PricePaid { who: *coldkey, amount: cost })
 }
 
-/// Whether more than `interval` blocks have passed since the last swap. Other rate limits are one block shorter:
-/// exactly `interval` blocks are enough for them.
+/// Whether more than `interval` blocks have passed since the last swap. For most other rate limits, exactly `interval`
+/// blocks are enough.
 fn has_waited(last: Option<u64>, now: u64, interval: u64) -> bool {
     last.is_none_or(|last| now.saturating_sub(last) > interval)
 }
@@ -277,7 +280,8 @@ fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId, replac
     let former = claims::former_stakers(state, old).flatten();
     for coldkey in stakes::holders(state, ROOT, old).chain(former).collect::<BTreeSet<_>>() {
         if !stakes::follow_swap(state, &coldkey, old, new, replaces) {
-            // This stake stays with the old hotkey while the dividends move, so the dividends treat it as unstaked.
+            // This stake stays with the old hotkey while the dividends move, so for the accounting of dividends it
+            // counts as unstaked.
             let stake = stakes::root_stake_of(state, old, &coldkey);
             claims::root_stake_removed(state, old, &coldkey, stake);
         }

@@ -5,8 +5,8 @@
 //! 2. A neuron that sets only a weight for itself needs neither a permit nor a minimum number of entries.
 //!
 //! Rules for commit-reveal, which hides weights until they are too old to be worth copying:
-//! 3. A commit sets the neuron's last update, because the validator chose its weights at that time. A reveal does not
-//!    set it.
+//! 3. The block of a commit is stored as the neuron's last update, because the validator chose its weights at that
+//!    time. A reveal does not change the last update.
 //! 4. A commit can be revealed exactly `reveal_period` epochs later. A reveal removes all older commits of its hotkey;
 //!    a reveal in a batch removes only the commit that it reveals.
 //! 5. Revealed weights pass the checks of open weights, except for the rate limit, which the commit has already passed.
@@ -271,7 +271,8 @@ fn submission(reveal: &Reveal) -> Submission<'_> {
     Submission { uids: &reveal.uids, values: &reveal.values, version_key: reveal.version_key }
 }
 
-/// The commits by hash of one hotkey, as they stand in the current epoch.
+/// The commits that one hotkey has made by hash, divided into those that have expired by the current epoch and the
+/// rest.
 struct Queue {
     /// The hashes of the commits at the front that can no longer be revealed.
     expired: Vec<Hash>,

@@ -113,7 +113,7 @@ outputs! { value;
     [u16; 2], [u128; 6] = value.map(Output::encode).concat();
 }
 
-/// The data of a revert that tools show as this text.
+/// Encodes `text` as the data of a revert, in Solidity's format `Error(string)`, which tools can show.
 pub(super) fn error(text: &str) -> Vec<u8> {
     let mut data = [&ERROR[..], &32u64.encode(), &(text.len() as u64).encode(), text.as_bytes()].concat();
     data.resize(ERROR.len() + 64 + text.len().next_multiple_of(32), 0);

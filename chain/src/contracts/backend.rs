@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. There is no copy of the state. Each call frame is a nested transaction of the [`Overlay`]. So reverting a frame
 //!    also reverts the changes and events of the precompiles that it called.
-//! 2. The engine neither creates nor destroys TAO: fees are paid outside it, and a contract that destroys itself in
-//!    favor of itself leaves its TAO in its account.
+//! 2. The engine neither creates nor destroys TAO: fees are paid outside it, and a contract that self-destructs with
+//!    itself as the beneficiary leaves its TAO in its account.
 //! 3. TAO that is sent to a precompile of the ledger stays with the caller, unless the precompile transfers it.
 
 use super::{Environment, wei};
@@ -31,7 +31,8 @@ use evm::{
 use std::collections::BTreeMap;
 use taonet_subnets::amount::Tao;
 
-/// The code of the ledger's precompiles, which never runs. Solidity does not call an address without code.
+/// A placeholder for the code of the ledger's precompiles. It never runs, but Solidity refuses to call an address
+/// without code.
 const PRECOMPILE_CODE: [u8; 1] = [0xfe];
 
 /// The number of the precompile at an address.
@@ -71,7 +72,8 @@ pub struct Rules {
     pub block_gas: u64,
     pub base_price: u128,
     pub gas_price: u128,
-    /// The gas that the message has for code and new words of storage, besides the gas that its code sees.
+    /// The gas that can pay only for deployed code and new words of storage. The running contract does not see it as
+    /// part of its remaining gas.
     pub reservoir: u64,
     /// Whether gas and amounts follow Ethereum's rules, for its state tests: nothing costs extra, a wei is a unit of
     /// the ledger, and code does not see the existential deposit.
@@ -109,8 +111,8 @@ enum Temporary {
     Destroyed(H160),
 }
 
-/// The lengths of both journals and of the events at the start of a call frame. A revert truncates them to these
-/// lengths.
+/// The lengths of three lists at the start of a call frame: the state's journal, the journal of temporary data, and the
+/// events. A revert truncates the lists to these lengths.
 struct Frame {
     state: usize,
     journal: usize,
@@ -122,14 +124,15 @@ pub(super) struct Backend<'a, 'b> {
     pub(super) environment: Environment,
     /// Why the ledger refused the last transfer that failed.
     pub(super) refusal: Option<CallError>,
-    /// While the engine starts, it sees no code at this address, so that a simulation can be sent from a contract.
+    /// The sender of the message, set only while the engine starts. The engine refuses a sender with code, so it is
+    /// shown no code at this address. This lets a simulation use a contract as its sender.
     pub(super) sender: Option<H160>,
     pub(super) rules: Rules,
     events: Vec<Event>,
     frames: Vec<Frame>,
     temporary: BTreeMap<Temporary, H256>,
     journal: Vec<(Temporary, Option<H256>)>,
-    /// The values before the transaction of all storage words that it has written.
+    /// For each storage word that the transaction has written, the value that the word had before the transaction.
     original: BTreeMap<(H160, H256), H256>,
 }
 

@@ -4,7 +4,8 @@
 //! 1. An instruction costs Ethereum's gas, plus a surcharge if that gas does not cover its time on this chain
 //!    ([`extra_gas`]).
 //! 2. Clearing storage refunds no gas, because it does not make the block faster.
-//! 3. A message pays for its bytes, and for those of its logs, at least at the rate of other transactions.
+//! 3. For each of its own bytes and each byte of its logs, a message pays at least as much as other transactions pay
+//!    for a byte.
 //! 4. Frames are on the heap, so no contract can overflow the stack of a node.
 //! 5. Short values are cached during a message, because the gas of a warm read does not cover a database access.
 
@@ -184,7 +185,8 @@ fn prepay_code(exit: &mut InvokerExit<State<'_>>, backend: &mut Backend<'_, '_>)
     price - prepaid
 }
 
-/// Runs a frame and all that it calls. The engine's own loop drops the output and the gas of a failed message.
+/// Runs a frame and all frames that it calls. This replaces the engine's own loop, which drops the output and the gas
+/// of a failed message.
 fn run_frames<'a, 'b, I>(
     invoker: &I,
     backend: &mut Backend<'a, 'b>,
@@ -199,8 +201,8 @@ where
         >,
 {
     let end = |frame: I::Interpreter, result| {
-        // On a fatal error the engine would also end all callers. A callee could cause that by creating code of an
-        // impossible length.
+        // On a fatal error the engine would also end all callers, and a callee can cause such an error by creating code
+        // of an impossible length. So a fatal error is treated as running out of gas.
         let result =
             if let Err(ExitError::Fatal(_)) = result { Err(ExitException::OutOfGas.into()) } else { result };
         let (state, retval) = frame.deconstruct();
@@ -255,7 +257,8 @@ impl Etable<Backend<'_, '_>> for Instructions {
             return Control::Exit(result);
         }
         if before_store.is_some_and(|gas| gas - machine.state.gasometer.gas64() > GAS_PER_NEW_WORD) {
-            // The engine can add gas to a frame only by merging the unused gas of a callee.
+            // The reservoir repays the extra gas of a new word. The engine can add gas to a frame only by merging the
+            // unused gas of a callee, so the repayment takes that form.
             let repaid = GasometerState::new(backend.take_from_reservoir(GAS_PER_NEW_WORD), false);
             machine.state.gasometer.merge(repaid, MergeStrategy::Revert);
         }
@@ -287,8 +290,8 @@ fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -
         Opcode::BALANCE | Opcode::SELFBALANCE | Opcode::BLOCKHASH => 100,
         Opcode::EXTCODEHASH | Opcode::SSTORE => 200,
         Opcode::EXTCODECOPY => 200 + code(0) / 16,
-        // The engine copies the input, and copies and scans the whole code. The caller pays, so that a callee can
-        // still do as much with the 2,300 gas of a transfer.
+        // The engine copies the input, and copies and scans the whole code. The caller pays for this, so that it takes
+        // nothing from the 2,300 gas that a callee gets with a transfer.
         Opcode::CALL | Opcode::CALLCODE => 500 + (code(1) + length(4)) / 4,
         Opcode::DELEGATECALL | Opcode::STATICCALL => 500 + (code(1) + length(3)) / 4,
         _ => 0,

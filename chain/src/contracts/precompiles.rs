@@ -1,13 +1,14 @@
-//! Precompiles: Ethereum's first four, and those of the ledger with the addresses and signatures of the public network.
+//! Precompiles: Ethereum's first four, and those that give contracts access to the ledger. The ledger's precompiles
+//! have the same addresses and function signatures as on the public network.
 //!
 //! Rules:
 //! 1. A function that changes the ledger makes a call in the name of its direct caller. So it refuses a static call. It
-//!    also refuses a delegated call, because with one a contract could act in the name of its own caller.
-//! 2. Such a function first charges gas for the call and its entries. A function that only reads charges gas for each
-//!    read, and stops reading when the gas runs out.
+//!    also refuses a delegated call, because a delegated call would let a contract act in the name of its own caller.
+//! 2. Such a function first charges gas for the call and for the state entries that the call touches. A function that
+//!    only reads charges gas for each read, and stops reading when the gas runs out.
 //! 3. An error of the ledger becomes a revert, whose text is the error's name, message and remedy.
-//! 4. A precompile of Ethereum or of the public network reverts if this chain does not implement it. A caller could
-//!    mistake an empty success for a valid proof.
+//! 4. A precompile of Ethereum or of the public network reverts if this chain does not implement it. If it succeeded
+//!    with empty output instead, a caller could conclude that its proof had been verified.
 
 use super::{
     abi::{self, Arguments, Output},
@@ -40,7 +41,8 @@ use taonet_subnets::{
     pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
 };
 
-/// The gas of every call of the ledger's precompiles. It also covers the last read, for which the gas may run out.
+/// The base gas of every call of the ledger's precompiles. A value's bytes are charged only after it is read, so this
+/// gas also covers a last read that the caller cannot pay for.
 const BASE_GAS: u64 = 1_000;
 
 /// The gas of a read, without its bytes.
@@ -56,8 +58,8 @@ const QUOTE_GAS: u64 = 2_000;
 const VERIFY_GAS: u64 = 5_000;
 
 /// The gas of listing the stakers of a hotkey, or the stakes of a coldkey. The database also has to skip deleted
-/// entries. Their number differs between nodes, so the gas cannot depend on it. This constant covers as many deleted
-/// entries as a node keeps.
+/// entries. The number of deleted entries differs between nodes, so the gas cannot depend on it. This constant covers
+/// as many deleted entries as a node keeps.
 const LIST_GAS: u64 = 1_000_000;
 
 /// The functions by address and selector.
@@ -100,7 +102,7 @@ fn pay(frame: &mut State<'_>, gas: u64) -> Result<(), CallError> {
     frame.gasometer.record_gas64(gas).map_err(|_| CallError::OutOfGas)
 }
 
-/// Twenty bytes as a word.
+/// Pads twenty bytes with leading zeros to a word of 32 bytes.
 fn word(bytes: &[u8]) -> Vec<u8> {
     [&[0; 12], bytes].concat()
 }
@@ -215,7 +217,7 @@ functions! { state, value;
         read "verify(bytes32,bytes32,bytes32,bytes32)" (message: Hash, key: AccountId, r, s)
             => key.verify_sr25519(&message.0, &signature(state, [r, s])?);
     }
-    // Transfers to accounts that have no address.
+    // Transfers to accounts that have no Ethereum address.
     0x800 {
         write "transfer(bytes32)" (to) => Call::Transfer { to, amount: value };
     }
@@ -272,7 +274,7 @@ functions! { state, value;
         read "getNetworkRegistrationBlock(uint16)" (netuid)
             => subnets::subnet(state, netuid).map_or(0, |subnet| subnet.registered_at);
     }
-    // Neurons. The caller is the coldkey of a registration, and the hotkey of everything else.
+    // Neurons. The caller acts as the coldkey in a registration, and as the hotkey in all other functions.
     0x804 {
         write "burnedRegister(uint16,bytes32)" (netuid, hotkey) => Call::BurnedRegister { netuid, hotkey };
         write "registerLimit(uint16,bytes32,uint64)" (netuid, hotkey, limit)
@@ -385,7 +387,7 @@ fn moving_price(state: &Metered<'_>, netuid: u16) -> U64F64 {
     if netuid == ROOT { U64F64::ONE } else { subnet(state, netuid).moving_price.convert() }
 }
 
-/// The sum of the alpha prices below 1. The public network leaves out the other prices too.
+/// The sum of the alpha prices below 1. Prices of 1 or more are left out, as on the public network.
 fn sum_of_prices(state: &Metered<'_>) -> U64F64 {
     let prices = subnets::states(state).into_iter().map(|(_, subnet)| subnet.pool.price());
     prices.filter(|price| *price < U64F64::ONE).fold(U64F64::ZERO, U64F64::add)

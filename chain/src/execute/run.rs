@@ -4,11 +4,12 @@
 //! 1. Bytes and cost are both limited. The cost of a transaction is the work of its call or the cost of its bytes,
 //!    whichever is higher, plus the cost of the entries that it moves ([`crate::fees::cost_of_entries`]).
 //! 2. Calls without a fee can use at most half of a block, so that transactions with a fee always have the other half.
-//! 3. The entries do not count when the block checks whether a transaction fits. So a proposer never counts entries for
-//!    which nobody pays. The entries of the last transaction can exceed the limit, by less than one block.
-//! 4. After one trade, thousands of waiting transactions can have stakes that are too small to pay their fees. Nobody
-//!    pays for finding that out. So a proposer spends at most the cost of one block on such checks
-//!    ([`calls::cost_of_fee_check`]). After that it reads only a few entries for each waiting transaction.
+//! 3. Whether a transaction fits is decided without the cost of its entries. Counting entries takes time, and so a
+//!    proposer does not count them for a transaction that does not fit and pays no fee. As a result, the entries of the
+//!    last transaction can take the block over its cost limit, by less than the limit itself.
+//! 4. After one trade, thousands of waiting transactions can have stakes that are too small to pay their fees. Checking
+//!    such a transaction takes time, and earns no fee. So a proposer spends at most the cost of one block on such
+//!    checks ([`calls::cost_of_fee_check`]). After that it reads only a few entries for each waiting transaction.
 //! 5. An Ethereum transaction fits only if the block has enough execution gas left for the most that the transaction
 //!    could use.
 
@@ -129,7 +130,8 @@ impl<'a> Run<'a> {
         is_valid
     }
 
-    /// Executes the `first` transactions, then waiting ones until the block is nearly full. Invalid ones take no room.
+    /// Executes the transactions in `first`, and then those from `waiting` until the block is nearly full. Returns the
+    /// transactions that enter the block. Invalid transactions are left out and take no room.
     pub(super) fn keep_transactions(
         &mut self,
         first: Vec<Transaction>,
@@ -171,7 +173,8 @@ impl<'a> Run<'a> {
             .is_some_and(|room| self.transaction(transaction, transaction.id(), room).is_ok())
     }
 
-    /// Executes all transactions, given with their ids. `is_checked` returns whether the signature of a transaction is known to be valid.
+    /// Executes all transactions, given with their ids. `is_checked` returns whether the signature of a transaction is
+    /// known to be valid.
     pub(super) fn all_transactions(
         &mut self,
         all: &[Transaction],
@@ -227,7 +230,8 @@ impl<'a> Run<'a> {
                 Err(error) if must_succeed && entries.units == 0 => {
                     return Err(InvalidTransaction::Call(error));
                 }
-                // An announced coldkey swap is the only call that must succeed and also has entries.
+                // A call that must succeed has failed, but it stays in the block to pay for its entries. Only an
+                // announced coldkey swap gets here.
                 Err(_) if must_succeed => swaps::restart_delay(state, &body.signer, block.number),
                 _ => {}
             }
@@ -286,7 +290,8 @@ impl Used {
 }
 
 impl BlockSpace {
-    /// The room after a transaction without its entries; `None` if it does not fit.
+    /// The room after adding a transaction, not counting the cost of its entries; `None` if the transaction does not
+    /// fit.
     fn after(&self, transaction: &Transaction) -> Option<BlockSpace> {
         let (size, cost) = (transaction.size(), transaction.body.cost());
         let all = self.all.with(size as u64, cost);

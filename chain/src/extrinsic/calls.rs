@@ -100,7 +100,7 @@ pallets! {
         4 set_storage { items: Vec<(Vec<u8>, Vec<u8>)> } => stored(&items)?;
     }
 
-    /// The time of a block; shown as its first extrinsic.
+    /// The time of a block. Nodes show it as the block's first extrinsic, but nobody can submit this call.
     2 Timestamp {
         0 set { now: Compact<u64> } => return Err(Unavailable("Timestamp.set"));
     }
@@ -427,8 +427,8 @@ pallets! {
         4 force_exit {} => Call::LeaveSafeMode;
     }
 
-    /// Encrypted extrinsics. A node decrypts what such a call contains and accepts it as well; the call itself does
-    /// nothing.
+    /// Encrypted extrinsics. A node decrypts the extrinsic inside such a call, and accepts it as a separate
+    /// transaction. The outer call does nothing.
     30 MevShield {
         1 submit_encrypted { ciphertext: BoundedVec<u8> } => Call::Remark { bytes: ciphertext.0 };
     }

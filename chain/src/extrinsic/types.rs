@@ -111,14 +111,14 @@ pub enum MultiSignature {
     Sr25519([u8; 64]),
 }
 
-/// A signed fixed-point number by its raw integer.
+/// A signed fixed-point number, given as its raw bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
 #[allow(missing_docs)]
 pub struct FixedI128 {
     pub bits: i128,
 }
 
-/// An unsigned fixed-point number by its raw integer.
+/// An unsigned fixed-point number, given as its raw bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
 #[allow(missing_docs)]
 pub struct FixedU128 {
@@ -175,7 +175,8 @@ pub struct CommitmentInfo {
     pub fields: BoundedVec<Data>,
 }
 
-/// A list of limited length. Tools wrap its value in another list, as its type demands.
+/// A list of limited length. In the metadata it is a struct with one unnamed field, so tools wrap the list in a second
+/// list.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct BoundedVec<T>(pub Vec<T>);
 
@@ -250,7 +251,8 @@ impl Decode for Data {
     }
 }
 
-/// Stands for `[u8; N]` in the metadata, with little code for each length.
+/// Stands for `[u8; N]` in the metadata. `Data` needs 129 lengths, and this type generates less code for each length
+/// than `[u8; N]` does.
 struct Array<const N: usize>;
 
 impl<const N: usize> TypeInfo for Array<N> {

@@ -109,7 +109,7 @@ impl Genesis {
     ) -> Result<AuthoritySet, GenesisError> {
         if self.consensus == ConsensusMode::Stake {
             for authority in listed.iter() {
-                // This cannot fail: there can be more candidates than authorities.
+                // This cannot fail, because the limit of candidates is higher than the limit of authorities.
                 authorities::add_candidate(state, 0, &authority.id);
             }
         }
@@ -272,7 +272,7 @@ fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Re
     } else {
         return Ok(());
     };
-    Err(GenesisError::new(field, sentence, "Choose an amount between the two limits."))
+    Err(GenesisError::new(field, sentence, "Choose at least the existential deposit, and stay within the maximum supply."))
 }
 
 fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<(), GenesisError> {

@@ -87,13 +87,15 @@ history! {
         clock: Clock,
         /// Its identity.
         identity: Option<SubnetIdentity>,
-        /// The stake weight that hotkeys lend to others, in the order of each child's parents.
+        /// The links by which parents lend stake weight to children. Each child's parents keep the order of this list.
         children: Vec<GenesisChild>,
-        /// How many shares one unit of stake has in a share pool, if rounding has inflated that number; otherwise 0.
+        /// Stakers own shares of a hotkey's stake, and rounding can inflate the number of shares per unit of stake.
+        /// This is the number with which each hotkey starts; 0 if it is not inflated.
         shares_per_unit: u64,
     }
 
-    /// The history of a neuron on another network. Shares are those of the last epoch, in 65,535ths.
+    /// The history of a neuron on another network. The fields from `stake_weight` to `validator_trust` are results of
+    /// the last epoch, in 65,535ths.
     NeuronHistory {
         /// The block of its registration.
         registered_at: u64,
@@ -315,7 +317,7 @@ pub fn changed(
 ) -> ParamTexts {
     let text = |param: &Param| {
         let value = value(param.id)?.clamp(param.min, param.max);
-        // The decimal form of some parameters is rounded. Then the raw integer is written.
+        // If the decimal form of a value is rounded, the raw integer is written instead.
         let shown = Some(param.show(value)).filter(|text| param.parse(text) == Some(value));
         let text = ParamText(shown.unwrap_or_else(|| value.to_string()));
         (usual(param.id) != Some(value)).then(|| (param.name.to_owned(), text))

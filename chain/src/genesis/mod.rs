@@ -27,8 +27,8 @@ use taonet_subnets::amount::{Alpha, Tao};
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use presets::{DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, DevOptions, MainnetOptions};
 
-/// The start of a network. An amount is written either as decimal text, in whole units, or as an integer, in base
-/// units.
+/// The start of a network. An amount in quotes, such as `"1.5"`, is in TAO or alpha. An integer without quotes is in
+/// base units, such as RAO.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Genesis {
@@ -113,7 +113,7 @@ pub struct Timing {
     pub propose_ms: u64,
     /// The timeout for further votes in round 0.
     pub vote_ms: u64,
-    /// What each round adds to the timeouts.
+    /// The time that each further round adds to the timeouts.
     pub round_step_ms: u64,
     /// The longest timeout.
     pub max_timeout_ms: u64,

@@ -45,7 +45,8 @@ pub const DEV_MINERS: [(&str, &str); 5] =
 pub const DEV_NETUID: u16 = 1;
 
 /// The pool of the dev subnet: whole TAO and whole alpha. It is so small that each block moves the price visibly. The
-/// price is above 1, so that root dividends are sold from the start.
+/// price is above 1, because root stakers earn dividends only while the moving prices of all subnets sum to more than
+/// 1.
 const DEV_POOL: (u64, u64) = (5_000, 4_000);
 
 impl Default for DevOptions {
@@ -130,8 +131,8 @@ impl Genesis {
         }
     }
 
-    /// A development network with the accounts, parameters and subnets of the public network's local test network with
-    /// fast blocks, on which the tests of the official SDK and of btcli rely.
+    /// A development network for the tests of the official SDK and of btcli. Those tests were written for subtensor's
+    /// local test network with fast blocks, so this preset has that network's accounts, parameters and subnets.
     ///
     /// Deviations:
     /// - New subnets get TAO emission without a decision of governance, as they did when those tests were written.
@@ -144,7 +145,8 @@ impl Genesis {
             account: sr25519_account(uri),
             balance: Tao::whole(if index < 3 { 1_000_000 } else { 2_000 }),
         };
-        // `taonet` derives a different key than the SDK from `//Alice`, and that key needs TAO for fees.
+        // From `//Alice`, the SDK derives an sr25519 key and `taonet` an ed25519 key. The ed25519 key needs TAO for
+        // fees too.
         let taonet = GenesisAccount { account: dev_account("//Alice"), balance: Tao::whole(1_000) };
         let root_params = texts([
             ("activity_cutoff_factor", 50_000),

@@ -4,9 +4,10 @@
 //! 1. In authority mode governance appoints a list. In stake mode the candidates with most TAO staked on root are
 //!    elected; the power of each is its root stake in RAO. The genesis chooses the mode, and governance can change
 //!    it.
-//! 2. An era has `era_length` blocks. Its last block chooses the next authority set, after it has processed its
-//!    evidence and before anything else. The new set decides blocks from the next height on. Only two changes do not
-//!    wait for the next era: jail, and a list that governance appoints in authority mode.
+//! 2. An era has `era_length` blocks. Its last block chooses the next authority set. This happens after the block's
+//!    evidence is processed, and before the block step and the transactions. The new set decides blocks from the next
+//!    height on. Only two changes do not wait for the next era: jail, and a list that governance appoints in authority
+//!    mode.
 //! 3. An election takes at most `max_authorities` candidates: those with the most root stake that are not jailed.
 //!    Candidates with equal stake are ordered by account. A candidate must have joined by the middle of the era. The
 //!    election counts each candidate's lowest stake during the era, so that nobody is elected with stake borrowed for
@@ -24,18 +25,19 @@
 //!    punishment.
 //! 8. The authority leaves the set at once. After `jail_blocks` it can ask to be freed, and can then be chosen again.
 //!    The last remaining authority is never jailed, because a network without authorities could never be repaired.
-//! 9. The authority loses `jail_burn` of its free balance. In stake mode, its owner also loses the fraction
-//!    `jail_burn_share` of the owner's root stake with it. Both are 0 by default. Nominators lose nothing: they do not
-//!    run the node.
+//! 9. The authority loses `jail_burn` of its free balance. In stake mode, the coldkey that owns the authority also
+//!    loses the fraction `jail_burn_share` of its own root stake with the authority. Both are 0 by default. Nominators
+//!    lose nothing: they do not run the node.
 //! 10. Stake that could be burned cannot be moved ([`is_slashable`]): from the election until the authority's
 //!     misbehavior can no longer be punished.
 //!
 //! Rules for missed slots:
 //! 11. The slot of a height belongs to the proposer of round 0. It is missed if another authority built the block.
-//! 12. Only slots missed in a row count. After `max_missed_slots` the authority is jailed, if more than two thirds of
-//!     the era's initial power remain. A missed slot does not prove that the authority was absent: a third of the power
-//!     can reject a proposer's blocks. Because of the bound, such a minority cannot become a quorum by jailing the
-//!     others. It would need four ninths of the power, and with that much it could stop the network anyway.
+//! 12. Only slots missed in a row count. After `max_missed_slots` the authority is jailed, but only if the other
+//!     authorities have more than two thirds of the era's initial power. A missed slot does not prove that the
+//!     authority was absent: a third of the power can reject a proposer's blocks. Because of the bound of two thirds,
+//!     such a minority cannot become a quorum by jailing the others. It would need four ninths of the power, and with
+//!     that much it could stop the network anyway.
 //! 13. While `max_missed_slots` is 0, nothing is counted.
 //!
 //! Deviation: the public network has only an appointed list of authorities. It has no elections, eras or jail.
@@ -195,8 +197,9 @@ pub(crate) fn set_mode(state: &mut Overlay<'_>, mode: ConsensusMode) {
     ERA.put(state, &(), &era);
 }
 
-/// Adds a candidate in block `number`. Returns the candidate that it replaces, if any; `None` if the list is full of
-/// candidates with at least as much stake.
+/// Adds a candidate in block `number`. Returns `Some(None)` if the list had room, and `Some(Some(other))` if the new
+/// candidate replaces `other`. Returns `None`, and adds nothing, if the list is full of candidates with at least as
+/// much stake.
 pub(crate) fn add_candidate(
     state: &mut Overlay<'_>,
     number: u64,
@@ -223,8 +226,8 @@ pub(crate) fn remove_candidate(state: &mut Overlay<'_>, hotkey: &AccountId) {
     CANDIDATES.remove(state, hotkey);
 }
 
-/// Handles a swapped hotkey: its candidacy ends, because its node has the old key, and the new hotkey gets its jail
-/// term, because the stake moves there.
+/// Handles a hotkey swap. The candidacy of the old hotkey ends, because its node still has the old key. A jail term is
+/// copied to the new hotkey, because the stake moves there.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     remove_candidate(state, old);
     if let Some(jail_term) = jail_term(state, old) {

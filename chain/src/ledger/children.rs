@@ -55,7 +55,7 @@ pub const MAX_PENDING: usize = 256;
 pub struct Pending {
     /// The requested children.
     pub children: Vec<Link>,
-    /// The children are set when the first epoch after this block is due.
+    /// The last block of the cool-down. The request is granted when the subnet's first epoch after that block is due.
     pub cool_down: u64,
 }
 
@@ -156,7 +156,7 @@ pub(crate) fn check(
 
 /// Requests children for `hotkey` in block `now`. They are set after the cool-down, or at once while the subnet's token
 /// is not traded. If the list of requests is full and `hotkey` has too little stake to replace another request, the
-/// call fails. A request for no children is the exception: it then takes effect at once.
+/// call fails. But a request to remove all children does not fail in that case: it takes effect at once.
 pub(crate) fn request(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -176,8 +176,8 @@ pub(crate) fn request(
     Ok(Some(Event::SetChildrenScheduled { hotkey: *hotkey, netuid, block: cool_down, children }))
 }
 
-/// Grants the requests of a subnet whose cool-down is over in block `now`. Requests that became inconsistent are
-/// dropped.
+/// Grants those requests on a subnet that have finished their cool-down by block `now`. Requests that became
+/// inconsistent are dropped.
 pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Vec<Event> {
     let is_started = params::subnet(state, netuid).subtoken_enabled;
     let due: Vec<_> = requests(state, netuid).filter(|(_, one)| one.cool_down < now || !is_started).collect();

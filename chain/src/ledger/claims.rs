@@ -2,10 +2,10 @@
 //!
 //! Rules:
 //! 1. Each (hotkey, subnet) has a rate: the dividends per unit of root stake. It only grows.
-//! 2. Each (subnet, hotkey, coldkey) has a watermark: the part that the staker cannot claim, because it was claimed or
-//!    the stake was not there yet. A staker is owed its root stake times the rate, minus the watermark. When the stake
-//!    changes, the watermark is adjusted so that the owed amount stays the same. A watermark is stored from its first
-//!    change on, even if it is 0.
+//! 2. Each (subnet, hotkey, coldkey) has a watermark: the part that the staker cannot claim, because that part was
+//!    claimed already or was earned before the stake was there. A staker is owed its root stake times the rate, minus
+//!    the watermark. When the stake changes, the watermark is adjusted so that the owed amount stays the same. A
+//!    watermark is stored from its first change on, even if it is 0.
 //! 3. Claimed alpha is sold for root stake or kept as stake, as the coldkey chose ([`RootClaimType`]).
 //! 4. Coldkeys with root stake are in a numbered list of *claimants*. Each block selects a few claimants and claims for
 //!    them. A coldkey is added when it stakes to root or makes a call about claims. It is removed when it unstakes its
@@ -13,8 +13,8 @@
 //!    coldkeys that received root stake by a transfer.
 //! 5. Unclaimed dividends of a dissolved subnet are lost.
 //! 6. As on the public network, unstaking loses a part of the unclaimed dividends, one failing sale stops all claims of
-//!    a coldkey, and accounts without stake can fill the list of claimants. If `payout_rule` is `fair`, none of this
-//!    happens.
+//!    a coldkey, and accounts without stake can fill the list of claimants. If `payout_rule` is `fair`, none of these
+//!    three things happens.
 
 mod pay;
 
@@ -49,11 +49,11 @@ tables! {
 
 pub use crate::call::RootClaimType;
 
-/// The number of shares that the search for claimants reads in a block.
+/// The number of stakes that each block scans in search of new claimants (rule 4).
 const SWEPT_PER_BLOCK: usize = 30;
 
 impl RootClaimType {
-    /// Whether the dividends of a subnet are kept.
+    /// Whether the claimed dividends of a subnet are kept as stake on that subnet, instead of being sold.
     pub fn keeps(&self, netuid: u16) -> bool {
         match self {
             RootClaimType::Swap => false,
@@ -101,7 +101,7 @@ pub fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
 
 /// The coldkeys that unstaked from a hotkey and are still owed dividends. They exist only if `payout_rule` is `fair`.
 /// The iterator has one item for each watermark that it reads, so that callers can count the work. The item is `None`
-/// for all other coldkeys.
+/// if the watermark does not belong to such a coldkey.
 pub(crate) fn former_stakers(
     state: &dyn StateRead,
     hotkey: &AccountId,
@@ -130,8 +130,8 @@ pub fn claimed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: 
 }
 
 /// Credits alpha of a subnet to the root stakers of a hotkey. An amount above their root stake would make the rate far
-/// too high, so the hotkey's owner gets it as stake instead. If `payout_rule` is `fair`, the owner gets only the
-/// excess.
+/// too high, so the hotkey's owner gets the whole amount as stake instead. If `payout_rule` is `fair`, the owner gets
+/// only the part that exceeds the root stake.
 pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
     let rate = ROOT_RATES.read(state, &(*hotkey, netuid));
     // Most neurons earn nothing. Crediting 0 does not need their stake, which saves a read.
@@ -231,7 +231,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     ROOT_CLAIMED.clear(state, &netuid);
 }
 
-/// Removes the first `most` watermarks of a subnet without rates; returns whether there may be more.
+/// Removes the first `most` watermarks of a subnet whose rates were already removed; returns whether there may be more.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     ROOT_CLAIMED.clear_some(state, &netuid, most)
 }
@@ -255,7 +255,8 @@ pub(crate) fn enter(state: &mut Overlay<'_>, coldkey: &AccountId) {
     }
 }
 
-/// Adds a coldkey that made a call about claims. If `payout_rule` is `fair` it must have root stake.
+/// Adds a coldkey that made a call about claims. If `payout_rule` is `fair`, the coldkey is added only if it has root
+/// stake.
 pub(crate) fn enter_by_call(state: &mut Overlay<'_>, coldkey: &AccountId) {
     if !params::network(state).pays_fairly() || has_root_stake(state, coldkey) {
         enter(state, coldkey);
@@ -288,8 +289,8 @@ fn place(state: &mut Overlay<'_>, index: u64, coldkey: &AccountId) {
     CLAIMANT_INDICES.put(state, coldkey, &index);
 }
 
-/// Scans the next few stakes, and adds the coldkeys of those on root to the claimants. After the last stake, the scan
-/// starts again.
+/// Scans the next few stakes. If a stake is on root, its coldkey is added to the claimants. After the last stake, the
+/// scan starts again.
 pub(crate) fn sweep(state: &mut Overlay<'_>) {
     let shares = stakes::shares_after(state, CLAIMANT_SWEEP.get(state, &()).as_ref(), SWEPT_PER_BLOCK);
     shares.iter().filter(|share| share.2 == ROOT).for_each(|share| enter(state, &share.1));

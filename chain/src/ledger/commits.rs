@@ -1,9 +1,10 @@
 //! Committed weights that are not revealed yet (yuma.md sections 10.3 and 10.4).
 //!
 //! Rules:
-//! 1. Commits are stored by mechanism index, like weights. A hotkey has at most [`MAX_OPEN_COMMITS`] commits by hash.
-//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). If that epoch was deferred, the commit belongs to the
-//!    next epoch.
+//! 1. Like weights, commits are stored under the *index* that identifies a mechanism of a subnet (see `epochs.rs`). A
+//!    hotkey has at most [`MAX_OPEN_COMMITS`] commits by hash.
+//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). If the subnet's next epoch is due in that block but
+//!    was deferred, the commit already belongs to that next epoch.
 //! 3. Timelocked commits are stored in one list per epoch, in the order of their arrival. One more entry records which
 //!    lists exist, so that a block with nothing to open reads one key.
 //! 4. A validator's weights do not count for neurons that registered after its oldest open commit ([`oldest_open`]).
@@ -83,7 +84,7 @@ pub fn waiting(state: &dyn StateRead) -> BTreeSet<(u16, u64)> {
     WAITING.read(state, &())
 }
 
-/// The epochs of `waiting` that belong to a mechanism, ascending.
+/// The epochs that the set `waiting` lists for the mechanism with this index, ascending.
 pub(crate) fn epochs_of(waiting: &BTreeSet<(u16, u64)>, index: u16) -> impl Iterator<Item = u64> + '_ {
     waiting.range((index, 0)..=(index, u64::MAX)).map(|(_, epoch)| *epoch)
 }
@@ -115,8 +116,8 @@ pub fn oldest_open(
     times.into_iter().filter_map(oldest).collect()
 }
 
-/// Appends a timelocked commit to the list of a mechanism and an epoch. It was made in `block` and is sealed to
-/// `round`.
+/// Appends a timelocked commit to the list of a mechanism and an epoch. The commit was made in `block`, and cannot be
+/// opened before the beacon reaches `round`.
 pub(crate) fn push_timelocked(
     state: &mut Overlay<'_>,
     (index, epoch): (u16, u64),

@@ -3,11 +3,12 @@
 //! Rules:
 //! 1. The epochs of a subnet are one pure function, [`yuma::mechanisms::epochs`]. This file reads its input and
 //!    stores its output.
-//! 2. Each row of weights or bonds, and each vector, is one value. The key is the netuid, or the mechanism index for
-//!    data that each mechanism has separately. The index of the first mechanism is the netuid.
+//! 2. Each row of weights or bonds, and each vector of results, is stored as one value. Its key begins with the netuid,
+//!    or with the index of a mechanism if each mechanism has its own data. The index of the first mechanism is the
+//!    netuid.
 //! 3. A new neuron starts with nothing. The weights that validators set for the previous neuron with its UID are set to
 //!    zero.
-//! 4. When a subnet is trimmed, everything that is stored by UID moves to the neuron's new UID.
+//! 4. When a subnet is trimmed to fewer neurons, everything that is stored by UID moves to the neuron's new UID.
 
 use super::{children, commits, neurons, params, subnets};
 use crate::{
@@ -54,8 +55,8 @@ impl Mechanism {
     }
 }
 
-/// The results of the last epoch, by UID. Last updates and incentive are those of the first mechanism. Shares are in
-/// 65,535ths.
+/// The results of the last epoch, by UID. The fields `last_update` and `incentive` describe only the first mechanism.
+/// Shares are in 65,535ths.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Vectors {
     /// The block in which weights were last set, or the slot was assigned.
@@ -74,7 +75,7 @@ pub struct Vectors {
     pub dividends: Vec<u16>,
     /// How much of each validator's weights the consensus supports.
     pub validator_trust: Vec<u16>,
-    /// The emitted alpha: the score by which neurons are replaced.
+    /// The alpha emitted to each neuron. In a full subnet, this score decides which neuron is replaced.
     pub emission: Vec<u64>,
 }
 
@@ -104,8 +105,8 @@ pub struct Earnings {
     pub dividend: u64,
 }
 
-/// Runs the epoch of a subnet in a block and distributes some alpha; returns the earnings by UID. The block step takes
-/// this function as a parameter, so that recorded epochs can be replayed.
+/// A function that takes a netuid, a block number and the alpha to distribute, runs the subnet's epoch, and returns the
+/// earnings by UID. The block step takes this function as a parameter, so that recorded epochs can be replayed.
 pub type EpochFunction<'f> = dyn Fn(&mut Overlay<'_>, u16, u64, Alpha) -> Vec<Earnings> + 'f;
 
 /// The results of the last epoch of a subnet.
@@ -197,7 +198,7 @@ pub fn epoch_input(state: &dyn StateRead, netuid: u16) -> (yuma::Subnet, Vec<Vec
     (subnet, ballots)
 }
 
-/// The ballots of a mechanism, by UID. Open commits count only with commit-reveal.
+/// The ballots of a mechanism, by UID. Unrevealed commits are considered only if the subnet uses commit-reveal.
 fn ballots(state: &dyn StateRead, netuid: u16, index: u16, all: &[neurons::Neuron]) -> Vec<Ballot> {
     let rules = params::subnet(state, netuid);
     let oldest = if rules.commit_reveal_enabled {
@@ -393,8 +394,8 @@ pub(crate) fn forget_bonds_to(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     }
 }
 
-/// Keeps the neurons with the UIDs of `kept`, which must be ascending, and renumbers them from 0. Call this before the
-/// subnet's parameters change.
+/// Keeps the data of the neurons whose UIDs are in `kept`, which must be ascending, and renumbers them from 0. Call
+/// this before the subnet's parameters change.
 pub(crate) fn renumber(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     for index in indices(state, netuid) {
         renumber_rows(&WEIGHTS, state, index, kept);

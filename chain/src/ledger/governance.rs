@@ -4,7 +4,8 @@
 //! 1. Exactly one account governs. It is either an ordinary key or [`HOLDERS`], the account of the token holders, which
 //!    acts only through accepted proposals.
 //! 2. The *guardian* is a key that can veto proposals and enter safe mode. The state stores the block in which the
-//!    guardian's term ends, and the block in which safe mode ends. So both end without any action.
+//!    guardian's term ends, and the block in which safe mode ends. So the term and safe mode expire by themselves,
+//!    without a call.
 
 use crate::{
     crypto::AccountId,

@@ -1,15 +1,16 @@
 //! Guards: the daily limit and the rescuer that the owner of a coldkey has chosen. The public network has none.
 //!
 //! Rules:
-//! 1. The limit caps the outflow in any `guard_period` blocks. An amount that leaves counts against the limit for one
-//!    period, rounded up to the next 24th of a period.
+//! 1. The limit caps the outflow in any `guard_period` blocks. An amount that leaves the coldkey counts against the
+//!    limit for one period. That period starts at the next multiple of a 24th of `guard_period`.
 //! 2. The *rescuer* is a second key that can freeze the coldkey. Lowering the limit and naming a first rescuer apply at
 //!    once. Every other change waits for `coldkey_swap_delay` blocks, and a later change replaces a waiting change.
 //! 3. The outflow of a call is measured by comparing the state before and after it, so that the guard covers every
 //!    call. The outflow is the decrease of the coldkey's TAO, free or staked on root, plus the decrease of its alpha on
-//!    each subnet. What a trade brings in is not subtracted, because the thief may control the pool.
-//! 4. Alpha is valued at the highest of its current price, its moving price, and its price whenever the guard was set.
-//!    A thief can quickly lower only the current price.
+//!    each subnet. The proceeds of a trade are not subtracted from the outflow, because a thief who has the coldkey may
+//!    also control the pool.
+//! 4. Alpha is valued at the highest of its current price, its moving price, and its price at each time that the guard
+//!    was set. A thief can quickly lower only the current price.
 
 use super::{
     accounts, params,

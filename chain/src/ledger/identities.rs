@@ -41,7 +41,7 @@ pub const MAX_FIELDS: usize = 3;
 /// The maximum number of bytes of a field.
 pub const MAX_FIELD_BYTES: usize = 512;
 
-/// A shorter commitment counts as this many bytes.
+/// Every commitment counts as at least this many bytes against the limit of its epoch.
 pub const MIN_COUNTED_BYTES: u64 = 100;
 
 impl Identity {

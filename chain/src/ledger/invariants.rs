@@ -4,21 +4,22 @@
 //! 1. All TAO that exists is in accounts, and it is never more than the cap.
 //! 2. Every subnet's account holds at least the TAO reserve of its pool. On root, one alpha is one TAO.
 //! 3. A subnet's `alpha_out` covers the staked, pending and unclaimed alpha, and the protocol's alpha. The exception is
-//!    alpha that `ck_burn` counted as recycled although it was paid.
+//!    alpha that was paid to stakers but also counted as recycled, because of the parameter `ck_burn` (see
+//!    `step/payout.rs`).
 //! 4. The stakes with a hotkey sum to the value of its share pool, up to rounding. The sum can be a few units higher
 //!    after nearly all stakers have left a large pool. It can be lower by the shares that former stakers gave up (see
 //!    `share_pool.rs`).
 //! 5. The UIDs of a subnet have no gaps, and the index from hotkeys to UIDs matches them. Every vector of an epoch has
 //!    an entry for each slot.
 //! 6. An account holds at least the existential deposit.
-//! 7. A coldkey's list of owned hotkeys matches the table of owners. Parent and child store the same link. The index of
-//!    locks and the list of claimants agree with their tables.
+//! 7. A coldkey's list of owned hotkeys matches the table of owners. A parent hotkey and its child hotkey store the
+//!    same link between them. The index of locks and the list of claimants agree with their tables.
 //! 8. Every entry with a netuid in its key belongs to an existing subnet, except the entries that a dissolution keeps
 //!    (registration.md section 9).
-//! 9. The authorities are the accounts with an open term, and none of them is jailed.
+//! 9. The authorities are exactly the accounts whose term as an authority has not ended, and none of them is jailed.
 //! 10. The agenda (the list of proposals) names exactly the stored proposals. The vote totals of an open proposal match
 //!     the votes of its voters. Governance is never offered to the account that already governs. A count of the
-//!     holders' voting power is scheduled exactly while governance is offered to them.
+//!     holders' voting power is scheduled if and only if governance is offered to the holders.
 //!
 //! The checks read every table completely. Tests run them after calls, and simulations after every height.
 
@@ -273,7 +274,7 @@ fn claimant_violation(state: &dyn StateRead) -> Option<Violation> {
     (!holds).then_some(Violation::Claimants { listed, indexed, entries })
 }
 
-/// Entries of subnets that do not exist: one for each table and subnet.
+/// Finds entries of subnets that do not exist, and reports one violation for each table and subnet.
 fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
     let existing: BTreeSet<u16> = subnets::netuids(state).into_iter().collect();
     let mut found = Vec::new();
@@ -286,7 +287,8 @@ fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
     found
 }
 
-/// Whether entries of a dissolved subnet can stay: what the next subnet inherits, and the shares of empty pools.
+/// Whether the table with this prefix may keep entries of a dissolved subnet. The entries that may stay are those that
+/// the next subnet with this netuid inherits, and the shares of empty pools.
 fn outlives(state: &dyn StateRead, prefix: u8, netuid: u16) -> bool {
     let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), CHANNELS.prefix()];
     let shares = [STAKE_POOLS.prefix(), STAKE_SHARES.prefix(), SHARE_ORDER.prefix()];

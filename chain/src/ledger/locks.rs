@@ -4,12 +4,13 @@
 //! 1. A coldkey has at most one lock on a subnet, for one hotkey. The locked alpha is the lock's *mass*, and the
 //!    coldkey cannot unstake it. Over time the lock gives the hotkey *conviction*, a weight that counts for the
 //!    ownership of the subnet.
-//! 2. A lock decays, unless its coldkey made locks on the subnet perpetual. That choice remains when the lock ends.
+//! 2. A lock decays, unless its coldkey has chosen to make its locks on that subnet *perpetual*. That choice remains
+//!    after the lock has ended.
 //! 3. Before a lock changes, it is *rolled*: its mass and conviction are updated to the current block. A lock that has
 //!    decayed to almost nothing (dust) is removed.
 //! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Locked stake keeps its lock and
-//!    its part of the conviction. The transfer fails if the receiver has a lock for another hotkey, or does not accept
-//!    locked alpha.
+//!    its part of the conviction. A transfer of locked stake fails if the receiver has a lock for another hotkey, or
+//!    does not accept locked alpha.
 //! 5. When a hotkey or a coldkey is swapped, its locks move to the new key.
 //! 6. The module `sums` keeps the sum of all locks for each hotkey.
 //! 7. A lock for a subnet's owner hotkey has its full conviction at once. Root is the exception, because conviction on
@@ -163,7 +164,7 @@ pub fn available(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, now: u
     total_alpha(state, netuid, coldkey).saturating_sub(locked(state, netuid, coldkey, now))
 }
 
-/// The part of one `stake` of a coldkey on a subnet that is not locked.
+/// The unlocked part of `stake`, which is the amount of one of the coldkey's stakes on this subnet.
 pub(crate) fn available_of(
     state: &dyn StateRead,
     netuid: u16,
@@ -171,15 +172,15 @@ pub(crate) fn available_of(
     stake: Alpha,
     now: u64,
 ) -> Alpha {
-    // All stakes of the coldkey are added only if it has a lock.
+    // Summing all stakes of the coldkey is necessary only if it has a lock.
     match locked(state, netuid, coldkey, now).is_zero() {
         true => stake,
         false => stake.min(available(state, netuid, coldkey, now)),
     }
 }
 
-/// Checks that the coldkey has `amount` of unlocked alpha on a subnet. `amount` must not be above one of its stakes
-/// there.
+/// Checks that the coldkey has `amount` of unlocked alpha on a subnet. The caller must have checked that one of the
+/// coldkey's stakes on this subnet is at least `amount`.
 pub(crate) fn check_available(
     state: &dyn StateRead,
     netuid: u16,
@@ -257,7 +258,8 @@ pub(crate) fn redirect(
     Some(from)
 }
 
-/// A lock that moves to another hotkey: its conviction is lost if the owner differs.
+/// Returns the lock as it is after a move to another hotkey. Its conviction is lost if the two hotkeys have different
+/// owners.
 fn for_hotkey(state: &dyn StateRead, lock: Lock, from: &AccountId, to: &AccountId) -> Lock {
     let has_same_owner = stakes::owner(state, from) == stakes::owner(state, to);
     Lock { conviction: if has_same_owner { lock.conviction } else { U64F64::ZERO }, ..lock }
@@ -319,7 +321,7 @@ pub(crate) fn transfer(
     Ok(())
 }
 
-/// Checks that the successor of a coldkey accepts its locks.
+/// Checks that the new coldkey of a swap accepts locked alpha, if the old coldkey has any.
 pub(crate) fn check_swap(
     state: &dyn StateRead,
     old: &AccountId,
@@ -330,9 +332,9 @@ pub(crate) fn check_swap(
     ensure(is_accepted, CallError::AccountRejectsLockedAlpha)
 }
 
-/// Moves all locks of a swapped coldkey to the new one, and whether they are perpetual. If both coldkeys have a lock on
-/// a subnet, the locks are merged, and the larger lock determines the hotkey and the mode. Otherwise an attacker could
-/// choose both by giving the new coldkey a tiny lock.
+/// Moves all locks of a swapped coldkey to the new one, together with the choice of whether they are perpetual. If both
+/// coldkeys have a lock on a subnet, the locks are merged, and the larger lock determines the hotkey and whether the
+/// merged lock is perpetual. Otherwise an attacker could choose both by giving the new coldkey a tiny lock.
 pub(crate) fn swap_coldkey(
     state: &mut Overlay<'_>,
     old: &AccountId,
@@ -379,8 +381,8 @@ fn join(
     sums::add(state, &class, &joined);
 }
 
-/// Moves all locks for a swapped hotkey on a subnet to the new one. If the old hotkey is the owner hotkey, the new
-/// hotkey is treated as the owner hotkey. Call this before the subnet's owner hotkey changes.
+/// Moves all locks for a swapped hotkey on a subnet to the new one. If the old hotkey is the subnet's owner hotkey, the
+/// moved locks already get the terms of locks for the owner hotkey. Call this before the subnet's owner hotkey changes.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     let lockers: Vec<AccountId> = lockers(state, netuid, old).collect();
     let before = class(state, netuid, old, false);

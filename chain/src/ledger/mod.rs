@@ -4,8 +4,8 @@
 //! 1. Each module declares its tables at the top, and only that module writes them. [`keys`] lists all tables.
 //! 2. The number of a table never changes: it is the first byte of its keys, and the state root depends on it.
 //! 3. A table marked `counted` has entries for accounts on a subnet. Dissolving the subnet costs a fee for each entry.
-//! 4. Everything about a subnet that changes in every block is stored as one value, and so is each vector of an epoch.
-//!    So an empty block writes at most two keys per subnet: that value and the balance of the subnet's account.
+//! 4. Each vector of an epoch is stored as one value. All data of a subnet that changes in every block is one value
+//!    too. So an empty block writes at most two keys per subnet: that data and the balance of the subnet's account.
 
 pub mod accounts;
 pub mod authorities;

@@ -59,7 +59,8 @@ pub struct Certificate {
 }
 
 impl Certificate {
-    /// Reads the bytes of a certificate: one for the algorithm, then the key. `None` if there are none or too many.
+    /// Decodes a certificate: the first byte names the algorithm, and the rest is the key. Returns `None` if `bytes` is
+    /// empty or too long.
     pub fn read(bytes: &[u8]) -> Option<Certificate> {
         let (algorithm, key) = bytes.split_first().filter(|_| bytes.len() <= MAX_CERTIFICATE_BYTES)?;
         Some(Certificate { algorithm: *algorithm, public_key: key.to_vec() })

@@ -25,13 +25,13 @@ tables! {
 /// they have rate limits like parameters.
 pub(crate) const OWNER_HOTKEY: ParamId = ParamId(900);
 
-/// The key for trims.
+/// The key in `OWNER_CLOCKS` for trimming a subnet to fewer neurons.
 pub(crate) const TRIM: ParamId = ParamId(901);
 
-/// The key for triggered epochs.
+/// The key in `OWNER_CLOCKS` for epochs that the owner triggers.
 pub(crate) const TRIGGER: ParamId = ParamId(902);
 
-/// The key for changes of the emission split among mechanisms.
+/// The key in `OWNER_CLOCKS` for changes of the emission split among mechanisms.
 pub(crate) const SPLIT: ParamId = ParamId(903);
 
 /// What the genesis fixes for the life of a network.
@@ -49,8 +49,8 @@ pub struct Settings {
 
 impl Settings {
     /// The gas that all contracts of a block can spend on execution. It corresponds to a quarter of the slot time,
-    /// because the other nodes execute the block only after the proposer, and several nodes may share a core. A slot
-    /// below 250 ms counts as 250 ms, so that ordinary contracts run on every network.
+    /// because the other nodes can execute the block only after the proposer has executed it, and several nodes may
+    /// share a core. A slot below 250 ms counts as 250 ms, so that ordinary contracts run on every network.
     pub fn execution_gas(&self) -> u64 {
         let micros = self.slot_ms.max(250).saturating_mul(1_000) / 4;
         micros.min(self.limits.block_cost).saturating_mul(GAS_PER_COST)
@@ -63,8 +63,8 @@ impl Settings {
 pub struct Limits {
     /// The maximum number of bytes of transactions in a block.
     pub block_bytes: u64,
-    /// The maximum cost of calls in a block ([`crate::call`]), not counting the extra cost of the entries that the last
-    /// call moves.
+    /// The maximum cost of calls in a block ([`crate::call`]). A block may exceed it by the extra cost of the state
+    /// entries that its last call moves (see `calls/entries.rs`).
     pub block_cost: u64,
     /// The fee for one unit of cost.
     #[serde(serialize_with = "decimal")]
@@ -77,7 +77,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// The gas of a block that contains nothing else.
+    /// The gas that Ethereum transactions can use in a block that contains no other transactions.
     pub const fn block_gas(&self) -> u64 {
         self.block_cost.saturating_mul(GAS_PER_COST)
     }
@@ -89,7 +89,7 @@ impl Limits {
 }
 
 impl Default for Limits {
-    /// One MiB, and about a quarter of a second of work on one core.
+    /// By default, a block holds one MiB of transactions, and about a quarter of a second of work on one core.
     fn default() -> Limits {
         Limits {
             block_bytes: 1024 * 1024,
@@ -126,15 +126,17 @@ pub fn new_subnet(state: &dyn StateRead) -> SubnetParams {
     NEW_SUBNET.get(state, &()).unwrap_or_else(SubnetParams::fresh)
 }
 
-/// Whether a subnet is so close to its epoch that its parameters are frozen for `origin`. A proposal of the holders is
-/// exempt: it has been public for days, and otherwise the subnet's owner could make it fail by moving the epoch.
+/// Whether a subnet is so close to its epoch that its parameters are frozen for `origin`. A governance proposal of the
+/// token holders is exempt: it has been public for days, and otherwise the subnet's owner could make it fail by moving
+/// the epoch.
 pub(crate) fn is_frozen(state: &dyn StateRead, origin: &AccountId, netuid: u16, now: u64) -> bool {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     let window = u64::from(network(state).admin_freeze_window);
     netuid != ROOT && *origin != HOLDERS && clock.counters(subnet(state, netuid).tempo).frozen(now, window)
 }
 
-/// Whether `interval` blocks have passed since block `last`; 0 stands for never.
+/// Whether `interval` blocks have passed since block `last`. Always true if `last` is 0, which means that the action
+/// never happened.
 pub(crate) const fn has_waited(last: u64, now: u64, interval: u64) -> bool {
     last == 0 || now.saturating_sub(last) >= interval
 }

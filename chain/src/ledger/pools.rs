@@ -1,10 +1,10 @@
 //! Trades with a subnet's pool, and how they are accounted for (pools.md section 8, staking.md sections 3 and 4).
 //!
 //! Rules:
-//! 1. A buy raises `alpha_out`, the alpha outside the pool, by the bought alpha. The whole amount counts as staked and
-//!    as volume, fee included (matches subtensor).
-//! 2. A sale lowers `alpha_out` by the sold alpha. It lowers the staked TAO by the proceeds, which also count as
-//!    volume.
+//! 1. A buy raises `alpha_out`, the alpha outside the pool, by the bought alpha. All TAO that the buyer pays, including
+//!    the fee, counts as staked and as volume (matches subtensor).
+//! 2. A sale lowers `alpha_out` by the sold alpha. The proceeds of the sale are subtracted from the total of staked
+//!    TAO, and count as volume.
 //! 3. The pool's TAO is in the subnet's account. A buyer's TAO moves there before the trade, and a seller is paid from
 //!    there.
 //! 4. TAO that the pool does not accept stays with the coldkey, except for a few RAO of rounding.
@@ -50,14 +50,14 @@ pub(crate) struct Position {
 /// The terms of a trade.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Terms {
-    /// The price at which it stops, in RAO per whole alpha.
+    /// The price at which the trade stops, in RAO per whole alpha.
     pub(crate) limit: u64,
     /// Whether the pool's fee is due. Stake that moves between subnets pays it once.
     pub(crate) with_fee: bool,
 }
 
 impl Terms {
-    /// With the fee, up to a limit price.
+    /// The terms of a trade that pays the fee and stops at a limit price.
     pub(crate) const fn up_to(limit: u64) -> Terms {
         Terms { limit, with_fee: true }
     }
@@ -147,9 +147,9 @@ pub(crate) fn stake_into_subnet(
     Ok((alpha_out, Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee }))
 }
 
-/// The part of `amount` that a pool accepts. If the pool leaves less than the existential deposit, that remainder
-/// counts as rounding and also goes to the subnet (matches subtensor). A pool cannot pay out all its alpha, because its
-/// price would then be 0 and limit prices would no longer work.
+/// The part of `amount` that a pool accepts. If the part that the pool does not accept is below the existential
+/// deposit, that part counts as rounding and also goes to the subnet (matches subtensor). A pool cannot pay out all its
+/// alpha, because its price would then be 0 and limit prices would no longer work.
 fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Result<Tao, CallError> {
     let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let Ok(trade) = pool.quote_buy(amount, terms.limit, terms.fee_rate(state, netuid)) else {
@@ -213,8 +213,8 @@ fn unstake(
     Ok(trade)
 }
 
-/// Sells the alpha fee of a sale for the block's author; returns the TAO. Without an author the alpha belongs to
-/// nobody.
+/// Sells the alpha fee of a sale for the block's author; returns the TAO. If the block has no author, the alpha is not
+/// sold and belongs to nobody.
 fn sell_fee(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -231,7 +231,7 @@ fn sell_fee(
     }
 }
 
-/// Pays the TAO fee of a buy to the block's author. Without an author it is burned.
+/// Pays the TAO fee of a buy to the block's author. If the block has no author, the fee is burned.
 fn pay_author(state: &mut Overlay<'_>, block: &BlockContext, netuid: u16, fee: Tao) -> Result<(), CallError> {
     match block.author {
         Some(author) => accounts::transfer(state, &subnet_account(netuid), &author, fee),

@@ -9,8 +9,8 @@
 //! 3. Opening a proposal stores only the total voice of each of the largest delegates. A holder's own lock is stored
 //!    later: just before the lock changes, or when the holder votes. If the holder's hotkey is not among these
 //!    delegates, its voice is added to the total only when the holder votes.
-//! 4. A holder's entries for ended proposals are removed when its entries are next written. So ending a proposal does
-//!    not read any votes.
+//! 4. A holder's stored locks and votes for ended proposals are removed only when something is next stored for that
+//!    holder. So ending a proposal does not read any votes.
 
 use super::{locks, stakes, subnets::ROOT};
 use crate::{
@@ -40,10 +40,11 @@ const MAX_ENDED_PROPOSALS: usize = 16;
 /// The maximum number of hotkeys that are delegates for a proposal. It equals the number of slots on root.
 pub const MAX_DELEGATES: usize = 64;
 
-/// The list of proposals. Unless a phase ends, the block step reads only this entry.
+/// The list of proposals. Unless the voting or waiting phase of a proposal ends, the block step reads only this list,
+/// and no proposal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Agenda {
-    /// The number of the last proposal; the first has 1.
+    /// The number of the newest proposal. Proposals are numbered from 1.
     pub last: u32,
     /// The open proposals, each with the block in which its phase ends.
     pub open: BTreeMap<u32, u64>,
@@ -86,11 +87,12 @@ pub struct Delegate {
     /// Its owner when the proposal was opened. The current owner does not count, because anybody can claim a hotkey
     /// after it was swapped.
     pub owner: Option<AccountId>,
-    /// The voice of its holders that have not voted themselves.
+    /// The total voice of the holders that locked for this hotkey and have not voted themselves.
     pub voice: Tao,
     /// Its vote.
     pub aye: Option<bool>,
-    /// Whether only the owner can change the vote, because the owner has voted itself or is frozen.
+    /// Whether only the owner, and not the hotkey, can change the vote. This is so once the owner has cast the vote
+    /// itself, or was frozen.
     pub only_owner: bool,
 }
 
@@ -103,8 +105,8 @@ pub(super) enum Voter {
         lock: Lock,
         perpetual: bool,
     },
-    /// `is_inherited` marks a vote that came from another coldkey in a swap. This coldkey may not have wanted that
-    /// swap.
+    /// `is_inherited` marks a vote that came from another coldkey in a swap. The receiving coldkey may not have wanted
+    /// that swap, so the vote does not count as its own choice.
     Voted {
         aye: Option<bool>,
         voice: Tao,
@@ -160,8 +162,8 @@ impl Proposal {
         self.direct.into_iter().fold(total(&self.delegates), Tao::saturating_add)
     }
 
-    /// The ayes that it needs: a fifth of the whole voice, or a fifth of `needed` if that is more. After a veto it also
-    /// needs more than half of the whole voice.
+    /// The voice that must vote aye for the proposal to pass: a fifth of the whole voice, or a fifth of `needed` if
+    /// that is more. After a veto, the ayes must also be more than half of the whole voice.
     pub fn quorum(&self) -> Tao {
         let voice = self.voice().units();
         let fifth = voice.max(self.needed.units()).div_ceil(5);
@@ -314,9 +316,9 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
     }
 }
 
-/// Gives the proposal, the delegates and the votes of a swapped coldkey to the new one, so that a thief loses them. If
-/// the new coldkey has voted itself, its vote stays and gains the old coldkey's voice. Otherwise the new coldkey keeps
-/// the larger of the two voices, and the smaller voice can no longer vote.
+/// Gives the open proposals, the delegates and the votes of a swapped coldkey to the new one, so that a thief of the
+/// old coldkey loses them. If the new coldkey has voted itself, its vote stays and gains the old coldkey's voice.
+/// Otherwise the new coldkey keeps the larger of the two voices, and the smaller voice can no longer vote.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let (mut from, mut to) = (voters(state, old), voters(state, new));
     for (number, mut proposal) in open(state) {

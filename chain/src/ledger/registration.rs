@@ -3,7 +3,8 @@
 //!
 //! Rules:
 //! 1. In a full subnet a new neuron replaces the one that earned least. The subnet's owner hotkey is never replaced. If
-//!    pruning selects it, the new hotkey pays the price but gets no slot (matches subtensor).
+//!    the owner hotkey is nevertheless selected for replacement, the new hotkey pays the price but gets no slot
+//!    (matches subtensor).
 //! 2. A proof of work is based on the hash of one of the last [`WORK_WINDOW`] blocks. Each proof pays for only one
 //!    registration.
 //!
@@ -81,7 +82,8 @@ pub(crate) fn choose_slot(state: &dyn StateRead, netuid: u16, now: u64) -> Resul
     place.ok_or(CallError::NoNeuronIdAvailable)
 }
 
-/// Returns the pruning data of each neuron, by UID, and the UIDs of the owner's neurons that are never pruned.
+/// Returns the data that decides which neuron is pruned (replaced), by UID, and the UIDs of the subnet owner's neurons
+/// that are never pruned.
 pub fn pruning_scores(state: &dyn StateRead, netuid: u16) -> (Vec<NeuronSlot>, Vec<u16>) {
     let all = neurons::neurons(state, netuid);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
@@ -163,7 +165,7 @@ pub(crate) fn workable(state: &dyn StateRead, number: u64, now: u64) -> Option<H
     if (1..=WORK_WINDOW).contains(&age) { blocks::recent(state, number, now) } else { None }
 }
 
-/// Whether a seal of work on a block has paid for a registration.
+/// Whether the proof of work with this seal (its hash), based on block `number`, has already paid for a registration.
 pub(crate) fn is_used(state: &dyn StateRead, number: u64, seal: &Hash) -> bool {
     USED_WORK.contains(state, &(number, *seal))
 }

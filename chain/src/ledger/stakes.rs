@@ -1,11 +1,14 @@
 //! Stake: the owners of hotkeys, and what each coldkey staked with them (staking.md sections 1, 2, 7 and 9).
 //!
 //! Rules:
-//! 1. A hotkey exists once a coldkey owns it. A hotkey can leave its owner only if the owner has not used it.
-//! 2. Stake is a share in the pool of (subnet, hotkey): dividends raise the value of the pool and change no share.
+//! 1. A hotkey exists once a coldkey owns it. A hotkey can free itself from its owner only if the owner has not used
+//!    it, for example for stake or for a neuron.
+//! 2. Each hotkey has a *share pool* on each subnet, and a stake is a share in that pool. Dividends raise the value of
+//!    the pool and change no share.
 //! 3. Zero shares and empty pools are not stored.
 //! 4. Decreasing a stake by more than its value does nothing, so callers must check the amount first.
-//! 5. A hotkey without a stored take has the default take, even if `max_delegate_take` is lower.
+//! 5. A hotkey without a stored *take* (the part of dividends that its owner keeps) has the default take, even if
+//!    `max_delegate_take` is lower.
 //! 6. A coldkey has at most [`MAX_HOTKEYS`] hotkeys, owned or staked to, because unstakes, claims and swaps read all
 //!    of them. Only a coldkey swap can give it more.
 
@@ -46,8 +49,8 @@ pub type SharePlace = (AccountId, AccountId, u16);
 /// The default part of dividends that a hotkey's owner keeps: 18 %, in 65,535ths.
 pub const DEFAULT_TAKE: u16 = 11_796;
 
-/// The maximum number of hotkeys of a coldkey: two full subnets of miners, and few enough to read all of them for the
-/// price of a call.
+/// The maximum number of hotkeys of a coldkey. It is enough for the miners of two full subnets, and small enough that a
+/// call can read all of them.
 pub const MAX_HOTKEYS: usize = 512;
 
 /// The coldkey that owns a hotkey.
@@ -83,8 +86,8 @@ pub fn take_clock(state: &dyn StateRead, hotkey: &AccountId) -> u64 {
     TAKE_CLOCKS.read(state, hotkey)
 }
 
-/// The hotkey with which a coldkey's miners on a subnet stake their incentive; `None` if each stakes with itself. A
-/// hotkey without an owner does not count, because nobody could unstake from it.
+/// The hotkey with which a coldkey's miners on a subnet stake their incentive; `None` if each miner stakes with its own
+/// hotkey. A hotkey without an owner does not count, because nobody could unstake from it.
 pub fn auto_stake(state: &dyn StateRead, coldkey: &AccountId, netuid: u16) -> Option<AccountId> {
     AUTO_STAKE.get(state, &(*coldkey, netuid)).filter(|hotkey| owner(state, hotkey).is_some())
 }
@@ -192,7 +195,7 @@ pub fn netuids_of_stake(
     SHARE_ORDER.iter_from(state, &(*hotkey, *coldkey)).map(|((.., netuid), ())| netuid)
 }
 
-/// The coldkeys that have staked with a hotkey, each with the subnets, ascending.
+/// All stakes with a hotkey, each as its coldkey and subnet, ascending.
 pub fn nominations(state: &dyn StateRead, hotkey: &AccountId) -> impl Iterator<Item = (AccountId, u16)> {
     SHARE_ORDER.iter_from(state, hotkey).map(|((_, coldkey, netuid), ())| (coldkey, netuid))
 }
@@ -255,7 +258,7 @@ fn note_staking(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId
     }
 }
 
-/// Makes a hotkey a delegate: stores the default take, unless it has one.
+/// Makes a hotkey a delegate: stores the default take, unless the hotkey already has a stored take.
 pub(crate) fn become_delegate(state: &mut Overlay<'_>, hotkey: &AccountId) {
     if take(state, hotkey).is_none() {
         TAKES.put(state, hotkey, &DEFAULT_TAKE);
@@ -331,9 +334,9 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
     }
 }
 
-/// The claims of all stakers if a subnet were dissolved: coldkey and alpha, by hotkey, then coldkey. A share that is
-/// worth 0 claims one unit of alpha per share, unless `payout_rule` is `fair`. Empty pools are skipped. Both match
-/// subtensor.
+/// The claims of all stakers if a subnet were dissolved: coldkey and alpha, by hotkey, then coldkey. A staker whose
+/// shares are worth 0 claims one base unit of alpha for each share, unless `payout_rule` is `fair`. Empty pools are
+/// skipped. Both rules match subtensor.
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
     let (mut claims, is_fair) = (Vec::new(), params::network(state).pays_fairly());
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
@@ -361,7 +364,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     }
 }
 
-/// Removes the first `most` pools of a subnet without stakers; returns whether there may be more.
+/// Removes the first `most` share pools of a subnet that has no stakers left; returns whether there may be more.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     STAKE_POOLS.clear_some(state, &netuid, most)
 }
@@ -386,8 +389,8 @@ fn put_share(state: &mut Overlay<'_>, key: &ShareKey, share: SafeFloat) {
 }
 
 /// Adds the new hotkey of a swap to a staker's list of hotkeys, and returns whether the list now contains it.
-/// `replaces` is true for a swap on all subnets: then the new hotkey replaces the old hotkey. Otherwise it is added
-/// only if the list is less than half full.
+/// `replaces` is true for a swap on all subnets: then the new hotkey replaces the old hotkey. Otherwise the new hotkey
+/// is added only if the list is less than half full.
 pub(crate) fn follow_swap(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -404,7 +407,8 @@ pub(crate) fn follow_swap(
     true
 }
 
-/// Moves the stakes with a hotkey on a subnet to another hotkey, for the coldkeys that can [`follow_swap`].
+/// Moves the stakes with a hotkey on a subnet to another hotkey, except for the stakers whose list of hotkeys has no
+/// room for the new hotkey ([`follow_swap`]).
 pub(crate) fn move_stakes(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -431,8 +435,8 @@ pub(crate) fn move_stakes(
     }
 }
 
-/// Lowers the take of `new` to that of `old`, and keeps the later of their last changes for the rate limit. Otherwise a
-/// swap would raise the take of the moved stakers without warning.
+/// If `old` has a lower take than `new`, gives that take to `new`. The rate limit then counts from the latest change of
+/// either take. Without this, a swap could make the moved stakers pay a higher take without warning.
 pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let taken = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
     let (lower, clock) = (taken(old), take_clock(state, old).max(take_clock(state, new)));
@@ -441,8 +445,8 @@ pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountI
     }
 }
 
-/// Moves the owner and the take of a swapped hotkey to the new one. A lower take of the new hotkey stays, because it
-/// was promised to its stakers.
+/// Moves the owner and the take of a swapped hotkey to the new one. If the new hotkey already has a lower take, it
+/// keeps that take, which was promised to its stakers.
 pub(crate) fn rename(state: &mut Overlay<'_>, owner: &AccountId, old: &AccountId, new: &AccountId) {
     OWNERS.remove(state, old);
     OWNED.remove(state, &(*owner, *old));
@@ -457,7 +461,7 @@ pub(crate) fn rename(state: &mut Overlay<'_>, owner: &AccountId, old: &AccountId
 }
 
 /// Replaces `old` by `new` as the auto-stake hotkey of coldkeys on a subnet. Only coldkeys with neurons there are
-/// updated, because any coldkey can set an auto-stake hotkey, so the full list has no bound.
+/// updated. Updating all coldkeys would be unbounded work, because any coldkey can set an auto-stake hotkey.
 pub(crate) fn redirect_auto_stake(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
     let neurons = neurons::neurons(state, netuid);
     let coldkeys: BTreeSet<AccountId> =

@@ -1,4 +1,4 @@
-//! Subnets: a record that rarely changes, and one that changes in every block.
+//! Subnets. Each is stored as two records: one that rarely changes, and one that changes in every block.
 //!
 //! Rules:
 //! 1. Netuid 0 is root: it has no market (one alpha is one TAO) and no epochs.
@@ -65,7 +65,7 @@ pub struct SubnetState {
     pub miner_burned: U96F32,
     /// Root's share of the subnet after the last block with emission; for display.
     pub root_proportion: U96F32,
-    /// The block after the start call; `None` before it.
+    /// The block after the one in which the owner started the subnet; `None` if the subnet has not been started.
     pub first_emission_block: Option<u64>,
     /// The alpha that waits for the epoch.
     pub pending: Pending,
@@ -83,7 +83,8 @@ pub struct SubnetState {
     pub clock: Clock,
     /// The price of a registration.
     pub burn: Tao,
-    /// Registrations in this block and in this interval. They limit only root and subnets with the interval rule.
+    /// Registrations in this block and in this interval. They are limited only on root, and on subnets whose
+    /// `registration_rule` is `interval`.
     pub registrations: Registrations,
     /// Totals since the genesis.
     pub totals: Totals,
@@ -121,7 +122,7 @@ pub struct LastBlock {
     pub alpha_in: Alpha,
     /// Alpha for the participants.
     pub alpha_out: Alpha,
-    /// TAO that bought alpha.
+    /// TAO that did not become liquidity, and with which the protocol bought alpha instead.
     pub excess: Tao,
     /// TAO that root's stakers have received for their dividends since that block's emission.
     pub root_sold: Tao,
@@ -204,7 +205,7 @@ pub struct Totals {
     pub registrations_paid: Tao,
     /// The number of epochs that ran.
     pub epochs: u64,
-    /// Alpha that `ck_burn` counted as recycled although it was paid (matches subtensor).
+    /// Alpha that was paid but also counted as recycled, because of the parameter `ck_burn` (matches subtensor).
     pub recycled_and_paid: Alpha,
 }
 
@@ -232,9 +233,9 @@ pub struct Creation {
 /// A dissolution that takes several blocks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Dissolution {
-    /// The TAO that is divided.
+    /// The TAO that is paid out for the subnet's alpha.
     pub pot: Tao,
-    /// The alpha among which it is divided.
+    /// The total alpha among which `pot` is divided.
     pub claims: u128,
     /// The last hotkey whose stake has been added to `claims`; `None` when all stakes have been added.
     pub summed_to: Option<AccountId>,

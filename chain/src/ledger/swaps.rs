@@ -7,8 +7,9 @@
 //!    until governance resets it.
 //! 3. A thief cannot drain the coldkey through fees either: the coldkey's tips are limited, and its calls must succeed
 //!    to enter a block.
-//! 4. There is one exception. A swap that fails after its entries were counted enters the block and pays for the
-//!    counting. Its delay then restarts, so that a thief cannot repeat the failing swap.
+//! 4. Rule 3 has one exception. Before a swap runs, the state entries that it would move are counted (see
+//!    `calls/entries.rs`). A swap that fails after that still enters the block and pays for the counting. Its delay
+//!    then restarts, so that a thief cannot repeat the failing swap.
 
 use crate::{
     call::Call,
@@ -68,7 +69,7 @@ pub fn freezes_signer(state: &dyn StateRead, signer: &AccountId, call: &Call) ->
 /// If `signer` has announced a swap or is frozen, checks that it may still make this call.
 pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Result<(), CallError> {
     match announcement(state, signer) {
-        // Governance must be able to end every dispute, even about itself.
+        // Governance must be able to end every dispute, even a dispute about the swap of its own account.
         Some(pending) if pending.disputed && !matches!(call, Call::ResetColdkeySwap { .. }) => {
             Err(CallError::ColdkeySwapDisputed)
         }
@@ -125,8 +126,8 @@ pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u
     }
 }
 
-/// Forgets the first `most` times of hotkey swaps on a subnet that is being dissolved; returns whether there may be
-/// more.
+/// Forgets when coldkeys last swapped a hotkey on a subnet that is being dissolved, for the first `most` coldkeys;
+/// returns whether there may be more.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most)
 }

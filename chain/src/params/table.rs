@@ -96,7 +96,7 @@ params! {
     3 max_allowed_uids u16 = 256 / 256, 1..=256 Count Subnet Owner(1, 256), Frozen Setting, ValueNotInBounds
         "The number of neuron slots; at least min_allowed_uids and the current number of neurons.";
     4 min_allowed_uids u16 = 64 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "The minimum of max_allowed_uids; less than its value and than the current number of neurons.";
+        "The lowest allowed max_allowed_uids; it must be below max_allowed_uids and the number of neurons.";
     5 max_allowed_validators u16 = 128 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
         "The number of validator permits; not above max_allowed_uids.";
     6 min_non_immune_uids u16 = 10 / 10, 0..=65_535 Count Subnet Root, Open Free, ValueNotInBounds
@@ -134,7 +134,7 @@ params! {
         Owner(1_638, 65_535), Frozen Setting, ValueNotInBounds
         "The highest bond rate of liquid alpha; not below alpha_low, and only while liquid alpha is on.";
     20 alpha_sigmoid_steepness i16 = 1_000 / 1_000, -32_768..=32_767 Hundredths Subnet Owner(0, 32_767), Frozen Setting,
-        ValueNotInBounds "How sharply the bond rate of liquid alpha rises with the distance.";
+        ValueNotInBounds "The steepness of the curve on which liquid alpha moves a bond rate from alpha_low to alpha_high.";
     21 min_burn u64 = 500_000 / 500_000, 0..=999_999_999 Rao Subnet
         Owner(0, 999_999_999), Frozen Setting, ValueNotInBounds
         "The lowest price of a registration; below max_burn.";
@@ -165,9 +165,9 @@ params! {
     32 fee_rate u16 = 33 / 33, 0..=10_000 Part16 Subnet Root, Open Free, FeeRateTooHigh
         "The fee of a trade in the subnet's pool.";
     33 max_registrations_per_block u16 = 1 / 1, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "The limit of registrations on root per block; other subnets are limited by price alone.";
+        "The limit of registrations per block, on root and on subnets whose registration_rule is interval.";
     34 target_registrations u16 = 2 / 2, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "A third of the limit of registrations on root per interval; other subnets are limited by price alone.";
+        "A third of the limit of registrations per interval, on root and under the registration_rule interval.";
     35 rho u16 = 10 / 10, 0..=65_535 Count Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
         "The steepness of an earlier consensus; kept for tools, no rule reads it.";
     36 activity_cutoff u16 = 5_000 / 5_000, 360..=65_535 Blocks Subnet Owner(360, 65_535), Frozen Setting,
@@ -246,7 +246,7 @@ params! {
         ValueNotInBounds "The least lock cost of a subnet.";
     1_014 lock_reduction_interval u64 = 100_800 / 100_800, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free,
-        ValueNotInBounds "Blocks in which the lock cost falls by the last one paid.";
+        ValueNotInBounds "Blocks in which the lock cost of a subnet falls by the amount that was last paid.";
     1_015 network_immunity_period u64 = 1_296_000 / 1_296_000, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free,
         ValueNotInBounds "For how long after its creation a subnet cannot be replaced.";
@@ -280,7 +280,7 @@ params! {
     1_028 maturity_rate u64 = 934_866 / 934_866, 1..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
         ValueNotInBounds "The time constant with which a lock becomes conviction.";
     1_029 coldkey_swap_delay u64 = 36_000 / 36_000, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
-        ValueNotInBounds "Blocks that an announced coldkey swap waits, and so does a looser guard.";
+        ValueNotInBounds "Blocks until an announced coldkey swap is possible, or until looser terms of a guard apply.";
     1_030 coldkey_swap_reannounce_delay u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free, ValueNotInBounds
         "Blocks after the first possible swap before another one can be announced.";
@@ -324,7 +324,7 @@ params! {
     1_054 exact_lock_sums bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether the sums of locks are exact, so that conviction cannot be manipulated; off on the public network.";
     1_060 era_length u64 = 7_200 / 7_200, 1..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
-        ValueNotInBounds "Blocks of an era; in its last one the authorities of the next are chosen.";
+        ValueNotInBounds "Blocks of an era; the last block of an era chooses the authorities of the next era.";
     1_061 max_authorities u16 = 64 / 64, 1..=128 Count Network Root, Open Free, ValueNotInBounds
         "How many candidates an election takes, in stake mode.";
     1_062 min_authorities u16 = 4 / 4, 1..=128 Count Network Root, Open Free, ValueNotInBounds

@@ -186,13 +186,13 @@ pub struct HotkeySubnetInfo {
     pub uid: Option<u16>,
     /// The sum of all stakes with it.
     pub stake: Alpha,
-    /// The part of its parents' dividends that it keeps.
+    /// The part that it keeps of the dividends that it earns with the stake weight of its parents.
     pub childkey_take: u16,
-    /// The hotkeys to which it lends, each with the lent proportion (2^64 - 1 is everything).
+    /// The hotkeys to which it lends stake weight, each with the lent proportion (2^64 - 1 is everything).
     pub children: Vec<Link>,
-    /// The hotkeys that lend to it.
+    /// The hotkeys that lend stake weight to it.
     pub parents: Vec<Link>,
-    /// The children that it requested.
+    /// The children that it has requested, while that change has not taken effect yet.
     pub pending: Option<Pending>,
     /// Its public commitment.
     pub commitment: Option<Commitment>,

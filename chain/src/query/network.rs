@@ -40,7 +40,7 @@ pub struct NetworkInfo {
     pub block_emission: Tao,
     /// The cost of a new subnet in the next block.
     pub lock_cost: Tao,
-    /// The number of subnets without root.
+    /// The number of subnets, not counting root.
     pub subnets: u16,
     /// The account of governance.
     pub sudo: AccountId,
@@ -80,7 +80,7 @@ pub fn at_next_halving(state: &dyn StateRead) -> Overlay<'_> {
 pub struct AuthoritiesInfo {
     /// How the authorities of this era were chosen.
     pub mode: ConsensusMode,
-    /// How those of the next era will be chosen.
+    /// How the authorities of the next era will be chosen.
     pub next_mode: ConsensusMode,
     /// The number of the era.
     pub era: u64,

@@ -21,7 +21,8 @@ use taonet_subnets::{
     yuma::mechanisms::{WHOLE, split_emission},
 };
 
-/// The maximum number of locks that are listed: about 200 kB. Anybody with stake can add a lock.
+/// The maximum number of locks that are listed, which take about 200 kB. The list needs a limit because anybody with
+/// stake can add a lock.
 pub const MAX_LISTED_LOCKS: usize = 1_000;
 
 /// A price of alpha.
@@ -71,7 +72,7 @@ pub struct SubnetInfo {
     pub max_neurons: u16,
     /// The price of a registration.
     pub burn: Tao,
-    /// The part of the emission of each mechanism; empty for root.
+    /// Each mechanism's part of the subnet's emission; empty for root.
     pub mechanism_split: Vec<u16>,
     pub identity: Option<SubnetIdentity>,
     pub pool: PoolInfo,
@@ -100,7 +101,7 @@ pub struct PoolInfo {
     pub alpha_out: Alpha,
     /// The part of `alpha_out` that the protocol bought.
     pub protocol_alpha: Alpha,
-    /// The weight of TAO, in units of 10^-18.
+    /// The weight of the TAO reserve in the weighted pool, in units of 10^-18.
     pub quote_weight: u64,
     /// The current price.
     pub price: Price,
@@ -249,7 +250,8 @@ pub struct NeuronInfo {
     pub incentive: u16,
     /// Its share of the validators' emission.
     pub dividends: u16,
-    /// The last epoch's emission to it, before takes and withholdings.
+    /// The last epoch's emission to it, before takes are deducted and the incentive of the subnet owner's keys is
+    /// withheld.
     pub emission: Alpha,
     /// The block in which its weights were last set.
     pub last_update: u64,

@@ -1,11 +1,11 @@
 //! How customers pay for answers and how miners accept payments, for the simulator and for real processes.
 //!
 //! Rules:
-//! 1. A customer signs a voucher whose total is the last total plus the price. The customer keeps no records: the miner
-//!    shows the last voucher, and the customer checks its own signature on it. So a miner can take at most the price of
-//!    one question without answering.
-//! 2. A miner accepts a voucher only if the channel covers it and is not closing. So the miner can collect every
-//!    voucher that it accepts.
+//! 1. For each question, a customer signs a *voucher* with the total that it has promised the miner so far: the total
+//!    of its last voucher plus the price. The customer keeps no records: the miner shows the last voucher, and the
+//!    customer checks its own signature on it. So a miner can take at most the price of one question without answering.
+//! 2. A miner accepts a voucher only if the *channel* (the customer's deposit for this miner) covers it and is not
+//!    closing. So the miner can collect every voucher that it accepts.
 //! 3. A miner collects shortly before each epoch, and at the latest one tempo after a sale.
 //! 4. Customers and miners ignore vouchers of another branch, that is, vouchers signed before a development network was
 //!    reverted.
@@ -42,13 +42,15 @@ const MAX_PAYERS: usize = 4_096;
 /// A miner collects this many blocks before an epoch.
 const LEAD: u64 = 3;
 
-/// The key with which a neuron pays for answers. Others cannot derive its account from the hotkey's.
+/// The key with which a neuron pays for answers. Others cannot derive this key's account from the account of the
+/// hotkey.
 pub fn customer_key(hotkey: &Keypair) -> Keypair {
     Keypair::from_seed(Hash::of_value(Domain::SEED, &("customer", hotkey.seed())).0)
 }
 
-/// The most that a miner spends on each of its `orders` for one question. `paid` is the price that a customer paid for
-/// the question; `None` for a validator.
+/// The most that a miner spends on each answer that it buys from other miners to answer one question. `orders` is the
+/// number of answers that it buys. `paid` is the price that a customer paid for the question; `None` if a validator
+/// asked it.
 pub fn order_budget(paid: Option<Tao>, orders: usize) -> Tao {
     paid.map_or(Tao::MAX, |paid| Tao::new(paid.units() / orders.max(1) as u64))
 }
@@ -110,8 +112,9 @@ impl ChannelView {
 #[derive(Clone, Debug)]
 pub struct Seller {
     price: Tao,
-    /// The shortest tempo that the miner has seen, because a running notice period may be based on it. It starts at the
-    /// default tempo, which also applies after the subnet is dissolved.
+    /// The shortest tempo that the miner has seen. The miner collects this often, because the notice period of a
+    /// closing channel may be based on that tempo. The initial value is the default tempo, which also applies after the
+    /// subnet is dissolved.
     tempo: u64,
     /// The last voucher of each payer, and the height of the first sale or of the last attempt to collect.
     vouchers: BTreeMap<AccountId, (Voucher, u64)>,
@@ -124,7 +127,8 @@ impl Seller {
         Seller { price: price.unwrap_or(DEFAULT_PRICE), tempo, vouchers: BTreeMap::new() }
     }
 
-    /// The price of an answer, which covers at least the fee of collecting it, and the payer's last voucher.
+    /// Returns the price of an answer and the payer's last voucher. The price covers at least the fee of collecting the
+    /// payment.
     pub fn offer(&self, view: &ChannelView) -> (Tao, Option<Voucher>) {
         let last = self.vouchers.get(&view.channel.payer).map(|(voucher, _)| *voucher);
         (self.price.max(view.minimum()), last.filter(|last| last.branch == view.branch))
@@ -166,7 +170,7 @@ impl Seller {
         self.tempo = self.tempo.min(subnet.tempo);
         let mut payers = Vec::new();
         for (payer, (_, since)) in &mut self.vouchers {
-            // After a revert, `since` can be in the future.
+            // After a development network was reverted, `since` can be in the future.
             if now.abs_diff(*since) >= self.tempo.max(LEAD) || *since < before_epoch && now >= before_epoch {
                 *since = now;
                 payers.push(*payer);

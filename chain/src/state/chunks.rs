@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. A chunk is 64 adjacent buckets of the [tree](super::tree): a subtree. Its hash is that of the subtree's root.
-//! 2. The hashes of all chunks give the state root. So a node that has them from a certified header can check each
-//!    chunk on its own, and knows which peer sent a wrong one.
+//! 2. The hashes of all chunks give the state root. So a node that has checked these hashes against a certified header
+//!    can check each chunk separately, and knows which peer sent a wrong chunk.
 
 use super::tree::{DEPTH, Tree, bucket_of, inner, leaf};
 use crate::crypto::{Domain, Hash};
@@ -26,8 +26,8 @@ pub fn chunk_of(key: &[u8]) -> u16 {
     u16::try_from(bucket_of(&Hash::of(Domain::STATE_KEY, key)) / BUCKETS).unwrap_or(u16::MAX)
 }
 
-/// The hash of a chunk with these entries, in ascending order of their keys; `None` if they are not, or one of them
-/// belongs to another chunk.
+/// The hash of a chunk with these entries; `None` if their keys are not in ascending order, or if an entry belongs to
+/// another chunk.
 pub fn chunk_hash(chunk: u16, entries: &[Entry]) -> Option<Hash> {
     if !entries.is_sorted_by(|a, b| a.0 < b.0) {
         return None;
@@ -44,7 +44,7 @@ pub fn chunk_hash(chunk: u16, entries: &[Entry]) -> Option<Hash> {
     Some(folded(leaves))
 }
 
-/// The state root that follows from the hashes of all chunks; `None` if they are not [`CHUNKS`].
+/// The state root that follows from the hashes of all chunks; `None` if there are not exactly [`CHUNKS`] hashes.
 pub fn root_of(chunks: &[Hash]) -> Option<Hash> {
     (chunks.len() == CHUNKS).then(|| folded(chunks.to_vec()))
 }

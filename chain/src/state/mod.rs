@@ -34,7 +34,7 @@ pub trait StateRead {
         self.scan_from(prefix, prefix)
     }
 
-    /// The entries of [`scan`](StateRead::scan) whose key is not below `from`, which starts with `prefix`.
+    /// The entries of [`scan`](StateRead::scan) whose key is not below `from`. `from` must start with `prefix`.
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_>;
 }
 
@@ -111,7 +111,7 @@ pub struct Overlay<'a> {
 }
 
 impl<'a> Overlay<'a> {
-    /// No changes yet.
+    /// An overlay on `base` that has no changes yet.
     pub fn new(base: &'a dyn StateRead) -> Overlay<'a> {
         Overlay { base, changes: Changes::new(), journal: Vec::new(), depth: 0 }
     }
@@ -168,13 +168,13 @@ impl<'a> Overlay<'a> {
         result
     }
 
-    /// Begins an attempt, and returns the mark with which it must end.
+    /// Begins an attempt, and returns the mark that must be passed to `end`.
     pub(crate) fn begin(&mut self) -> usize {
         self.depth += 1;
         self.journal.len()
     }
 
-    /// Ends the innermost attempt.
+    /// Ends the innermost attempt. Its changes are reverted unless `keeps` is true.
     pub(crate) fn end(&mut self, mark: usize, keeps: bool) {
         self.depth -= 1;
         if !keeps {
@@ -193,7 +193,8 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    /// The changes, without those that change nothing, so that the tree and the store get only real differences.
+    /// The changes, without the writes that leave a key as it was, so that the tree and the store get only real
+    /// differences.
     pub fn into_changes(mut self) -> Changes {
         self.changes.retain(|key, value| self.base.get_ref(key).as_deref() != value.as_deref());
         self.changes

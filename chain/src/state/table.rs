@@ -131,7 +131,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         self.prefix
     }
 
-    /// The raw key of `key`, which a proof is about.
+    /// The bytes under which `key` is stored in the state. Proofs of the state refer to these bytes.
     pub fn raw_key(&self, key: &K) -> Vec<u8> {
         raw_key(self.prefix, key).to_vec()
     }
@@ -163,7 +163,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         state.put(self.raw_key(key), bytes);
     }
 
-    /// Sets the value of a key; a default value is not stored.
+    /// Sets the value of a key, or removes the key if the value is the default.
     pub fn put_or_remove(&self, state: &mut Overlay<'_>, key: &K, value: &V)
     where
         V: Default + PartialEq,
@@ -189,7 +189,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         self.clear_some(state, start, usize::MAX);
     }
 
-    /// Removes the first `most` of those entries; returns whether there were that many.
+    /// Removes the first `most` entries whose key starts with `start`; returns whether there were that many.
     pub fn clear_some(&self, state: &mut Overlay<'_>, start: &impl Key, most: usize) -> bool {
         let raw = raw_key(self.prefix, start);
         let keys: Vec<Vec<u8>> = state.scan(&raw).take(most).map(|(key, _)| key).collect();
@@ -215,7 +215,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
 
     /// All entries whose key is above `key`, in ascending order.
     pub fn iter_after<'s>(&'s self, state: &'s dyn StateRead, key: &K) -> impl Iterator<Item = (K, V)> + 's {
-        // The smallest key above another one of the same length.
+        // Appending a zero byte gives the smallest byte string that sorts after `key`.
         let mut from = self.raw_key(key);
         from.push(0);
         state.scan_from(&[self.prefix], &from).map(|(key, value)| self.entry(&key, &value))
@@ -249,7 +249,7 @@ pub(crate) struct TableInfo {
     pub(crate) name: &'static str,
     /// Reads the subnet out of a raw key; `None` if the keys belong to no subnet.
     pub(crate) subnet: fn(&[u8]) -> Option<u16>,
-    /// Whether each entry is paid for when its subnet is dissolved.
+    /// Whether dissolving a subnet costs a fee for each of its entries in this table.
     pub(crate) is_counted: bool,
 }
 

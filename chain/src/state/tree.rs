@@ -4,20 +4,23 @@
 //! 1. The first [`DEPTH`] bits of a key's hash are the number of its bucket.
 //! 2. A bucket's leaf is the hash of its entries `(key hash, value hash)` in ascending order; an empty bucket is
 //!    [`Hash::ZERO`].
-//! 3. Inner node `i` is the hash of nodes `2i` and `2i + 1`, or [`Hash::ZERO`] when both are; node 1 is the root.
+//! 3. Inner node `i` is the hash of nodes `2i` and `2i + 1`, or [`Hash::ZERO`] if both of them are zero; node 1 is the
+//!    root.
 //! 4. The tree is never stored. It is rebuilt by one scan of the state, so it cannot become corrupt and needs no
 //!    pruning.
-//! 5. A proof is the bucket's entries and one sibling per level; absence is shown by the same entries.
+//! 5. A proof is the bucket's entries and one sibling per level. A key is proven absent if it is not among these
+//!    entries.
 //!
-//! Known limit: an attacker who searches for keys of one bucket makes that bucket slow. Deposits bound the number of
-//! keys.
+//! Known limit: an attacker who searches for keys of one bucket makes that bucket slow. The number of such keys is
+//! limited by the deposits that they cost.
 
 use super::{Changes, StateRead};
 use crate::crypto::{Domain, Hash};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{iter::repeat_n, sync::Arc};
 
-/// Levels below the root; 2^16 buckets keep a bucket near one entry up to 100,000 keys.
+/// The number of levels below the root. With 2^16 buckets, a state of up to 100,000 keys has about one entry per
+/// bucket.
 pub const DEPTH: usize = 16;
 
 const BUCKETS: usize = 1 << DEPTH;
@@ -35,7 +38,8 @@ type Bucket = Arc<[Entry]>;
 /// The commitment to one state. Copies are cheap and independent.
 #[derive(Clone, Debug)]
 pub struct Tree {
-    /// Node `i` of the binary tree at [`place`]; leaves start at `BUCKETS`.
+    /// The nodes of the binary tree. [`place`] gives the position of node `i`. The nodes from `BUCKETS` on are the
+    /// leaves.
     nodes: CowVec<Hash>,
     buckets: CowVec<Bucket>,
 }
@@ -66,9 +70,11 @@ impl Default for Tree {
 }
 
 impl Tree {
-    /// The tree of a whole state, by one scan that keeps only hashes. Equals the [`Tree::preview`] of all entries.
+    /// Builds the tree of a whole state in one scan that keeps only hashes. The result is the same as applying the
+    /// [`Tree::preview`] of all entries to an empty tree.
     pub fn of(state: &dyn StateRead) -> Tree {
-        // One list for each first byte of a key's hash: it is sorted in the cache, and then freed.
+        // The entries are split into lists by the first byte of the key's hash. So each list can be sorted within the
+        // CPU cache, and is freed after its use.
         let mut lists = vec![Vec::new(); 256];
         for (key, value) in state.scan(&[]) {
             let update = hashed(&key, Some(&value));
@@ -102,7 +108,8 @@ impl Tree {
             delta.nodes.push((BUCKETS + bucket, leaf(&entries)));
             delta.buckets.push((bucket, entries));
         }
-        // The changed nodes are a queue, level by level and ascending: each node or pair of siblings adds its parent.
+        // The list of changed nodes serves as a queue, ordered level by level and ascending within a level. For each
+        // node, or pair of siblings, the loop appends the parent.
         let mut next = 0;
         while let Some(&(index @ 2.., node)) = delta.nodes.get(next) {
             let changed = delta.nodes.get(next + 1).filter(|(other, _)| *other == index ^ 1);
@@ -186,13 +193,15 @@ impl Proof {
     }
 }
 
-/// The place of node `index`, at least 1, in the vector: the four levels below a node are stored together. So a path
-/// from the root to a leaf is in four chunks; level by level it would be in thirteen.
+/// The position of node `index` in the vector of nodes; `index` must be at least 1. The four levels below a *top* node
+/// are stored together in one chunk of the vector. So a path from the root to a leaf touches four chunks. If the nodes
+/// were stored level by level, it would touch thirteen.
 pub(super) fn place(index: usize) -> usize {
     let depth = index.ilog2();
     let levels = if depth == 0 { 0 } else { (depth - 1) % 4 + 1 };
     let (top, first) = (index >> levels, 1 << (depth - levels));
-    // The top nodes are those at depths 0, 4, 8 and 12; 1 + 16 + 256 + .. of them are above a depth.
+    // The top nodes are those at depths 0, 4, 8 and 12, and each has one chunk. The top nodes at smaller depths than
+    // `top` number 1 + 16 + 256 + .., which is `(first - 1) / 15`.
     let chunk = (first - 1) / 15 + (top - first);
     chunk * CHUNK + (1 << levels) + index % (1 << levels)
 }
@@ -239,7 +248,7 @@ struct CowVec<T> {
 }
 
 impl<T: Clone> CowVec<T> {
-    /// At least `length` elements, all equal to `value`, in one chunk that all places share.
+    /// A vector of at least `length` elements, all equal to `value`. All its chunks share one allocation.
     fn filled(length: usize, value: T) -> CowVec<T> {
         let chunk: Chunk<T> = repeat_n(value, CHUNK).collect();
         let group: Group<T> = repeat_n(chunk, GROUP).collect();

@@ -5,8 +5,9 @@
 //!    by one in ascending order.
 //! 2. The block's *credit* holds its new TAO. This TAO moves to a subnet's account first, and only then counts in the
 //!    subnet's pool. TAO that cannot be placed, or belongs to no subnet, stays in the credit.
-//! 3. An injection has three steps. The pool's weights are adjusted for the new liquidity. The *excess*, the TAO that
-//!    does not become liquidity, buys alpha at the old reserves. Then the liquidity is added to the reserves.
+//! 3. An *injection* puts a subnet's TAO and new alpha into its pool, in three steps. The pool's weights are adjusted
+//!    for the new liquidity. The *excess*, the TAO that does not become liquidity, buys alpha at the old reserves. Then
+//!    the liquidity is added to the reserves.
 //! 4. After all injections, each subnet's alpha is set aside for its participants.
 //!
 //! The rules of sharing and injecting are parameters, so that earlier blocks of the public network can be replayed:
@@ -101,8 +102,8 @@ fn injection_rule(network: &NetworkParams) -> InjectionRule {
     }
 }
 
-/// Adds the flows since the last block to the averages of subnets that emit, and resets them. Only the flow rule
-/// needs this; under the others the flows just grow.
+/// For each subnet that emits, adds its TAO flows since the last block to its averages, and resets the flows. Only the
+/// share rule `flow` needs this. Under the other rules, the flows are never reset.
 fn average_flows(live: &mut [LoadedSubnet], network: &NetworkParams) {
     for LoadedSubnet { subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
         let user = std::mem::take(&mut subnet.user_flow);
@@ -152,8 +153,9 @@ fn inject(
     observer.note(StepEvent::Placed { netuid: live.netuid, tao_in, alpha_in, spent, bought, refused });
 }
 
-/// Buys alpha for the protocol; returns the spent TAO, the bought alpha and the refused TAO, which stays in the
-/// subnet's account. Under the injection rule `block_emission`, the bought alpha is recycled.
+/// Buys alpha for the protocol; returns the spent TAO, the bought alpha, and the TAO that the pool refused to trade.
+/// The refused TAO stays in the subnet's account. Under the injection rule `block_emission`, the bought alpha is
+/// recycled.
 fn chain_buy(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,

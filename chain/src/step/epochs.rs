@@ -5,16 +5,18 @@
 //! 1. Subnets are checked in ascending order. A limited number of epochs runs in a block; the other epochs are deferred
 //!    to the next block. A subnet on which a hotkey holds two slots skips its epoch.
 //! 2. Every subnet that runs an epoch takes its pending alpha before any subnet pays out.
-//! 3. When a subnet runs an epoch, and is older than a year, its owner may change. The sum of all conviction must reach
-//!    a tenth of the subnet's `alpha_out`. The coldkey of the hotkey with the most conviction becomes the owner; in a
-//!    tie, the hotkey that sorts last wins. That hotkey becomes the owner hotkey, and is registered if it has no slot.
+//! 3. When a subnet that is older than a year runs an epoch, it may get a new owner. For that, the sum of all
+//!    *conviction* (the weight that hotkeys gain from locked stake) must reach a tenth of the subnet's `alpha_out`. The
+//!    coldkey of the hotkey with the most conviction becomes the owner; in a tie, the hotkey that sorts last wins. That
+//!    hotkey becomes the owner hotkey, and is registered if it has no slot.
 //!
 //! Rules for timelocked weights:
 //! 4. A commit is opened exactly `reveal_period` epochs after the epoch in which it was made. Commits are opened in the
-//!    order of their arrival, and older commits are removed. So with a period of 1, a commit is opened in the block
-//!    that runs the next epoch, and counts in that epoch. If a subnet's epoch will be deferred, its commits wait too.
-//! 5. A commit sealed to a later round waits for the next block. A commit that does not open, is malformed, names
-//!    another hotkey, or fails the checks of weights is removed.
+//!    order of their arrival. Commits from even earlier epochs are removed unopened. So with a period of 1, a commit is
+//!    opened in the block that runs the next epoch, and counts in that epoch. If a subnet's epoch will be deferred, its
+//!    commits wait too.
+//! 5. A commit that is sealed to a round that the beacon has not reached yet waits for the next block. A commit that
+//!    does not open, is malformed, names another hotkey, or fails the checks of weights is removed.
 
 use super::LoadedSubnet;
 use crate::{
@@ -46,8 +48,9 @@ use taonet_subnets::{
 /// The number of blocks after its creation in which a subnet cannot change its owner: a year of 365.25 days.
 pub(super) const SAFE_BLOCKS: u64 = 2_629_800;
 
-/// The maximum number of timelocked commits that a block opens on subnets without an epoch in it; the others wait for
-/// the next block. Otherwise the commits of all subnets could be sealed to one round, whose block would take seconds.
+/// The maximum number of timelocked commits that a block opens on subnets that run no epoch in that block. The other
+/// commits wait for the next block. Without this limit, the commits of all subnets could be sealed to one round of the
+/// beacon, and the block of that round would take seconds.
 const MAX_OPENED_LATE: usize = 256;
 
 /// An owner can change only if the sum of all conviction reaches `alpha_out / QUORUM`.

@@ -25,8 +25,9 @@ pub enum StepEvent {
     Ruled { shares: ShareRule, injection: InjectionRule },
     /// The terms of a subnet were computed from these inputs.
     Offered { netuid: u16, candidate: Candidate, input: TermsInput, terms: Terms },
-    /// `tao_in` and `alpha_in` became liquidity. For `spent` TAO the chain `bought` alpha. The pool refused to trade
-    /// `refused` TAO, which stays in the subnet's account.
+    /// `tao_in` and `alpha_in` became liquidity. The chain also bought alpha: `spent` is the TAO that it paid, and
+    /// `bought` is the alpha that it got. `refused` is TAO that the pool did not trade, which stays in the subnet's
+    /// account.
     Placed { netuid: u16, tao_in: Tao, alpha_in: Alpha, spent: Tao, bought: Alpha, refused: Tao },
     /// The alpha of a subnet was set aside for its participants.
     SetAside { netuid: u16, emission: Alpha, accrual: Accrual },
@@ -39,8 +40,8 @@ pub enum StepEvent {
     /// A hotkey earned a dividend. `earned` is the dividend after sharing with parents, with the stake that earned it.
     /// `dividends` is the payment for its alpha and for its root stake.
     Earned { netuid: u16, hotkey: AccountId, earned: Earned, dividends: Dividends },
-    /// Alpha was recycled because dividends were shared between keys of different owners. This is in addition to the
-    /// alpha for the epoch, all of which is paid.
+    /// Alpha was recycled because dividends were shared between keys of different owners. The amount is not taken from
+    /// any payment: all alpha of the epoch is still paid.
     Recycled { netuid: u16, amount: Alpha },
     /// Alpha was paid. `hotkey` is the hotkey that earned it, if any.
     Paid { netuid: u16, payment: Payment, hotkey: Option<AccountId>, amount: Alpha },
@@ -56,7 +57,7 @@ pub enum Payment {
     OwnerCut,
     /// The incentive of a miner, as stake of its owner.
     Incentive,
-    /// Incentive withheld from the owner's own keys: recycled, or burned.
+    /// Incentive withheld from the subnet owner's own keys: recycled, or burned.
     Withheld { recycled: bool },
     /// A validator's take of its dividends, as stake of its owner.
     Take,

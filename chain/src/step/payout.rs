@@ -2,19 +2,19 @@
 //!
 //! Rules, in the order of the payments:
 //! 1. The owner gets the owner's cut, as stake with the owner's hotkey.
-//! 2. A miner's coldkey gets the incentive as stake with the miner's hotkey, or with the hotkey that their coldkey
-//!    chose. The incentive of the owner's own keys is withheld, and recycled or burned.
+//! 2. A miner's coldkey gets the incentive as stake with the miner's hotkey, or with another hotkey that the coldkey
+//!    chose. The incentive of the subnet owner's own keys is withheld, and recycled or burned.
 //! 3. Validators get their take as stake. The rest of the dividend raises the value of every stake with the validator.
 //!    If the validator has no stakers, its next staker gets that rest (matches subtensor). If `payout_rule` is `fair`,
-//!    its owner gets the rest instead.
+//!    the validator's owner gets the rest instead.
 //! 4. The same holds for root dividends, except that the rest becomes claimable by root's stakers of the validator.
 //!
 //! Rules for child keys (emission.md section 8.2):
-//! 5. The dividend of a hotkey is first shared with its parents. The shares only determine how the validators' alpha is
-//!    divided; all of it is paid. But `ck_burn` counts some of the paid alpha as recycled, so stakers can own more
-//!    alpha than `alpha_out` (matches subtensor).
-//! 6. Neurons without a dividend take part too. So every hotkey gets a stored rate of root dividends, even if the rate
-//!    is 0.
+//! 5. The dividend of a hotkey is first shared with its *parents*, the hotkeys that lend it stake weight. The shares
+//!    only determine how the validators' alpha is divided; all of it is paid. But the parameter `ck_burn` counts some
+//!    of the paid alpha as recycled, so stakers can own more alpha than `alpha_out` (matches subtensor).
+//! 6. Neurons without a dividend go through the same payments, with an amount of 0. So every hotkey gets a stored rate
+//!    of root dividends, even if the rate is 0.
 
 use super::{Payment, StepEvent, StepObserver};
 use crate::{

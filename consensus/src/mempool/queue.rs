@@ -10,10 +10,10 @@ pub(super) struct Entry {
     pub(super) id: Hash,
     /// The bytes that the transaction takes in memory.
     pub(super) size: usize,
-    /// Tip in RAO per 1,024 bytes; 0 for free calls. Validators have no TAO for tips, so tips must not delay their
-    /// calls.
+    /// The tip in RAO per 1,024 bytes. It counts as 0 for free calls: validators have no TAO for tips, so other free
+    /// calls must not get ahead of theirs by tipping.
     pub(super) tip_per_kib: u64,
-    /// Whether it is a small free call of a neuron.
+    /// Whether it is a small free call of a neuron, which a full pool keeps (rule 8 of the mempool).
     pub(super) is_protected: bool,
     /// Whether a block with enough room would take the transaction before it expires, so that its tip is really paid.
     pub(super) will_pay: bool,
@@ -53,17 +53,18 @@ impl Entry {
     }
 }
 
-/// The value of an account's waiting transactions. In a full pool the lowest rank loses its last transaction.
+/// The value of an account's waiting transactions. In a full pool, the account with the lowest rank loses its last
+/// transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
     /// Whether no nonce is missing. Transactions after a gap cannot enter a block, so their tips cost nothing.
     is_gapless: bool,
-    /// Whether its only transaction is a small free call of a neuron.
+    /// Whether the account's only transaction is a small free call of a neuron.
     is_protected: bool,
     /// Whether [`Entry::will_pay`] holds for all of the account's transactions.
     will_pay: bool,
-    /// The lowest of their tips. A high tip on a later transaction does not count, because the earlier ones must enter
-    /// a block first.
+    /// The lowest tip among the account's transactions. A high tip on a later transaction does not count, because the
+    /// earlier ones must enter a block first.
     tip_per_kib: u64,
     /// If everything else is equal, the account with the most transactions ranks lowest.
     count: Reverse<usize>,
@@ -106,7 +107,8 @@ impl Rank {
 /// A transaction that a block could take next; the greatest is the best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Next {
-    /// For a call that goes before all tips (rule 8): how many blocks it has waited too long. Otherwise 0.
+    /// For a neuron's free call that goes before all tips (rule 8 of the mempool), the number of blocks by which it is
+    /// overdue. For all other transactions, 0.
     pub(super) overdue: u64,
     pub(super) tip_per_kib: u64,
     /// How many transactions of its account come before it.

@@ -85,7 +85,8 @@ impl<S: Store> Replica<S> {
         match entry {
             LogEntry::Observing => {}
             LogEntry::Joined => {
-                // This entry must be durable: after a restart, `Config::trust_empty` may no longer be set.
+                // This entry must be durable. It may be all that lets the node vote after a restart, when
+                // `Config::trust_empty` may no longer be set.
                 self.must_sync = true;
                 self.guard = DoubleSignGuard::MayVote;
                 self.current.agreement.join(self.me);
@@ -280,13 +281,13 @@ impl<S: Store> Replica<S> {
         self.outgoing.push(Outgoing::Halted { height: self.height(), reason });
     }
 
-    /// The double sign guard for the height after `head`, and the log that this height begins with.
+    /// Returns the double sign guard for the height after `head`, and the first entries of that height's log.
     pub(super) fn next_guard(&self, head: &Head) -> (DoubleSignGuard, Vec<LogEntry>) {
         let guard = self.guard_after(head);
         (guard, if guard.is_open() { Vec::new() } else { vec![LogEntry::Observing] })
     }
 
-    /// Enters the height after `head`. `settled` is the block at the head, unless the head came with a snapshot.
+    /// Enters the height after `head`. `settled` is the block at the head; `None` if the head came with a snapshot.
     pub(super) fn enter(
         &mut self,
         head: Head,

@@ -33,7 +33,7 @@ use taonet_chain::{AccountId, Vote, VoteKind, keys::DevKey, ledger::params::sett
 pub enum MiningError {
     /// The network is not a development network.
     NotDevelopment,
-    /// The next height may start, or has started. Mining could create a second block at the same height.
+    /// The next height is allowed to start, or has started. Mining could create a second block at the same height.
     InProgress,
     /// The keys have two thirds of the power or less.
     NoQuorum,
@@ -107,8 +107,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Mines one block (rule 3) in a step of its own. Call [`Replica::finish_mining`] after the last one. On an error
-    /// nothing has changed.
+    /// Mines one block (rule 3) in a step of its own. Call [`Replica::finish_mining`] after the last block of a series.
+    /// On an error nothing has changed.
     pub fn mine(&mut self, wall: Time, keys: &[DevKey], out: &mut Vec<Outgoing>) -> Result<(), MiningError> {
         self.check_mining(keys)?;
         self.advance_clock(wall);

@@ -5,8 +5,8 @@
 //! 2. Messages for the next height are kept, but only for its rounds 0 and 1, which is enough for a peer that is a
 //!    little faster. These messages are not forwarded, because the authorities of that height are not known yet.
 //! 3. One vote per authority, kind and round is kept, and one proposal per authority and round. Until the authorities
-//!    of the next height are known, the replica assumes that they do not change. A proposal is dropped if its author
-//!    turns out not to be the proposer.
+//!    of the next height are known, the replica assumes that they are the same as the current authorities. A proposal
+//!    is dropped if its author turns out not to be the proposer.
 
 use super::Replica;
 use crate::{
@@ -192,7 +192,8 @@ impl<S: Store> Replica<S> {
             return Acceptance::Ignore;
         }
         match self.check_proposal(&proposed) {
-            // Its polka may be valid for the authorities of the next height.
+            // The polka has no quorum among the current authorities, but may have one among those of the next height.
+            // So the sender is not blamed.
             Err(Misbehavior::Proposal) if is_consistent(&proposed) => {}
             Err(misbehavior) => return Acceptance::Reject(misbehavior),
             Ok(()) => drop(self.next.proposals.insert(key, proposed)),
@@ -240,7 +241,7 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Whether a proposal fits its block and its polka, without regard to the authorities.
+/// Whether a proposal matches its block and its polka. This does not check who the authorities are.
 fn is_consistent(proposed: &ProposedBlock) -> bool {
     let ProposedBlock { proposal, block } = proposed;
     block.id() == proposal.value && block.is_whole() && has_consistent_polka(proposal)

@@ -21,11 +21,12 @@ use crate::{
 use std::collections::BTreeSet;
 use taonet_chain::{AuthoritySetChange, LightChain, LightError, state::tree::Tree};
 
-/// The lowest average speed of a server, in bytes per millisecond. Otherwise a server that sends one chunk just before
-/// each timeout could delay this node for half an hour.
+/// The lowest average speed that a server must reach, in bytes per millisecond. Without this limit, a server that sends
+/// one chunk just before each timeout could delay this node for half an hour.
 const MIN_BYTES_PER_MS: u64 = 64;
 
-/// How long a server may be slower: its first responses are small, and this node may be busy for a while.
+/// The time that a server gets in addition to what [`MIN_BYTES_PER_MS`] allows, because its first responses are small,
+/// and this node may be busy for a while.
 const SLOW_START_MS: Time = 10_000;
 
 /// A snapshot that is being received.
@@ -41,7 +42,7 @@ pub(super) struct Restore {
     /// The height of this node's head when the restore began; `None` if the verification starts at the trusted header
     /// instead.
     start: Option<u64>,
-    /// The verified changes of authorities since then.
+    /// The changes of authorities that this restore has verified so far.
     set_changes: Vec<AuthoritySetChange>,
     /// The missing chunks; `None` until the header is verified.
     missing: Option<BTreeSet<u16>>,
@@ -108,7 +109,8 @@ impl Restore {
         for set_change in set_changes.into_iter().take_while(|set_change| set_change.height() < end) {
             let verified = match (&mut self.light, config.trust) {
                 (Some(light), _) if set_change.height() <= light.height() => continue,
-                // Otherwise a server could send every header of the chain.
+                // Headers that change no authorities are skipped. Otherwise a server could delay this node by sending
+                // every header of the chain.
                 (Some(_), _) if !changes_authorities(&set_change.certified.header) => continue,
                 (Some(light), _) => light.apply(&set_change),
                 (light @ None, Some((height, id))) if set_change.height() == height => {

@@ -14,7 +14,8 @@ use taonet_chain::{
     AuthorityId, AuthoritySetChange, CommittedBlock, Network, Vote, VoteKind, state::Changes,
 };
 
-/// The bytes that the rate limit counts when a block is read only for its header: a sixteenth of the longest block.
+/// When a request makes this node read a block only for its header, the peer's rate limit is charged this many bytes.
+/// This is a sixteenth of the longest block.
 const BLOCK_READ_BYTES: usize = 64 * 1024;
 
 /// Requested blocks that a peer sent. Each step executes one of them.
@@ -144,7 +145,8 @@ impl<S: Store> Replica<S> {
             return;
         }
         let (height, heartbeat) = (self.height(), timing::heartbeat(&self.config.timing));
-        // During the first heartbeat of a height, this node will probably decide the block without help.
+        // During the first heartbeat interval of a height, this node will probably decide the block without help. So it
+        // then asks only peers that are at least two heights ahead.
         let is_early = self.now < self.current.entered.saturating_add(heartbeat);
         let lead = if is_early && !self.is_held() { 2 } else { 1 };
         if let Some(peer) = self.peers.request_blocks(height, lead, self.now, &self.chain.head.authorities) {
@@ -161,8 +163,8 @@ impl<S: Store> Replica<S> {
             self.request_blocks();
             return Acceptance::Reject(Misbehavior::Block);
         }
-        // All certificates but the last are then stored unchecked, so this shortcut is only for blocks mined on
-        // development networks.
+        // If the last certificate proves all blocks, the other certificates are stored unchecked. So this shortcut is
+        // only for blocks mined on development networks.
         let are_mined = self.is_held() && self.chain.head.authorities.power(&from) > 0;
         let is_proven = are_mined && self.last_proves_all(&blocks);
         self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven });
@@ -314,8 +316,8 @@ impl<S: Store> Chain<S> {
         self.store.snapshot().filter(|kept| kept.missing.is_empty()).map(|kept| kept.manifest)
     }
 
-    /// The snapshot after a block, and its differences from the current state. `None` if the block, or the undo record
-    /// of a later block, is not stored any more.
+    /// The manifest of a snapshot after the block at `height`, and the changes that turn the current state into that
+    /// snapshot. `None` if the block, or the undo record of a later block, is not stored any more.
     fn compose(&self, height: u64) -> Option<(SnapshotManifest, Changes)> {
         let set_change = self.change_at(height)?;
         let mut differences = Changes::new();

@@ -40,7 +40,7 @@ impl Agreement {
         }
     }
 
-    /// Counts the votes that the window now covers.
+    /// Moves the votes whose rounds the window now covers from `beyond` into the window, where they are counted.
     fn recall_beyond(&mut self, out: &mut Vec<Output>) {
         let now = self.round;
         self.beyond.retain(|_, vote| vote.round > now || Window::covers(now, vote.round));

@@ -81,11 +81,11 @@ impl Tally {
 /// The messages of one round.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct RoundMessages {
-    /// At most [`PROPOSALS_PER_ROUND`], with the validity of their blocks.
+    /// At most [`PROPOSALS_PER_ROUND`] proposals, with the validity of their blocks.
     pub(super) proposals: Vec<(Proposal, Validity)>,
     /// The polkas that proposals of this round carried: their round and value.
     pub(super) justified: BTreeSet<(u32, BlockId)>,
-    /// By [`VoteKind`].
+    /// The prevotes and the precommits, indexed by [`VoteKind`].
     tallies: [Tally; 2],
     /// Whether the prevote timer has started (L34).
     pub(super) prevote_timer: bool,

@@ -31,7 +31,8 @@ impl From<LightError> for ApiError {
     }
 }
 
-/// The network was reverted to a checkpoint after the trusted block, or the node is dishonest.
+/// The error `TakenBack`: either the network was reverted to a checkpoint after the trusted block, or the node is
+/// dishonest.
 fn reverted(branch: u32) -> ApiError {
     let sentence = format!(
         "the network was reverted to a checkpoint, and signatures made before do not count on branch {branch}"
@@ -106,8 +107,8 @@ impl LightClient {
         Ok(VerifiedValue { header: certified.header, value: answer.value.clone() })
     }
 
-    /// Follows the node to its branch. The number of the branch is not signed, because the developer of the network
-    /// chooses the branch. But the branch must contain the trusted block.
+    /// Follows the node to its branch. The client accepts the number of the branch without a proof, because the
+    /// developer of the network chooses it. But the branch must contain the trusted block.
     fn switch_branch(&mut self, branch: u32) -> Result<(), ApiError> {
         if branch == self.network.branch {
             return Ok(());
@@ -146,7 +147,8 @@ impl LightClient {
         Err(LightError::OtherAuthorities.into())
     }
 
-    /// On a later branch, an invalid certificate may have been signed before the revert.
+    /// Converts the error of a header's verification. On a branch other than 0, an invalid certificate is reported as a
+    /// revert, because it may have been signed before the revert.
     fn header_error(&self, error: LightError) -> ApiError {
         match (error, self.network.branch) {
             (LightError::Certificate(_), branch @ 1..) => reverted(branch),

@@ -3,9 +3,9 @@
 //! The signer asks the node for each nonce, and the node also counts the transactions in its mempool. So a client can
 //! submit many transactions without waiting for blocks, and the nonce of a dropped transaction is used again.
 //!
-//! A coldkey that freezes itself uses the account's nonce in the state instead, so that the freeze replaces any
-//! transactions that a thief has left in the mempool. Freezes, disputes, votes and vetoes never expire, because in safe
-//! mode they may have to wait long for their turn.
+//! When a coldkey freezes itself, the signer instead uses the account's nonce in the state and ignores the mempool, so
+//! that the freeze replaces any transactions that a thief has left in the mempool. Freezes, disputes, votes and vetoes
+//! never expire, because in safe mode they may have to wait long for their turn.
 
 use super::{Client, other_version};
 use crate::{api_error::ApiError, proto};
@@ -30,8 +30,8 @@ pub struct Signer {
 pub struct Submitted {
     /// Its id.
     pub id: Hash,
-    /// The last height at which to wait for the transaction. Only a transaction that never expires can be executed
-    /// later.
+    /// The last height at which to wait for the transaction. After this height the transaction cannot be executed any
+    /// more, unless it is one that never expires.
     pub wait_until: u64,
 }
 

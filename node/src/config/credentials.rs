@@ -27,7 +27,7 @@ use tokio_rustls::{
     },
 };
 
-/// The shortest token, in characters: as hexadecimal digits it has 64 bits, too many to guess.
+/// The minimum length of a token, in characters. This many hexadecimal digits have 64 bits, too many to guess.
 const SHORTEST_TOKEN: usize = 16;
 /// The protocols that TLS negotiates (ALPN): gRPC, and plain HTTP for `/metrics`.
 const PROTOCOLS: [&[u8]; 2] = [b"h2", b"http/1.1"];
@@ -93,8 +93,8 @@ pub fn create_never_signed(dir: &Path) -> io::Result<()> {
     fs::write(dir.join(NEVER_SIGNED), text)
 }
 
-/// Whether the key of the node in `dir` is known to have signed nothing. Removes the file, so that only the first call
-/// returns `true`. After an error the node must not sign.
+/// Whether the key of the node in `dir` is known to have signed nothing. Removes the file `never-signed`, so that only
+/// the first call returns `true`. After an error the node must not sign.
 pub(crate) fn take_never_signed(dir: &Path) -> io::Result<bool> {
     match fs::remove_file(dir.join(NEVER_SIGNED)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),

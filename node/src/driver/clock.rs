@@ -1,8 +1,9 @@
 //! The time of the replica, and its timers.
 //!
-//! The computer's clock may be set back, often on all nodes at once, because they share it or its time server. All
-//! timers of the replicas would then be late by that much, and the network would stop for hours. So the node's clock
-//! never goes back: it continues from where it is, a tenth slower, until the computer's clock has caught up.
+//! The computer's clock may be set back, often on all nodes at once, because they run on one computer or use the same
+//! time server. All timers of the replicas would then be late by that much, and the network would stop for hours. So
+//! the node's clock never goes back: it continues from where it is, a tenth slower, until the computer's clock has
+//! caught up.
 
 use std::{
     collections::{BTreeMap, btree_map::OccupiedEntry},
@@ -13,7 +14,7 @@ use taonet_consensus::{Time, Timer};
 /// The node logs a warning if it is further ahead of the computer's clock than this. Time servers make smaller
 /// corrections.
 const LOGGED_DIFFERENCE: Duration = Duration::from_secs(2);
-/// The loop wakes up at least this often, because the clock may have been set.
+/// The driver's loop wakes up at least this often, because the computer's clock may have been changed while it slept.
 const LONGEST_PAUSE_MS: Time = 1_000;
 
 /// The clock of a node.
@@ -21,7 +22,8 @@ pub(super) struct Clock {
     /// The last reading of this clock, since the Unix epoch, and the instant of that reading.
     shown: Duration,
     at: Instant,
-    /// Whether this clock is far ahead of the computer's clock, so that the warning has been logged.
+    /// Whether this clock was far ahead of the computer's clock at the last reading. If so, the warning has already
+    /// been logged.
     is_ahead: bool,
 }
 

@@ -35,10 +35,11 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 /// After every this many mined blocks, the node checks whether weights must be repeated.
 const REPEAT_INTERVAL: u64 = 25;
 
-/// How far mining can be ahead of another authority: half of the blocks that a node keeps by default.
+/// How many blocks the mining node may be ahead of another authority: half of the blocks that a node keeps by default.
 const LEAD_BLOCKS: u64 = DEFAULT_HISTORY * BLOCKS_PER_UNDO / 2;
 
-/// After this time without progress an authority counts as stopped: more than two heartbeats in every preset.
+/// An authority counts as stopped after this time without progress. In every preset, this is longer than two heartbeat
+/// intervals.
 const STALL_TIME: Duration = Duration::from_secs(5);
 
 /// This many authorities of a development network have keys derived from their number.
@@ -127,7 +128,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Submits the weights that are due, for the next block only.
+    /// Submits the weights that are due to be repeated, in transactions that are valid only for the next block.
     async fn repeat_weights(&mut self, mining: &Mining) -> Result<(), Error> {
         let (height, genesis) = (self.replica.head().height, settings(self.replica.store()).genesis);
         for &account in &mining.validators {
@@ -183,7 +184,7 @@ pub(super) struct Mining {
     keys: Vec<DevKey>,
     until: Until,
     validators: Vec<AccountId>,
-    /// The block emission before the halving.
+    /// The block emission when mining began. `Until::Halving` is reached when the emission falls below it.
     emission: Tao,
     blocks: u64,
     epochs: u64,
@@ -207,7 +208,7 @@ impl Mining {
     /// Counts a mined block, and sometimes reports to the client; a slow client misses some reports.
     fn count(&mut self, committed: &Committed, state: &dyn StateRead) {
         self.blocks += 1;
-        // Before the first block nothing has been emitted.
+        // If mining began at block 0, the block emission was still zero. Then the emission of the first block is used.
         if self.emission.is_zero() {
             self.emission = issuance(state).block_emission;
         }

@@ -119,8 +119,8 @@ impl<'c, C: Chain> HeadFollower<'c, C> {
     }
 }
 
-/// The chain of real nodes. One node is in use at a time. Each new stream uses the first node that answers, so a role
-/// continues as long as one node can be reached.
+/// The chain of real nodes. One node is in use at a time. Each new stream of blocks switches to the first node that
+/// answers, so a role continues as long as one node can be reached.
 pub(super) struct GrpcChain {
     /// Each node with the signer of calls and the signer of deposits.
     nodes: Vec<(Client, Signer, Signer)>,
@@ -128,7 +128,7 @@ pub(super) struct GrpcChain {
 }
 
 impl GrpcChain {
-    /// The first of `clients` is preferred.
+    /// A chain that prefers the first node in `clients`, and uses the others if that node does not answer.
     pub(super) fn new(clients: Vec<Client>, key: &Keypair) -> GrpcChain {
         GrpcChain::with_payer(clients, key, &customer_key(key))
     }

@@ -79,12 +79,12 @@ pub(super) struct Customer<'c, C> {
 }
 
 impl<'c, C: Chain> Customer<'c, C> {
-    /// The customer of the neuron with this hotkey.
+    /// The customer through which the neuron with this hotkey buys answers. Its key is derived from the hotkey.
     pub(super) fn of_neuron(chain: &'c C, hotkey: &Keypair) -> Self {
         Customer { chain, key: customer_key(hotkey), max_price: DEFAULT_MAX_PRICE, buying: Mutex::default() }
     }
 
-    /// Buys one answer that the miner `buyer` needs within `time`, and spends at most `budget`.
+    /// Buys one answer for the miner with the hotkey `buyer`. This takes at most `time`, and costs at most `budget`.
     pub(super) async fn supply(
         &self,
         buyer: AccountId,
@@ -134,7 +134,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         let reason = purchases
             .first()
             .and_then(|best| Some(format!("{}: {}", chain::name(&best.hotkey), best.error.as_ref()?)));
-        let reason = reason.unwrap_or_else(|| "none serves yet".to_owned());
+        let reason = reason.unwrap_or_else(|| "no miner can be asked yet".to_owned());
         let sentence = format!("no miner of `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
         let remedy = format!("Check the payer's balance, --max-price, and `taonet subnets show {netuid}`.");
         Err(ApiError::new(Code::NotFound, "NoAnswer", sentence, &remedy))
@@ -214,7 +214,8 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
 struct Suppliers(BTreeMap<String, u16>);
 
 impl Suppliers {
-    /// The netuid as text, or `name` itself if no subnet has it. `subnets` starts with the oldest.
+    /// Chooses a subnet with this name, and returns its netuid as text. Returns the name itself if no subnet has it.
+    /// `subnets` must be sorted by age, the oldest first.
     fn choose(&mut self, subnets: &[(u16, String)], name: &str) -> String {
         let named = subnets.iter().filter(|subnet| subnet.1 == name).map(|subnet| subnet.0);
         let chosen = named.min_by_key(|netuid| self.0.get(name) != Some(netuid));
@@ -277,8 +278,9 @@ impl Market {
         customer.buy(order, self.args.miners.into(), None, Tao::MAX, super::protocol::MAX_WORK_TIME).await
     }
 
-    /// Buys beliefs from subnets, and combines them: the mean by incentive within a subnet, and the product across
-    /// subnets. With several subnets, an input has one part for each of them, with spaces between the parts.
+    /// Buys beliefs from subnets, and combines them. The beliefs of one subnet's miners are averaged, weighted by
+    /// incentive, and the averages of different subnets are multiplied. With several subnets, an input has one part for
+    /// each of them, with spaces between the parts.
     pub async fn beliefs(
         &self,
         subnets: &[(u16, String)],
@@ -298,7 +300,7 @@ impl Market {
         let purchases = try_join_all(orders.iter().map(|order| self.buy(order))).await?;
         let mut combined = vec![Belief::default(); questions.len()];
         for (index, purchases) in purchases.iter().enumerate() {
-            // Before the first epoch all miners count the same.
+            // One is added to each incentive, so that all miners count the same before the first epoch.
             let answers: Vec<_> =
                 purchases.iter().map(|one| (one.beliefs(), u32::from(one.incentive) + 1)).collect();
             for (at, belief) in combined.iter_mut().enumerate() {

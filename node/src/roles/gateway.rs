@@ -68,8 +68,9 @@ impl Gateway {
 
     async fn handle(&self, request: HttpRequest) -> Result<Response, ApiError> {
         self.guard.check_upgrade(&request).map_err(|error| {
-            let remedy = "Send the gateway's API key from a program, to an IP address or to localhost.";
-            ApiError::new(error.code, &error.name, "wrong API key, or a request of a web page", remedy)
+            let remedy = "Call the gateway from a program, not from a web page. If it has an API key, send that key; \
+        otherwise use an IP address or localhost in the URL.";
+            ApiError::new(error.code, &error.name, "the API key is wrong, or a web page sent the request", remedy)
         })?;
         let _protected = protect(&request);
         let market = self.market.lock().await;

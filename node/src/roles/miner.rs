@@ -67,7 +67,8 @@ fn base_url(text: &str) -> Result<String, &'static str> {
 }
 
 impl MinerArgs {
-    /// The policy with its method, and the source of the answers on the subnet with this name.
+    /// Returns the miner's policy with the method filled in, and the source of the miner's answers. `subnet` is the
+    /// name of the subnet.
     fn source(self, subnet: &str, task: Option<AnyTask>) -> Result<(MinerPolicy, Source), Error> {
         let MinerArgs { mut policy, method, endpoint, model, .. } = self;
         if endpoint.is_some() || model.is_some() {
@@ -121,7 +122,8 @@ pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &S
 
 /// Tells the server each new state of the subnet, publishes its address, and collects its payments.
 async fn follow<C: Chain>(chain: &C, server: &Server) {
-    /// Collections in progress: half of the transactions that one account can have in the mempool.
+    /// The maximum number of payments that are being collected at once: half of the transactions that one account can
+    /// have in the mempool.
     const MAX_COLLECTIONS: usize = 32;
     let (mut follower, mut due) = (HeadFollower::new(chain), VecDeque::new());
     let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
@@ -135,7 +137,8 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
                         log_incentive(&new, server);
                     }
                     subnet = new;
-                    // An honest validator asks five rounds in one tempo, or in 250 blocks if the tempo is longer.
+                    // The validators' free answers are renewed after the time in which an honest validator asks five
+                    // rounds: one tempo, but at most 250 blocks.
                     if renewed_at.is_none_or(|at| subnet.height.abs_diff(at) >= subnet.tempo.min(250))
                         && let Ok(validators) = chain.rows(server.netuid).await
                     {
@@ -195,7 +198,7 @@ async fn collect<C: Chain>(chain: &C, server: &Server, payer: AccountId, price: 
 
 async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {
     match chain.execute(Call::ServeAxon { netuid, axon: axon_info(address) }).await {
-        Ok(()) => tracing::info!("published on chain: validators can now ask it at {address}"),
+        Ok(()) => tracing::info!("published on chain: validators can now reach this miner at {address}"),
         Err(error) => tracing::warn!("cannot publish {address}: {error} {}", error.remedy),
     }
 }

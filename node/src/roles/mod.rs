@@ -71,8 +71,8 @@ enum Role {
     Validator(ValidatorArgs),
 }
 
-/// The whole program of a subnet in Rust: `taonet miner` and `taonet validator` with the author's task. Pass
-/// [`std::env::args`] as `args`.
+/// The `main` function for a subnet that is written in Rust. It offers the commands `miner` and `validator`, which work
+/// like those of `taonet`, but on the author's task. Pass [`std::env::args`] as `args`.
 pub fn run_neuron(task: impl Into<AnyTask>, args: impl IntoIterator<Item = String>) -> ExitCode {
     let CommandLine { role, access } = clap::Parser::parse_from(args);
     match role {

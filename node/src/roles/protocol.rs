@@ -48,11 +48,11 @@ pub(super) const MAX_BODY_BYTES: usize = 32 * 1024;
 /// The name of a method is cut to this many characters.
 const MAX_LABEL: usize = 24;
 
-/// Open connections: four for each validator of a subnet, which has at most 64 by default. At this limit, a new
-/// connection replaces the connection that has been idle longest.
+/// The maximum number of open connections: four for each of the 64 validators that a subnet can have by default. At
+/// this limit, a new connection replaces the connection that has been idle longest.
 const MAX_CONNECTIONS: usize = 256;
-/// Connections from one address, where several validators may run. To take all connections, a client needs eight
-/// addresses.
+/// The maximum number of connections from one address. Several validators may run at that address. To take all
+/// connections, a client needs eight addresses.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
 /// The maximum length of the headers of a request.
 const MAX_HEADER_BYTES: usize = 16 * 1024;
@@ -60,7 +60,7 @@ const MAX_HEADER_BYTES: usize = 16 * 1024;
 const HEADER_TIME: Duration = Duration::from_secs(2);
 /// How long a connection may stay open, even if it is in use. Validators open a new connection for every round.
 pub(super) const CONNECTION_TIME: Duration = Duration::from_secs(15);
-/// How long a miner works on one answer.
+/// The longest time that a miner may work on one answer.
 pub(super) const MAX_WORK_TIME: Duration = Duration::from_secs(10);
 
 /// The path for questions.
@@ -224,8 +224,8 @@ impl IntoResponse for ErrorReply {
 /// A request, and where its response goes.
 type Job = (HttpRequest, oneshot::Sender<Response>);
 
-/// Serves HTTP forever: one request for each connection, within `time`. `handle` runs in the task of the caller, and is
-/// cancelled when the client disconnects.
+/// Serves HTTP forever. Each connection carries one request, and is closed after `time` at the latest. `handle` runs in
+/// the task of the caller, and is cancelled when the client disconnects.
 pub(crate) async fn serve(
     listener: &TcpListener,
     time: Duration,
@@ -253,7 +253,7 @@ async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>
         connections: MAX_CONNECTIONS,
         connections_per_address: MAX_CONNECTIONS_PER_ADDRESS,
         requests_per_address: MAX_CONNECTIONS_PER_ADDRESS,
-        // Answers are short.
+        // Answers are short, so unread bytes need no limit.
         unread_bytes: usize::MAX,
         unread_bytes_per_address: usize::MAX,
     });
@@ -302,8 +302,8 @@ pub(super) async fn post(
     exchange(request, Body::from(body.to_owned()), time, MAX_BODY_BYTES).await
 }
 
-/// Sends JSON to the URL of `request` on a new connection. Returns the response with at most `longest` bytes, or the
-/// reason why there is none.
+/// Sends JSON to the URL of `request` on a new connection. Returns the response, or the reason why there is none. A
+/// body of more than `longest` bytes is an error.
 pub(super) async fn exchange(
     request: request::Builder,
     body: Body,

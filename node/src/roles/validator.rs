@@ -4,8 +4,9 @@
 //! questions go out over HTTP, weights over gRPC, encrypted where the subnet uses commit-reveal. The scores
 //! of all miners and their reasons are at `/scores`, as one JSON object.
 //!
-//! In a paid round, the validator buys answers like a customer. If a purchase fails, the validator asks again with a
-//! signed request, as in any other round, because other customers can keep a miner busy.
+//! In some rounds, if its policy says so (`pays:N`), the validator buys answers like a customer. If a purchase fails,
+//! the validator asks again with a signed request, as in any other round, because other customers can keep a miner
+//! busy.
 //!
 //! The validator does not pay miners with zero incentive. Such miners could otherwise collect payments without ever
 //! answering.
@@ -73,7 +74,7 @@ pub struct ValidatorArgs {
     pub scores: Option<SocketAddr>,
 }
 
-/// Parses a policy, and checks that its members are addresses of hotkeys.
+/// Parses a policy, and checks that the members of a cabal are given as addresses of hotkeys.
 fn policy(text: &str) -> Result<Policy<String>, String> {
     let policy = text.parse::<Policy<String>>().map_err(|error| error.to_string())?;
     hotkeys(policy.clone()).map(|_| policy).map_err(|address| format!("invalid hotkey address `{address}`"))
@@ -188,7 +189,8 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             true => self.chain.rows(netuid).await?,
             false => Vec::new(),
         };
-        // Miners know the block, and must not be able to compute the seed of a round.
+        // Miners know the block hash, but must not be able to compute the seed of a round. So the seed also depends on
+        // the validator's secret key.
         let secret = Hash::of_value(Domain::SEED, &("round", self.query.key.seed(), head.hash));
         Ok(self.subnet.validator_view(&rules, &self.query.key.account(), secret, others))
     }
@@ -293,10 +295,10 @@ async fn weights_call<C: Chain>(
     Ok(ballot.sealed(round, &chain.round_key(round).await?, &entropy))
 }
 
-/// Questions in progress: one for each neuron of a subnet of the default size.
+/// The maximum number of questions in progress: one for each neuron of a subnet of the default size.
 const MAX_IN_PROGRESS: usize = 256;
-/// Questions in progress to one axon. A miner accepts only 32 connections from one validator. Without this limit,
-/// neurons could use up these connections by publishing the address of a competitor.
+/// The maximum number of questions in progress to one axon. A miner accepts only 32 connections from one validator.
+/// Without this limit, neurons could use up these connections by publishing the address of a competitor.
 const MAX_PER_AXON: usize = 16;
 
 /// The reply of one miner, or the reason why there is none.

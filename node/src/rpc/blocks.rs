@@ -18,8 +18,8 @@ use taonet_chain::{CommittedBlock, Event, Hash};
 use tokio::sync::watch;
 use tonic::Status;
 
-/// One page of past events ends with the block at which this many blocks, receipts and events have been read. Every 64
-/// bytes of a contract's log count as one more event.
+/// A page of past events ends as soon as this many blocks, receipts and events have been read in total, but never
+/// within a block. Every 64 bytes of a contract's log count as one more event.
 const MAX_SEARCHED: usize = 10_000;
 
 /// A block and its results.

@@ -158,7 +158,7 @@ grpc_service! {
 }
 
 impl Service {
-    /// Waits until a transaction is executed, or until block `until` without it.
+    /// Waits until a transaction is executed. Fails if the chain reaches the height `until` without executing it.
     async fn wait_for_transaction(
         &self,
         id: &str,

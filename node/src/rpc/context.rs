@@ -1,9 +1,11 @@
-//! How a client's request reaches the node: it asks the driver ([`Context`]), or reads a snapshot ([`StateReader`]).
+//! How a client's request reaches the node: it asks the driver ([`Context`]), or reads a snapshot of the database
+//! ([`StateReader`]).
 //!
 //! Rules for slow reads, which run a contract, try a heavy call, preview a proposal or search logs:
-//! 1. Only one slow read runs at a time, so that the API's second reader stays free.
+//! 1. Only one slow read runs at a time, so that one of the API's two concurrent reads stays free for other requests.
 //! 2. Each IP address has at most one read in the queue. So a read waits for at most one read of each other address.
-//! 3. After a long read, its address must wait for as long as the read took, so that other clients can catch up.
+//! 3. After a long read, the address that requested it must wait for as long as the read took, so that other clients
+//!    can catch up.
 //! 4. Loopback addresses have no limit of their own, as in [`crate::connections`].
 
 use super::{history::History, server};
@@ -59,7 +61,7 @@ pub(crate) struct Context {
     pub(crate) checkpoints: Checkpoints,
     /// Requests to revert to a checkpoint.
     pub(crate) reverts: mpsc::Sender<Revert>,
-    /// Its sender is dropped when the driver ends.
+    /// The progress that the driver publishes. The channel closes when the driver ends.
     pub(crate) progress: watch::Receiver<Progress>,
 }
 
@@ -81,7 +83,7 @@ pub(super) struct Service {
     pub(super) context: Arc<Context>,
     pub(super) reader: Arc<StateReader>,
     pub(super) history: Arc<History>,
-    /// The room in the driver's queue that requests with several transactions may use.
+    /// Limits how many places in the driver's queue are taken by requests with several transactions.
     pub(super) batch_room: Arc<Semaphore>,
 }
 
@@ -174,7 +176,7 @@ impl StateReader {
         self.read_for_stream(read).await
     }
 
-    /// Runs a read that can take as long as a block, when it is the client's turn.
+    /// Waits for the client's turn, and then runs a slow read, which can take as long as the execution of a block.
     pub(crate) async fn read_slow<T: Send + 'static>(
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
@@ -294,7 +296,7 @@ impl SlowQueue {
 }
 
 impl SlowPermit {
-    /// Ends a read that took `time`.
+    /// Ends a read that took `time`. After a long read, the client's address stays blocked for the same time (rule 3).
     fn release(self, time: Duration) {
         if let Some(place) = self.place.filter(|_| time >= LONG_READ) {
             tokio::spawn(async move {

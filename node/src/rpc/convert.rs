@@ -101,7 +101,8 @@ macro_rules! to_proto {
     };
 }
 
-/// A message with the fields of `$info` that have the same names, followed by the other fields.
+/// Builds a message. The fields before the `;` are converted from the fields of `$info` with the same names. The fields
+/// after it are set to the given values.
 macro_rules! message {
     ($Message:ident from $info:ident: $($field:ident),* $(; $($other:ident = $value:expr),*)?) => {
         proto::$Message { $($field: $info.$field.to_proto(),)* $($($other: $value,)*)? }
@@ -287,7 +288,7 @@ fn parameter(netuid: Option<u16>, id: ParamId, value: i128) -> Value {
 #[cfg(test)]
 pub(crate) fn every_call() -> impl Iterator<Item = Call> {
     (0..=u8::MAX).filter_map(|number| {
-        // More zeros than the longest call has fields.
+        // These zeros are enough to fill all fields of the longest call.
         let bytes = [&[number][..], &[0; 512]].concat();
         borsh::BorshDeserialize::deserialize(&mut bytes.as_slice()).ok()
     })

@@ -169,7 +169,7 @@ impl Service {
         let present = self.context.network.branch;
         if branch <= present {
             let sentence = format!("branch {branch} is not new: this node is on branch {present}");
-            return Err(ApiError::invalid(sentence, "Name a greater number than that of any node."));
+            return Err(ApiError::invalid(sentence, "Choose a branch number above that of every node."));
         }
         if dry_run {
             let checkpoints = self.context.checkpoints.clone();
@@ -199,7 +199,7 @@ fn has_epochs(view: &View<'_>, netuid: u16) -> bool {
     exists && taonet_chain::ledger::params::subnet(view, netuid).tempo > 0
 }
 
-/// Checks that a node with these checkpoints can make another checkpoint with this name.
+/// Checks that a node that already has the checkpoints `all` can make a new checkpoint called `name`.
 fn check_new(all: &[CheckpointInfo], name: &str) -> Result<(), ApiError> {
     if !is_valid_name(name) {
         let sentence = format!("invalid checkpoint name `{}`", quoted(name));

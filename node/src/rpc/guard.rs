@@ -7,8 +7,9 @@
 //!    gRPC and JSON: a page can send these content types only with the server's permission (CORS), which the node never
 //!    gives. A wallet that is an extension of the browser needs no permission.
 //! 3. A page can also point its own host name to this computer, and then needs no permission (DNS rebinding). Therefore
-//!    a node without a token must be addressed by IP address or as `localhost`, because an attacker's page cannot have
-//!    such a name. Wherever it listens, a node without a token also refuses requests whose `Origin` is another site.
+//!    a node that listens on loopback without a token or TLS must be addressed by IP address or as `localhost`, because
+//!    an attacker's page cannot have such a name. Wherever it listens, a node without a token also refuses requests
+//!    whose `Origin` is another site.
 
 use crate::api_error::ApiError;
 use axum::{
@@ -58,7 +59,7 @@ impl Protocol {
 pub(crate) struct Guard {
     /// The hash of the token that clients must send.
     token: Option<Hash>,
-    /// Whether every program on this computer may send requests, so that rule 3 applies.
+    /// Whether requests must name the server by IP address or as `localhost` (rule 3).
     is_open: bool,
 }
 
@@ -78,7 +79,7 @@ impl Guard {
         }
         let only_reads = [Method::GET, Method::HEAD].contains(request.method());
         let is_grpc = Protocol::of(request.headers()) == Protocol::Grpc;
-        // The page `/` explains what this server is.
+        // Requests to `/` pass: that path serves Ethereum's JSON-RPC, or explains what this server is.
         if !is_grpc && !only_reads && request.uri().path() != "/" {
             let remedy = "Send `content-type: application/grpc`, as every gRPC library does.";
             let error =
@@ -127,7 +128,8 @@ impl Guard {
     }
 }
 
-/// The origin of a request, unless it is this computer. A page at any other IP address may belong to an attacker.
+/// The origin of a request, unless it is this computer. Other IP addresses count as foreign, because a page there may
+/// belong to an attacker.
 fn foreign_origin<T>(request: &http::Request<T>) -> Option<&str> {
     let origin = request.headers().get(ORIGIN)?.to_str().unwrap_or_default();
     let is_local = |origin: http::Uri| matches!(origin.host(), Some("localhost" | "127.0.0.1" | "[::1]"));

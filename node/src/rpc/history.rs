@@ -4,7 +4,7 @@
 //! 1. A past state is the current one with the undo records of the later blocks applied.
 //! 2. A client that explains a block reads many pages of one past state. So the merged undo records of a few past
 //!    states are cached, and extended when the chain grows. Only development networks serve states that are more than
-//!    [`MAX_BACK`] blocks old, and only one read at a time may merge that many records.
+//!    [`MAX_BACK`] blocks old, and only one read at a time may merge more than that number of records.
 //! 3. A page is bounded in entries and in bytes, regardless of the request.
 //! 4. A proof belongs to a certified header. Clients check both ([`taonet_chain::light`]).
 
@@ -26,8 +26,8 @@ use taonet_chain::{
 /// How many blocks back the state can be read: as far as a node keeps undo records by default. Merging more records
 /// would delay other reads.
 const MAX_BACK: u64 = DEFAULT_HISTORY;
-/// Past states that are kept: an explanation reads the states before and after a block, and two explanations may run at
-/// a time.
+/// The number of past states in the cache. A client that explains a block reads the states before and after it, so this
+/// is enough for two such clients at a time.
 const MAX_KEPT: usize = 4;
 /// The maximum number of entries in a page.
 const MAX_ENTRIES: usize = 4_096;
@@ -121,8 +121,8 @@ impl History {
         Ok(changes)
     }
 
-    /// The cached state at `height`, or else the nearest later one. A later state helps clients that go back epoch by
-    /// epoch.
+    /// The cached state at `height`, or else the nearest later one. Starting from a later state, fewer undo records
+    /// must be merged. This helps clients that go back epoch by epoch.
     fn nearest(&self, height: u64, last: u64) -> Option<PastState> {
         let is_usable = |past: &&PastState| past.height >= height && past.merged <= last;
         locked(&self.kept).iter().filter(is_usable).min_by_key(|past| past.height).cloned()

@@ -1,8 +1,8 @@
 //! The API of a node: gRPC, the [Ethereum endpoint](crate::ethereum), and the metrics at `/metrics`, on one address.
 //!
 //! Rules:
-//! 1. A read sees one committed block, in a snapshot of its own. Only the driver has access to the mempool, so the
-//!    driver accepts transactions and returns an account's next nonce.
+//! 1. Each read gets its own snapshot of the database, and so sees the state after exactly one committed block. Only
+//!    the driver has access to the mempool, so the driver accepts transactions and returns an account's next nonce.
 //! 2. A stream keeps neither a snapshot nor a queue of blocks. It remembers the next height and reads that block when
 //!    it exists, so a slow client costs nothing and misses nothing.
 //! 3. Every resource that clients can use is limited: connections and their traffic in [`server`] and

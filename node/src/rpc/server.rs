@@ -48,20 +48,20 @@ use tokio::{
 use tokio_rustls::TlsAcceptor;
 use tonic::{Status, codegen::Service};
 
-/// Open connections: enough for a few hundred neurons and their tools. At this limit, a new connection replaces the
-/// connection that has been idle longest.
+/// The maximum number of connections: enough for a few hundred neurons and their tools. At this limit, a new connection
+/// replaces the connection that has been idle longest.
 const MAX_CONNECTIONS: usize = 512;
-/// Connections from one address: enough for a computer with some dozens of neurons and tools. To take all connections,
-/// a client needs sixteen addresses and must keep all of them busy.
+/// The limit of connections from one address: enough for a computer with some dozens of neurons and tools. To take all
+/// connections, a client needs sixteen addresses and must keep all of them busy.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
-/// Requests in progress from one address, streams included: a quarter of all streams.
+/// The limit of requests in progress from one address, streams included: a quarter of the streams that the node allows.
 const MAX_REQUESTS_PER_ADDRESS: usize = 64;
 /// The maximum total length of the answers that clients have not read; at this limit the node delays further answers.
 /// It is enough for a few of the longest answers, and much less than the memory at which a node refuses new peers.
 const MAX_UNREAD_BYTES: usize = 128 << 20;
-/// Bytes of answers that one address has not read: a quarter of the limit for all.
+/// The maximum total length of the answers that one address has not read: a quarter of [`MAX_UNREAD_BYTES`].
 const MAX_UNREAD_BYTES_PER_ADDRESS: usize = 32 << 20;
-/// Requests in progress on one connection; the client delays further requests.
+/// The maximum number of requests in progress on one connection; the client delays further requests.
 const MAX_REQUESTS_PER_CONNECTION: u32 = 128;
 /// The maximum length of the headers of a request: enough for a token and the headers that libraries add.
 const MAX_HEADER_BYTES: usize = 16 * 1024;
@@ -98,7 +98,7 @@ pub(super) const CONNECTION_LIMITS: Limits = Limits {
 /// The type of a TLS handshake record: the first byte that a TLS client sends.
 const TLS_HANDSHAKE: u8 = 22;
 
-/// The method that may wait for a block, as a stream does. The client decides how long the method waits.
+/// The only method without a deadline for its answer. It may wait for a block, and the client decides for how long.
 pub(super) const WAITING_METHOD: &str = "/taonet.v1.Chain/GetTransaction";
 
 /// The deadlines of a connection and of each request.
@@ -151,7 +151,7 @@ struct Server {
     tls: Option<TlsAcceptor>,
     router: Router,
     timeouts: Timeouts,
-    /// Its sender is dropped when the node stops.
+    /// This channel closes when the node stops.
     stopping: watch::Receiver<()>,
 }
 

@@ -112,7 +112,8 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
         Ok(events) => (None, events),
         Err(error) => (Some(error), Vec::new()),
     };
-    // The fee is paid before the call is executed, so the balance and the guard must suffice for both.
+    // The fee is paid before the call is executed, so the balance and the coldkey's daily limit (its guard) must cover
+    // both the fee and the call.
     let left = accounts::balance(&state, &body.signer).units();
     let error = error.or_else(|| (left < fee).then_some(CallError::InsufficientBalance));
     let allowed = max_fee(&state, number, body).units();

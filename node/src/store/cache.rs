@@ -8,13 +8,13 @@
 use std::cell::OnceCell;
 use taonet_chain::state::{MemoryState, chunks::Entry};
 
-/// The most memory of a cached table: enough for the pools of 1,028 subnets, or for 7,000 accounts.
+/// The memory limit of a cached table: enough for the pools of 1,028 subnets, or for 7,000 accounts.
 const MAX_CACHED_TABLE_BYTES: usize = 1 << 20;
 
 /// The memory of an entry besides its key and value.
 const ENTRY_OVERHEAD: usize = 100;
 
-/// By the first byte of their keys; `None` for a table that is too large.
+/// The cached tables, indexed by the first byte of their keys. A table that is too large is `None`.
 pub(super) struct TableCache(Vec<OnceCell<Option<Table>>>);
 
 #[derive(Default)]
@@ -37,7 +37,8 @@ impl TableCache {
         TableCache((0..=u8::MAX).map(|_| OnceCell::new()).collect())
     }
 
-    /// The table of a key, if it is small. `scan` reads all entries with a prefix from the database.
+    /// The table that a key belongs to, if that table is small enough to be cached. `scan` reads all entries with a
+    /// prefix from the database.
     pub(super) fn table<I: Iterator<Item = Entry>>(
         &self,
         key: &[u8],

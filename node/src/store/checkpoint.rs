@@ -29,7 +29,7 @@ use std::{
 use taonet_chain::{Head, Transaction};
 use taonet_consensus::{Control, LogEntry, Production, Time};
 
-/// Checkpoints of one node; each may be as large as the database.
+/// The maximum number of checkpoints of one node; each may be as large as the database.
 pub(crate) const MAX_CHECKPOINTS: usize = 64;
 /// The longest name of a checkpoint.
 const MAX_NAME: usize = 40;
@@ -76,7 +76,7 @@ impl Checkpoints {
         Checkpoints(dir.join(FOLDER))
     }
 
-    /// All checkpoints, by name.
+    /// All checkpoints, sorted by name.
     pub(crate) fn list(&self) -> Vec<CheckpointInfo> {
         let Ok(entries) = fs::read_dir(&self.0) else { return Vec::new() };
         let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
@@ -104,8 +104,10 @@ impl Checkpoints {
             .map_err(|error| classify(&unfinished, &error))?;
         fs::write(unfinished.join("about"), encode(info))
             .map_err(|error| StoreError::io(&unfinished, error))?;
-        remove(&dir)?;
-        fs::rename(&unfinished, &dir).map_err(|error| StoreError::io(&dir, error))
+        // An exchange keeps one complete checkpoint under the name, also if the node crashes.
+        let flags = if dir.exists() { RenameFlags::EXCHANGE } else { RenameFlags::empty() };
+        renameat_with(CWD, &unfinished, CWD, &dir, flags).map_err(|error| StoreError::io(&dir, error))?;
+        remove(&unfinished)
     }
 
     /// Checks that the database of a checkpoint opens. This is done on a copy, because opening writes.
@@ -139,7 +141,8 @@ impl Checkpoints {
     }
 }
 
-/// Rule 2: a new branch without votes. No height starts before a developer's command.
+/// Puts a database on a new branch and removes the votes from its log (rule 2). The node then starts no height before a
+/// developer's command.
 fn begin_branch(database: &Database, revert: &Revert) -> Result<(), StoreError> {
     let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
     let mut batch = WriteBatch::default();
@@ -156,7 +159,7 @@ fn begin_branch(database: &Database, revert: &Revert) -> Result<(), StoreError> 
     database.sync()
 }
 
-/// Copies a database. Its tables never change, so they are shared.
+/// Copies a database. RocksDB's `.sst` files never change, so they are hard-linked instead of copied.
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {

@@ -100,7 +100,8 @@ pub struct Results {
 }
 
 impl Results {
-    /// The work of searching them: one for the block, for each receipt and event, and for 64 bytes of a contract's log.
+    /// The cost of searching these results. The block, each receipt, each event, and every 64 bytes of contract logs
+    /// count as one unit each.
     pub(crate) fn search_cost(&self) -> usize {
         let bytes = |event: &Event| if let Event::ContractLog { data, .. } = event { data.len() } else { 0 };
         1 + self.receipts.len() + self.events.len() + self.events.iter().map(bytes).sum::<usize>() / 64
@@ -116,14 +117,16 @@ pub struct Location {
     pub position: u32,
 }
 
-/// Ends an iterator with a prefix. Otherwise it would pass all removed entries up to the next key, which nobody pays.
+/// Options that limit an iterator to the keys with a prefix. Without them, the iterator would step over all deleted
+/// entries between the prefix and the next existing key, and no fee pays for that work.
 pub(super) fn within(prefix: &[u8]) -> ReadOptions {
     let mut options = ReadOptions::default();
     options.set_iterate_range(PrefixRange(prefix));
     options
 }
 
-/// The heights of deleted blocks. There is one range, and at most one more for each change of the history's length.
+/// The heights of deleted blocks. They form one range, plus at most one more range for each time that the setting
+/// `history` was changed.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Pruned(Vec<Range<u64>>);
 
@@ -136,7 +139,7 @@ impl Pruned {
         self.0.push(new);
     }
 
-    /// The genesis is never deleted.
+    /// Whether the block at `height` was deleted. The genesis is never deleted.
     pub(super) fn contains(&self, height: u64) -> bool {
         height > 0 && self.0.iter().any(|range| range.contains(&height))
     }
@@ -147,7 +150,7 @@ pub(super) struct Database {
     pub(super) db: DB,
     /// Its directory, for error messages.
     pub(super) dir: PathBuf,
-    /// The value of `pruned`, for compactions.
+    /// A copy of `pruned` in the column `meta`. Compactions read it to drop the entries of deleted blocks (rule 3).
     pub(super) pruned: Arc<Mutex<Pruned>>,
     /// Keeps other processes out while the database is open. The field order closes it last.
     pub(super) _lock: Arc<File>,

@@ -1,12 +1,12 @@
 //! The database of a node: RocksDB, with one atomic batch for each block.
 //!
 //! Rules:
-//! 1. One batch writes the state, the block, its results, the index, the undo record and the last block, **and replaces
-//!    the log of the finished height**. They always agree, so a restart needs no repair.
+//! 1. One batch writes the state, the block, its results, the index, the undo record and the head, **and replaces the
+//!    log of the finished height**. So all of these always agree, and a restart needs no repair.
 //! 2. Written data survives a crash of the process immediately, and a power failure after the next `sync`. The replica
 //!    syncs after each block that it decides, and once for many blocks when it catches up.
-//! 3. The disk must have free space when a node starts and before each commit ([`RocksStore::keep_free`]). Otherwise
-//!    the store fails while its log is intact, and the node can continue later.
+//! 3. The disk must have free space when a node starts and before each commit ([`RocksStore::keep_free`]). If space is
+//!    short, the store fails before it writes. So its log stays intact, and the node can continue later.
 //! 4. A store that fails is not used again: [`fatal`] unwinds to the start of the driver's thread, which stops the
 //!    node. Reads of other threads ([`Reader`]) return an error instead and never stop a node.
 //! 5. Only the driver's thread writes, except for the copy of the state for nodes that join ([`snapshot`]).
@@ -53,7 +53,8 @@ use taonet_consensus::{
 
 /// Undo records kept by default: those of four minutes with 250 ms blocks, or of three hours with 12 s blocks.
 pub const DEFAULT_HISTORY: u64 = 1_000;
-/// Blocks kept for each undo record. Blocks are small, and a peer that is 10,000 blocks behind catches up with them.
+/// A node keeps this many times as many blocks as undo records. Blocks are small, and with the default history a peer
+/// that is 10,000 blocks behind can still catch up block by block.
 pub const BLOCKS_PER_UNDO: u64 = 12;
 /// The free space that a node needs, in MiB: many times the largest batch with RocksDB's own log and a compaction.
 pub const DEFAULT_FREE_MIB: u64 = 64;
@@ -61,7 +62,8 @@ pub const DEFAULT_FREE_MIB: u64 = 64;
 const MAX_GROUP_BLOCKS: u64 = 512;
 /// The length at which a batch of several blocks is written.
 const MAX_GROUP_BYTES: usize = 2 << 20;
-/// This many blocks or more are deleted as one range. That is one write, but every range slows later reads.
+/// If at least this many blocks are deleted at once, they are deleted as a range. A range needs only one write, but
+/// every deleted range slows later reads.
 const RANGE_BLOCKS: u64 = 32;
 
 /// How much of the past is kept.
@@ -89,7 +91,8 @@ pub struct RocksStore {
     free_mib: u64,
     /// The snapshot that is being taken, or was taken last.
     copy: Option<StateCopy>,
-    /// The snapshot, read once after each change: the read checks every chunk, and each request of a peer needs it.
+    /// Caches the description of the stored snapshot until the snapshot changes. Reading the description checks every
+    /// chunk, and each request of a peer for the snapshot needs it.
     snapshot: OnceCell<Option<Snapshot>>,
     cache: TableCache,
     /// How many blocks may share a batch.
@@ -101,7 +104,8 @@ pub struct RocksStore {
 #[derive(Default)]
 struct Group {
     blocks: u64,
-    /// Everything except the state, the last block and the developer's settings, which each block overwrites.
+    /// The writes of these blocks, except those of the state, the head and the developer's settings. Later blocks
+    /// overwrite these three, so they are added only when the batch is written.
     batch: WriteBatch,
     state: Changes,
     control: Option<Control>,
@@ -158,7 +162,7 @@ impl RocksStore {
         self.require_space()
     }
 
-    /// How often the network was reverted to a checkpoint.
+    /// The number of the current branch. It is 0 at first, and grows with each revert to a checkpoint.
     pub fn branch(&self) -> Result<u32, StoreError> {
         Ok(self.database.get(Column::Meta, meta::BRANCH)?.unwrap_or_default())
     }
@@ -181,7 +185,7 @@ impl RocksStore {
         log: &[LogEntry],
     ) -> Result<(), StoreError> {
         let head = next_head(&committed.block, outcome);
-        // A list in the order of its keys has the encoding of `Changes`.
+        // This list is sorted by key, so it has the same encoding as the map `Changes`.
         let undo: Vec<_> = outcome.changes.keys().map(|key| (key, self.get_ref(key))).collect();
         let mut group = match self.group.take() {
             Some(group) => group,
@@ -356,7 +360,8 @@ impl Store for RocksStore {
     }
 
     fn blocks_from(&self, first: u64) -> impl Iterator<Item = CommittedBlock> {
-        // From a pruned block on, an iterator would pass all removed entries.
+        // If the first block was pruned, the range is made empty. Otherwise the iterator would step over all deleted
+        // entries.
         let end = if self.block(first).is_some() { u64::MAX } else { first };
         let blocks = self.database.blocks(first..end).unwrap_or_else(|error| fatal(error));
         let blocks = blocks.map(|block| block.unwrap_or_else(|error| fatal(error))).zip(first..end);
@@ -443,7 +448,7 @@ impl Store for RocksStore {
         if !accepts {
             WARNING.call_once(|| {
                 tracing::warn!(
-                    "an archive takes no snapshot; if it stays behind, connect it to another archive"
+                    "an archive accepts no snapshot from peers; if it stays behind, connect it to another archive"
                 );
             });
         }

@@ -32,18 +32,19 @@ use taonet_chain::{Genesis, Hash, Head, state::Changes};
 const CACHE_BYTES: usize = 12 << 20;
 /// The write buffers of all columns together, in bytes.
 const BUFFERS_BYTES: usize = 8 << 20;
-/// One write buffer, in bytes. Scans pass removed entries until the two buffers and four files of this size are
-/// compacted into the last level; the gas of a contract's lists of stakes pays for that many.
+/// One write buffer, in bytes. A scan must skip over deleted entries until they are compacted into the last level. Two
+/// buffers and four files of this size fill up before a compaction. When a contract lists stakes, its gas pays for
+/// skipping as many deleted entries as these can hold.
 const BUFFER_BYTES: usize = 1 << 20;
-/// The first level of the state, and of the indexes, in bytes. Every compaction of new files rewrites that whole level,
-/// because their keys are spread over all of it. With RocksDB's default of 256 MiB, a few blocks would rewrite the
-/// whole state.
+/// The size of RocksDB's first level for the state and for the indexes, in bytes. Every compaction of new files
+/// rewrites that whole level, because their keys are spread over all of it. With RocksDB's default of 256 MiB, a few
+/// blocks would rewrite the whole state.
 const FIRST_LEVEL_BYTES: u64 = 2 << 20;
-/// RocksDB's own log, in bytes: it limits what a restart must read.
+/// The maximum size of RocksDB's own log, in bytes. It limits what a restart must read.
 const WAL_BYTES: u64 = 16 << 20;
 /// The unit in which files of blocks, results and undo records are read, in bytes.
 const HISTORY_BLOCK_BYTES: usize = 32 << 10;
-/// Open files: it limits the file descriptors of many nodes on one machine.
+/// The maximum number of open files, so that many nodes on one machine do not run out of file descriptors.
 const OPEN_FILES: i32 = 256;
 
 /// Opens the database in `dir`, or creates it from `genesis`.
@@ -161,7 +162,8 @@ fn database_options(create: bool) -> Options {
 }
 
 fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) -> Options {
-    // These columns are written and mostly read in order, and nobody looks for missing keys.
+    // These columns are written in order and mostly read in order. They need no bloom filter, because nobody looks for
+    // missing keys.
     let is_by_height = matches!(column, Column::Blocks | Column::Results | Column::Undo);
     let mut table = BlockBasedOptions::default();
     table.set_block_cache(cache);
@@ -190,7 +192,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
         options.set_target_file_size_multiplier(4);
     }
     if column == Column::State {
-        // Only the last level drops removed entries, so it should be the second.
+        // Only the last level drops deleted entries. So the second level is large, and is usually the last.
         options.set_max_bytes_for_level_multiplier(128.0);
     }
     if matches!(column, Column::Heights | Column::Index) {
@@ -205,7 +207,8 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
         });
     }
     if !matches!(column, Column::State | Column::Snapshot) {
-        // Most of this is deleted soon. Only what reaches the third level is compressed, as in an archive.
+        // Most data of these columns is deleted soon. So only data that lives long enough to reach the third level is
+        // compressed, such as the old blocks of an archive node.
         options.set_compression_per_level(&[
             DBCompressionType::None,
             DBCompressionType::None,

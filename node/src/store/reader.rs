@@ -1,10 +1,10 @@
 //! Lets threads other than the driver's read the database. Each read has its own snapshot and returns errors.
 //!
 //! Rules:
-//! 1. A read sees one block, because it reads everything from one snapshot.
-//! 2. The queries of the crate `chain` read through [`StateRead`], which cannot fail. After its first failure a
-//!    [`View`] returns nothing and keeps the error, and the whole read fails. So a bad disk never causes a wrong
-//!    answer.
+//! 1. A read sees the database as it was after one block, because it reads everything from one snapshot.
+//! 2. The queries of the crate `chain` read through [`StateRead`], which cannot fail. So where a [`View`] cannot read
+//!    the state, it returns nothing and keeps the first error, and the whole read fails at its end. This way a bad disk
+//!    never causes a wrong answer.
 
 use super::columns::{Column, Database, Location, Pruned, Results, meta, within};
 use crate::error::StoreError;
@@ -94,7 +94,7 @@ impl View<'_> {
         self.value(Column::Undo, &height.to_be_bytes())
     }
 
-    /// At most `limit` changes of authorities from a height on. Block 1 counts as one.
+    /// At most `limit` changes of authorities from a height on. Block 1 counts as such a change.
     pub fn authority_set_changes(
         &self,
         from: u64,

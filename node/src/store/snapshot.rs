@@ -7,8 +7,9 @@
 //!    last, so that an interrupted snapshot does not count. When a node downloads a snapshot, it writes the manifest
 //!    first; the marks record the progress, and each is written in one batch with its chunk.
 //! 3. A snapshot is taken by its own thread, from the state as it is when [`StateCopy::start`] returns. A large state
-//!    takes minutes, and an authority must not miss its turn meanwhile. The copy bypasses RocksDB's own log, for which
-//!    the replica waits; it is flushed before the manifest is written.
+//!    takes minutes, and an authority must not miss its turn meanwhile. The copy bypasses RocksDB's own log, because
+//!    the replica waits whenever that log is synced. Instead, the copy is flushed to disk before the manifest is
+//!    written.
 //! 4. A snapshot is installed in one batch: state, last block, log and changes of authorities. All stored blocks are
 //!    deleted.
 
@@ -70,7 +71,7 @@ impl RocksStore {
             let (key, value) = entry.map_err(|error| self.database.failed(&error))?;
             Ok(key.strip_prefix(&prefix).map(|key| (key.to_vec(), value.into_vec())))
         });
-        // The next chunk ends the iteration. The mark has an empty key.
+        // The iteration ends where the next chunk begins. The mark of a complete chunk has an empty key and is skipped.
         let entries = entries.map_while(Result::transpose);
         Ok(entries.filter(|entry| !matches!(entry, Ok((key, _)) if key.is_empty())))
     }
@@ -147,7 +148,7 @@ pub(super) struct StateCopy {
 }
 
 impl StateCopy {
-    /// Starts to copy the current state with `differences` on top, which is the state that `manifest` describes.
+    /// Starts to copy the state that `manifest` describes. That state is the current state with `differences` applied.
     pub(super) fn start(
         database: &Arc<Database>,
         free_mib: u64,
@@ -235,8 +236,8 @@ impl CopyJob {
         if self.stopped.load(Relaxed) { Ok(()) } else { database.put(Column::Meta, meta::SNAPSHOT, manifest) }
     }
 
-    /// Requires room for a whole copy, and for the blocks that are committed meanwhile. A copy must not take the space
-    /// without which the node stops.
+    /// Requires room for a whole copy, and for the blocks that are committed meanwhile. A copy must not use up the
+    /// minimum of free disk space, because the node stops below that minimum.
     fn require_room(&self) -> Result<(), StoreError> {
         let database = &*self.database;
         let size = database
@@ -246,12 +247,12 @@ impl CopyJob {
         database.require_space(size_mib.saturating_add(self.free_mib.saturating_mul(2)))
     }
 
-    /// Deletes a part of a copy.
+    /// Deletes an incomplete copy.
     fn discard(&self) {
         if let Ok(column) = self.database.column(Column::Snapshot) {
             let mut batch = WriteBatch::default();
             batch.delete_range_cf(column, &[][..], &END[..]);
-            // The next snapshot deletes it as well.
+            // If this fails, the incomplete copy is deleted when the next snapshot begins.
             let _ = self.database.write(batch);
         }
     }

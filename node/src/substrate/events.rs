@@ -102,7 +102,7 @@ pub(super) enum MevShieldEvent {
     EncryptedSubmitted { id: Hash, who: AccountId },
 }
 
-/// What the execution of an extrinsic took. Fees do not follow from it here.
+/// What the execution of an extrinsic took. On this network, the fee is not computed from these values.
 #[derive(Encode, TypeInfo)]
 pub(super) struct DispatchInfo {
     weight: Weight,
@@ -278,7 +278,8 @@ pub(super) struct Signed {
     pub(super) encrypted: Option<Hash>,
 }
 
-/// The event records of a block. `all` begins with the events of the block step. Extrinsic 0 sets the time.
+/// The event records of a block. `all` begins with the events of the block step. Extrinsic 0 sets the time, so the
+/// transactions are numbered from 1.
 pub(super) fn records(all: &[Event], receipts: &[Receipt], signed: &[Signed]) -> Vec<EventRecord> {
     let info = || DispatchInfo {
         weight: Weight { ref_time: 0, proof_size: 0 },

@@ -102,7 +102,8 @@ struct Known {
 }
 
 impl Known {
-    /// An encoded value; `None` if there is none, or if it is not known yet. The name of the pallet can be left out.
+    /// An encoded value; `None` if there is none, or if it is not known yet. `name` is `Pallet.Item`, or only `Item`
+    /// for the pallet `SubtensorModule`.
     fn bytes(&self, name: &str, key: &impl Encode) -> Option<&[u8]> {
         let (pallet, item) = name.split_once('.').unwrap_or(("SubtensorModule", name));
         let raw = storage::raw_key(pallet, item, &key.encode());
@@ -119,13 +120,13 @@ impl Known {
         value.map_err(|_| self.unreadable.replace(Some(name.to_owned()))).ok()
     }
 
-    /// A value whose default is that of its type.
+    /// A value; the default of its type if there is none, or if it is not known yet.
     fn get<V: Decode + Default>(&self, name: &str, key: &impl Encode) -> V {
         self.find(name, key).unwrap_or_default()
     }
 }
 
-/// How long a connection may take.
+/// How long it may take to connect.
 const CONNECT_TIME: Duration = Duration::from_secs(15);
 /// How long an answer may take.
 const ANSWER_TIME: Duration = Duration::from_secs(60);
@@ -143,7 +144,7 @@ struct Connection {
 }
 
 fn unreachable(url: &str, reason: impl Display) -> ApiError {
-    let sentence = format!("no answer from {url}: {}", escaped(&reason.to_string(), MAX_QUOTED));
+    let sentence = format!("cannot read from {url}: {}", escaped(&reason.to_string(), MAX_QUOTED));
     let remedy = "Name a node that speaks JSON-RPC over WebSocket, such as ws://127.0.0.1:9944 or \
                   wss://entrypoint-finney.opentensor.ai:443.";
     ApiError::new(Code::Unknown, "Unreachable", sentence, remedy)

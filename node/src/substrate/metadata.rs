@@ -8,7 +8,8 @@
 //! 3. Clients keep the metadata of a spec version forever. So changed metadata needs a new
 //!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test enforces this.
 //!
-//! Deviation: a constant that governance or the genesis can change here has its default value.
+//! Deviation: on this network, governance or the genesis can change some values that the metadata lists as constants.
+//! The metadata always shows their defaults.
 
 use super::{
     apis,
@@ -50,7 +51,7 @@ const EXTRINSIC_VERSION: u8 = 4;
 /// The fields of an extrinsic between its signature and its call.
 type Extra = ((), (), (), Era, Compact<u32>, Compact<u64>);
 
-/// An extrinsic as the argument of runtime APIs. Clients find the types of its parts by its parameters.
+/// An extrinsic as the argument of runtime APIs. Its type parameters tell clients the types of its parts.
 pub(super) struct UncheckedExtrinsic;
 
 impl TypeInfo for UncheckedExtrinsic {
@@ -94,7 +95,8 @@ enum RuntimeError {
     SubtensorModule(Errors),
 }
 
-/// The encoded metadata in version 14 or 15 for a network with this time between blocks. It is computed once.
+/// The encoded metadata in version 14 or 15 for a network with this time between blocks. Each result is computed once
+/// and then cached.
 pub(super) fn metadata(version: u32, slot_ms: u64) -> Option<Vec<u8>> {
     static KNOWN: Mutex<BTreeMap<(u32, u64), Vec<u8>>> = Mutex::new(BTreeMap::new());
     let compute: fn(u64) -> RuntimeMetadataPrefixed = match version {

@@ -1,4 +1,4 @@
-//! The methods of the endpoint that answer at once.
+//! The JSON-RPC methods of the Substrate endpoint, except subscriptions.
 
 use super::{
     Endpoint, apis,
@@ -191,8 +191,8 @@ impl Endpoint {
         }
     }
 
-    /// Runs `read` on a snapshot of the database. The read is never refused, because each connection has only one read
-    /// at a time.
+    /// Runs `read` on a snapshot of the database. The read may wait for its turn, but is never refused. The number of
+    /// waiting reads is still limited, because each connection has only one read at a time.
     pub(super) fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
@@ -211,7 +211,7 @@ impl Endpoint {
         let endpoint = Arc::clone(self);
         let read = move |view: &View<'_>| {
             let height = blocks::height(view, &endpoint.context, block)?.ok_or_else(|| {
-                let remedy = "Ask for a newer one. After a revert, connect again.";
+                let remedy = "Ask for a newer block. After a revert, connect again.";
                 ApiError::not_found("this node has no block with this hash", remedy)
             })?;
             blocks::with_state(view, (&endpoint.context, &endpoint.history), height, read)
@@ -307,7 +307,7 @@ pub(super) fn runtime_version() -> Value {
     })
 }
 
-/// A number, as JSON or as text.
+/// Reads a JSON number, or a string with a decimal or hexadecimal number.
 fn number_of(value: &Value) -> Answer<u64> {
     let from_text = || {
         let text = value.as_str()?;

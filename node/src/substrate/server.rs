@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. A connection has one task. The task answers one message at a time, and reads the next message only when the
 //!    client has received the answer. So a client that does not read occupies the memory of only one answer, and its
-//!    connection is closed after a while. While clients have left too many answers unread, long answers are refused.
+//!    connection is closed after a while. While clients have left too many answers unread, a request whose answer is
+//!    long gets an error instead.
 //! 2. A subscription remembers the next height, not a queue of blocks. Every block is reported once and in order.
 //! 3. An extrinsic is watched until it is in a block or has left the mempool.
 //! 4. When all connections are taken, a new connection replaces the connection that has been silent longest and has no
@@ -135,7 +136,7 @@ struct Session {
     headers: (Range<u64>, Vec<Value>),
 }
 
-/// The subscription of a client, with its next height.
+/// The subscription of a client, with the height of the next block to report.
 struct Subscription {
     next: u64,
     topic: Topic,
@@ -147,7 +148,7 @@ enum Topic {
     Heads(&'static str),
     /// The values of these keys when they change, with the hashes of the values that were reported last.
     Storage(Vec<(Vec<u8>, Option<Hash>)>),
-    /// The block of a transaction.
+    /// The outcome of the transaction with this id: the block that includes it, or that it was dropped.
     Extrinsic(Hash),
     /// The version of the metadata, which never changes while the node runs.
     Version,

@@ -6,7 +6,7 @@
 //!    has the nonce after that.
 //! 2. The node decrypts the inner extrinsic and accepts it right after the outer extrinsic. If the inner extrinsic
 //!    cannot be decrypted or decoded, the node accepts neither.
-//! 3. The key is new whenever a node starts. Other nodes cannot decrypt what is encrypted with it.
+//! 3. A node generates a new key whenever it starts. Other nodes cannot decrypt what is encrypted with that key.
 //!
 //! Deviation: on the public network the author of the block decrypts, so that an extrinsic is hidden until it is in a
 //! block. Here it is hidden only on its way to the node.

@@ -26,7 +26,7 @@ pub(super) use items::{NETWORK_PARAMS, SUBNET_PARAMS};
 /// The number of bytes of a raw key before the parts of the key.
 const PREFIX_BYTES: usize = 32;
 
-/// All items by the first bytes of their raw keys.
+/// All items, indexed by the first [`PREFIX_BYTES`] bytes of their raw keys.
 static ITEMS: LazyLock<BTreeMap<Vec<u8>, Item>> = LazyLock::new(|| {
     let prefix = |item: &Item| [xxhash_128(item.pallet), xxhash_128(item.entry.name)].concat();
     items::all().into_iter().map(|item| (prefix(&item), item)).collect()
@@ -112,7 +112,7 @@ type Lister = dyn Fn(&BlockState<'_>, &[u8]) -> Vec<Vec<u8>> + Send + Sync;
 /// A part of the keys of a map.
 struct Part {
     hasher: StorageHasher,
-    /// The number of its bytes without the hash.
+    /// The length of the part in bytes, without its hash.
     bytes: usize,
     list: Box<Lister>,
 }

@@ -1,8 +1,10 @@
-//! Measures work against a yardstick in the same run, and prints the rows of a Markdown table.
+//! Compares the time of a function (the *work*) with that of a reference function (the *yardstick*) in the same run,
+//! and prints the rows of a Markdown table.
 //!
 //! Rules:
 //! 1. Work and yardstick take turns, so that a busy moment of the computer slows both. Each figure is a median.
-//! 2. Under callgrind (`make instructions`) the work runs once, and its instructions are printed instead.
+//! 2. Under callgrind (`make instructions`) the work runs once, and the number of its instructions is printed instead
+//!    of its time.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "a bench reads the clock")]
 
@@ -49,7 +51,8 @@ fn median(mut values: [f64; ROUNDS]) -> f64 {
     values[ROUNDS / 2]
 }
 
-/// Callgrind writes a numbered file at each call of `getppid`, which it finds even in a program without symbols.
+/// Counts the instructions of `work`. Callgrind writes its counts to a numbered file at each call of `getppid`. That
+/// function serves as the marker, because callgrind finds it even in a program without symbols.
 fn instructions<T>(file: &str, work: impl Fn() -> T) -> String {
     static FILES: AtomicU32 = AtomicU32::new(2);
     black_box(parent_id());

@@ -35,9 +35,9 @@ pub struct Earned {
 /// What a hotkey is paid, in alpha with 32 fraction bits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Dividends {
-    /// For its alpha.
+    /// The payment for the hotkey's alpha stake.
     pub alpha: U96F32,
-    /// For its root stake.
+    /// The payment for the hotkey's root stake.
     pub root: U96F32,
 }
 
@@ -105,7 +105,7 @@ pub struct Parent {
     pub stake: HotkeyStake,
     /// The part that it lends to the child; 2^64 - 1 for everything.
     pub proportion: u64,
-    /// Whether parent and child belong to the same coldkey, in which case nothing is taken.
+    /// Whether parent and child belong to the same coldkey, in which case nothing is deducted from the parent's share.
     pub same_owner: bool,
 }
 
@@ -125,14 +125,14 @@ pub struct ChildTerms {
 pub struct SharedDividend {
     /// For each parent, in the order given.
     pub parents: Vec<Alpha>,
-    /// For the hotkey itself, including its takes.
+    /// For the hotkey itself, including its take of each parent's share.
     pub own: Alpha,
     /// Alpha to recycle.
     pub recycled: Alpha,
 }
 
-/// What a hotkey's own stake contributes, in whole units, without the proportions that it lends `to_children` (2^64 - 1
-/// for everything).
+/// What a hotkey's own stake contributes, rounded down to base units. The stake that it lends does not count:
+/// `to_children` has the proportion for each child, where 2^64 - 1 means everything.
 pub fn self_contribution(stake: HotkeyStake, to_children: &[u64], tao_weight: U96F32) -> u64 {
     let kept = to_children
         .iter()

@@ -9,9 +9,9 @@
 //! Rules:
 //! 1. The loss of a belief is its squared error (the Brier score): 0 if it is sure and right, 1 if it is empty, 2 if it
 //!    is sure and wrong. The expected loss is lowest for a miner that reports what it believes.
-//! 2. The *baseline* is the simplest method of a subnet. A miner scores by how much less it loses than the baseline
-//!    on the same questions. Other miners do not affect its score. The baseline scores 0, and so does a miner whose
-//!    loss is as high as that of empty beliefs.
+//! 2. The *baseline* is the simplest method of a subnet. A miner scores by how much less it loses than the baseline on
+//!    the same questions. Other miners do not affect its score. The baseline scores 0, and so does a miner that does no
+//!    better than empty beliefs would.
 //! 3. The difference between the two losses is divided by twice the baseline's mean loss on the whole test set. A miner
 //!    that knows everything scores 0.5 on average, which leaves room for rounds in which the baseline does badly.
 //!
@@ -37,7 +37,7 @@ pub const MAX_QUESTIONS: usize = 64;
 /// The most guesses that a belief keeps, so that a full answer fits into one HTTP body.
 const MAX_GUESSES: usize = 16;
 
-/// What [`Belief::product`] adds to every share, so that one expert cannot rule a guess out.
+/// What [`Belief::product`] adds to every share, so that one belief cannot rule a guess out.
 const SMOOTHING: u64 = 64;
 
 /// The mark of a missing word.
@@ -127,14 +127,15 @@ impl Belief {
         (wrong.sum::<u64>() + (WHOLE - self.share(truth)).pow(2)) / WHOLE
     }
 
-    /// The weighted mean, for experts that saw the same input.
+    /// The weighted mean, which combines the beliefs of miners that saw the same input.
     pub fn mean<'b>(beliefs: impl IntoIterator<Item = (&'b Belief, u32)>) -> Belief {
         Belief::new(beliefs.into_iter().flat_map(|(belief, weight)| {
             belief.shares().map(move |(guess, share)| (guess, share * u64::from(weight)))
         }))
     }
 
-    /// The product of the shares, for experts that saw different inputs, such as a picture and a sound of one digit.
+    /// The product of the shares, which combines the beliefs of miners that saw different inputs, such as a picture and
+    /// a sound of one digit.
     pub fn product(&self, other: &Belief) -> Belief {
         let guesses = self.0.keys().chain(other.0.keys().filter(|guess| !self.0.contains_key(*guess)));
         let weight = |guess: &str| (self.share(guess) + SMOOTHING) * (other.share(guess) + SMOOTHING);

@@ -76,12 +76,12 @@ pub enum WeightSource<K = Hotkey> {
     Honest,
     /// The score of every miner in its last round.
     LastRound,
-    /// The mean of the other validators' weights in force, by stake. With commit-reveal, these are at least one epoch
-    /// old.
+    /// The stake-weighted mean of the other validators' current weights. With commit-reveal, those weights are at least
+    /// one epoch old.
     Copied,
     /// All weight goes to these neurons.
     Members(BTreeSet<K>),
-    /// All weight goes to the validator itself, which Yuma ignores.
+    /// All weight goes to the validator itself. Yuma ignores such a weight.
     Itself,
 }
 
@@ -122,7 +122,8 @@ impl<K> Policy<K> {
         self.offline.as_ref().is_some_and(|blocks| blocks.contains(&height))
     }
 
-    /// Converts the members of a cabal. Returns the first error of `key`.
+    /// Converts each member of a cabal with the function `key`, such as from a name to a hotkey. Stops at the first
+    /// error.
     pub fn try_map<L: Ord, E>(self, key: impl Fn(K) -> Result<L, E>) -> Result<Policy<L>, E> {
         let report = match self.report {
             WeightSource::Honest => WeightSource::Honest,
@@ -254,7 +255,8 @@ fn parts(text: &str) -> impl Iterator<Item = Part<'_>> {
 }
 
 impl Part<'_> {
-    /// Sets a field. Fails if `value` is missing or the default, or if an earlier part has already set the field.
+    /// Sets a field. Fails if `value` is missing or equals the default of its type, or if an earlier part has already
+    /// set the field.
     fn set<T: Default + PartialEq>(
         &self,
         field: &mut T,

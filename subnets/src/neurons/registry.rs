@@ -189,12 +189,12 @@ impl AnyTask {
         Method::ALL.into_iter().fold(tour, |tour, method| tour.method(method.name(), method)).into()
     }
 
-    /// The judge for a validator.
+    /// A copy of the judge of the validator with this name: its own judge if it has one, else the task's judge.
     pub fn judge(&self, validator: &str) -> Box<dyn AnyJudge> {
         self.judges.get(validator).unwrap_or(&self.judge).clone()
     }
 
-    /// A miner that works by a method; an empty name stands for the default method.
+    /// A new miner that uses the method with this name. An empty name stands for the default method.
     pub fn miner(&self, method: &str) -> Option<Box<dyn AnyMiner>> {
         self.methods.get(if method.is_empty() { self.default_method() } else { method }).cloned()
     }

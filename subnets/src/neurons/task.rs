@@ -163,8 +163,8 @@ pub trait Miner<T: Task> {
         Vec::new()
     }
 
-    /// The answer of a miner that has placed [orders](Miner::orders). `bought` has the JSON answer to each order, or
-    /// `None` if no miner sold one.
+    /// The answer of a miner that has placed [orders](Miner::orders). For each order, `bought` holds the answer in
+    /// JSON, or `None` if no miner sold an answer.
     fn forward_with(&mut self, challenge: &T::Challenge, _bought: &[Option<String>]) -> T::Answer {
         self.forward(challenge)
     }

@@ -3,10 +3,10 @@
 //! Rules:
 //! 1. A challenge has [`POINTS`] points with integer coordinates from 0 to 65,535, derived from a seed
 //!    ([`Challenge::draw`]).
-//! 2. An answer is an order of the points. It is valid if it contains every point exactly once; the trip ends at the
+//! 2. An answer is an order of the points. It is valid if it contains every point exactly once; the trip returns to its
 //!    first point. The length of a leg is the Euclidean distance, rounded down ([`Point::distance`]).
-//! 3. The score compares an answer with the best known one: the best valid answer of the round, or the validator's own
-//!    if it is shorter. With r = best / length, the score is r^8 ([`Judge`]).
+//! 3. The score compares an answer with the shortest known tour, which is either a valid answer of the round or a tour
+//!    that the validator finds itself. With r = best / length, the score is r^8 ([`Judge`]).
 //! 4. Miners differ by their [`Method`], from a simple heuristic to a local search.
 //!
 //! The task is a good example because the work is real (finding the shortest tour is hard), everyone can check an
@@ -42,7 +42,7 @@ const MIN_POINTS: usize = 4;
 /// less than a second.
 const MAX_POINTS: usize = 256;
 
-/// The points in the order of a tour, by their position in the challenge.
+/// The points in the order in which a tour visits them. Each point is given by its index in the challenge.
 pub type Answer = Vec<u16>;
 
 /// The task `tour`.
@@ -101,7 +101,7 @@ impl Point {
     }
 }
 
-/// The points to visit, from 4 to 256.
+/// The points to visit. There are between 4 and 256 of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Challenge {
     points: Vec<Point>,
@@ -116,7 +116,7 @@ impl Challenge {
             .ok_or_else(|| ParseError::expected("between 4 and 256 points"))
     }
 
-    /// A challenge with `count` points, limited to the valid range, from a `seed`.
+    /// Derives a challenge with `count` points from `seed`. The count is clamped to the valid range.
     ///
     /// Each point takes one number of splitmix64: x is its lowest 16 bits, y the next 16 bits.
     pub fn draw(seed: u64, count: usize) -> Challenge {
@@ -156,8 +156,9 @@ impl Challenge {
 /// The honest validator of this task.
 ///
 /// The score is the eighth power of best / length, because the lengths of sensible methods differ by a few percent, and
-/// a reward that differs by a few percent is no incentive to improve. With r^8 a tour that is 5 % longer than the best
-/// earns two thirds, one that is 10 % longer less than half, and one that is 25 % longer a sixth.
+/// a reward that differs by a few percent is no incentive to improve. With the eighth power, a tour earns two thirds of
+/// the full score if it is 5 % longer than the best, less than half if it is 10 % longer, and a sixth if it is 25 %
+/// longer.
 ///
 /// The reference is the best answer of the round, because the shortest possible tour is unknown. A miner that beats all
 /// built-in methods therefore lowers the scores of the others.
@@ -219,7 +220,7 @@ const PIECE: usize = 3;
 /// | `or-opt` | from several starts, reverse parts and move short pieces while that helps | 0 % | 1.000 |
 ///
 /// The ranking holds on average, not for every single challenge. All methods are deterministic: if two choices are
-/// equally good, a method takes the point with the lower position. Tests check the numbers above.
+/// equally good, a method takes the point with the lower index. Tests check the numbers above.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs)]
 pub enum Method {
@@ -383,8 +384,8 @@ fn or_opt(distances: &Distances, mut tour: Vec<usize>) -> Vec<usize> {
     }
 }
 
-/// Replaces two legs a→b and c→d by a→c and b→d, with everything between them reversed, wherever that is shorter. Two
-/// legs that cross are always longer. Returns whether the tour changed.
+/// Replaces two legs a→b and c→d by a→c and b→d, with everything between them reversed, wherever that is shorter. This
+/// always shortens two legs that cross. Returns whether the tour changed.
 fn two_opt_pass(distances: &Distances, tour: &mut [usize]) -> bool {
     let mut changed = false;
     let count = tour.len();
@@ -421,7 +422,8 @@ fn move_first_piece(distances: &Distances, tour: &mut Vec<usize>, length: usize)
 
     let gap = distances.get(before, after);
     let saved = distances.get(before, head) + distances.get(tail, after);
-    // The length added by the new place, the length of the leg that it replaces, and whether to reverse the piece.
+    // For the place after `rest[at]`: the length of the three new legs, the length of the leg that the piece replaces
+    // there, and whether to reverse the piece.
     let placed = |at: usize| {
         let (from, to) = (rest[at], rest[at + 1]);
         let forward = distances.get(from, head) + distances.get(tail, to);

@@ -24,7 +24,8 @@ use super::{
 };
 use std::collections::{BTreeMap, VecDeque};
 
-/// The maximum number of blocks between two rounds, however long the tempo: ten minutes at twelve seconds a block.
+/// The maximum number of blocks between two rounds, however long the tempo is. At twelve seconds a block, this is ten
+/// minutes.
 const LONGEST_PAUSE: u64 = 50;
 
 /// The maximum number of blocks between setting weights and the epoch that uses them: five minutes at twelve seconds a
@@ -44,7 +45,7 @@ pub struct Neuron {
     pub serves: bool,
 }
 
-/// The weights in force of another validator.
+/// The weights that another validator currently has on the chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PublishedWeights {
     /// The UID of the validator.
@@ -74,7 +75,7 @@ pub struct ValidatorView {
     pub neurons: Vec<Neuron>,
     /// The UID of the subnet's owner, if it is registered.
     pub owner: Option<Uid>,
-    /// The weights of all validators; only for a policy that [needs them](Policy::reads_others).
+    /// The weights of all validators. They are filled in only for a policy that [needs them](Policy::reads_others).
     pub others: Vec<PublishedWeights>,
 }
 
@@ -294,8 +295,8 @@ where
 /// The largest weight.
 const WHOLE: u128 = u16::MAX as u128;
 
-/// The number of rounds in an average. A tempo has about five rounds, so that weights follow a change within two
-/// epochs.
+/// The number of rounds over which a miner's score is averaged. A tempo has about five rounds, so weights follow a
+/// change in a miner's quality within two epochs.
 const MEMORY: u64 = 8;
 
 /// What a validator remembers about one miner.
@@ -374,7 +375,7 @@ impl Ratings {
     }
 
     /// Removes every miner whose UID is gone or has a new owner. `present` has all UIDs, ascending, with the blocks of
-    /// their registration. Both lists are read only once, because this happens after every block.
+    /// their registration. This runs after every block, so it makes only one pass over `present` and the ratings.
     fn retain(&mut self, present: impl Iterator<Item = (Uid, u64)>) {
         let mut present = present.peekable();
         self.0.retain(|uid, rating| {
@@ -419,7 +420,7 @@ fn copied(view: &ValidatorView) -> Weights {
         }
     }
     let most = sums.values().copied().max().unwrap_or(0);
-    // Sums are below 2^16 * 2^64 * 2^12 rows; another 16 bits fit.
+    // A sum is below 2^16 (share) * 2^64 (stake) * 2^12 (rows), so multiplying it by `WHOLE` fits into 128 bits.
     let scaled = |sum: u128| sum.saturating_mul(WHOLE).checked_div(most).unwrap_or(0);
     sums.into_iter().map(|(uid, sum)| (uid, to_weight(scaled(sum)))).collect()
 }

@@ -1,12 +1,12 @@
 //! The power function of the pool, exact to the last unit: `floor(10^18 * (a / b)^(p / q))` (pools.md section 3).
 //!
 //! Every trade uses it, and every node must get the same integer:
-//! 1. Equal operands, equal exponent parts and an exponent of zero have closed forms.
+//! 1. The cases `a = b`, `p = q` and `p = 0` have closed forms.
 //! 2. Everything else is evaluated as `exp((p / q) * ln(a / b))` in wide fixed point, with an error bound. If the
 //!    interval around the result contains no integer, the floor is proven. This holds for all but about one input in
 //!    2^90.
-//! 3. No precision is sufficient if the result *is* an integer. Such a result is recognized with integer arithmetic
-//!    ([`Power::is_exactly`]). In the remaining cases a second evaluation uses 1,120 fraction bits.
+//! 3. If the result *is* an integer, the interval contains it at any precision. Such a result is recognized with
+//!    integer arithmetic ([`Power::is_exactly`]). In the remaining cases a second evaluation uses 1,120 fraction bits.
 //!
 //! Both weights of a pool are between 0.01 and 0.99, so that the exponent is at most 99. Larger exponents would need a
 //! wider error bound. Results are capped at 2^64 - 1 (section 6).
@@ -56,7 +56,7 @@ pub(crate) fn fractional_power(part: U64F64, whole: U64F64, exponent: U64F64) ->
     U64F64::from_ratio(power.min(SCALE), SCALE)
 }
 
-/// A power with base and exponent in lowest terms, neither of them 1.
+/// The power `(a / b)^(p / q)`. Both fractions are in lowest terms, and neither of them is 1.
 struct Power {
     a: u128,
     b: u128,
@@ -110,7 +110,8 @@ impl Power {
     }
 }
 
-/// Fraction bits of a workspace of `bits` bits: products of two numbers below 2^32 fit.
+/// The number of fraction bits in a fixed-point number of `bits` bits. It is chosen so that the product of two numbers
+/// below 2^32 does not overflow.
 const fn fraction(bits: usize) -> usize {
     bits / 2 - 32
 }
@@ -127,7 +128,7 @@ fn multiply<const BITS: usize, const LIMBS: usize>(
     (x * y) >> fraction(BITS)
 }
 
-/// A bound on the error of [`exp_negative`] of an exponent made by [`ln_ratio`], in units of the last place.
+/// A bound on the error of [`exp_negative`] when its argument comes from [`ln_ratio`], in units of the last place.
 ///
 /// At 1,120 fraction bits a logarithm sums less than 2^8 terms, each with an error of at most 4 units, and adds `ln 2`
 /// at most 128 times. So its error is less than 2^18. After the multiplication by an exponent of at most 99, the error

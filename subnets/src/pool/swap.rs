@@ -22,7 +22,7 @@ pub const DEFAULT_SELL_LIMIT: u64 = 1_000;
 /// The largest input, as a multiple of the reserve that it goes into.
 pub const MAX_INPUT_RATIO: u64 = 1_000;
 
-/// The smallest reserve that pays out, in base units.
+/// A trade is rejected if the reserve that would pay it out holds less than this, in base units.
 pub const MIN_RESERVE: u64 = 1_000_000;
 
 /// A fee rate of this many units is 100 %.
@@ -47,7 +47,8 @@ impl Side {
     }
 }
 
-/// The amounts of a trade. The trader keeps the rest of the input.
+/// The amounts of a trade. If the trade stops at its price limit, the trader keeps the part of the input that is
+/// neither `paid_in` nor `fee`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Trade<In = u64, Out = u64> {
     /// What went into the reserve, without the fee.
@@ -90,8 +91,8 @@ impl fmt::Display for PoolError {
 
 impl std::error::Error for PoolError {}
 
-/// The fee on `amount`; `rate` is in 65,535ths. As in subtensor, the rate is floored to 2^-64 first, so that a fee that
-/// would be a whole number is one unit lower.
+/// The fee on `amount`; `rate` is in 65,535ths. As in subtensor, the rate is floored to 2^-64 first, so where the exact
+/// fee is a whole number, the result can be one unit lower.
 pub fn swap_fee(amount: u64, rate: u16) -> u64 {
     U64F64::from_int(amount).mul(U64F64::from_ratio(rate, FEE_SCALE)).to_u64()
 }

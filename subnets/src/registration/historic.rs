@@ -10,7 +10,7 @@ use sha3::Keccak256;
 /// Fraction bits of the adjustment.
 const FRACTION_BITS: u32 = 18;
 
-/// Compares the registrations of an interval with a target.
+/// Adjusts the prices of a neuron slot by comparing the number of registrations in an interval with a target.
 ///
 /// A slot has two prices: the burn and the difficulty. With too many registrations, the price of the more popular way
 /// to register rises. With too few, the price of the less popular way falls. If both ways were used equally often, both
@@ -19,7 +19,7 @@ const FRACTION_BITS: u32 = 18;
 pub struct IntervalRule {
     /// The intended number of registrations per interval.
     pub target: u16,
-    /// The weight of the old value; 2^64 - 1 keeps it unchanged.
+    /// The weight of the old price in the adjusted price. At 2^64 - 1, the price does not change.
     pub alpha: u64,
     /// Bounds of the burn price, in RAO.
     pub burn: RangeInclusive<u64>,

@@ -11,7 +11,7 @@ use super::matrix::{Divisor, SparseRow, normalize, plus, product, proportion_fro
 use super::{Params, Row, Rows, Step, Trace};
 use crate::fixed::{I32F32, I64F64};
 
-/// Computes the new bonds and their values, one part after the other.
+/// Computes the new bonds and what they earn, for one range of columns (a `Part`) after the other.
 pub(super) struct Bonds<'a> {
     params: &'a Params,
     validators: &'a Validators<'a>,
@@ -21,11 +21,12 @@ pub(super) struct Bonds<'a> {
     incentive: &'a [I32F32],
     /// The rate of the moving average: 1 minus the part that is kept (7.1).
     rate: I32F32,
-    /// The sigmoid, if each bond has its own rate.
+    /// The sigmoid that gives each bond its own rate, if liquid alpha applies.
     liquid: Option<LiquidAlpha>,
-    /// By validator: the bonds to store. A tiny one is an explicit 0.
+    /// By validator: the bonds to store. A bond that is too small for a u16 is stored as an explicit 0.
     stored: Vec<Row>,
-    /// By validator: its shares of the columns times their incentives.
+    /// By validator: the value of its bonds. This is the sum, over all miners, of the validator's share of the miner's
+    /// bonds times the miner's incentive.
     values: Vec<I32F32>,
 }
 
@@ -66,8 +67,8 @@ impl<'a> Bonds<'a> {
         (self.stored, dividends)
     }
 
-    /// The first formula (7.2): per miner, bonds are shares among validators, weighted by stake. The largest one is
-    /// stored as 1.
+    /// The first formula (7.2): per miner, bonds are shares among validators, weighted by stake. For storage, a miner's
+    /// bonds are scaled so that the largest is 1.
     fn relative(
         &mut self,
         mut bonds: Rows,
@@ -122,7 +123,7 @@ impl<'a> Bonds<'a> {
         self.value(&mut bonds, &range, trace);
     }
 
-    /// Turns bonds into shares of their columns, and adds their values.
+    /// Divides each bond by the sum of its column. Then adds each bond, times its miner's incentive, to `self.values`.
     fn value(&mut self, bonds: &mut Rows, range: &Range<usize>, trace: &mut dyn Trace) {
         bonds.normalize_columns(range.len());
         trace.rows(Step::BondsEmaNorm, bonds);
@@ -134,8 +135,8 @@ impl<'a> Bonds<'a> {
     }
 }
 
-/// Turns `new` into `rate * new + (1 - rate) * old`, in ascending order and without zeros. `load` overwrites the values
-/// of a row with the proportions of its old bonds.
+/// Turns `new` into `rate * new + (1 - rate) * old`. The resulting rows are sorted by UID and have no zeros. `load`
+/// overwrites the values of a row with the proportions of its old bonds.
 fn average(
     new: &mut Rows,
     old: &[MaskedRow<'_>],

@@ -4,8 +4,8 @@ use super::Rows;
 use super::matrix::{SparseRow, normalize, plus, product, sum};
 use crate::fixed::I32F32;
 
-/// Turns W into V, the weights that make bonds (E9). Without a penalty these are the weights themselves, with the full
-/// one the clipped weights.
+/// Turns the weights W into V, the weights from which bonds are made (E9). With a penalty of 0, V equals W. With a
+/// penalty of 1, V is W clipped at the consensus.
 pub(super) fn penalize(weights: &mut Rows, consensus: &[I32F32], penalty: I32F32) {
     match penalty {
         I32F32::ZERO => {}
@@ -14,8 +14,8 @@ pub(super) fn penalize(weights: &mut Rows, consensus: &[I32F32], penalty: I32F32
     }
 }
 
-/// Reduces every weight of a row to at most the consensus, which turns W into W̄ (E7). An entry above a consensus of 0
-/// is dropped; other zeros are kept.
+/// Reduces every weight of a row to at most the consensus, which turns W into W̄ (E7). Where the consensus is 0, a
+/// positive weight is dropped from the row, but a weight that was already 0 is kept.
 fn clip(row: &mut SparseRow, consensus: &[I32F32]) {
     const DROPPED: I32F32 = I32F32::MIN;
     row.update(consensus, |weight, &consensus| {
@@ -24,8 +24,8 @@ fn clip(row: &mut SparseRow, consensus: &[I32F32]) {
     row.retain(|weight| weight != DROPPED);
 }
 
-/// Turns a row of W into one of V for a penalty strictly between 0 and 1: `w + penalty * (clipped - w)`, in ascending
-/// order and without zeros (E9). The product is not positive, and it is floored.
+/// Turns a row of W into a row of V, for a penalty strictly between 0 and 1: `w + penalty * (clipped - w)` (E9). The
+/// product is negative or 0, so flooring rounds it away from 0. The resulting row is sorted by UID and has no zeros.
 fn interpolate(row: &mut SparseRow, consensus: &[I32F32], penalty: I32F32) {
     row.update(consensus, move |weight, &consensus| {
         weight.add(penalty.mul(weight.min(consensus).sub(weight)))
@@ -52,14 +52,15 @@ pub(super) fn ranks(weights: &Rows, consensus: &[I32F32], stakes: &[I32F32]) -> 
 /// Among the scores sorted ascending, the median is the smallest one whose cumulative stake (all stake on scores up to
 /// it) is **strictly greater** than `total - kappa`. If there is none, it is the largest score; without stake, 0.
 ///
-/// The code finds the same score from above: the largest one that has `kappa` of stake on it or on larger scores. A
-/// histogram of the stake shows which bin contains it, and only the scores in that bin are sorted.
+/// The code finds the same score by searching from the top: it is the largest score for which the stake on this score
+/// and on all larger scores is at least `kappa`. A histogram of the stake shows which bin contains the median, and only
+/// the scores in that bin are sorted.
 pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa: I32F32) -> Vec<I32F32> {
     let voters: Vec<usize> = (0..active_stake.len()).filter(|&i| active_stake[i] > I32F32::ZERO).collect();
     let mut stakes: Vec<I32F32> = voters.iter().map(|&i| active_stake[i]).collect();
     normalize(&mut stakes);
-    // The low bits of a stake count its voters. So a voter whose stake was rounded to 0 still counts where kappa is 0,
-    // and one voter is needed, or above the total, and all are needed.
+    // Each stake is shifted left, and the freed low bits count voters. So a voter whose stake was rounded to 0 still
+    // counts in two edge cases: if kappa is 0, one voter is needed, and if kappa exceeds the total, all are needed.
     let counted = |stake: I32F32, voters: usize| ((stake.to_bits() as u64) << COUNT_BITS) + voters as u64;
     let total = counted(sum(&stakes), voters.len());
     let needed = counted(kappa.clamp(I32F32::ZERO, I32F32::from_int(2)), 0).min(total).max(1);
@@ -83,7 +84,7 @@ pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa:
     bins.into_iter().map(|bin| bin.median(&mut votes)).collect()
 }
 
-/// The smallest and the largest positive score of a column, raw.
+/// The smallest and the largest positive score of a column, as the raw bits of fixed-point numbers.
 #[derive(Clone, Copy)]
 struct Range {
     min: i64,
@@ -101,7 +102,7 @@ impl Range {
     }
 }
 
-/// The low bits of a stake, which count its voters.
+/// The number of low bits in a sum of stakes that count how many voters the sum includes.
 const COUNT_BITS: u32 = 24;
 
 /// A score with the stake behind it.
@@ -132,7 +133,8 @@ impl Histogram {
         }
     }
 
-    /// The bin in which the stake, summed from above, reaches `needed`. Appends places for its votes to `votes`.
+    /// The bin in which the stake, summed from the highest bin down, reaches `needed`. Appends an empty place to
+    /// `votes` for each vote in this bin.
     fn median_bin(&self, mut needed: u64, votes: &mut Vec<Vote>) -> MedianBin {
         let (Range { min, max }, first) = (self.range, votes.len());
         let (low, width) = match reach(&mut needed, self.stakes.iter().copied().enumerate().rev()) {
@@ -175,7 +177,8 @@ impl MedianBin {
     }
 }
 
-/// The item whose stake completes `needed`. Subtracts the stakes of the items before it from `needed`.
+/// The first item at which the running sum of stakes reaches `needed`. Subtracts the stakes of all earlier items from
+/// `needed`.
 fn reach<T>(needed: &mut u64, items: impl Iterator<Item = (T, u64)>) -> Option<T> {
     for (item, stake) in items {
         if stake >= *needed {

@@ -18,23 +18,25 @@ pub struct Params {
     pub max_allowed_validators: u16,
     /// The part of the old bonds that each epoch keeps, in millionths; at most 1,000,000.
     pub bonds_moving_average: u64,
-    /// How much weights above the consensus are reduced before they make bonds, in 65,535ths: 0 not at all.
+    /// How strongly weights above the consensus are reduced before bonds are made from them, in 65,535ths. At 0 they
+    /// are not reduced, and at 65,535 they are clipped to the consensus.
     pub bonds_penalty: u16,
     /// The formula for bonds: `false` for relative (section 7.2), `true` for absolute bonds (section 7.3).
     pub yuma3: bool,
-    /// Whether each pair of validator and miner has its own rate (section 7.4); only with `yuma3`.
+    /// Whether each pair of validator and miner has its own rate at which the bond follows the weight (section 7.4).
+    /// This has an effect only with `yuma3`.
     pub liquid_alpha: bool,
     /// The lowest such rate, in 65,535ths.
     pub alpha_low: u16,
     /// The highest such rate, in 65,535ths.
     pub alpha_high: u16,
-    /// How steeply the rate rises with the distance, in hundredths.
+    /// How steeply the rate rises with a weight's distance from the consensus or from its bond, in hundredths.
     pub alpha_sigmoid_steepness: i16,
     /// Whether weights are committed first and revealed later.
     pub commit_reveal: bool,
     /// Less stake weight than this counts as none, in RAO; the subnet owner is exempt.
     pub stake_threshold: u64,
-    /// The weight of root stake in alpha, in units of 1 / (2^64 - 1).
+    /// How much alpha one TAO of root stake counts as, in units of 1 / (2^64 - 1).
     pub tao_weight: u64,
 }
 
@@ -118,9 +120,9 @@ pub struct Ballot {
 pub struct Output {
     /// Whether the last update is recent enough to vote.
     pub active: Vec<bool>,
-    /// The stake weight in whole RAO, before the threshold.
+    /// The stake weight in whole RAO, before `stake_threshold` is applied.
     pub stake: Vec<u64>,
-    /// The share of all stake weight, after the threshold.
+    /// The share of all stake weight, after `stake_threshold` is applied.
     pub stake_weight: Vec<u16>,
     /// The highest weight that sufficient stake supports.
     pub consensus: Vec<u16>,
@@ -167,7 +169,8 @@ steps! {
     Stake = "stake",
     /// Vector S: active stake, normalized (E4).
     ActiveStake = "active_stake",
-    /// Rows: weights after the masks for permit, self and outdated entries, as integers (E5.3).
+    /// Rows: the stored weights as integers, except those of neurons without a permit, those for oneself, and those
+    /// that are older than their target's registration (E5.3).
     WeightsMasked = "weights_masked",
     /// Rows W: weights in force, normalized (E5.5).
     WeightsNorm = "weights_norm",
@@ -187,7 +190,7 @@ steps! {
     BondsPenalty = "bonds_penalty",
     /// Rows V: the weights from which bonds are made (E9).
     WeightsForBonds = "weights_for_bonds",
-    /// Scalar: the rate of the plain moving average (7.1), also if liquid alpha replaces it.
+    /// Scalar: the rate of the plain moving average (7.1). It is reported even if liquid alpha replaces it.
     BondsAlpha = "bonds_alpha",
     /// Rows, first formula: stored bonds, except those to replaced neurons, as integers (7.1).
     BondsPrevRaw = "bonds_prev_raw",

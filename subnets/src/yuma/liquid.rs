@@ -1,7 +1,7 @@
 //! Liquid alpha: how fast a bond follows a weight, per pair of validator and miner (yuma.md section 7.4).
 //!
-//! The rate is a sigmoid between `alpha_low` and `alpha_high`. It is high if the weight of a validator is far above the
-//! consensus while its bond grows, or far below its bond while the bond falls.
+//! The rate is a sigmoid between `alpha_low` and `alpha_high`. A growing bond has a high rate if the validator's weight
+//! is far above the consensus. A falling bond has a high rate if the weight is far below the bond.
 
 use std::hint::select_unpredictable;
 
@@ -21,7 +21,7 @@ pub struct LiquidAlpha {
     low: I32F32,
     /// `alpha_high - alpha_low`, at least 0.
     range: I32F32,
-    /// The negative steepness: the factor of the distance in the exponential.
+    /// The steepness with its sign reversed. The distance is multiplied by it in the exponent.
     slope: I32F32,
     /// The rate at the distance 0, which is very common.
     at_zero: I32F32,
@@ -40,8 +40,8 @@ impl LiquidAlpha {
         Self { at_zero: sigmoid.rate(I32F32::ZERO), ..sigmoid }
     }
 
-    /// The distance, in 0 ..= 1: that of the weight from the consensus if the bond grows (`weight >= bond`), else that
-    /// of the bond from the weight.
+    /// The distance that determines the rate, clamped to 0 ..= 1. It is `weight - consensus` if the bond grows
+    /// (`weight >= bond`), and `bond - weight` otherwise.
     #[inline]
     pub fn distance(consensus: I32F32, weight: I32F32, bond: I32F32) -> I32F32 {
         let (above, below) = if weight >= bond { (weight, consensus) } else { (bond, weight) };
@@ -53,7 +53,7 @@ impl LiquidAlpha {
         self.rate_from(exp(self.slope.mul(distance.sub(HALF))))
     }
 
-    /// The rate, from the exponential.
+    /// The rate, given the value of `exp(slope * (distance - 1/2))`.
     fn rate_from(&self, exponential: I32F32) -> I32F32 {
         // exp is positive, so this is `ONE.saturating_div(ONE.add(exponential))`.
         let sigmoid = I32F32::from_bits(reciprocal(plus(I32F32::ONE, exponential).to_bits() as u64) as i64);
@@ -78,8 +78,9 @@ impl LiquidAlpha {
         }
     }
 
-    /// Turns V into E: each weight averaged with its `old` bond at its own rate, at most 1. Zeros and bonds without a
-    /// weight are dropped. Returns the rates if `is_traced`.
+    /// Turns the weights V in `bonds` into the new bonds E. Each weight is averaged with its `old` bond at the rate of
+    /// that pair, and the result is capped at 1. Zeros and bonds without a weight are dropped. Returns the rates if
+    /// `is_traced`.
     pub(super) fn average(
         &self,
         bonds: &mut Rows,
@@ -120,8 +121,8 @@ impl LiquidAlpha {
     }
 }
 
-/// For the rate, an entry counts as 0 if its UID is not greater than all earlier UIDs of its row. In sorted rows, every
-/// entry counts.
+/// The entries of a row as the computation of rates sees them: a value becomes 0 unless its UID is greater than all
+/// earlier UIDs of the row. A sorted row does not change.
 fn ascending<T: Default>(entries: impl Iterator<Item = (u16, T)>) -> impl Iterator<Item = (u16, T)> {
     let mut greatest = None;
     entries.map(move |(uid, value)| {
@@ -135,7 +136,7 @@ fn ascending<T: Default>(entries: impl Iterator<Item = (u16, T)>) -> impl Iterat
 const ONE: u64 = 1 << I32F32::FRACTION_BITS;
 /// Arguments are clamped to -20 ..= 20; in this range no step exceeds 63 bits.
 const LIMIT: i64 = 20 << I32F32::FRACTION_BITS;
-/// `e` with 23 fraction bits: the result for exactly +1.
+/// `e` with only 23 fraction bits. `exp` returns this instead of the series if its argument is exactly 1.
 const E: u64 = 22_802_600 << 9;
 /// The index of the last term.
 const LAST_TERM: u64 = 31;
@@ -152,7 +153,7 @@ pub fn exp(x: I32F32) -> I32F32 {
     exp_from(x, series(&[x]).0[0])
 }
 
-/// `e^x`, from the [`series`] of its magnitude.
+/// `e^x`, given the `sum` of the [`series`] for the absolute value of `x`.
 #[inline]
 fn exp_from(x: I32F32, sum: u64) -> I32F32 {
     let sum = if x == I32F32::ONE { E } else { sum };
@@ -167,10 +168,12 @@ const BATCH: usize = 256;
 #[repr(align(64))]
 struct Batch([u64; BATCH]);
 
-/// `1 + a + a^2 / 2! + ...` for the magnitude `a` of each of at most [`BATCH`] numbers, one term of all at a time.
+/// `1 + a + a^2 / 2! + ...` for the absolute value `a` of each of at most [`BATCH`] numbers. Each pass of the loop adds
+/// the next term to all the sums.
 ///
-/// A term is the previous one times `a`, floored, divided by its index. The largest `a` has the largest terms, so it
-/// shows which of three equal forms of this step has enough bits, and when all further terms are 0.
+/// A term is the previous one times `a`, floored, divided by its index. This step has three implementations that give
+/// the same result, but the faster ones work only for small values. The largest `a` has the largest terms, so it
+/// decides which implementation is used, and when the loop can stop because all further terms are 0.
 fn series(numbers: &[I32F32]) -> Batch {
     let (mut magnitudes, mut sums) = (Batch([0; BATCH]), Batch([0; BATCH]));
     zip(&mut magnitudes.0, numbers, |a, x| *a = x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs());
@@ -195,7 +198,7 @@ fn series(numbers: &[I32F32]) -> Batch {
     sums
 }
 
-/// Replaces each term by the next one, which `step` computes from it and `a`, and adds that to its sum.
+/// Replaces each term by the next term, `step(term, a)`, and adds the new term to its sum. `all` holds the values `a`.
 #[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
 fn add_terms(terms: &mut [u64], sums: &mut [u64], all: &[u64], step: impl Fn(u64, u64) -> u64) {
     for ((term, sum), &a) in terms.iter_mut().zip(sums).zip(all) {
@@ -246,7 +249,8 @@ impl SmallDivisor {
         (low(n) * u64::from(self.inverse)).wrapping_shr(self.shift)
     }
 
-    /// Equals `n / i` for `n < 2^47`: each 2^26 of `n` contains `i` at least `quotient` times, and the rest is small.
+    /// Equals `n / i` for `n < 2^47`: every full 2^26 in `n` adds `quotient` to the result, and what is then left of
+    /// `n` fits into 31 bits.
     #[inline]
     fn of_47_bits(self, n: u64) -> u64 {
         let high = low(n >> 26);

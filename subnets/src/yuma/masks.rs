@@ -1,11 +1,11 @@
 //! Which stored weights and bonds count in an epoch (yuma.md section 6, step E5, and section 7.1).
 //!
 //! Rules:
-//! 1. A weight counts if its validator has a permit, and set it after the target registered. Only the owner may weight
-//!    itself. Explicit zeros are kept.
-//! 2. A bond counts unless its target registered since the last epoch, also if its validator has no permit.
-//! 3. Apart from sums, no step of an epoch mixes columns. So a large subnet is computed in parts: ranges of columns, each
-//!    of which fits into the processor's cache.
+//! 1. A weight counts if its validator has a permit, and set it after the target registered. Only the subnet's owner
+//!    may set a weight for itself. Explicit zeros are kept.
+//! 2. A bond counts unless its target registered since the last epoch. Its validator needs no permit.
+//! 3. Apart from sums, no step of an epoch mixes columns. So a large subnet is computed in parts: ranges of columns,
+//!    each of which fits into the processor's cache.
 
 use std::{borrow::Cow, ops::Range};
 
@@ -14,7 +14,7 @@ use super::stake::Voters;
 use super::{Ballot, Rows, Step, Subnet, Trace};
 use crate::fixed::I32F32;
 
-/// A stored row after its masks. Most rows lose no entry, and are not copied.
+/// A stored row without the entries that do not count. Most rows lose no entry, and are not copied.
 pub(super) type MaskedRow<'a> = Cow<'a, [(u16, u16)]>;
 
 /// The neurons that have a permit or bonds; in a traced epoch, all neurons. The matrices of an epoch have
@@ -54,7 +54,8 @@ impl<'a> Validators<'a> {
             let weights = if voters.permit[uid] { &ballot.weights[..] } else { &[] };
             let mut weights = registrations.before(ballot.last_update, weights.into(), itself);
             unscaled.0.extend(is_traced.then(|| SparseRow::new(&weights, I32F32::from_int)));
-            // E5.4: a hidden weight may have been decided before the current holder of the target's UID registered.
+            // E5.4: while a validator has an unrevealed commit, its weights for neurons that registered after the
+            // commit do not count. It may have chosen them for the earlier holder of the UID.
             if let Some(commit) = ballot.oldest_commit.filter(|_| subnet.params.commit_reveal) {
                 weights = registrations.before(commit.saturating_add(1), weights, None);
             }
@@ -112,7 +113,7 @@ fn take_below<'a>(row: &mut &'a [(u16, u16)], end: usize) -> &'a [(u16, u16)] {
 #[derive(Default)]
 pub(super) struct Part<'a> {
     pub(super) columns: Range<usize>,
-    /// With the sum of the whole row.
+    /// Each validator's weights in these columns, with the sum of its whole row.
     weights: Vec<(&'a [(u16, u16)], Divisor)>,
     bonds: Vec<&'a [(u16, u16)]>,
 }
@@ -131,7 +132,7 @@ impl<'a> Part<'a> {
         self.bonds.iter().map(|row| self.shifted(row)).collect()
     }
 
-    /// A row in which the first column of this part is column 0.
+    /// Renumbers the entries of `row`, so that the first column of this part is column 0.
     fn shifted(&self, row: &'a [(u16, u16)]) -> MaskedRow<'a> {
         let (mut shifted, start) = (Cow::from(row), self.columns.start as u16);
         if start > 0 {
@@ -141,7 +142,8 @@ impl<'a> Part<'a> {
     }
 }
 
-/// When the neurons registered. An older weight or bond was meant for an earlier holder of the UID.
+/// The blocks in which the neurons registered. A weight or bond that is older than its target's registration was meant
+/// for an earlier holder of the UID.
 struct Registrations {
     by_uid: Vec<u64>,
     latest: u64,
@@ -153,7 +155,7 @@ impl Registrations {
         Self { latest: by_uid.iter().copied().max().unwrap_or(0), by_uid }
     }
 
-    /// Keeps the entries for neurons that registered before `block`, except for one UID.
+    /// Keeps the entries for neurons that registered before `block`. Also drops the entry for the UID in `except`.
     fn before<'a>(&self, block: u64, mut row: MaskedRow<'a>, except: Option<u16>) -> MaskedRow<'a> {
         let end = u16::try_from(self.by_uid.len()).unwrap_or(u16::MAX);
         let except = except.unwrap_or(end);

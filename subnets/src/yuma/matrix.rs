@@ -1,14 +1,14 @@
 //! Vectors and sparse matrices of fixed-point numbers (yuma.md section 2).
 //!
 //! Each step of an epoch combines the entries of a row with one value per column. [`zip`] and [`fold`] are the loops
-//! that do so. They use the widest vector instructions of the processor, and give the same integers on every one.
+//! that do so. They use the widest vector instructions of the processor, and give the same integers on every processor.
 
 use multiversion::multiversion;
 
 use super::Row;
 use crate::fixed::I32F32;
 
-/// The exact sum; saturates, which no valid input reaches.
+/// The exact sum. It saturates, but no valid input is large enough for that.
 pub fn sum(values: &[I32F32]) -> I32F32 {
     let sum: i128 = values.iter().map(|value| i128::from(value.to_bits())).sum();
     I32F32::from_bits(sum.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
@@ -69,7 +69,7 @@ pub(super) fn raw(k: u16) -> I32F32 {
     I32F32::from_bits(k.into())
 }
 
-/// Calls `rule` with each target and the other element at its position.
+/// Calls `rule` with each element of `targets` and the element of `others` at the same index.
 #[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
 pub(super) fn zip<A, B>(targets: &mut [A], others: &[B], mut rule: impl FnMut(&mut A, &B)) {
     for (target, other) in targets.iter_mut().zip(others) {
@@ -77,7 +77,7 @@ pub(super) fn zip<A, B>(targets: &mut [A], others: &[B], mut rule: impl FnMut(&m
     }
 }
 
-/// Replaces each target by what `rule` returns for it and for the two other elements at its position.
+/// Sets each `targets[i]` to `rule(targets[i], left[i], right[i])`.
 #[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
 pub(super) fn zip3<A: Copy, B: Copy, C: Copy>(
     targets: &mut [A],
@@ -109,18 +109,18 @@ pub(super) fn is_ascending<T>(entries: &[(u16, T)]) -> bool {
     entries.len() < 2 || fold(entries, &entries[1..], true, |all, a, b| all & (a.0 < b.0))
 }
 
-/// The UID of a position in a row that has no entry. Its value is 0.
+/// Stands in place of the UID at a position of a dense row that has no entry. The value at this position is 0.
 const GAP: u16 = u16::MAX;
 
-/// A row is stored densely if this takes at most so many positions per entry.
+/// A row is stored densely only if the dense form takes at most this many positions per entry.
 const MAX_POSITIONS_PER_ENTRY: usize = 3;
 
-/// A row of a sparse matrix: UIDs (columns) and their values. It keeps the order of its entries, and an entry with the
-/// value 0 until a rule drops it.
+/// A row of a sparse matrix: UIDs (columns) and their values. It keeps the order of its entries. An entry with the
+/// value 0 stays in the row until it is dropped explicitly.
 ///
 /// Most rows are ascending and nearly full. Such a row is *dense*: it has a position for every UID from its first to
-/// its last, so that a loop reads the row and the columns side by side. Rules are applied to its gaps as well, and must
-/// map 0 to 0.
+/// its last, so that a loop reads the row and the columns side by side. The `rule` closures of the methods below are
+/// applied to its gaps as well, so they must map 0 to 0.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SparseRow {
     uids: Vec<u16>,
@@ -207,7 +207,7 @@ impl SparseRow {
         entries.fold(I32F32::ZERO, |sum, (value, &uid)| add(sum, value, &columns[usize::from(uid)]))
     }
 
-    /// Divides every value by the divisor of its column, which must not be smaller. No value may be negative.
+    /// Divides every value by the divisor of its column. No value may exceed its divisor. No value may be negative.
     pub(super) fn divide(&mut self, divisors: &[Divisor]) {
         if all(&self.values, |&value| value <= I32F32::ONE) {
             self.update(divisors, |value, divisor| divisor.share(value));
@@ -233,7 +233,8 @@ impl SparseRow {
         }
     }
 
-    /// Sorts the entries, and adds a 0 for each UID of `stored` that has none. It may add further zeros.
+    /// Sorts the entries, and adds an entry with the value 0 for each UID of `stored` that this row lacks. It may add
+    /// such entries for other UIDs too.
     pub(super) fn include(&mut self, stored: &[(u16, u16)]) {
         if let Some(start) = self.start
             && let (first, length) = (start as u16, self.uids.len() as u16)
@@ -291,7 +292,7 @@ impl Rows {
         self.0.get(i).into_iter().flat_map(SparseRow::entries).map(|(uid, value)| (uid.into(), value))
     }
 
-    /// For each of the `columns` columns, `rule` of all its entries, such as their sum.
+    /// Folds the entries of each column with `rule`, for example into their sum. `columns` is the number of columns.
     pub(super) fn fold_columns(
         &self,
         columns: usize,
@@ -310,7 +311,7 @@ impl Rows {
         self.0.iter_mut().for_each(|row| row.divide(&sums));
     }
 
-    /// Adds to the sum of each row what `rule` returns for its entries and the elements of their columns.
+    /// For each entry in row `i` and column `j`, adds `rule(entry, columns[j])` to `sums[i]`.
     pub(super) fn add_row_sums(
         &self,
         sums: &mut [I32F32],
@@ -330,10 +331,12 @@ fn saturating_sum(a: I32F32, b: I32F32) -> I32F32 {
 /// A prepared divisor: each division costs two multiplications.
 ///
 /// For raw numbers the quotient is `floor(a * 2^32 / d)`. With `m = floor((2^64 - 1) / d)`, the product `a * m / 2^32`
-/// is below the exact quotient by at most `a / 2^32`, which is at most 1. The remainder shows whether 1 is missing.
+/// is below the exact quotient by at most `a / 2^32`, which is at most 1. The remainder shows whether this estimate
+/// must be raised by 1.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Divisor {
-    /// `d`, or the smallest positive number instead of 0: all entries of such a column are 0.
+    /// `d`. A divisor of 0 is replaced by the smallest positive number. This is safe, because all values that it
+    /// divides are 0 too.
     plain: I32F32,
     /// `m`
     reciprocal: u64,

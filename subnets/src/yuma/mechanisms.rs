@@ -88,8 +88,8 @@ pub fn epochs(
     combined
 }
 
-/// Adds the outputs of one mechanism to the totals. Proportions and `emission` are weighted, payments and stake are
-/// not.
+/// Adds the outputs of one mechanism to the totals. The proportions and `emission` are first multiplied by `weight`,
+/// the mechanism's share of the emission. The two payments and `stake` are added as they are.
 fn accumulate(total: &mut Output, part: &Output, weight: U64F64) {
     let weighted = |old: u64, new: u64| U64F64::from_int(old).add(U64F64::from_int(new).mul(weight));
     for (total, part) in [

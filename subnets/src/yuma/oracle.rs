@@ -1,4 +1,5 @@
-//! The epoch as its definition reads: dense matrices, plain divisions, a sorted median, one exponential per pair.
+//! A literal implementation of the definition of an epoch, with dense matrices, plain divisions, a sorted median, one
+//! exponential per pair.
 //!
 //! This is the test oracle and the slow side of the benchmark. It shares nothing with [`super::epoch`] but the inputs,
 //! the outputs and the fixed-point operations; it is written to be compared with yuma.md line by line. A row must not
@@ -32,7 +33,7 @@ impl Matrix {
         self.order[i].iter().copied().filter(|&j| self.cells[[i, j]].is_some()).collect()
     }
 
-    /// Every cell by its position, in ascending order; `None` for no entry.
+    /// An `n` by `n` matrix with the entries `cell(i, j)`, where `None` means no entry. Rows are in ascending order.
     fn ascending(n: usize, cell: impl Fn(usize, usize) -> Option<I32F32>) -> Self {
         let cells = Array2::from_shape_fn((n, n), |(i, j)| cell(i, j));
         Self { cells, order: vec![(0..n).collect(); n] }
@@ -80,7 +81,7 @@ impl Matrix {
         self.map(|_, j, value| Some(if maxima[j] != ZERO { value.div(maxima[j]) } else { value }))
     }
 
-    /// Per row, its entries times the columns' factors, summed up.
+    /// The product of the matrix with the vector `factors`.
     fn times(&self, factors: &Vector) -> Vector {
         let n = self.order.len();
         (0..n).map(|i| sum((0..n).map(|j| self.get(i, j).mul(factors[j])))).collect()
@@ -193,7 +194,7 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> 
     }
 }
 
-/// Section 4, steps 2 to 5: whole RAO before the threshold, and shares.
+/// Section 4, steps 2 to 5. Returns the stake weights in whole RAO before the threshold, and the shares after it.
 fn stake(subnet: &Subnet) -> (Vec<u64>, Vector) {
     let tao_weight: I64F64 = U96F32::from_ratio(subnet.params.tao_weight, u64::MAX).convert();
     let (mut raw, mut totals) = (Vec::new(), Vec::new());

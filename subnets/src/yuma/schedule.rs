@@ -5,8 +5,8 @@
 //! root, by ascending netuid. If the decision is [`EpochDecision::Run`], the epoch runs afterwards, followed by
 //! [`Counters::stepped`].
 //!
-//! Subnets with low numbers are served first, so that a limit that is too low starves the highest numbers: n subnets
-//! with the tempo T need a limit of at least n / T, rounded up. The tests below derive this.
+//! Subnets with low netuids are served first. So if the limit is too low, the subnets with the highest netuids never
+//! get an epoch: n subnets with the tempo T need a limit of at least n / T, rounded up. The tests below derive this.
 
 /// After this many blocks without an epoch, one is due regardless of the tempo.
 const MAX_BLOCKS_WITHOUT_STEP: u64 = 50_400;
@@ -16,13 +16,13 @@ const MAX_BLOCKS_WITHOUT_STEP: u64 = 50_400;
 pub struct Counters {
     /// Blocks between two epochs; 0 means never.
     pub tempo: u16,
-    /// Block of the last epoch slot, including skipped ones.
+    /// Block of the last epoch that ran or was skipped.
     pub last_epoch_block: u64,
     /// Block from which a triggered or deferred epoch is due; 0 for none.
     pub pending_epoch_at: u64,
-    /// Blocks since the pending emission was last taken.
+    /// Blocks since an epoch last ran and took the pending emission.
     pub blocks_since_last_step: u64,
-    /// The number of epoch slots so far. Commits refer to it.
+    /// The number of epochs so far, including skipped ones. Weight commits name their epoch by this number.
     pub epoch_index: u64,
     /// Block of the last epoch that ran.
     pub last_step_block: u64,
@@ -35,14 +35,15 @@ pub enum EpochDecision {
     Wait,
     /// An epoch is due, but the block has reached its limit. It is due again in the next block.
     Deferred,
-    /// The slot passes without an epoch, because a hotkey occurs twice among the UIDs. The pending emission stays.
+    /// The epoch is due but is skipped, because a hotkey occurs twice among the UIDs. The pending emission stays.
     Skipped,
     /// The epoch runs and distributes the pending emission.
     Run,
 }
 
 impl Counters {
-    /// The counters of a subnet that is created in `block`. The netuid shifts its epochs, so that they do not coincide.
+    /// The counters of a subnet that is created in `block`. Its epochs are shifted by its netuid, so that different
+    /// subnets run their epochs in different blocks.
     pub fn new(netuid: u16, tempo: u16, block: u64) -> Self {
         let last_epoch_block = block.saturating_sub(u64::from(netuid % tempo.max(1)));
         Self { tempo, last_epoch_block, ..Self::default() }
@@ -56,7 +57,8 @@ impl Counters {
                 || block.saturating_sub(self.last_epoch_block) >= u64::from(self.tempo))
     }
 
-    /// Decides about `block` and updates the counters. `epochs_run` counts the epochs of this block.
+    /// Decides whether the subnet runs an epoch in `block`, and updates the counters. `epochs_run` counts the epochs of
+    /// all subnets in this block.
     pub fn enter_block(
         &mut self,
         block: u64,
@@ -106,8 +108,8 @@ impl Counters {
         self.pending_epoch_at > block || self.blocks_until_epoch(block).is_some_and(|blocks| blocks < window)
     }
 
-    /// The epoch to which a transaction of `block` belongs (section 10.3): one more if the epoch of this block was
-    /// deferred.
+    /// The epoch to which a transaction of `block` belongs (section 10.3). This is `epoch_index`, plus 1 if an epoch
+    /// was due in this block but was deferred.
     pub fn epoch_of_transactions(&self, block: u64) -> u64 {
         self.epoch_index.saturating_add(u64::from(self.due(block)))
     }

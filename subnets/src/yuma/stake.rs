@@ -6,7 +6,8 @@ use super::{Ballot, Neuron, Params, Step, Subnet, Trace};
 use crate::fixed::{I32F32, I64F64, U96F32};
 
 /// The stake of a key after inheritance, in RAO (section 4, step 1): its own `base`, minus what its children get, plus
-/// what it gets from its parents, each given with the parent's own base. Proportions are in units of `1 / (2^64 - 1)`.
+/// what it gets from its parents. `from_parents` holds each parent's own stake and the proportion that the key gets of
+/// it. Proportions are in units of `1 / (2^64 - 1)`.
 ///
 /// ```
 /// use taonet_subnets::yuma::stake::inherited;

@@ -24,7 +24,8 @@ pub fn max_upscale(values: &[u16]) -> Vec<u16> {
     let (whole, maximum_fixed) = (I32F32::from_int(u16::MAX), I32F32::from_int(maximum));
     let scaled = |value: &u16| {
         let value = I32F32::from_int(*value);
-        // The order changes the rounding, and only small maxima can be multiplied first.
+        // The order of multiplication and division changes the rounding. Multiplying first would overflow for values
+        // above 32,768, so it is done only if the maximum is at most that.
         if maximum <= 32_768 {
             value.mul(whole).div(maximum_fixed)
         } else {
@@ -69,7 +70,7 @@ impl Commitment<'_> {
     }
 }
 
-/// Appends a compact length of SCALE: one, two or four bytes, according to the two lowest bits.
+/// Appends a length in SCALE's compact encoding. It takes one, two or four bytes, and its two lowest bits say which.
 pub fn push_compact(bytes: &mut Vec<u8>, length: usize) {
     match length {
         0..64 => bytes.push((length as u8) << 2),
@@ -114,8 +115,8 @@ pub fn oldest_open_commit(
     first_hashed.into_iter().chain(timelocked.iter().filter(open)).map(|commit| commit.block).min()
 }
 
-/// Sets all weights for a neuron that is replaced to explicit zeros (section 11). Bonds to it stay until the next epoch
-/// masks them.
+/// Sets all weights for `uid` to explicit zeros, when this neuron is replaced (section 11). Bonds to it stay until the
+/// next epoch masks them.
 pub fn forget_weights_to(rows: &mut [Row], uid: u16) {
     for (target, weight) in rows.iter_mut().flatten() {
         if *target == uid {
@@ -134,8 +135,8 @@ pub fn remove_bonds_to(rows: &mut [Row], uid: u16) {
 /// The content of a timelocked commit (section 10.4), in SCALE: `(hotkey: vec u8, uids: vec u16, values: vec u16,
 /// version_key: u64)`.
 ///
-/// An older form has no hotkey. It is tried if the newer one does not fit. As on the public network, bytes after the
-/// last field are ignored.
+/// An older form has no hotkey. Bytes that do not decode in the newer form are decoded in the older form. As on the
+/// public network, bytes after the last field are ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WeightsPayload {
     /// The public key of the hotkey; `None` in the older form.

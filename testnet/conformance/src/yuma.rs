@@ -40,7 +40,8 @@ pub fn yuma(dir: &Path) -> io::Result<Report> {
 
 type Rule = fn(&Fields<'_>) -> Outcome<Results>;
 
-/// The kinds of files with a list of `items`: the columns of an item that is an array, and the rule for each item.
+/// The kinds of files that have a list of `items`. Each entry has the name of the kind, the names of the columns if the
+/// items are arrays, and the rule that checks an item.
 const KINDS: &[(&str, &[&str], Rule)] = &[
     ("mechanisms", &[], mechanisms),
     ("split", &[], split),
@@ -443,8 +444,8 @@ impl Recorder {
     }
 }
 
-/// Picks from the dense matrix `expected` the elements that the sparse rows `got` have. A file lists the bond rate of
-/// every pair of neurons, but the epoch computes a rate only for pairs with a weight.
+/// Reduces the dense matrix `expected` to the positions at which the sparse rows in `got` have an entry. A file lists
+/// the bond rate of every pair of neurons, but the epoch computes a rate only for pairs with a weight.
 fn pick(expected: &Value, got: &Value) -> Outcome<Value> {
     let (dense, sparse): (Vec<Vec<i64>>, Vec<Vec<i64>>) = (Recorded::read(expected)?, Recorded::read(got)?);
     same_length(sparse.len(), &[dense.len()])?;

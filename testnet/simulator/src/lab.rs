@@ -5,7 +5,7 @@
 //! 1. Half of the validators and half of the miners are honest, the others are the cabal. The cabal's validators hold a
 //!    given part of the stake. Each side splits its stake at random.
 //! 2. Honest validators give a given part of their weight to honest miners, and the rest to the cabal's miners. Each
-//!    splits it among the miners at random.
+//!    validator splits both parts at random among the miners of that side.
 //! 3. The cabal's validators give all their weight to the cabal's miners.
 //! 4. The chain's own epoch function runs several times, and bonds carry over. The result is the part of the last
 //!    epoch's emission that honest miners and validators get.
@@ -112,7 +112,7 @@ pub fn answer(
 }
 
 impl Answer {
-    /// The result from the [`sums`] of all trials.
+    /// Computes the result from the [`sums`] of all trials.
     pub fn of(question: &Question, sums: &[u64]) -> Answer {
         let means: Vec<u64> = sums.iter().map(|sum| sum / u64::from(question.trials.max(1))).collect();
         Answer { question: question.clone(), maps: maps(question, &means) }
@@ -172,7 +172,8 @@ fn maps(question: &Question, means: &[u64]) -> Vec<Map> {
     question.kappas.iter().map(map).collect()
 }
 
-/// Whether honest neurons keep at least their part of the stake, except for rounding.
+/// Whether the honest neurons' part of the emission is at least their part of the stake, allowing for rounding. `cabal`
+/// is in percent of the stake, and `kept` in millionths of the emission.
 fn is_safe(cabal: u32, kept: u64) -> bool {
     kept + 100 >= u64::from(100u32.saturating_sub(cabal)) * 10_000
 }
@@ -254,7 +255,7 @@ pub fn text(answer: &Answer, color: bool) -> String {
          {trials} trials of {epochs} epochs, {validators} validators and {validators} miners, half of each the \
          cabal's, seed {seed}\n\
          Rows: the part of their weight that the honest give to honest miners. Columns: the cabal's part\n\
-         of the stake. Cells: percent of the emission that the honest keep; * at least their stake's part.\n"
+         of the stake. Cells: percent of the emission that the honest keep; * at least their share of the stake.\n"
     );
     // Writing to a string cannot fail.
     for map in &answer.maps {
@@ -267,7 +268,7 @@ pub fn text(answer: &Answer, color: bool) -> String {
         }
         text.push('\n');
     }
-    text += "\nThe largest cabal against which the honest keep at least their stake's part\n  honest give ";
+    text += "\nThe largest cabal against which the honest keep at least their share of the stake\n  honest give ";
     text.extend(agreements.iter().map(|agreement| format!("{agreement:>5}%")));
     for map in &answer.maps {
         let _ = write!(text, "\n  κ = {:<8}", decimal(map.kappa));

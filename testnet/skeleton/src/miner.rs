@@ -21,14 +21,14 @@ impl Miner<Change> for Greedy {
     }
 }
 
-/// Finds the fewest coins for every smaller amount first.
+/// Finds the fewest coins for each amount from 1 up to the one asked for.
 /// For 30 out of coins of 1, 10 and 25 that is `10 10 10`.
 #[derive(Clone)]
 pub struct Thorough;
 
 impl Miner<Change> for Thorough {
     fn forward(&mut self, challenge: &Challenge) -> Answer {
-        // By amount: the number of coins that it takes, and the last of them.
+        // For each amount: the fewest coins that pay it, and the value of the last coin.
         let mut fewest = vec![(0, 0)];
         for amount in 1..=challenge.amount {
             let fitting = challenge.coins.iter().filter(|coin| **coin <= amount);

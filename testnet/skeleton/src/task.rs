@@ -8,7 +8,7 @@ use taonet_subnets::neurons::task::SerdeTask;
 
 /// The largest amount, and the largest coin: they bound the work of a miner.
 pub const MAX_AMOUNT: usize = 10_000;
-/// The most kinds of coins, for the same reason.
+/// The most kinds of coins in a challenge. This limit also bounds the work of a miner.
 pub const MAX_COINS: usize = 16;
 
 /// A question of a validator: `{"amount":30,"coins":[1,10,25]}`.
@@ -26,7 +26,7 @@ pub struct Challenge {
 pub type Answer = Vec<usize>;
 
 impl Challenge {
-    /// Whether these coins exist and are worth the amount.
+    /// Whether `answer` uses only this challenge's coins, and adds up to its amount.
     pub fn is_paid_by(&self, answer: &[usize]) -> bool {
         let exist = answer.iter().all(|coin| self.coins.contains(coin));
         exist && answer.iter().sum::<usize>() == self.amount

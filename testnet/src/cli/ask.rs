@@ -23,7 +23,8 @@ use taonet_subnets::neurons::{
     tour::{Challenge, Point, Tour},
 };
 
-/// The number of places in a round trip. Four written or spoken digits give the coordinates of each place.
+/// The number of places in a random round trip of the subnet `tour`. With `see+hear+tour`, the two coordinates of each
+/// place are dictated as four written and spoken digits.
 const PLACES: usize = 12;
 
 const EXAMPLES: &str = "\
@@ -109,7 +110,7 @@ struct Report {
     questions: Vec<Question>,
     /// The right answers, if the questions are examples.
     truths: Vec<String>,
-    /// The combined belief for each question.
+    /// For each question, the miners' answers combined into one belief: a list of guesses with their shares.
     beliefs: Vec<Belief>,
     trip: Option<Trip>,
     purchases: Vec<Purchase>,
@@ -175,7 +176,7 @@ impl Ask {
             let count = if tours.is_empty() { 1 } else { 4 * PLACES };
             (report.questions, report.truths) = match self.input.clone() {
                 Some(input) if count == 1 => (vec![Question { input, options: Vec::new() }], Vec::new()),
-                Some(_) => return Err(ApiError::invalid("a dictated trip takes no input", "Leave it out.")),
+                Some(_) => return Err(ApiError::invalid("this subnet chooses the places itself, and takes no input", "Leave it out.")),
                 None => examples(&experts, count)?.into_iter().map(|one| (one.question, one.truth)).unzip(),
             };
             if count > 1 && report.truths.iter().any(|truth| truth.parse::<u16>().is_err()) {
@@ -238,8 +239,9 @@ fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u1
 }
 
 impl Effect {
-    /// Estimates how much alpha the payments will buy. If `wait_from` is a height, also waits up to two tempos for the
-    /// miners to collect after that height, and records the real amount.
+    /// Estimates how much alpha the payments will buy. If `wait_from` is a height, also watches the blocks after that
+    /// height until the miners have collected the payments, and then records the real amount. Gives up after two
+    /// tempos.
     async fn measure(
         &mut self,
         client: &Client,

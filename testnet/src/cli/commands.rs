@@ -20,7 +20,7 @@ use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc};
 use taonet_chain::{AccountId, Call};
 use taonet_node::{ApiError, Client, cli::Global, proto::SubmitTransactionReply};
 
-/// The groups of commands with their help texts. Aliases follow after `|`.
+/// The groups of commands with their help texts. In a name, `|` separates aliases.
 const GROUPS: [(&str, &str); 18] = [
     ("wallet|w", "Keys, balances and transfers"),
     ("wallet swap-coldkey", "Replace the signer by another coldkey after a delay"),
@@ -44,7 +44,7 @@ const GROUPS: [(&str, &str); 18] = [
 
 /// The declaration of a command.
 pub(super) struct ChainCommand {
-    /// The names of the command with their groups, such as `stake add`. Aliases follow after `|`.
+    /// The names of the command with their groups, such as `stake add`. In a name, `|` separates aliases.
     names: Vec<String>,
     about: &'static str,
     arguments: fn(Command) -> Command,
@@ -98,7 +98,7 @@ impl ChainCommand {
         ChainCommand { reads_state: false, ..self }
     }
 
-    /// Adds names in other groups, separated by commas.
+    /// Adds more names under which the command appears, each with its group. `names` separates them with commas.
     pub(super) fn also(mut self, names: &str) -> ChainCommand {
         self.names.extend(names.split(", ").map(str::to_owned));
         self
@@ -197,7 +197,7 @@ pub(super) fn query<T: Args, V: Serialize + 'static>(
     query_part(name, text, json, fetch)
 }
 
-/// A query whose JSON output is not the node's whole answer, but what `json` makes of it.
+/// Like [`query`], but the function `json` builds the JSON output from the node's answer.
 pub(super) fn query_part<T: Args, V: 'static>(
     name: &str,
     text: fn(&V) -> String,
@@ -262,7 +262,7 @@ pub(super) fn add_to(mut line: Command, commands: &[ChainCommand]) -> Command {
     names::for_subnets(line)
 }
 
-/// Adds a command below its group under all its names.
+/// Adds `command` to the group that `name` begins with. The last word of `name` gives the command's name and aliases.
 fn insert(parent: Command, name: &str, command: &Command) -> Command {
     if let Some((group, name)) = name.split_once(' ') {
         let enter = |child: Command| match child.get_name() == group {

@@ -193,7 +193,8 @@ async fn or_signal<T>(
     }
 }
 
-/// Waits for a stopped node to restart. Returns the error `Reverted` if the node comes back on another branch.
+/// Waits for a stopped node to restart. Returns the error `Reverted` if the node comes back on a branch other than
+/// `branch`, which means that the network was reverted to a checkpoint.
 pub(super) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
     const RESTART_TIME: Duration = Duration::from_secs(10);
     let on_another_branch = async {
@@ -300,10 +301,10 @@ async fn blocks(
 /// Mining more than this number of blocks takes minutes.
 const MANY: u64 = 5_000;
 
-/// The number of blocks that are left until the halving after the missing TAO is minted.
+/// `--until-halving` mints just enough TAO to bring the halving this many blocks away.
 const LAST: u64 = 100;
 
-/// The account that gets the missing TAO. It does not trade.
+/// The account that gets the TAO that `--until-halving` mints. It does not trade.
 const HOLDER: &str = "//halving";
 
 #[derive(Debug, Args)]

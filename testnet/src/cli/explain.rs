@@ -199,7 +199,7 @@ pub(super) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<
     let record = Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events };
     let (before, after) = (client.state_after(block.saturating_sub(1)), client.state_after(block));
     let trace = explain::trace(&network, &before, &after, &record);
-    // Report a failed read of the state first, because it would cause a disagreement.
+    // Report a failed read of the state first. Otherwise it would look as if the explanation disagreed with the chain.
     before.finish()?;
     after.finish()?;
     Ok((before, trace.map_err(disagreement)?))
@@ -239,7 +239,7 @@ impl Node<'_> {
         Ok(Node { global, output, client, height: block.unwrap_or(status.height), is_past: block.is_some() })
     }
 
-    /// Reads the state after the block.
+    /// Calls `read` with the state after the block that is being explained.
     fn read<T>(&self, read: impl FnOnce(&dyn StateRead) -> T) -> Result<T, CliError> {
         let state = self.client.state_after(self.height);
         let value = read(&state);

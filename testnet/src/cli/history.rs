@@ -1,4 +1,4 @@
-//! `taonet history`: a subnet or a neuron after each of its last epochs.
+//! `taonet history`: shows the numbers of a subnet or a neuron after each of the last epochs.
 //!
 //! Rules:
 //! 1. The command reads backwards epoch by epoch, as far as the node keeps past states.

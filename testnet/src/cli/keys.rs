@@ -31,7 +31,7 @@ impl NamedKey {
     }
 }
 
-/// The path of a neuron's key file, if the program of that neuron runs this command.
+/// If a neuron's program started this `taonet` command, returns the path of that neuron's key file.
 pub(super) fn of_neuron() -> Option<String> {
     env::var(NEURON_KEY).ok()
 }

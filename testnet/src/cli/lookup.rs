@@ -1,4 +1,4 @@
-//! Finds the network that a command means: by its id, by the address of a node, or in a network file.
+//! Finds the network that a command refers to: by its id, by the address of a node, or in a network file.
 
 use super::exit_code::CliError;
 use crate::{
@@ -122,7 +122,7 @@ pub(super) fn record(global: &Global) -> Option<Record> {
     Home::find().records().into_iter().filter(has_node).max_by_key(Record::is_running)
 }
 
-/// A scenario or a network file, with its path or the name of the bundled scenario.
+/// The text of a scenario or of a network file. `name` is the file's path, or the name of a bundled scenario.
 #[derive(Debug)]
 pub(super) struct Source {
     pub(super) name: String,

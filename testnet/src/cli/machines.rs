@@ -1,6 +1,6 @@
 //! The commands for several computers: `taonet start`, `export` and `join`.
 //!
-//! Rules for shards:
+//! Rules for shards, which are the parts of a storm or an experiment that is split among several processes:
 //! 1. A command with `--shard` does its part of the work, and prints one line of JSON.
 //! 2. `join` adds up these lines, and prints what the command would print without `--shard`. It needs the line of every
 //!    shard, and all lines must come from the same command.
@@ -107,7 +107,8 @@ pub(super) struct Kubernetes {
 }
 
 impl Export {
-    /// Prints the manifests. `parser` is the whole command line, which must accept the command of a Job.
+    /// Prints the manifests. `parser` is the clap parser of all of `taonet`; it checks that the command of a Job is
+    /// valid.
     pub(super) fn run(self, parser: clap::Command, output: Output) -> Outcome {
         let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
         let manifests = Manifests { name, image, programs_image };

@@ -6,9 +6,9 @@
 //! an SS58 address.
 //!
 //! Rules:
-//! 1. Names come from the user's keys, the network's neurons, the development accounts, and the plain URIs (`//zoe`)
-//!    that transactions on this network have used. If an account has several names, screens show the first, and
-//!    arguments accept all of them.
+//! 1. Names come from the user's keys, the network's neurons, the development accounts, and the plain URIs that
+//!    transactions on this network have used. A plain URI, such as `//zoe`, has no seed and no password. If an account
+//!    has several names, screens show the first, and arguments accept all of them.
 //! 2. A name stands for one account. If two accounts have the same name, the second is shown by its address.
 //! 3. Wherever a netuid or a UID is accepted, so is the name of the subnet or the neuron.
 //! 4. A command reads the names of its network when it first needs a name. A long-running command reads them again when
@@ -56,7 +56,7 @@ use taonet_simulator::explain::Names;
 static GLOBAL: OnceLock<Global> = OnceLock::new();
 /// The names, and when they were last read.
 static KNOWN: Mutex<(Vec<&Named>, Option<Instant>)> = Mutex::new((Vec::new(), None));
-/// Whether the parser met the name of a subnet before the network was chosen.
+/// Whether the command line names a subnet that could not be resolved yet, because the network was not chosen.
 static UNRESOLVED: AtomicBool = AtomicBool::new(false);
 /// The error for the first name in this command that is safe only on a development network (rule 5).
 static UNTRUSTED: OnceLock<ApiError> = OnceLock::new();
@@ -69,7 +69,8 @@ struct Named {
     uri: Option<String>,
 }
 
-/// Chooses the network. Returns whether the command line must be parsed again, because it names a subnet.
+/// Chooses the network whose names are used. Returns whether the command line must be parsed again, which is the case
+/// if it names a subnet: the first parse could not resolve that name.
 pub(super) fn use_network(global: &Global) -> bool {
     GLOBAL.get_or_init(|| global.clone());
     roles::use_names(of_account);
@@ -81,7 +82,8 @@ fn distrust(reason: &str, remedy: &str) {
     UNTRUSTED.get_or_init(|| ApiError::invalid(format!("not a development network, and {reason}"), remedy));
 }
 
-/// Checks that the command may sign with the names that it has used so far.
+/// Fails if the command has used a name that is safe only on a development network, and `status` is from another kind
+/// of network (rule 5).
 pub(super) fn require_trusted(status: &Status) -> Result<(), ApiError> {
     UNTRUSTED.get().filter(|_| !status.dev).cloned().map_or(Ok(()), Err)
 }
@@ -324,7 +326,7 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
     if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/')) {
         role.key_file = locate(name)?.into();
     }
-    // Ask a node only if rule 5 requires it, so that other miners and validators can start before their nodes.
+    // Ask a node only if rule 5 requires it. In all other cases, a miner or a validator can start before its nodes do.
     if UNTRUSTED.get().is_some() {
         let status = |address: &String| BlockingClient::connect(address, &global.access)?.ask(Client::status);
         let first = status(&role.rpc[0]);

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The commands find a running network through its `network.json`.
 //! 2. A fault has taken effect when its command ends. Every command says whether the nodes can still make blocks.
-//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made on request, it waits until they
-//!    agree on the last block.
+//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made on request, it waits until the
+//!    nodes agree on the last block.
 //!
 //! Rules for `kill`, `pause`, `resume` and `restart`:
 //! 4. Before it changes anything, the command checks that the action is possible for every named process.
@@ -167,7 +167,8 @@ impl Net {
     }
 
     async fn execute(self, mut record: Record, output: Output, with_neurons: bool) -> Result<(), CliError> {
-        // A node that was just started has no connections yet.
+        // A node that was just started has no connections yet, so a missing quorum is not reported after such a
+        // command.
         let starts_nodes = matches!(self, Net::Processes(Processes::Resume(_) | Processes::Restart(_)));
         let done = match self {
             Net::Show => String::new(),
@@ -192,7 +193,7 @@ fn read(record: &Record) -> Result<Faults, CliError> {
     Ok(Faults::read(record).map_err(|error| system("links.toml", &error))?)
 }
 
-/// Stores the link settings and sends them to the running nodes. Returns a line that names the other nodes.
+/// Stores the link settings and sends them to the running nodes. Returns a line that names the nodes that do not run.
 async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
     faults.write(record).map_err(|error| system("links.toml", &error))?;
     let absent = faults.send(record).await?;
@@ -481,7 +482,8 @@ fn select(record: &Record, names: &[String]) -> Result<Vec<usize>, CliError> {
     select_of(record, names, record.nodes.len(), record.nodes.len())
 }
 
-/// Resolves names among the first `known` members of the network. The name `all` selects the first `all` members.
+/// Resolves names to indices in the network's members, which are the nodes followed by the neurons. Only the first
+/// `known` members can be named. The argument `all` is the number of members that the word "all" selects.
 fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Result<Vec<usize>, CliError> {
     let kind = if known > record.nodes.len() { "node or neuron" } else { "node" };
     let mut selected = Vec::new();

@@ -445,7 +445,7 @@ async fn parameter(client: &Client, wanted: Parameter) -> Result<proto::Paramete
     Ok(answer)
 }
 
-/// The argument that selects the storage key of an account's balance.
+/// The word that `query proof` accepts in place of a raw key, to prove the balance of an account.
 const BALANCE: &str = "balance";
 
 #[derive(Args)]
@@ -456,7 +456,7 @@ struct Proof {
     /// The account of the balance: an address, or a key's name, URI or file
     #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
     account: Option<String>,
-    /// Prove the value after this block, one of the last 1,000 [default: the last one]
+    /// Prove the value as of this block, one of the last 1,000 [default: the last block]
     #[arg(long = "block", alias = "height")]
     height: Option<u64>,
     /// The trusted genesis file [default: the genesis that the node sends, whose hash is printed]

@@ -1,8 +1,9 @@
 //! `taonet scenario`: runs scenarios and writes their reports. A scenario is a file that describes a network, events
 //! and assertions.
 //!
-//! The exit code is 0 if all assertions held, 1 if an assertion failed, and 2 if a scenario could not run. With
-//! `--broken` every scenario must fail, so the exit code is 1 if all assertions of a scenario held.
+//! The exit code is 0 if all assertions held, 1 if an assertion failed, and 2 if a scenario could not run. `--broken`
+//! applies a change that must make each scenario fail. The exit code is then 1 if any scenario passes in spite of that
+//! change.
 
 use super::{
     lookup::{Source, cannot_read},
@@ -156,7 +157,8 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
     Ok(ExitCode::from(if errors.is_empty() { 0 } else { EXIT_USAGE }))
 }
 
-/// Checks that a scenario can run on its backend, both unchanged and with the change of its `fails_if`.
+/// Checks that a scenario can run on its backend, both as it is written and with the change that its `fails_if` table
+/// describes.
 fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), ScenarioError> {
     let check = |mut checked: Checked| {
         checked.scenario.on = on.unwrap_or(checked.scenario.on);
@@ -302,9 +304,10 @@ impl Run {
         }
         let folder = self.bundle.join(&finished.name);
         write_report(&folder, &job.checked, report)?;
-        // Write the unchanged scenario, because the command in again.txt applies the change of --broken itself.
+        // Write the scenario without its `fails_if` change. With --broken, the command in again.txt applies it again.
         write(&folder, "scenario.toml", &job.source.text)?;
-        // A scenario with custom programs must run from its original file, because the programs are in that folder.
+        // A scenario with custom programs must run from its original file, because the programs are in the folder of
+        // that file.
         let original =
             fs::canonicalize(&job.source.name).ok().filter(|_| job.checked.scenario.setup().has_programs());
         let file = original.unwrap_or_else(|| "scenario.toml".into());

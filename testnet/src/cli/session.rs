@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A dry run precedes every transaction. Before signing, the user sees the transaction's price and any large price
 //!    impact.
-//! 2. If a call fails, the remedy gets concrete numbers from the state, such as the blocks to wait or the limits of a
-//!    value.
+//! 2. If a call fails, the error's remedy is filled in with concrete numbers from the state, such as the number of
+//!    blocks to wait or the allowed range of a value.
 //! 3. A command that waits for a block warns the user if blocks are made only on request.
 //! 4. Other traders can move a price after the user has seen it. So a trade needs a price limit, except on development
 //!    networks.
@@ -45,7 +45,7 @@ pub(super) struct Session {
     access: Access,
     /// Sign without asking.
     yes: bool,
-    /// Whether the command mines the block for its transaction if blocks are made manually.
+    /// Whether the command itself mines a block for its transaction when the network makes blocks only on request.
     makes_blocks: bool,
     /// The transaction that the command waits for.
     submitted: Rc<OnceCell<Hash>>,
@@ -183,7 +183,7 @@ impl Session {
         Session { client, output, access, yes: global.yes, makes_blocks, submitted }
     }
 
-    /// Asks `plan` for the call of the signer. Then signs and submits the call, and prints the result.
+    /// Calls `plan` with the signer's account to get the call. Then signs and submits the call, and prints the result.
     pub(super) async fn sign(
         &self,
         signing: Signing,
@@ -302,10 +302,11 @@ impl Session {
     ) -> Result<(), ApiError> {
         let PlannedCall { call, secret, revealed } = plan;
         let stored = secret.map(SecretFile::store).transpose()?.flatten();
-        // Ignore a failure to remove the file: it is never read, because no commit on the chain has its hash.
+        // `remove` deletes the secret of a commit that failed. If it cannot, no harm is done: no commit on the chain
+        // has this hash, so the file is never read.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
         let submitted = signer.submit(call).await.inspect_err(|error| {
-            // The node may have accepted the call before the connection was lost.
+            // Keep the secret if the connection was lost, because the node may have accepted the call before that.
             if !matches!(error.code, Code::Unknown | Code::Internal) {
                 remove();
             }
@@ -429,7 +430,8 @@ impl Session {
         Ok(())
     }
 
-    /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`, as on the public network.
+    /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. The holders are then paid out as on the
+    /// public network.
     async fn warn_of_unfair_payout(&self, call: &Call) -> Result<(), ApiError> {
         let dissolves = |call: &Call| matches!(call, Call::DissolveNetwork { .. });
         let proposes =

@@ -31,8 +31,8 @@ use taonet_simulator::{
     },
 };
 
-/// The allowed numbers of nodes. Fewer than 4 nodes tolerate no fault, and the work grows with the square of the
-/// number.
+/// The allowed numbers of nodes. Fewer than 4 nodes tolerate no fault. The upper limit exists because the work of a
+/// simulation grows with the square of the number of nodes.
 const NODES: RangeInclusive<i64> = 4..=32;
 
 /// The width of the progress bar.
@@ -95,7 +95,7 @@ pub(super) struct Replay {
     nodes: u16,
     #[command(flatten)]
     length: Length,
-    /// Show everything that happened, not only the end of a failure
+    /// Show everything that happened, not only what preceded a failure
     #[arg(long)]
     trace: bool,
 }
@@ -299,7 +299,7 @@ impl FromStr for Shard {
 }
 
 impl Shard {
-    /// Prints the result of this shard; `work` describes the whole work.
+    /// Prints the result of this shard. The text `work` describes the job that all shards do together.
     pub(super) fn print(self, work: String, result: Partial) {
         let work = format!("{work} in {} shards, taonet {}", self.count, env!("CARGO_PKG_VERSION"));
         Output { json: true, quiet: true }.line(&ShardResult { shard: self, work, result }, String::new);

@@ -63,7 +63,7 @@ impl From<&Global> for Output {
 }
 
 impl Output {
-    /// Prints `value` with `--json`, and `text` otherwise.
+    /// Prints `value` as JSON if `--json` is given, and otherwise prints `text`.
     pub(super) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         if self.json {
             print(&serde_json::to_string_pretty(&as_json(value)).unwrap_or_default());
@@ -119,7 +119,7 @@ pub(super) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Re
 
 /// Completes when stdout is a pipe whose reader has closed it, as `| head` does. Never completes for other files.
 pub(super) async fn reader_gone() {
-    // The checked constructor would make writes to the pipe non-blocking.
+    // Use the unchecked constructor of `Sender`, because the checked one would make writes to the pipe non-blocking.
     let out = io::stdout().as_fd().try_clone_to_owned().and_then(Sender::from_owned_fd_unchecked);
     if let Ok(out) = out
         && out.ready(Interest::ERROR).await.is_ok()
@@ -135,8 +135,8 @@ fn print(text: &str) {
     let _ = write!(io::stdout().lock(), "{text}{end}");
 }
 
-/// Converts a value to JSON. A field that holds JSON as a string, such as `fields_json`, is parsed and loses its
-/// suffix.
+/// Converts a value to JSON. A field that holds JSON as a string, such as `fields_json`, is parsed, and the suffix
+/// `_json` is removed from its name.
 fn as_json(value: &impl Serialize) -> Value {
     unfold(serde_json::to_value(value).unwrap_or_default())
 }

@@ -46,7 +46,7 @@ pub(super) struct Up {
     /// The genesis to start from
     #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
     preset: plan::Preset,
-    /// The built-in subnets to start [default: text,hear,see; but tour with --bare, or if --run names only neurons of
+    /// The built-in subnets to start [default: text,hear,see; with --bare, or if --run names only neurons of `tour`:
     /// tour]
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
@@ -130,7 +130,7 @@ fn own_program(text: &str) -> Result<(String, String), &'static str> {
 impl Up {
     pub(super) fn run(self, output: Output) -> Outcome {
         if self.preset == plan::Preset::Mainnet && self.blocks.is_some() {
-            let message = "the mainnet preset makes a block every 12 s, and no others";
+            let message = "the mainnet preset always makes a block every 12 s";
             return Err(CliError::usage(message, "Leave out --blocks or --preset."));
         }
         let mut screen = output.screen();
@@ -205,12 +205,12 @@ impl Up {
             return Ok(ExitCode::SUCCESS);
         }
         let error = watch::until_all_end(&mut network, screen).await;
-        // The nodes can be started again from their folders.
+        // Keep the network's folder, so that the nodes can be started again.
         network.keep_folder();
         Err(error)
     }
 
-    /// Makes the blocks for --until-epoch, if the nodes do not.
+    /// Mines the blocks that --until-epoch needs, if the nodes make blocks only on request.
     async fn mine(&self, record: &Record) -> Result<(), CliError> {
         if let Some(Pace::OnRequest(_)) = self.blocks {
             let control = TimeControl::of(record).await?;
@@ -320,8 +320,8 @@ impl Up {
             .max_by_key(|name| *name == "see")
             .map(|name| format!("ask {name}\n       {program} "));
         screen.line(format!("\n Try:  {program} {}{subnet}", ask.unwrap_or_default()));
-        // A localnet funds the SDK's //Alice, which is not the account that `taonet` derives from this URI. So show the
-        // address.
+        // A localnet funds the account that the SDK derives from //Alice, but `taonet` derives a different account from
+        // that URI. So for a localnet, show the address instead of the URI.
         let alice = record.accounts.first().map_or("", |alice| match self.preset {
             plan::Preset::Localnet => alice.address.as_str(),
             _ => alice.uri.as_str(),

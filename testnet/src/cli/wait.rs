@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The command never mines blocks.
 //! 2. The command fails immediately if the neuron that it waits for has ended. While it waits for an epoch, it fails if
-//!    any neuron has ended by itself, unless a neuron's program runs the command. A neuron that is being restarted does
-//!    not count as ended.
+//!    any neuron has ended without being killed; this check is skipped if the command was started by a neuron's
+//!    program. A neuron that is being restarted does not count as ended.
 //! 3. After `--timeout` seconds the command fails with the error `Timeout`.
 //! 4. If `--rpc` names a node that has not started yet, the command waits for the node within the same time limit.
 
@@ -166,8 +166,8 @@ impl Goal {
         }
     }
 
-    /// Returns the result as JSON and as text if the goal is reached. If the user gave no number, the first call sets
-    /// the goal to the next epoch or block.
+    /// Returns the result as JSON and as text if the goal is reached. If the user gave no epoch number or height, the
+    /// first call of this method sets the goal to the next epoch or block.
     async fn reached(
         &mut self,
         client: &Client,

@@ -25,7 +25,7 @@ use tokio::time::{sleep, timeout};
 /// After this many slots without a block, the status line reports that blocks have stopped.
 const SLOTS_WITHOUT_BLOCK: u64 = 4;
 
-/// Shows the network's progress until all nodes have ended, and returns that as an error.
+/// Shows the network's progress until all nodes have ended. Then returns an error that says so.
 pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) -> CliError {
     let (nodes, record) = (&network.nodes, &mut network.record);
     let mut watch = Watch {
@@ -60,7 +60,7 @@ struct Watch<'a> {
     ended_neurons: BTreeSet<String>,
     /// The last epoch that was shown, by subnet.
     epochs: BTreeMap<u16, u64>,
-    /// The payments that each miner has collected since that epoch, in RAO, by subnet and hotkey.
+    /// The payments that each miner has collected since the last epoch shown, in RAO, by subnet and hotkey.
     revenue: BTreeMap<u16, BTreeMap<String, u64>>,
     /// The height of the last block.
     height: u64,

@@ -1,23 +1,24 @@
 //! The kinds of transactions and their proportions: `transfer=80,stake=15,weights=5`.
 //!
-//! Accounts are divided among the kinds, at least one for each part above 0. A transfer moves a few rao to the next
-//! account. Stake goes to a neuron of the first subnet. Weights are set by accounts that are registered there, for
-//! themselves, which needs no permit.
+//! The accounts are divided among the kinds in these proportions. The shares of `stake` and `weights` are rounded up,
+//! and the remaining accounts send transfers. A transfer moves a tiny amount to the next account. Stake goes to a
+//! neuron of the first subnet. An account that sets weights is registered on that subnet and puts all its weight on
+//! itself, which needs no validator permit.
 
 use std::{fmt, str::FromStr};
 use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction};
 use taonet_subnets::amount::Tao;
 
-/// The subnet that is staked on and registered on.
+/// The subnet on which the accounts stake and register.
 pub(super) const NETUID: u16 = 1;
 
-/// The stake of one transaction: some times the minimum.
+/// The amount that one transaction stakes. It is a few times the minimum stake.
 const STAKE: Tao = Tao::new(5_000_000);
 
-/// The largest number of accounts that set weights: a subnet has few slots.
+/// The largest number of accounts that set weights. It is small because each of them takes one of the subnet's UIDs.
 const MAX_NEURONS: usize = 16;
 
-/// A transaction without a tip that never expires.
+/// Signs a transaction that has no tip and never expires.
 pub(super) fn sign(key: &Keypair, genesis: Hash, nonce: u64, call: Call) -> Transaction {
     let signer = key.account();
     let body = Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip: Tao::ZERO, call };
@@ -48,7 +49,7 @@ impl Default for Mix {
 }
 
 impl Mix {
-    /// The kind that the account at `index` sends.
+    /// The kind of transaction that the account at `index` sends. `accounts` is the total number of accounts.
     pub fn kind(&self, index: usize, accounts: usize) -> Kind {
         let weights = self.share(self.weights, accounts).min(MAX_NEURONS);
         let stake = self.share(self.stake, accounts);

@@ -1,17 +1,20 @@
 //! Sends transactions through a network of real nodes and measures them, for `taonet load` and the benchmark.
 //!
 //! Rules:
-//! 1. The accounts are spread over all nodes. Each has a fixed number of transactions in flight (the *depth*) and
-//!    submits the next when one is in a block, so the network sets the pace. A rate ([`Plan::rate`]) limits the pace
-//!    further. Transactions that an account may send at the same time go into one request.
+//! 1. The accounts are spread over all nodes. Each account keeps a fixed number of transactions in flight (the
+//!    *depth*). Whenever one of them is in a block, the account submits another, so the network sets the pace. An
+//!    optional rate ([`Plan::rate`]) limits the pace further. If an account may send several transactions at once, it
+//!    sends them in one request.
 //! 2. Each account sends one kind of transaction; the [`Mix`] divides the accounts among the kinds.
 //! 3. All transactions are signed before the measurement.
-//! 4. A transaction has arrived when its block comes from the block stream of the first node: decided by a quorum,
-//!    executed and stored. The time from its submission until then is its *wait*.
-//! 5. The blocks after the warm-up are measured. Then nothing more is sent, and everything in flight must arrive.
-//! 6. A refused transaction is counted by the name of its error and submitted again after the next block.
-//! 7. The yardstick is a signature check. It is timed after each block, because the speed of a shared computer changes
-//!    from second to second.
+//! 4. A transaction has *arrived* when the first node's block stream delivers its block. By then the block is decided,
+//!    executed and stored. The time from a transaction's submission to its arrival is its *wait*.
+//! 5. The first blocks are a warm-up, and only the blocks after them are measured. After the measurement nothing more
+//!    is sent, and all transactions that are still in flight must arrive.
+//! 6. If a node refuses a transaction, the refusal is counted under the name of its error, and the transaction is
+//!    submitted again after the next block.
+//! 7. The results are compared with the time that one signature check takes. That time is measured again after each
+//!    block, because the speed of a shared computer changes from second to second.
 
 mod mix;
 mod round;
@@ -37,16 +40,17 @@ use tokio::{
     time::{MissedTickBehavior, interval},
 };
 
-/// The TAO of each new account: enough for a hundred thousand fees.
+/// The TAO that each new account receives. It is enough for the fees of a hundred thousand transactions.
 const ALLOWANCE: Tao = Tao::whole(10);
 
-/// Transactions of one payer in flight while accounts are funded: half of what a node accepts from one account.
+/// How many transfers each payer has in flight while it funds the new accounts. This is half of the number of pending
+/// transactions that a node accepts from one account.
 const WAVE: usize = 32;
 
-/// Transactions that are in flight this many blocks after the end are lost.
+/// A transaction counts as lost if it is still in flight this many blocks after the measurement has ended.
 const DRAIN: usize = 40;
 
-/// Called with each block and the number of transactions in flight.
+/// A callback that gets each new block and the number of transactions in flight.
 pub type Watch<'w> = &'w mut dyn FnMut(&Arrival, usize);
 
 /// Funded accounts, and the nodes that they use.
@@ -84,8 +88,8 @@ impl From<&Record> for Target {
 }
 
 impl Load {
-    /// Connects to all nodes, funds `accounts` accounts from `payers`, which send as well, and registers those that set
-    /// weights.
+    /// Connects to all nodes, funds new accounts, and registers those of them that will set weights. `accounts` is the
+    /// number of new accounts. `payers` are the URIs of the keys that fund them; the payers also take part in the load.
     ///
     /// # Errors
     /// If a node does not answer, or a payer has no money.
@@ -113,7 +117,7 @@ impl Load {
         DEV_ACCOUNTS.iter().map(|&uri| uri.to_owned()).collect()
     }
 
-    /// Funds accounts; all payers share the work.
+    /// Funds each account in `poor`. The payers in `rich` take turns.
     async fn fund(&self, rich: &[Keypair], poor: &[Keypair]) -> Outcome<()> {
         let signers: Vec<Signer> = rich.iter().map(|payer| self.clients[0].signer(payer.clone())).collect();
         for wave in poor.chunks(WAVE * rich.len().max(1)) {
@@ -162,8 +166,8 @@ impl Load {
         Ok(neuron.hotkey.parse()?)
     }
 
-    /// The UID of an account on the first subnet. If it has none, `payer` registers it: the price rises with each
-    /// registration, soon above the balance of an account.
+    /// Returns the UID of `hotkey` on the first subnet, and registers the hotkey first if it has no UID. `payer` pays
+    /// for the registration, because the price rises with each registration and soon exceeds a new account's balance.
     async fn register(&self, payer: &Keypair, hotkey: AccountId) -> Outcome<u16> {
         if let Some(uid) = self.uid(&hotkey).await? {
             return Ok(uid);
@@ -248,7 +252,7 @@ impl Load {
         }
     }
 
-    /// Signs this number of transactions for each account.
+    /// Signs the transactions of all accounts in advance. `each` is the number of transactions per account.
     async fn sign(&self, each: usize) -> Outcome<Vec<Vec<Transaction>>> {
         let mut signing = Vec::new();
         for sender in &self.senders {
@@ -274,14 +278,14 @@ impl Load {
         self.senders.len()
     }
 
-    /// The time between two blocks, milliseconds.
+    /// The time between two blocks, in milliseconds.
     pub fn slot_ms(&self) -> u64 {
         self.slot_ms
     }
 }
 
-/// How many signatures of transfers one core checks per second. It times each of `checks` checks and takes the median,
-/// so that interruptions by other programs do not count.
+/// How many signatures of transfers one core checks per second. The function times a single check, repeats that
+/// `checks` times, and takes the median, so that interruptions by other programs do not count.
 pub fn verifications(checks: usize) -> f64 {
     let key = Keypair::from_seed([1; 32]);
     let transfer = sign(&key, Hash::ZERO, 0, mix::transfer(key.account()));
@@ -292,20 +296,21 @@ pub fn verifications(checks: usize) -> f64 {
     Spread::of(rates).median
 }
 
-/// The signature checks that are timed after each block: half a millisecond.
+/// How many signature checks are timed after each block. Together they take about half a millisecond.
 const CHECKS_PER_BLOCK: usize = 9;
 
-/// With a rate: how often more transactions are allowed; short compared with the time between two blocks.
+/// If the rate is limited, the senders are allowed more transactions at this interval. It is short compared with the
+/// time between two blocks.
 const TICK: Duration = Duration::from_millis(5);
 
 /// The state that the senders and the reader of blocks share.
 struct InFlight {
     /// How many more transactions each account may have in flight.
     room: Vec<Semaphore>,
-    /// How many more may be sent by now, with a rate.
+    /// How many more transactions the rate limit allows at this moment; `None` if the rate is not limited.
     pace: Option<Semaphore>,
     log: Mutex<Log>,
-    /// Notified of each block.
+    /// Wakes the senders of refused transactions whenever a block arrives.
     block: Notify,
 }
 
@@ -318,7 +323,8 @@ struct Log {
 }
 
 impl InFlight {
-    /// For this number of accounts; if `paced`, [`tick`](InFlight::tick) limits the rate.
+    /// Creates the state for the given number of accounts. If `paced` is true, senders wait until
+    /// [`tick`](InFlight::tick) allows more transactions.
     fn new(accounts: usize, depth: usize, paced: bool) -> InFlight {
         let room = (0..accounts).map(|_| Semaphore::new(depth)).collect();
         let pace = paced.then(|| Semaphore::new(0));
@@ -329,7 +335,7 @@ impl InFlight {
     async fn tick(self: Arc<InFlight>, rate: f64) {
         let Some(pace) = &self.pace else { return };
         let mut ticks = interval(TICK);
-        // The count below makes up for skipped ticks.
+        // Skipping a tick loses nothing, because the number of permits is computed from the elapsed time.
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let (started, mut allowed) = (Instant::now(), 0);
         while !pace.is_closed() {

@@ -8,10 +8,10 @@ use taonet_chain::{AccountId, Hash, Keypair, ledger::params::Limits};
 /// The measured blocks are divided into this many parts, each with its own rate.
 const PARTS: usize = 5;
 
-/// A value above this part of a limit is limited by it.
+/// A limit counts as reached when a measured value is at least this fraction of the limit.
 const NEARLY: f64 = 0.9;
 
-/// Above this part of the requested rate, the network has kept up.
+/// The network has kept up if it reaches at least this fraction of the requested rate.
 const KEPT_UP: f64 = 0.95;
 
 /// Processor time in seconds: of all nodes, of this program, and of the whole computer.
@@ -20,9 +20,10 @@ pub(super) type Work = [f64; 3];
 /// The amount and the duration of the traffic.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan {
-    /// Transactions of each account in flight.
+    /// How many transactions each account may have in flight.
     pub depth: usize,
-    /// Transactions per second of all accounts together; `None`: as many as the network takes.
+    /// How many transactions all accounts together send per second. With `None`, they send as many as the network
+    /// accepts.
     pub rate: Option<f64>,
     /// The duration.
     pub length: Length,
@@ -31,7 +32,7 @@ pub struct Plan {
 /// The duration of the traffic.
 #[derive(Clone, Copy, Debug)]
 pub enum Length {
-    /// A number of blocks after a warm-up, in which queues fill.
+    /// A fixed number of blocks. The queues fill during the `warm_up` blocks, and the `measured` blocks follow.
     #[allow(missing_docs)]
     Blocks { warm_up: usize, measured: usize },
     /// Until this number of transactions has arrived.
@@ -39,7 +40,7 @@ pub enum Length {
 }
 
 impl Length {
-    /// Blocks before the measurement; the last of them starts the clock.
+    /// The number of blocks before the measurement. The clock starts when the last of these blocks arrives.
     pub(super) fn warm_up(self) -> usize {
         match self {
             Length::Blocks { warm_up, .. } => warm_up.max(1),
@@ -80,7 +81,7 @@ pub struct Round {
     pub asked_per_second: Option<f64>,
     /// The largest number of transactions in flight per account.
     pub depth: usize,
-    /// The same for all accounts together.
+    /// The largest number of transactions in flight for all accounts together.
     pub on_the_way: usize,
     /// Measured blocks.
     pub blocks: usize,
@@ -92,7 +93,7 @@ pub struct Round {
     pub seconds: f64,
     /// Transactions per second.
     pub per_second: f64,
-    /// The same for each fifth of the blocks.
+    /// Transactions per second, measured separately for each fifth of the blocks.
     pub per_second_of_fifths: Spread,
     /// Transactions per block.
     pub per_block: Spread,
@@ -108,24 +109,25 @@ pub struct Round {
     pub failed: usize,
     /// Transactions that never arrived.
     pub lost: usize,
-    /// Refused submissions by the name of the error; they were repeated.
+    /// The number of refused submissions, by the name of the error. Refused transactions were submitted again.
     pub refused: BTreeMap<String, u64>,
-    /// Average number of busy cores for all nodes on this computer.
+    /// The average number of cores that the nodes on this computer kept busy.
     pub node_cores: f64,
-    /// The same for this program.
+    /// The average number of cores that this program kept busy.
     pub client_cores: f64,
-    /// The same for the whole computer.
+    /// The average number of busy cores on the whole computer.
     pub busy_cores: f64,
-    /// Signatures that one core checks per second: the upper limit.
+    /// The signatures that one core checks per second. One core cannot process more transactions than this.
     pub signature_checks_per_second: f64,
-    /// The part of the nodes' processor time for one check of each signature by each node.
+    /// The fraction of the nodes' processor time that goes into signature checks, assuming that each node checks each
+    /// signature once.
     pub signature_part: f64,
-    /// The limit of the measurement.
+    /// What limited the throughput, in words.
     pub limited_by: String,
 }
 
 impl Round {
-    /// The results; the clock starts with the first arrival, which is not counted.
+    /// Computes the results. The first block in `arrivals` only starts the clock; its transactions are not counted.
     pub(super) fn of(
         plan: Plan,
         arrivals: &[Arrival],
@@ -173,12 +175,13 @@ impl Round {
         round
     }
 
-    /// Whether blocks came on time: nine of ten were decided in the first round, and all transactions arrived.
+    /// Whether blocks came on time: at least nine in ten were decided in the first round, and all transactions arrived.
     pub fn on_time(&self) -> bool {
         self.blocks > 0 && 10 * self.late_blocks <= self.blocks && self.lost == 0
     }
 
-    /// The first limit that is nearly reached.
+    /// Says what limited the throughput. Checks the possible limits in order, and names the first that was nearly
+    /// reached.
     fn limit(&self) -> String {
         let (fit, of) = transfers_per_block();
         let cores = cores() as f64;
@@ -186,7 +189,7 @@ impl Round {
         if let Some(asked) = self.asked_per_second.filter(|asked| self.per_second >= KEPT_UP * asked) {
             format!("the sender: the requested rate was {asked} per second")
         } else if let Some((name, times)) = self.refused.iter().max_by_key(|(_, times)| **times) {
-            format!("the mempool: {times} times {name}")
+            format!("the mempool: {times} submissions were refused with {name}")
         } else if self.asked_per_second.is_none() && self.per_block.median >= NEARLY * self.on_the_way as f64
         {
             format!("the sender: each block takes all {} in flight", self.on_the_way)
@@ -199,7 +202,7 @@ impl Round {
                  {signatures:.0} % of the nodes' time checks signatures"
             )
         } else {
-            "transaction latency, not by CPU, block space or mempool".to_owned()
+            "no measured limit (CPU, block space, mempool); probably latency".to_owned()
         }
     }
 }
@@ -208,7 +211,7 @@ impl fmt::Display for Round {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Round { depth, on_the_way, blocks, transactions, seconds, .. } = self;
         let asked = self.asked_per_second.map(|asked| format!(", {asked} per second requested"));
-        writeln!(f, "{depth} of each account in flight, {on_the_way} of all{}", asked.unwrap_or_default())?;
+        writeln!(f, "{depth} in flight per account, {on_the_way} in total{}", asked.unwrap_or_default())?;
         writeln!(
             f,
             "  {transactions} in {blocks} blocks in {seconds:.1} s: {:.0} per second",
@@ -231,7 +234,7 @@ impl fmt::Display for Round {
     }
 }
 
-/// How many transfers fit into a block, and the limit that decides it.
+/// How many transfers fit into a block, and whether the block's limit on cost or on bytes determines that number.
 fn transfers_per_block() -> (u64, &'static str) {
     let limits = Limits::default();
     let transfer = sign(&Keypair::from_seed([1; 32]), Hash::ZERO, 0, mix::transfer(AccountId::default()));
@@ -247,7 +250,7 @@ fn seconds(arrivals: &[Arrival]) -> f64 {
     }
 }
 
-/// Transfers per second after the first arrival.
+/// Transactions per second. The first block only starts the clock, so its transactions are not counted.
 fn rate(arrivals: &[Arrival]) -> f64 {
     let transfers: usize = arrivals.iter().skip(1).map(|arrival| arrival.waits.len()).sum();
     transfers as f64 / seconds(arrivals).max(f64::MIN_POSITIVE)
@@ -266,7 +269,7 @@ pub struct Spread {
 }
 
 impl Spread {
-    /// Of these numbers; all 0 if there are none.
+    /// Computes the minimum, median and maximum of `numbers`. All three are 0 if there are no numbers.
     pub fn of(numbers: impl IntoIterator<Item = f64>) -> Spread {
         let sorted = sorted(numbers);
         Spread { min: part(&sorted, 0.0), median: part(&sorted, 0.5), max: part(&sorted, 1.0) }
@@ -288,7 +291,7 @@ fn sorted(numbers: impl IntoIterator<Item = f64>) -> Vec<f64> {
     sorted
 }
 
-/// The quantile of ascending numbers by the nearest rank; 0 if there are none.
+/// A quantile of sorted numbers, without interpolation: a `part` of 0.5 gives the median. Returns 0 for an empty list.
 fn part(sorted: &[f64], part: f64) -> f64 {
     let last = sorted.len().saturating_sub(1);
     sorted.get((last as f64 * part).round() as usize).copied().unwrap_or(0.0)
@@ -323,7 +326,8 @@ pub(super) fn busy_seconds() -> f64 {
     let text = fs::read_to_string("/proc/stat").unwrap_or_default();
     let Some(all) = text.lines().next() else { return 0.0 };
     let ticks: Vec<f64> = all.split_whitespace().skip(1).filter_map(|field| field.parse().ok()).collect();
-    // Fields: user nice system idle iowait irq softirq steal; the following ones are included in user time.
+    // The first eight fields are user, nice, system, idle, iowait, irq, softirq and steal. Add them up, except idle and
+    // iowait. The later fields are already included in the user time.
     let busy: f64 =
         ticks.iter().take(8).enumerate().filter(|(index, _)| ![3, 4].contains(index)).map(|(_, t)| t).sum();
     busy / TICKS_PER_SECOND

@@ -1,16 +1,16 @@
 //! The backend that runs a scenario on real nodes and neurons.
 //!
 //! Rules:
-//! 1. The nodes make blocks only on request ([`Production::Manual`]). For each block the backend lets them start one
-//!    height, on which they agree as usual. So an action happens after the same block as on the other backends.
-//!    Timeouts, votes and links are real.
+//! 1. The nodes make blocks only on request ([`Production::Manual`]). The backend lets them start one height at a time,
+//!    and they agree on its block as usual. So each action of the scenario happens after the same block as on the other
+//!    backends. Timeouts, votes and links are real.
 //! 2. Assertions read from the node that had the block first. The backend downloads that node's whole state, and checks
 //!    it against the state root of the block.
 //! 3. Neurons are processes that react to blocks as they arrive. So their transactions land in different blocks from
 //!    run to run, and the state roots differ too.
 //! 4. As on the other backends, the miners have submitted their axons before block 1 is made.
-//! 5. Blocks wait for the axons and the first weights of custom programs. If a neuron ends, the scenario stops (see
-//!    [`time`]).
+//! 5. The backend delays a block while a custom program still has to publish its axon or set its first weights. If a
+//!    neuron ends, the scenario stops (see [`time`]).
 
 use crate::network::{
     Options, Running, epochs,
@@ -188,8 +188,8 @@ impl ProcessBackend {
             .unwrap_or(Err(HarnessError::Backend(late)))
     }
 
-    /// Whether every miner has a pending transaction at some node. A pending transaction raises the miner's next nonce
-    /// at that node.
+    /// Whether every miner has a pending transaction at some node. No block exists yet, so a next nonce above 0 means
+    /// that the node holds such a transaction.
     async fn have_published(&self, miners: &[AccountId]) -> Result<bool, ApiError> {
         for miner in miners {
             let mut nonce = 0;
@@ -324,7 +324,7 @@ fn first_miners(setup: &Setup) -> Vec<AccountId> {
 
 /// The settings of a link in the form that nodes accept.
 fn link_of(link: &Link) -> LinkFaults {
-    // A value that overflows becomes the maximum, which the nodes refuse like any other loss that is too high.
+    // If the loss rate overflows, use the maximum. The nodes refuse it like any other loss rate that is too high.
     let loss_ppm = u32::try_from(link.loss_percent.saturating_mul(10_000)).unwrap_or(u32::MAX);
     let (latency, jitter) = (Duration::from_millis(link.latency_ms), Duration::from_millis(link.jitter_ms));
     LinkFaults { latency, jitter, loss_ppm, ..LinkFaults::default() }

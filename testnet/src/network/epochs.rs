@@ -5,7 +5,8 @@
 //!    programs may start slowly, so if there are any, the epochs are counted from the time when all neurons work.
 //! 2. It checks four conditions, and lists each one that fails in the [`Report`]: TAO went into the pool or bought
 //!    alpha; the chain's purchases have changed the price; every custom miner has earned something; and at least two
-//!    miners earn different amounts. In a network from a file, one miner that earns is enough.
+//!    miners earn different amounts. If the network comes from a network file, the last condition only requires that
+//!    some miner earns something.
 
 use super::{
     neurons::VALIDATOR,
@@ -122,8 +123,8 @@ impl From<&Subnet> for Pool {
     }
 }
 
-/// Waits until every neuron works. A miner works once it has published its axon; a miner whose policy takes it offline
-/// is not awaited. A custom validator works once it has set weights.
+/// Waits until every neuron works. A miner works once it has published its axon; the function does not wait for a miner
+/// whose policy takes it offline. A custom validator works once it has set weights.
 ///
 /// # Errors
 /// The first neuron that has ended, or does not work in time.
@@ -157,9 +158,10 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
     }
 }
 
-/// Waits until a restarted neuron works, which means that it has submitted the transaction with `nonce` or that its
-/// axon accepts connections. A custom validator may need new blocks first, so it is not awaited while blocks are made
-/// on request.
+/// Waits until a restarted neuron works: until it has submitted a new transaction, or until its axon accepts
+/// connections. `nonce` is the neuron's next nonce at the time of the restart. The function does not wait for a
+/// built-in validator. Nor does it wait for a custom validator while blocks are made on request, because that validator
+/// may need new blocks first.
 ///
 /// # Errors
 /// If the neuron ends, or does not work in time.
@@ -227,8 +229,8 @@ pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
     record.neurons.iter().filter(|neuron| !neuron.is_running())
 }
 
-/// Checks that none of the neurons that `counts` selects has ended. If another command has restarted a neuron, stores
-/// the new process in `record`.
+/// Checks that no neuron has ended, among those for which `counts` returns true. If another command has restarted a
+/// neuron, stores the new process in `record`.
 ///
 /// # Errors
 /// The first neuron that has ended and is not restarted.

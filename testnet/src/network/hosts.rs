@@ -3,11 +3,12 @@
 //! Rules:
 //! 1. The genesis and all keys are derived from the network file, so the computers need to share no other file.
 //! 2. The first host runs `n0`, the next `n1`, and so on. All nodes use the same ports.
-//! 3. The folder is named after the genesis. So a changed file starts a new chain, and the old one stays on the disk.
-//! 4. A node without a folder may have lost votes that it signed earlier, so it first asks the other nodes for their
-//!    heights. If any of them has a block, the node starts as an observer. If more than two thirds of the nodes have no
-//!    block, the network is new and the node votes immediately. While it waits for these answers, it answers its peers
-//!    with `NO_BLOCKS`.
+//! 3. The folder is named after the genesis. So a changed network file starts a new chain, and the old chain stays on
+//!    the disk.
+//! 4. A node without a folder may have lost the record of votes that it signed earlier, so it first asks the other
+//!    nodes for their heights. If any of them has a block, the node starts as an observer. If more than two thirds of
+//!    the nodes have no block, the network is new and the node votes immediately. While the node waits for these
+//!    answers, it sends `NO_BLOCKS` to every peer that connects.
 //! 5. A miner listens at the address from which its computer reaches the nodes.
 
 use super::{
@@ -55,8 +56,8 @@ const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
 /// How long a host may take to answer, and the pause before all hosts are asked again.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
-/// Converts a network file to options. The keys must not depend on the programs on this computer (rule 1), so the file
-/// must declare which programs use the official SDK.
+/// Converts a network file to options. A program that uses the official SDK gets a different kind of key. The keys must
+/// follow from the file alone (rule 1), so the file must declare which programs use the SDK.
 ///
 /// # Errors
 /// If real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.

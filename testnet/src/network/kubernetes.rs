@@ -1,7 +1,8 @@
 //! Generates Kubernetes manifests for a network file, or for a command that is split into shards.
 //!
 //! Rules:
-//! 1. Every node and neuron is a Deployment of one pod, which runs `taonet start` on the file in a ConfigMap.
+//! 1. Every node and neuron is a Deployment of one pod, which runs `taonet start`. The pod reads the network file from
+//!    a ConfigMap.
 //! 2. Each node has a volume, and a Service under whose name the other nodes find it. A node's old pod ends before its
 //!    new pod starts.
 //! 3. No pod runs as root. Only custom programs may write outside their volume.
@@ -53,7 +54,7 @@ impl Manifests {
         checked(all)
     }
 
-    /// An indexed Job in which each of `shards` pods runs its part of a command of `taonet`.
+    /// An indexed Job with one pod per shard. Each pod runs the `taonet` command in `words` for its own shard.
     ///
     /// # Errors
     /// If the name is not valid in Kubernetes.
@@ -72,8 +73,8 @@ impl Manifests {
 
     fn node(&self, node: &str, hosts: &str) -> [Value; 3] {
         let name = self.name_of(node);
-        // A node refuses unknown peers once it uses `memory_bytes`. Allow twice as much, because the connected peers
-        // may need more.
+        // A node refuses unknown peers once its memory use reaches `memory_bytes`. Give the pod twice that amount,
+        // because the connected peers may need more.
         let memory = format!("{}Mi", 2 * (Limits::default().memory_bytes >> 20));
         let mut container = container(&name, &self.image, &start(node, hosts), ("1", &memory));
         let probe = |period: u32, failures: u32| {

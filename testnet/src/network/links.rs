@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. Both ends of a link apply its faults: each node delays what it sends, and closes a link that is cut.
 //! 2. Each node's folder has the settings of its links (`links.toml`), which it reads when it starts; running nodes are
-//!    also told about changes. A paused or stopped node misses the change, but the other ends of its links still apply
-//!    it.
+//!    also told about changes. A paused or stopped node is not told, but the nodes at the other ends of its links still
+//!    apply the change.
 //! 3. A partition replaces the cuts of the previous one; latency, jitter and loss do not change.
 //! 4. A block needs connected authorities with more than two thirds of the voting power.
 
@@ -45,7 +45,7 @@ pub struct Change {
 }
 
 impl Faults {
-    /// Applies the same change to all links between `nodes` nodes.
+    /// Creates settings in which every link has the faults in `change`. `nodes` is the number of nodes.
     pub fn uniform(seed: u64, nodes: usize, change: &Change) -> Faults {
         let mut faults = Faults { seed, ..Faults::default() };
         faults.change_all(nodes, change);
@@ -180,11 +180,12 @@ async fn send_to(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), ApiE
     node.connect().await.map_err(failed)?.set_links(link_faults).await.map_err(failed)
 }
 
-/// The authorities that the best-connected node reaches, including itself. If they are not a quorum, then no node
-/// reaches a quorum.
+/// The authorities that the best-connected node reaches, including that node itself. If they are not a quorum, then no
+/// node reaches a quorum.
 ///
-/// The count starts from the connections that the nodes report, and leaves out paused nodes and cut links. The reports
-/// lag behind: a paused node seems connected until it misses a ping, and a cut link seems open until its ends close it.
+/// The count starts from the connections that the nodes report, and leaves out paused nodes and cut links. This
+/// correction is needed because the reports lag behind: a paused node seems connected until it misses a ping, and a cut
+/// link seems open until its ends close it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Quorum {
     /// The reached authorities.

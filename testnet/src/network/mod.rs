@@ -72,7 +72,8 @@ use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
 use taonet_node::{ApiError, proto::Block};
 
-/// The maximum number of attempts to start a network. A new attempt follows if another program takes a planned port.
+/// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
+/// the planned ports.
 const PLANS: usize = 3;
 
 /// A running network. It is stopped and removed when this value is dropped.
@@ -95,7 +96,7 @@ impl Drop for Running {
         }
         let left = self.record.stop();
         if !self.keep_folder && left.is_empty() {
-            // If the folder stays, `taonet ls` shows the network as stopped.
+            // Ignore an error. If the folder cannot be removed, `taonet ls` shows the network as stopped.
             let _ = fs::remove_dir_all(&self.record.dir);
         }
     }
@@ -152,7 +153,8 @@ impl Running {
             node::connected(&self.nodes).await?;
             return Ok(());
         }
-        // A localnet is up at block 1, because tests wait for that block and block 2 may come twelve seconds later.
+        // A localnet already counts as started at block 1, because the SDK's tests wait for that block, and block 2 may
+        // come twelve seconds later.
         let blocks = if options.preset == Preset::Localnet { 1 } else { node::HEIGHT };
         let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * self.record.slot_ms);
         let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;

@@ -2,16 +2,16 @@
 //!
 //! Rules:
 //! 1. A description ([`Setup`]) gives each neuron its name, keys, subnet and policy, as on all backends.
-//! 2. A neuron may be a custom program, including a program that uses the official SDK ([`super::sdk`]). Only a
-//!    scenario can run accounts that trade and miners that join later; otherwise such a description is refused.
-//! 3. Each neuron has a folder with its key (mode 0600) and its log. If two subnets use the same name, the netuid is
-//!    appended to it.
+//! 2. A neuron may be a custom program, including a program that uses the official SDK ([`super::sdk`]). A description
+//!    with accounts that trade, or with miners that join later, is refused unless a scenario runs it.
+//! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
+//!    netuid is appended to each name.
 //! 4. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. When the
 //!    wrapper is stopped, or its supervisor ends ([`super::process::follow_supervisor`]), the whole group gets SIGTERM,
 //!    and SIGKILL after [`STOP_TIMEOUT`]. When the program ends by itself, its group ends too, and the wrapper returns
 //!    its exit code.
-//! 5. A wrapper cannot catch SIGSTOP and SIGKILL, so it cannot forward them. Instead, SIGUSR1 pauses the group and the
-//!    wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
+//! 5. A wrapper cannot catch SIGSTOP and SIGKILL, so it cannot forward them. Other signals are sent to the wrapper
+//!    instead: SIGUSR1 pauses the group and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
 //!
 //! Rules for the development preset:
 //! 1. `tour` has the validators `val-a` to `val-c`, and the miners `m1` to `m5`.
@@ -63,7 +63,7 @@ use tokio::{
 pub(super) const VALIDATOR: &str = "validator";
 pub(super) const MINER: &str = "miner";
 
-/// How long a custom program may take to stop. This is less than the wrapper's own limit,
+/// How long a custom program may take to stop. This is less than the time that the wrapper itself gets to stop,
 /// [`super::process::STOP_TIMEOUT`].
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -190,7 +190,7 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
     let (rpc, access): (Vec<String>, Vec<Access>) =
         from.iter().chain(before).map(NodeRecord::api_access).unzip();
-    // A neuron gets only one token and one certificate, because all nodes of a network use the same ones.
+    // One token and one certificate are enough, because all nodes of a network share them.
     let access = access.into_iter().next().unwrap_or_default();
     let dir = neuron.log.parent().ok_or(io::ErrorKind::NotFound)?;
     let mut command = taonet(network)?;
@@ -251,8 +251,8 @@ fn mark(neuron: &NeuronRecord, name: &str) -> Result<(), ApiError> {
         .map_err(|error| system_failure("the neuron's folder cannot be written", &error))
 }
 
-/// Marks a neuron as restarting for as long as the returned file is open. So an interrupted command does not leave the
-/// neuron marked.
+/// Marks a neuron as restarting for as long as the returned file is open. The mark is a lock on that file, so it
+/// disappears even if the command is interrupted.
 fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
     mark(neuron, RESTARTING)?;
     fs::File::open(neuron.log.with_file_name(RESTARTING))
@@ -378,7 +378,7 @@ async fn run(folder: &Path, command: &str) -> io::Result<Option<ExitStatus>> {
     if ended.is_none() {
         pass_on(Signal::TERM);
         pass_on(Signal::CONT);
-        // The rest of the group is killed, whether the program ended in time or not.
+        // Ignore a timeout, because the whole group is killed below in either case.
         let _ = timeout(STOP_TIMEOUT, child.wait()).await;
     }
     pass_on(Signal::KILL);
@@ -396,7 +396,7 @@ async fn received(signal: &mut io::Result<tokio::signal::unix::Signal>) {
     }
 }
 
-/// The name of the built-in subnet whose miners search for short round trips.
+/// The name of the built-in subnet whose miners solve travelling salesman problems.
 pub const TOUR: &str = "tour";
 
 /// How long validators wait for answers, in milliseconds. This is most of a tempo, because language models are slow.
@@ -437,7 +437,7 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
     Ok(all)
 }
 
-/// Replaces the subnet of [`Genesis::dev`] by these subnets, each with the same pool.
+/// Replaces the only subnet of [`Genesis::dev`] by the named subnets. Each of them gets a copy of its pool.
 pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<Genesis, String> {
     let (tour, neurons) = (genesis.subnets.remove(0), neurons(subnets)?);
     let key = |uri: &str| Keypair::from_uri(uri).map_err(|error| error.to_string());

@@ -91,7 +91,7 @@ pub struct Options {
     /// The folder in which the custom programs of the description start. The commands in `programs` start in the
     /// current folder.
     pub folder: PathBuf,
-    /// The port for the official SDK if it is free; 0 for any.
+    /// The preferred port for the official SDK. If it is taken or 0, any free port is used.
     pub sdk_port: u16,
     /// Whether a scenario controls the network. If so, nodes make blocks only on request, and the scenario sends the
     /// trades of accounts and registers the miners that join later.
@@ -261,7 +261,8 @@ fn write(
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let uri = DevOptions::authority_uri(index);
         let (p2p, rpc) = (local(ports.reserve(0)?), local(ports.reserve(0)?));
-        // The tests of btcli use the second node.
+        // The first node has an endpoint for the SDK. In a localnet the second has one too, because btcli's tests use
+        // it.
         let has_endpoint = index == 0 || index == 1 && options.preset == Preset::Localnet;
         let wanted = if options.sdk_port == 0 { 0 } else { options.sdk_port.saturating_add(index) };
         let substrate = has_endpoint.then(|| ports.reserve(wanted).map(local)).transpose()?;
@@ -326,8 +327,8 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     if preset == Preset::Dev {
         sdk::add_to(&mut genesis, neurons, options.held).map_err(invalid)?;
     }
-    // A localnet's `start_call_delay` is meant for fast blocks. With slower blocks, the SDK's tests expect to start a
-    // subnet in the next block.
+    // A localnet's `start_call_delay` is meant for fast blocks. Remove it if blocks are slower, because the SDK's tests
+    // then expect that a new subnet can be started in the next block.
     if preset == Preset::Localnet && options.slot_ms > Some(genesis.timing.slot_ms) {
         genesis.params.remove("start_call_delay");
     }
@@ -432,7 +433,7 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
 pub struct Fork {
     /// The genesis.
     pub genesis: Genesis,
-    /// The subnet whose neurons programs can replace.
+    /// The subnet on which custom programs can replace neurons.
     pub netuid: u16,
 }
 

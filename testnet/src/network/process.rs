@@ -217,7 +217,8 @@ impl OwnerLock {
     /// # Errors
     /// If the file cannot be created or locked.
     pub fn take(dir: &Path) -> io::Result<OwnerLock> {
-        // Other users must not read the file: they could lock it, and the processes would outlive the supervisor.
+        // Other users must not be able to open the file. Otherwise they could take the lock when the supervisor ends,
+        // and the processes would keep running.
         let file = File::options().write(true).create_new(true).mode(0o600).open(OwnerLock::file(dir))?;
         file.lock()?;
         Ok(OwnerLock { _locked: file })
@@ -329,7 +330,7 @@ fn written_files(output: &str) -> Vec<(PathBuf, u32)> {
 }
 
 /// Free loopback ports, reserved while a network is planned, so that two networks do not choose the same ones. If
-/// another program takes one before its node starts, the node exits with code 75, and the network is planned again.
+/// another program takes a port before its node starts, the node exits with code 75, and the network is planned again.
 #[derive(Debug, Default)]
 pub(super) struct Ports(Vec<TcpListener>);
 

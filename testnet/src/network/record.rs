@@ -59,7 +59,7 @@ pub struct Record {
     /// The path of the program `taonet` that runs the network's processes; empty for the current program.
     #[serde(skip)]
     pub binary: PathBuf,
-    /// The supervisor in the foreground, if there is one.
+    /// The process that started the network, if it still runs in the foreground.
     pub supervisor: Option<Process>,
     /// Milliseconds between two blocks.
     pub slot_ms: u64,
@@ -107,8 +107,8 @@ impl NodeRecord {
     /// because an operator may have added a token or a certificate since the network was planned. If that file cannot
     /// be read, returns the planned address.
     ///
-    /// A configuration could name any secret file as its token, so it is used only if its address belongs to this
-    /// computer.
+    /// A configuration file could name any secret file as the token, which would then be sent to the configured
+    /// address. So the configuration is used only if that address belongs to this computer.
     pub fn api_access(&self) -> (String, Access) {
         let is_here = |file: &NodeFile| UdpSocket::bind((file.rpc.address.ip(), 0)).is_ok();
         let settings = NodeFile::load(&self.dir.join(FILE_NAME)).ok().filter(is_here);
@@ -165,10 +165,11 @@ pub struct NeuronRecord {
     /// The shell command of the custom program that replaces it.
     #[serde(default)]
     pub program: Option<String>,
-    /// The folder in which that program starts.
+    /// The folder in which the custom program starts.
     #[serde(default)]
     pub workdir: PathBuf,
-    /// The identity of the folder for which that program was planned (rule 3).
+    /// A fingerprint of the neuron's original folder. A copy of the folder has a different fingerprint, and the custom
+    /// program is not started there (rule 3).
     #[serde(default)]
     pub origin: String,
     /// The page with a validator's scores and their reasons, an `http://` URL.
@@ -366,7 +367,7 @@ impl Home {
         Home(chosen.or_else(default).unwrap_or_else(|| PathBuf::from(".taonet")))
     }
 
-    /// The folder `dir`.
+    /// Uses `dir` as the folder of all networks.
     pub fn at(dir: impl Into<PathBuf>) -> Home {
         Home(dir.into())
     }

@@ -89,7 +89,7 @@ pub(super) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
         (neuron.sdk, neuron.sdk_coldkey) = (Some(of_sdk), of_sdk && !in_scenario);
         let new = key(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.0.to_string();
         let old = std::mem::replace(&mut neuron.hotkey, new.clone());
-        // The policy of a validator can name other neurons.
+        // A validator's policy can name other neurons by their hotkeys, so replace the old hotkey in all policies.
         for policy in all.iter_mut().filter_map(|other| other.policy.as_mut()) {
             *policy = policy.replace(&old, &new);
         }

@@ -6,16 +6,17 @@
 //! 2. *Mining.* The first node builds the blocks, and the others fetch them. A node that is down fetches them later.
 //! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node,
 //!    and starts a new branch.
-//! 4. A command restores the previous production mode when it ends, even after an error or a signal. It refuses to
-//!    start if the nodes have different modes, so it never applies one node's mode to another.
-//! 5. The production mode changes on all nodes or on none, because a node that is down would not learn of it.
+//! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
+//!    refuses to start if the nodes have different modes, so that it never "restores" a mode that a node did not have.
+//! 5. The production mode changes on all nodes or on none. A change is refused while a node is down, because that node
+//!    would not learn of the change.
 //!
 //! Scenarios and `--with-neurons` make each block wait for the neurons, so that they take part in every epoch:
 //!
-//! 6. A block waits until every running validator has submitted a transaction, but for one slot at most.
+//! 6. A block waits until every running validator has submitted a transaction, but it waits for one slot at most.
 //! 7. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
 //!    scenario waits only for a validator's first weights, because the scenario may cut the validator's links.
-//! 8. If a custom miner registered [`BLOCKS_TO_SERVE`] blocks ago or earlier, a block waits until the miner has
+//! 8. If a custom miner has been registered for at least [`BLOCKS_TO_SERVE`] blocks, a block waits until the miner has
 //!    submitted its axon.
 //! 9. No block waits for a neuron that is paused or was killed. If a neuron has ended by itself, mining fails.
 //!    Other commands may pause, kill and restart neurons while a block waits.
@@ -153,7 +154,7 @@ pub struct TimeControl {
 }
 
 impl TimeControl {
-    /// Connects to the nodes of a network. Also fails if it is not a development network.
+    /// Connects to the nodes of a network. Fails if no node answers, or if the network is not a development network.
     pub async fn of(record: &Record) -> Result<TimeControl, ApiError> {
         let (mut nodes, mut absent) = (Vec::new(), Vec::new());
         for node in &record.nodes {
@@ -208,13 +209,13 @@ impl TimeControl {
         Ok(all)
     }
 
-    /// Sets the production mode of all nodes. If one is absent, nothing changes (rule 5).
+    /// Sets the production mode of all nodes. If a node is absent, nothing changes (rule 5).
     pub async fn produce_everywhere(&self, production: Production) -> Result<(), ApiError> {
         self.need_all()?;
         self.produce(production, 0).await.map(drop)
     }
 
-    /// The common production mode of all nodes. Also fails if their modes differ.
+    /// The production mode that all nodes share. Fails if their modes differ.
     pub async fn production(&self) -> Result<Production, ApiError> {
         let all = self.controls().await?;
         let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
@@ -269,8 +270,9 @@ impl TimeControl {
         Err(ApiError::stopping())
     }
 
-    /// Mines `blocks` on a held network, and waits for the neurons before each (rules 6 to 9). `progress` gets the
-    /// blocks that are mined so far, and what the next block waits for. Also fails if a neuron has ended or is late.
+    /// Mines the given number of blocks on a held network, and waits for the neurons before each block (rules 6 to 9).
+    /// Calls `progress` with the blocks mined so far, and with a text that says what the next block waits for. Fails if
+    /// a neuron has ended or is late.
     pub async fn mine_with_neurons(
         &self,
         record: &Record,
@@ -290,8 +292,8 @@ impl TimeControl {
         Ok(mined)
     }
 
-    /// Waits until all nodes have the same block at `height`; `progress` gets the lowest height. Also fails if a node
-    /// is late or has another block.
+    /// Waits until all nodes have the same block at `height`. Meanwhile, calls `progress` with the height of the
+    /// slowest node. Fails if a node is late or has a different block.
     pub async fn wait_for_all(
         &self,
         height: u64,
@@ -317,7 +319,7 @@ impl TimeControl {
     }
 
     async fn compare(&self, height: u64) -> Result<(), ApiError> {
-        // The nodes have compared block 0, the genesis, when they connected.
+        // Block 0 needs no check, because the nodes compared their genesis when they connected.
         if height == 0 {
             return Ok(());
         }
@@ -347,8 +349,8 @@ impl TimeControl {
         Err(ApiError::new(Code::PolicyViolation, "NodesMissing", sentence, &remedies(&self.absent)))
     }
 
-    /// Makes a checkpoint on every node of a held network. If only some nodes have a checkpoint with this name, it is
-    /// replaced.
+    /// Makes a checkpoint on every node of a held network. If some nodes, but not all, already have a checkpoint with
+    /// this name, those checkpoints are replaced.
     pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
         let replace = self.checkpoints().await?.iter().all(|one| one.name != name);

@@ -200,7 +200,7 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
     net.all_vote("--mechanism 1 --uids m3 --weights 1");
     net.run("weights set -u 1 -k m1 --uids m2,own --weights 1,1");
     net.epoch();
-    let child = "m1 votes with lent stake, so it passes dividends of";
+    let child = "m1 votes with lent stake, so it passes on dividends of";
     net.says("explain epoch", &["mechanism 1 m3 4.1", "was withheld and burned", child]);
     net.says("explain neuron m1", &[child, "α to val-b"]);
     net.says("explain neuron val-b", &[child]);

@@ -1,12 +1,14 @@
 //! Claiming root dividends (emission.md section 9).
 //!
 //! Rules:
-//! 1. A claim goes through all hotkeys of a coldkey, and for each through the subnets, ascending.
+//! 1. A claim visits all hotkeys that a coldkey has staked to. For each hotkey, it visits the subnets in ascending
+//!    order.
 //! 2. An amount below the subnet's threshold, or below one base unit, is left for a later claim.
 //! 3. A sale has no fee, and its TAO joins the root stake. That raises the staker's watermarks (the dividends that it
 //!    cannot claim) on all subnets, so that the new stake gets nothing of earlier dividends.
-//! 4. If one sale or payment fails, the whole claim is reverted. So one subnet whose owner allows tiny claims can block
-//!    the claims from all subnets. If `payout_rule` is `fair`, only the failing sale is left for later.
+//! 4. If one sale or payment fails, the whole claim is reverted. So if the owner of one subnet allows claims that are
+//!    too small to sell, that can block the claims from all subnets. If `payout_rule` is `fair`, only the failing sale
+//!    is left for later.
 //! 5. An automatic claim may read only a limited number of entries, and skips the remaining hotkeys when it reaches
 //!    that limit. The coldkey can claim the rest with a call.
 //!
@@ -43,7 +45,7 @@ pub struct Claimed {
     pub hotkey: AccountId,
     /// The dividends.
     pub amount: Alpha,
-    /// The root stake for which they were sold; `None` if they were kept.
+    /// The TAO for which the dividends were sold, which became root stake; `None` if they were kept as alpha.
     pub sold_for: Option<Tao>,
 }
 
@@ -58,7 +60,8 @@ impl Claimed {
 }
 
 /// Claims the dividends of a coldkey, from all subnets or only from some. `room` is the number of entries that may be
-/// read: hotkeys, and their dividends by subnet. The function subtracts the entries that it has read from `room`.
+/// read. An entry is a hotkey, or the dividends of a hotkey on one subnet. The function subtracts the entries that it
+/// has read from `room`.
 pub(crate) fn claim(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -74,8 +77,8 @@ pub(crate) fn claim(
             }
             *room = room.saturating_sub(1);
             let root_stake = root_stake_of(state, &hotkey, coldkey);
-            // Without root stake nothing is owed, except that `payout_rule` `fair` keeps the dividends of stake that
-            // was removed.
+            // Without root stake nothing is owed, unless `payout_rule` is `fair`: then the dividends of stake that was
+            // removed can still be claimed.
             if !root_stake.is_zero() || is_fair {
                 let claim = Claim::open(state, hotkey, *coldkey, root_stake);
                 *room = room.saturating_sub(claim.lines.len());

@@ -3,11 +3,12 @@
 //! Rules:
 //! 1. Decaying and perpetual locks are summed separately, because they change differently. The locks for the subnet's
 //!    owner hotkey have separate sums too. Those sums belong to the role of owner hotkey, not to a particular key.
-//! 2. A sum changes with time like a single lock with its mass and conviction.
+//! 2. A sum changes with time in the same way as a single lock that has the same mass (locked alpha) and conviction.
 //! 3. To *roll* a lock or a sum is to update it to the current block. When rolling lowers a lock, the lock's loss is
-//!    subtracted from its sum, and the sum is marked as up to date without being rolled. So the sum misses its own gain
-//!    of conviction and decay of mass since its last change (matches subtensor). If `exact_lock_sums` is on, the sum is
-//!    rolled instead. On root it is always rolled, because sums count as votes there.
+//!    subtracted from its sum, and the sum is marked as up to date without being rolled. So the sum misses the
+//!    conviction that it would have gained since its last change, and the decay of its other locks (matches subtensor).
+//!    If `exact_lock_sums` is on, the sum is rolled instead. On root it is always rolled, because sums count as votes
+//!    there.
 
 use super::{
     Class, HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS, class, difference, empty, is_empty, owner_hotkey, sum,
@@ -21,10 +22,11 @@ use std::collections::BTreeMap;
 use taonet_subnets::{amount::Tao, fixed::U64F64, locks::Lock};
 
 /// The conviction on a subnet is computed from at most this many sums of locks, the largest first. Every epoch reads
-/// these sums, and nobody pays for that. The neurons of a full subnet have at most half as many.
+/// these sums, and nobody pays for that. The neurons of a full subnet, with two sums each, need at most half of this
+/// limit.
 const MAX_COUNTED_SUMS: usize = 1_024;
 
-/// Both modes: whether the locks are perpetual.
+/// The two modes of a lock: decaying (`false`) and perpetual (`true`).
 const MODES: [bool; 2] = [false, true];
 
 impl Class {
@@ -39,8 +41,8 @@ impl Class {
     }
 }
 
-/// The sum of the perpetual or the decaying locks for `hotkey`, as of its last change. `None` stands for the subnet's
-/// owner hotkey.
+/// The sum of the perpetual or the decaying locks for `hotkey`, as of its last change. If `hotkey` is `None`, returns
+/// the sum for the subnet's owner hotkey.
 pub fn lock_sum(
     state: &dyn StateRead,
     netuid: u16,
@@ -149,8 +151,9 @@ pub(crate) fn largest_on_root(state: &dyn StateRead, most: usize, now: u64) -> B
     largest
 }
 
-/// Moves the sums when `new` becomes the owner's hotkey instead of `old`: the sums of the role become the old hotkey's
-/// own, and those of the new hotkey become the role's. Each single lock gets its new terms when it is next rolled.
+/// Moves the sums when `new` replaces `old` as the subnet's owner hotkey. The sums that were stored for the role of
+/// owner hotkey (rule 1) are now stored for `old`. The sums that were stored for `new` are now stored for the role.
+/// Each single lock gets its new terms when it is next rolled.
 pub(crate) fn swap_roles(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     if netuid == ROOT {
         return;

@@ -1,11 +1,12 @@
 //! Writes the Rust code of the gRPC API and the descriptor that the reflection service sends. Run it after a change of
-//! the descriptions, and commit what it writes:
+//! the `.proto` files, and commit what it writes:
 //!
 //! ```sh
 //! cargo run --manifest-path node/proto/generate/Cargo.toml
 //! ```
 //!
-//! The first line of the code is the hash of the descriptions. A test of `taonet-node` compares it with them.
+//! The first line of the generated code is the hash of the `.proto` files. A test of `taonet-node` fails if the files
+//! no longer have this hash.
 
 use prost::Message;
 use sha2::{Digest, Sha256};

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. Each question is one request, with only the fields that all these servers know.
 //! 2. The miner answers with a *belief*: guesses with their shares. If the model's reply contains a JSON object of
-//!    shares, that object is the belief. Otherwise the first option in the reply is the answer. For a question without
-//!    options, the whole reply is the answer.
+//!    shares, that object is the belief. Otherwise the answer is the first of the question's options that the reply
+//!    mentions. For a question without options, the whole reply is the answer.
 //! 3. A reply that is late, too long or unreadable becomes an empty belief. The other questions still get their
 //!    answers.
 
@@ -22,7 +22,7 @@ use taonet_subnets::{
 };
 use tokio::time::Instant;
 
-/// Requests in progress for one challenge. Local servers work on about this many at once.
+/// The maximum number of requests in progress for one challenge. Local servers work on about this many at once.
 const MAX_IN_PROGRESS: usize = 4;
 /// The maximum length of a response: many times what the token limits allow.
 const MAX_RESPONSE_BYTES: usize = 64 * 1024;

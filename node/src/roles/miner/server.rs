@@ -12,7 +12,7 @@
 //!    only one customer at a time may use these.
 //! 5. Answers from the model server or from suppliers cost the miner something, while a validator permit can cost
 //!    almost nothing. So these answers are free only for validators with at least 1 % of all validators' stake. Each
-//!    such validator gets at most twice as many as an honest validator needs.
+//!    such validator gets at most twice as many free answers as an honest validator needs.
 
 use super::{
     super::{
@@ -61,7 +61,8 @@ use tokio::{
     time::timeout,
 };
 
-/// Questions of validators that are being answered or wait for their turn. Further answers would be too late.
+/// The maximum number of validators' questions that are being answered or wait for their turn. Further questions are
+/// refused, because their answers would be too late.
 const MAX_VALIDATORS: usize = 16;
 /// Questions of customers that are answered at the same time, each on its own thread.
 const MAX_CUSTOMERS: usize = 8;
@@ -73,13 +74,13 @@ const CATCH_UP_TIME: Duration = Duration::from_secs(2);
 
 /// Where the answers of a miner come from.
 pub(crate) enum Source {
-    /// The methods of the task with this name.
+    /// The name of a task, and the methods of that task by their names.
     Methods(&'static str, Mutex<BTreeMap<String, Box<dyn AnyMiner>>>),
     Endpoint(Endpoint),
 }
 
 impl Source {
-    /// The methods of a task that a policy uses.
+    /// A source with those methods of a task that the policy uses. The error is the name of an unknown method.
     pub(crate) fn methods(task: &AnyTask, policy: &MinerPolicy) -> Result<Source, String> {
         let method = |name: &str| task.miner(name).map(|one| (name.to_owned(), one)).ok_or(name.to_owned());
         Ok(Source::Methods(task.name(), Mutex::new(policy.methods().map(method).collect::<Result<_, _>>()?)))
@@ -155,7 +156,7 @@ impl Server {
         }
     }
 
-    /// Sets the state of the subnet after a block. Returns the address to publish, if necessary.
+    /// Sets the state of the subnet after a block. Returns the miner's address if the miner must publish it now.
     pub(crate) fn update(&self, subnet: &Subnet) -> Option<SocketAddr> {
         let State { neurons, questions, role, .. } = &mut *self.lock();
         let caller = |neuron: &Neuron| Caller { uid: neuron.uid, permit: neuron.permit };
@@ -300,7 +301,8 @@ impl Server {
         chain.channel(self.channel(payer)).await.map_err(|_| busy("this miner cannot reach its node"))
     }
 
-    /// Computes an answer. `paid` is the price that a customer paid. For a validator, the method keeps its new state.
+    /// Computes an answer. `paid` is the price that a customer paid, or `None` for a validator. The method keeps what
+    /// it has learned only from the question of a validator.
     async fn answer<C: Chain>(
         &self,
         buyer: &Customer<'_, C>,

@@ -68,7 +68,8 @@ structure! {
 }
 
 structure! {
-    /// What a trade would pay in and out, and how much less that is than at the current price. All 0 if it would fail.
+    /// What a trader would pay and receive. The slippage is how much less the trader receives than at the current
+    /// price. All fields are 0 if the trade would fail.
     #[derive(Default)]
     SimSwapResult {
         tao_amount: u64, alpha_amount: u64, tao_fee: u64, alpha_fee: u64, tao_slippage: u64, alpha_slippage: u64,
@@ -110,7 +111,7 @@ pub(super) fn of_coldkey(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<StakeI
     by_subnet(at.state, coldkey).into_iter().flat_map(on).collect()
 }
 
-/// The stake of a coldkey with a hotkey, even if there is none.
+/// The stake of a coldkey with a hotkey. If there is no such stake, its amount is 0.
 pub(super) fn one(at: &BlockState<'_>, hotkey: AccountId, coldkey: AccountId, netuid: u16) -> StakeInfo {
     let alpha = stakes::stake(at.state, netuid, &hotkey, &coldkey);
     info(at, Subnet::read(at, netuid).as_ref(), netuid, (hotkey, coldkey), alpha)

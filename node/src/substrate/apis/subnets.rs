@@ -1,4 +1,4 @@
-//! Subnets.
+//! The runtime APIs about subnets.
 //!
 //! Rules:
 //! 1. Each value is defined once, and each structure lists the values that it contains. So the metagraph, its selected
@@ -8,8 +8,8 @@
 //! Deviations:
 //! - Rank, trust, pruning score, and the emission of a subnet as one number are 0: they are remnants of an earlier
 //!   consensus, which no rule reads.
-//! - Whether registration by proof of work is allowed shows the setting of the whole network, although only some
-//!   subnets accept it.
+//! - `pow_registration_allowed` shows the setting of the whole network, although only some subnets accept registration
+//!   by proof of work.
 //! - The next epoch of root is the next multiple of its tempo. The public network names a block that has passed, so
 //!   tools that wait for that block, as the official tests do, would not wait at all.
 
@@ -76,7 +76,7 @@ impl<'a> Subnet<'a> {
         Some(Subnet { index, ..Subnet::read(at, netuid)? })
     }
 
-    /// The block in which the next epoch is due. Root runs no epochs, but still gets the end of its current tempo.
+    /// The block in which the next epoch is due. Root runs no epochs; for root, this is the end of its current tempo.
     pub(super) fn next_epoch(&self) -> Option<u64> {
         let (clock, tempo) = (self.current.clock, u64::from(self.params.tempo));
         let passed = self.height.saturating_sub(clock.last_epoch_block).checked_rem(tempo)?;
@@ -100,7 +100,7 @@ impl<'a> Subnet<'a> {
         split_take(earned, take.unwrap_or(stakes::DEFAULT_TAKE)).1.units()
     }
 
-    /// A value of each neuron, by UID.
+    /// Computes a value from the hotkey of each neuron, in the order of the UIDs.
     fn each<T>(&self, value: impl Fn(&AccountId) -> T) -> Vec<T> {
         self.neurons.iter().map(|neuron| value(&neuron.hotkey)).collect()
     }
@@ -125,7 +125,7 @@ impl<'a> Subnet<'a> {
         neurons::axon(self.state, self.netuid, hotkey).map(AxonInfo::from).unwrap_or_default()
     }
 
-    /// The last emission to each hotkey, on each subnet.
+    /// One row for each subnet of the network, with its last emission to each hotkey of this subnet.
     fn last_emissions(&self) -> Vec<Vec<Compact<u64>>> {
         let on = |netuid| {
             let hotkeys = neurons::neurons(self.state, netuid).into_iter().map(|neuron| neuron.hotkey);

@@ -101,7 +101,7 @@ impl From<neurons::Axon> for AxonInfo {
 }
 
 structure! {
-    /// The Prometheus metrics of a hotkey; all zero if it has none.
+    /// The address of a hotkey's Prometheus metrics; all zero if it has none.
     #[derive(Default)]
     PrometheusInfo { block: u64, version: u32, ip: u128, port: u16, ip_type: u8 }
 }
@@ -140,12 +140,12 @@ pub(in crate::substrate) fn subnet_identity(identity: SubnetIdentity) -> SubnetI
 }
 
 structure! {
-    /// A signed fixed-point number by its raw integer.
+    /// A signed fixed-point number, stored as its raw integer.
     FixedI64 { bits: i64 }
 }
 
 impl From<i16> for FixedI64 {
-    /// The integer with 32 fraction bits.
+    /// Converts an integer to a fixed-point number with 32 fraction bits.
     fn from(integer: i16) -> FixedI64 {
         FixedI64 { bits: i64::from(integer) << 32 }
     }
@@ -163,7 +163,7 @@ structure! {
     }
 }
 
-/// The bytes of an extrinsic with their length, as an argument.
+/// An extrinsic as the argument of a runtime API. The bytes include their length prefix.
 pub(super) struct ExtrinsicBytes(pub(super) Vec<u8>);
 
 impl Decode for ExtrinsicBytes {

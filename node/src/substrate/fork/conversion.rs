@@ -46,7 +46,8 @@ const MAX_NETUID: u16 = 1_024;
 /// The maximum number of neurons of a subnet.
 const MAX_NEURONS: u16 = 256;
 
-/// The maximum number of parents of a neuron. The time to link them grows with the square of their number.
+/// The maximum number of parents of a neuron. The time to link the parents to their child grows with the square of
+/// their number.
 const MAX_PARENTS: usize = 512;
 
 /// Builds the genesis. The result is valid only if `chain` has all values that this function reads.
@@ -151,8 +152,8 @@ fn params(chain: &Known, netuid: u16) -> Result<SubnetParams, ApiError> {
     Ok(params)
 }
 
-/// Adds everything about the neurons of a subnet, and its epochs. Returns the hotkeys whose stakes count there, each
-/// with its owner.
+/// Adds the neurons of a subnet with their stakes and child keys, and the state of its epochs. Returns the hotkeys of
+/// the neurons and of their parents, each with its owner.
 fn add_neurons(chain: &Known, subnet: &mut GenesisSubnet) -> Result<Vec<(AccountId, AccountId)>, ApiError> {
     let netuid = subnet.netuid;
     let count: u16 = chain.get("SubnetworkN", &netuid);

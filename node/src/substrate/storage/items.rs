@@ -1,12 +1,14 @@
 //! The table of storage items. Each line has the name of an item, the parts of its keys, its default (`None` for an
-//! optional item), and how its value is read.
+//! optional item), and how its value is read. Each part of a key is a hasher (`B`, `I` or `T`) and a function that
+//! lists the values of that part.
 //!
 //! Deviations:
-//! - The chain does not record the block in which a coldkey swap was disputed. The item shows the first block in which
-//!   the swap is possible instead.
+//! - The chain does not record the block in which a coldkey swap was disputed. `ColdkeySwapDisputes` shows the first
+//!   block in which the swap is possible instead.
 //! - The last reset of a hotkey's bonds is known only while the commitment that requested it is still the current one.
 //! - Timelocked weights are encrypted for the beacon of this chain, whose rounds are heights.
-//! - The pallet `Taonet` is an addition. Like gRPC, it shows the guardian and the guards of the next block.
+//! - The pallet `Taonet` is an addition. Like the gRPC API, it shows the guardian and the guards as they will be in the
+//!   next block.
 
 use super::{
     Item, Part,
@@ -57,7 +59,7 @@ macro_rules! items {
     ($($pallet:ident {
         $($name:ident[$($hasher:ident $list:expr),*] = $default:expr, $read:expr;)*
     })*) => {
-        // A function for each item compiles faster than one for all.
+        // One function for each item compiles faster than a single function that builds all items.
         const DECLARED: &[fn() -> Item] = &[$($(|| Item::new(
             stringify!($pallet), stringify!($name), &[$(|| Part::new($hasher, $list)),*], $default, $read
         )),*),*];
@@ -310,8 +312,8 @@ items! {
 /// Sets a parameter to an encoded value.
 type Setter<P> = fn(&mut P, &[u8]) -> Result<(), Error>;
 
-/// Declares parameters by their public names. Their types and defaults are those of the registry. A fork uses the same
-/// table to read the parameters of another network.
+/// Declares parameters by their public names. Their types and defaults come from the chain's table of parameters. A
+/// fork uses the same table to read the parameters of another network.
 macro_rules! parameters {
     (
         $items:ident $table:ident: $params:ident[$($hasher:ident $list:expr)?], $read:ident,
@@ -492,7 +494,7 @@ pub(super) fn neuron(at: &BlockState<'_>, netuid: u16, uid: u16) -> Option<Neuro
     neurons::neurons(at.state, netuid).get(usize::from(uid)).copied()
 }
 
-/// The square root of the price of alpha, from the first trade on.
+/// The square root of the price of alpha; `None` before the first trade.
 pub(super) fn sqrt_price(at: &BlockState<'_>, netuid: u16) -> Option<FixedU128> {
     let pool = subnets::state_of(at.state, netuid)?.pool;
     let bits = pool.initialised.then(|| pool.price().to_bits())?;

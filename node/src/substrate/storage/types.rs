@@ -18,7 +18,7 @@ use taonet_chain::{
 };
 use taonet_subnets::{amount::Tao, locks::Lock};
 
-/// An account. It has no references from other pallets here.
+/// An account. On this network no pallet holds references to an account, so `consumers` and `sufficients` are 0.
 #[derive(Default, Encode, TypeInfo)]
 pub(super) struct AccountInfo {
     nonce: u32,
@@ -244,7 +244,8 @@ pub(super) struct ProposalInfo {
     passing: bool,
     /// The index of the call that failed, and the name of its error.
     failure: Option<(u32, String)>,
-    /// Names, and arguments as JSON: many calls of this network have no form as an extrinsic.
+    /// The name of each call, and its arguments as JSON. JSON is used because many calls of this network cannot be
+    /// written as an extrinsic.
     calls: Vec<(String, String)>,
 }
 

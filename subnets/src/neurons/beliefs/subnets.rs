@@ -40,7 +40,7 @@ const MAX_LINE_BYTES: usize = 900;
 /// A built-in subnet.
 #[derive(Debug)]
 pub struct BuiltIn {
-    /// A subnet with this name works on this task.
+    /// The name that a subnet must have to get this task.
     pub name: &'static str,
     /// The question that the subnet answers, as it is shown to people and to language models.
     pub question: &'static str,
@@ -188,7 +188,7 @@ impl BuiltIn {
 
     fn read(&self, questions: &str) -> Result<Vec<Example>, ParseError> {
         if let Data::Sentences = self.data {
-            // With a known seed, miners could recognize the wrong options.
+            // The seed is derived from the questions, because miners that knew it could recognize the wrong options.
             let seed = questions.bytes().fold(0, |seed, byte| SplitMix64(seed ^ u64::from(byte)).next());
             return Ok(gaps(lines(&questions.to_lowercase())?, &bigrams(), seed));
         }
@@ -202,8 +202,8 @@ impl BuiltIn {
     }
 }
 
-/// The task of an author's subnet. Each line of `questions` is the right answer, a space, and the input. The baseline
-/// knows only how frequent each answer is. The task has no methods.
+/// The task of a subnet that is not built in and has its own questions. Each line of `questions` is the right answer, a
+/// space, and the input. The baseline knows only how frequent each answer is. The task has no methods.
 fn custom(questions: &str) -> Result<AnyTask, ParseError> {
     let test_set = examples(questions, &[])?;
     let prior = Belief::new(test_set.iter().map(|example| (example.truth.as_str(), 1)));
@@ -341,7 +341,8 @@ impl TrainingSet {
         })
     }
 
-    /// The averaged perceptron: corrects its weights after each mistake, and answers with their sum over all steps.
+    /// The averaged perceptron: corrects its weights after each mistake, and answers with the sum of the weights over
+    /// all training steps.
     fn perceptron(&self) -> Model {
         const PASSES: usize = 10;
         /// The measurements, and a constant for the bias.
@@ -391,7 +392,8 @@ impl TrainingSet {
 
 /// The squared Euclidean distance, plus 1 so that it is never 0 as a divisor.
 fn distance(left: &[i32], right: &[i32]) -> u64 {
-    // Values are below 2^8 and a sample has fewer than 2^7, so nothing wraps. Overflow checks would prevent SIMD.
+    // Values are below 2^8 and a sample has fewer than 2^7 values, so nothing wraps. Overflow checks would prevent
+    // SIMD.
     let squares = left.iter().zip(right).map(|(left, right)| left.wrapping_sub(*right).wrapping_pow(2));
     squares.fold(1, i32::wrapping_add).unsigned_abs().into()
 }

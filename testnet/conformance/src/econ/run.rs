@@ -69,7 +69,7 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
     // A network with only the root subnet.
     let genesis = Genesis::mainnet(MainnetOptions {
         id: "run".to_owned(),
-        // The origin of operations without one.
+        // Operations that name no origin come from this account.
         sudo: AccountId::default(),
         authorities: vec![account(AUTHOR)],
         accounts: Vec::new(),
@@ -98,7 +98,8 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
 struct History {
     /// How often each netuid was created.
     created: BTreeMap<u16, u64>,
-    /// The subnets whose reserves were written directly, so that their accounts lack the TAO of the reserve.
+    /// The subnets whose reserves were written directly, so that the subnet's account does not hold the TAO of its
+    /// reserve.
     unbacked: BTreeSet<u16>,
 }
 
@@ -397,7 +398,7 @@ const MAX_REPORTED: usize = 8;
 /// Reads the rows of a table from the chain's state.
 type Rows = fn(&dyn StateRead) -> Vec<Value>;
 
-/// Name, number of key columns, and rows of each table.
+/// For each table: its name, the number of its key columns, and the function that reads its rows.
 const TABLES: &[(&str, usize, Rows)] = &[
     ("balances", 1, |state| {
         let all = accounts::balances(state).into_iter();

@@ -43,7 +43,7 @@ pub struct Emission {
     pub share_rule: &'static str,
     /// The rule that limits the alpha that is added to a pool together with the TAO, in words.
     pub injection_rule: &'static str,
-    /// The sum of all moving prices, which decides whether root dividends are kept.
+    /// The sum of all moving prices. Stakers on root get dividends only if it is above 1.
     pub price_sum: f64,
     /// Whether root dividends were kept for stakers on root; otherwise they were recycled.
     pub root_sells: bool,
@@ -72,7 +72,7 @@ pub struct AutomaticClaim {
     pub coldkey: String,
     /// The name of the coldkey.
     pub name: String,
-    /// The root stake that the sales added, in rao.
+    /// The TAO that selling the claimed alpha added to the coldkey's root stake, in rao.
     pub sold_for: u64,
     /// The dividends; empty if none was large enough to claim.
     pub paid: Vec<ClaimedDividend>,
@@ -110,7 +110,7 @@ pub struct SubnetEmission {
     pub share: f64,
     /// Whether governance allows the subnet to get TAO.
     pub enabled: bool,
-    /// The TAO that the subnet was offered, in rao with a fraction.
+    /// The TAO that the subnet was offered, in rao, not rounded to a whole number.
     pub offered: f64,
     /// The root proportion: the part of the subnet's stake weight that is TAO on root.
     pub root_proportion: f64,
@@ -145,7 +145,8 @@ pub struct SetAside {
     pub validators: u64,
     /// Stakers on root.
     pub root: u64,
-    /// The part for root, if root gets no dividends. This alpha is recycled, so it can be emitted again.
+    /// The part that stakers on root would have got, in a block in which they get no dividends. This alpha is recycled,
+    /// so it can be emitted again.
     pub recycled: u64,
     /// The remainder of rounding.
     pub dust: u64,
@@ -173,12 +174,12 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, E
         ShareRule::Flow(_) => "net flow of TAO (winter 2025/26)",
     };
     emission.injection_rule = match rules.1 {
-        InjectionRule::RootProportion => "at most root's part of the alpha emission",
+        InjectionRule::RootProportion => "at most the root proportion of the alpha emission",
         InjectionRule::AlphaEmission => {
-            "at most the alpha emission, and no more than TAO is minted (winter 2025/26)"
+            "at most the alpha emission, and no more α than the block mints τ (winter 2025/26)"
         }
         InjectionRule::BlockEmission => {
-            "as much as TAO is minted, where the price is low (before November 2025)"
+            "as much α as the block mints τ, where the price is low (before November 2025)"
         }
     };
     let all_shares = shares(rules.0, &candidates).into_iter().zip(price_shares(&candidates));
@@ -256,7 +257,8 @@ fn add(event: &StepEvent, emission: &mut Emission, subnets: &mut BTreeMap<u16, S
         StepEvent::SetAside { netuid, emission, accrual } => {
             let parts = [accrual.owner, accrual.server, accrual.validator, accrual.root, accrual.recycled];
             let [owner, miners, validators, root, recycled] = parts.map(Alpha::units);
-            let dust = emission.units().saturating_sub(owner + miners + validators + root + recycled);
+            // Four parts are rounded down. A larger rest is not dust, and fails the check of the sum.
+            let dust = emission.units().saturating_sub(owner + miners + validators + root + recycled).min(3);
             let subnet = entry(subnets, *netuid);
             subnet.alpha_out = emission.units();
             subnet.set_aside = SetAside { owner, miners, validators, root, recycled, dust };

@@ -29,7 +29,7 @@ pub struct Epoch {
     pub rules: Rules,
     /// The neurons, by UID.
     pub neurons: Vec<Neuron>,
-    /// The share of the voting stake whose validators had no weight that counted.
+    /// The share of the voting stake that belongs to validators who set no weight that counted.
     pub silent_stake: f64,
     /// How child keys shared their dividends.
     pub shared: Vec<ChildDividends>,
@@ -125,7 +125,7 @@ pub struct Neuron {
     pub consensus: f64,
     /// The share of the voting stake that gives the neuron any weight.
     pub support: f64,
-    /// The sum of stake times clipped weight.
+    /// The sum, over all validators, of the validator's `vote` times its clipped weight for this neuron.
     pub rank: f64,
     /// The part of the neuron's weights that the consensus supports.
     pub validator_trust: f64,
@@ -277,7 +277,8 @@ pub struct Sums {
     pub unearned: u64,
     /// The remainder of rounding.
     pub dust: u64,
-    /// Additional alpha that was recycled when hotkeys of different owners shared dividends.
+    /// Alpha that was recycled when hotkeys of different owners shared dividends. It comes on top of the alpha that was
+    /// set aside for the epoch, so it is not part of that total.
     pub recycled_beside: u64,
 }
 

@@ -62,14 +62,14 @@ fn explained(error: CallError) -> Explained {
     }
 }
 
-/// The longest wait that is searched, in blocks.
+/// How many blocks ahead the search for the end of a wait looks.
 const LONGEST_WAIT: u64 = 1 << 32;
 
 /// Tells `origin` what to do about its failed call: how long to wait, or which values are allowed. `state` is the state
 /// after block `height`.
 ///
-/// This function finds the time to wait by trying the call in later blocks, so it repeats no rule of the rate limits.
-/// Every parameter that the advice names is followed by its current value.
+/// This function finds the time to wait by trying the call in later blocks, so it needs no copy of the rate limits'
+/// rules. Every parameter that the advice names is followed by its current value.
 pub fn advice(
     state: &dyn StateRead,
     height: u64,
@@ -168,8 +168,8 @@ impl FailedCall<'_> {
             return None;
         }
         let (block, limit) = match self.error {
-            // These three errors end when the block step changes the state, so trying the call in later blocks would
-            // not find their end.
+            // These three errors go away only when the block step changes the state. `first_block` tries later block
+            // numbers on the same state, so it cannot find out when that happens.
             CallError::TooManyRegistrationsThisBlock => (self.next, "max_registrations_per_block".into()),
             CallError::TooManyRegistrationsThisInterval => {
                 let rules = params::subnet(self.state, self.netuid?);

@@ -2,11 +2,11 @@
 //! does no I/O.
 //!
 //! Rules:
-//! 1. An explanation does not repeat the chain's rules. The chain's own code executes a block again on the state before
-//!    it, and reports each step ([`trace()`]). Epochs also run again, and report their intermediate results.
+//! 1. An explanation does not reimplement the chain's rules. The chain's own code executes a block again on the state
+//!    before it, and reports each step ([`trace()`]). Epochs also run again, and report their intermediate results.
 //! 2. All results are compared with what the chain has: receipts, events, and every state entry that the block changed.
 //!    If a result differs, the caller gets an [`ExplainError`] instead of an explanation.
-//! 3. The parts of an amount add up to the last unit. The remainder of rounding has its own line.
+//! 3. The parts of an amount add up to that amount exactly. The remainder of rounding has its own line.
 //! 4. In the data, amounts are integers in base units, and ratios are floating-point numbers.
 //!
 //! Reading order: [`mod@trace`] executes a block again, [`emission`], [`epoch`] and [`price`] collect what happened,

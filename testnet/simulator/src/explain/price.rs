@@ -21,7 +21,7 @@ use taonet_subnets::{
 /// The trade to explain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// Buys alpha for this amount of rao.
+    /// Spends this amount of rao on alpha.
     Buy(u64),
     /// Sells this amount of alpha for TAO.
     Sell(u64),
@@ -54,8 +54,8 @@ pub struct Price {
     pub fee_rate: f64,
     /// The price at which the trade stops.
     pub limit: f64,
-    /// The largest amount, fee included, that can be traded before the price reaches the limit; `None` if no amount
-    /// can.
+    /// The largest amount, fee included, that can be traded before the price reaches the limit; `None` if the pool
+    /// rejects such a trade.
     pub most: Option<u64>,
     /// The largest amount that the pool accepts in one trade: 1,000 times its reserve of the token that is paid in.
     pub largest: u64,

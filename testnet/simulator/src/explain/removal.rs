@@ -48,7 +48,8 @@ pub struct Removal {
 pub struct Ranking {
     /// The number of slots. Nobody is removed while a slot is free.
     pub slots: usize,
-    /// First the candidates that can be removed, in that order, then the protected candidates by their score.
+    /// The candidates that can be removed come first, in the order of their removal. The protected candidates follow,
+    /// lowest score first.
     pub candidates: Vec<Candidate>,
 }
 
@@ -124,7 +125,7 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
         min_non_immune: rules.min_non_immune_uids.into(),
     };
     if all.len() < rules.max_allowed_uids.into() {
-        // The subnet is not full yet, so the number of neurons that will be immune by then is unknown.
+        // The subnet is not full yet, so it is unknown how many neurons will be immune when it is full.
         rule.min_non_immune = 0;
     }
     if netuid == ROOT {

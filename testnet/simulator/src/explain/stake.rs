@@ -4,7 +4,8 @@
 //! 1. The chain does not store what a coldkey paid, so the explanation adds up the events that the node keeps. Stake
 //!    from the genesis counts at the price of the genesis.
 //! 2. To value the stake on a subnet, the pool's own code sells all of it at once on a copy of the pool.
-//! 3. The parts add up to the gain: rewards + price − destroyed − selling = sale + received − paid.
+//! 3. The gain is split into four causes, which add up to it:
+//!    rewards + price − destroyed − selling = sale + received − paid.
 
 use super::Names;
 use serde::Serialize;
@@ -144,7 +145,8 @@ pub fn stake(
     let mut events = events.iter();
     while let Some((block, event)) = events.next() {
         if matches!(event, Event::PaymentCollected { alpha, .. } if !alpha.is_zero()) {
-            // A customer paid for the purchase that follows, so its alpha is a reward.
+            // The next event is a purchase of alpha that a customer paid for. It is skipped, so that this alpha counts
+            // as a reward.
             events.next();
         }
         if let Event::NetworkRemoved { netuid } = event {

@@ -84,7 +84,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     Some(Story { uid: best.uid, steps, answers: ANSWERS })
 }
 
-/// The best miner, and a miner that earned less. If possible, the second miner earned more than nothing.
+/// The best miner, and a miner that earned less. If possible, the second miner is the weakest one with an incentive
+/// above 1 %.
 fn compared_miners(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
     let is_miner = |one: &&Neuron| (one.support > 0.0 || !one.rates_anybody()) && !epoch.is_withheld(one.uid);
     let mut miners: Vec<_> = epoch.neurons.iter().filter(is_miner).collect();

@@ -7,8 +7,8 @@
 //! 2. Each participant uses one node. The participant sees the blocks of that node and submits its transactions there.
 //!    Participants are distributed over the authorities in turn, except where [`ClusterBuilder::node_of`] says
 //!    otherwise. While its node is down, a participant does nothing.
-//! 3. As long as there are no faults and links are faster than the slot, the same description and seed give the blocks
-//!    of [`Sim`](super::Sim), with the same state roots.
+//! 3. As long as there are no faults and links are faster than the slot, a cluster makes the same blocks, with the same
+//!    state roots, as a [`Sim`](super::Sim) with the same description and seed.
 //! 4. A cluster has no checkpoints. To return to a moment, run the same description again up to that moment.
 //! 5. A run ends at the first violation of the protocol ([`crate::sim::Violation`]).
 
@@ -28,7 +28,7 @@ use taonet_chain::{Call, Event, Hash, Keypair};
 use taonet_consensus::{Replica, Store, Time};
 use taonet_subnets::amount::Tao;
 
-/// The longest time that [`Cluster::until`] waits, in slots: enough for any recovery.
+/// The longest time that [`Cluster::until`] waits, in slots. This is long enough for any recovery from a fault.
 const MAX_SLOTS: Time = 2_000;
 
 /// A network of many nodes in the process of a test.
@@ -297,7 +297,7 @@ impl Cluster {
         Ok(View { directory: &self.directory, state: replica.store(), height: replica.head().height })
     }
 
-    /// The description.
+    /// The description from which the cluster was built.
     pub fn setup(&self) -> &Setup {
         &self.directory.setup
     }
@@ -404,7 +404,7 @@ fn node_index(name: &str, nodes: usize) -> Result<usize, HarnessError> {
 }
 
 impl Builder {
-    /// Continues the description as a cluster, which has a node for each authority.
+    /// Switches to a builder that makes a cluster from this description. The cluster has a node for each authority.
     pub fn cluster(self) -> ClusterBuilder {
         ClusterBuilder { network: self, options: Options::calm(1), node_of: BTreeMap::new() }
     }
@@ -454,7 +454,7 @@ impl ClusterBuilder {
     /// Builds the cluster at block 0, with all nodes up and connected.
     ///
     /// # Errors
-    /// The first error of any step, or an error in the description.
+    /// The first error of any earlier call on the builder, or an error in the description.
     pub fn build(self) -> Result<Cluster, HarnessError> {
         let tasks = self.network.tasks.clone();
         let directory = Directory::in_process(self.network.setup()?)?;

@@ -23,7 +23,7 @@ const MAX_NAME: usize = 64;
 /// The number of blocks in which a transaction may be executed, as on the command line.
 pub(super) const VALIDITY_BLOCKS: u64 = 512;
 
-/// The participant who governs networks under test.
+/// The participant whose coldkey is the sudo key of every network under test.
 pub(crate) const SUDO: &str = "Alice";
 
 /// One of the two keys of a participant.
@@ -63,7 +63,7 @@ pub fn account(name: &str, which: KeyName) -> Option<AccountId> {
     key(name, which).ok().map(|key| key.account())
 }
 
-/// The key of a node, if it is one of the authorities.
+/// The key of the node `name` (`n0`, `n1`, …); `None` unless the node's number is below `authorities`.
 pub fn node(name: &str, authorities: u16) -> Option<Keypair> {
     let index = name.strip_prefix('n')?.parse().ok().filter(|index| *index < authorities)?;
     Keypair::from_uri(&DevOptions::authority_uri(index)).ok()
@@ -82,7 +82,7 @@ pub(super) fn hot(name: &str) -> Result<AccountId, HarnessError> {
     Ok(key(name, KeyName::Hot)?.account())
 }
 
-/// The key from which the chain expects a call.
+/// Which of a participant's two keys must sign this call.
 pub(super) fn signs(call: &Call) -> KeyName {
     match call {
         Call::ServeAxon { .. }

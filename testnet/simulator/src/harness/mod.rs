@@ -13,7 +13,7 @@
 //!    validators score answers (the judge) and the ways in which miners answer (the methods). A policy such as `late:1`
 //!    or `two-opt+offline:100..200` changes the behavior of a participant; [`taonet_subnets::neurons::policy`] lists
 //!    all policies.
-//! 3. Make blocks and look at the result: [`Sim::run_epochs`], [`Sim::metagraph`], [`Sim::explain_epoch`]. Act with
+//! 3. Make blocks and look at the result with [`Sim::run_epochs`], [`Sim::metagraph`], [`Sim::explain_epoch`]. Act with
 //!    [`Sim::submit`], [`Sim::set_param`] and [`Sim::set_network_param`]. Go back with [`Sim::checkpoint`] and
 //!    [`Sim::revert`]. A [`Cluster`] offers these queries and calls at each of its nodes, but has no checkpoints.
 //! 4. The same description and the same seed give the same blocks on `Sim` and, without faults, on `Cluster`.

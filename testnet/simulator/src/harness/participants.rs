@@ -1,13 +1,14 @@
 //! The participants of a network: validators, miners and traders with their keys.
 //!
 //! Rules:
-//! 1. After each block, a participant's state machine gets the same view of the chain as in a real process, and its
-//!    actions become calls by the same code ([`taonet_chain::roles`]).
+//! 1. After each block, a participant's state machine gets the same view of the chain as in a real process. The code
+//!    that turns its actions into calls is also the same as in a real process ([`taonet_chain::roles`]).
 //! 2. Validators ask miners, and get their answers, within a block. Answers are missing if a miner is offline or takes
 //!    longer than validators wait. Like real miners, simulated miners answer only validators with a permit.
 //! 3. Nothing depends on the order in which participants see a block: a miner counts the questions of each validator
-//!    separately, and answers them as of the block that the validator has seen. So the answers are the same even if
-//!    nodes get a block at different times. The only exception is a miner that learns from answers that it buys.
+//!    separately, and answers each validator according to the last block that this validator has seen. So the answers
+//!    are the same even if nodes get a block at different times. The only exception is a miner that buys answers from
+//!    other miners and learns from them.
 //! 4. Each random value is a hash of the participant, the network and the height.
 //!
 //! Payments use real channels and vouchers ([`taonet_chain::roles::payments`]). One thing differs from real processes:
@@ -165,7 +166,7 @@ impl Participants {
         Ok(Participants { subnets, traders, awaited: BTreeMap::new() })
     }
 
-    /// Shows a block to those participants for which `acts` holds. Returns their requests, in the order of the
+    /// Shows a block to each participant for which `acts` returns true. Returns their requests, in the order of the
     /// description.
     pub(super) fn on_block(&mut self, view: BlockView<'_>, acts: impl Fn(Actor) -> bool) -> Vec<Request> {
         let mut requests = Vec::new();
@@ -192,8 +193,8 @@ impl Participants {
         }
     }
 
-    /// Tells those participants for which `acts` holds which of their transactions the block at `height` executed, and
-    /// which have expired.
+    /// Tells participants which of their transactions the block at `height` executed, and which have expired. Only
+    /// participants for which `acts` returns true are told.
     pub(super) fn settle(&mut self, height: u64, receipts: &[Receipt], acts: impl Fn(Actor) -> bool) {
         let mut settled = Vec::new();
         self.awaited.retain(|id, (actor, until)| {
@@ -211,7 +212,7 @@ impl Participants {
         if let Actor::Validator(netuid, at) = actor
             && let Some(neurons) = self.subnets.get_mut(usize::from(netuid) - 1)
         {
-            // A validator requests nothing new before the next block.
+            // The list of actions can be dropped, because a validator requests nothing new before the next block.
             neurons.validators[at].role.step(ValidatorEvent::WeightsSettled { accepted }, &mut Vec::new());
         }
     }
@@ -270,7 +271,7 @@ impl Miner {
         payers.filter_map(collect).collect()
     }
 
-    /// The call that registers the miner, if it is due after this height.
+    /// The call that registers the miner, if the miner joins after the block at `height`.
     fn registration(&self, netuid: u16, height: u64) -> Option<(Keypair, Call)> {
         let (payer, hotkey, _) = self.joins.as_ref().filter(|(.., block)| *block == height)?;
         Some((payer.clone(), Call::BurnedRegister { netuid, hotkey: *hotkey }))
@@ -304,7 +305,7 @@ struct Market<'a> {
     view: BlockView<'a>,
     /// Collects the calls of neurons, including deposits into payment channels.
     requests: &'a mut Vec<Request>,
-    /// The miners that are waiting for an answer that they have bought. They sell nothing meanwhile, so purchases
+    /// The miners that are buying answers from other miners at this moment. They sell nothing meanwhile, so purchases
     /// cannot form a cycle.
     buying: Vec<AccountId>,
 }
@@ -449,7 +450,8 @@ impl Market<'_> {
         })
     }
 
-    /// The voucher for one question; `None` if the price is too high, or if the channel needs a deposit first.
+    /// Makes the voucher that pays `payee` for one question. Returns `None` if that miner cannot sell now or is too
+    /// expensive. If the channel lacks money, requests a deposit and returns `None` as well.
     fn pay(&mut self, payer: &Keypair, netuid: u16, payee: AccountId, challenge: &str) -> Option<Payment> {
         let channel = Channel { payer: payer.account(), payee, netuid };
         let view = ChannelView::read(self.view.state, self.view.height, 0, channel);
@@ -478,7 +480,8 @@ impl Market<'_> {
 /// A voucher with its channel, and the price that it pays.
 type Payment = (ChannelView, Voucher, Tao);
 
-/// A described network whose nodes and neurons are processes.
+/// The names and keys of a [`Setup`] whose nodes and neurons run as real processes. This type starts no process; it
+/// lets the caller read the network's state and choose signing keys by name.
 pub struct RemoteChain {
     directory: Directory,
     participants: Participants,

@@ -45,7 +45,8 @@ pub enum Preset {
     /// The public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. It is still marked as
     /// a development network, so that miners may listen on loopback.
     Mainnet,
-    /// A development network at the pace of programs that use the official SDK ([`SDK_SLOT_MS`], [`SDK_TEMPO`]).
+    /// A development network that is slow enough for programs that use the official SDK ([`SDK_SLOT_MS`],
+    /// [`SDK_TEMPO`]).
     Sdk,
 }
 
@@ -97,7 +98,7 @@ pub struct AccountSetup {
 pub struct TradeSetup {
     /// The name of the subnet.
     pub subnet: String,
-    /// The neuron with which the alpha is staked; by default the first validator of the subnet.
+    /// The neuron to whose hotkey the account stakes; by default the first validator of the subnet.
     pub with: Option<String>,
     /// When the account buys and sells, and how much.
     #[serde(with = "as_text")]
@@ -110,7 +111,7 @@ pub struct TradeSetup {
 pub struct SubnetSetup {
     /// The subnet's name, which chooses its built-in task: `text`, `hear`, `see`, `health`, `see-hear`, or else `tour`.
     pub name: String,
-    /// The questions that validators ask instead of the built-in test set, one in each line.
+    /// The questions that validators ask instead of the built-in test set. Each line is one question.
     pub questions: Option<String>,
     /// The number of blocks between two epochs.
     pub tempo: Option<u16>,
@@ -162,8 +163,8 @@ pub struct ValidatorSetup {
     pub policy: Policy<String>,
     /// A shell command that replaces the built-in neuron. Only networks of processes can run it.
     pub command: Option<String>,
-    /// Whether this command runs a program of the official SDK, which needs other keys. By default, `taonet` looks
-    /// for `import bittensor` in the Python file that the command names.
+    /// Whether this command runs a program of the official SDK, which needs an sr25519 hotkey. By default, `taonet`
+    /// looks for `import bittensor` in the Python file that the command names.
     pub sdk: Option<bool>,
 }
 
@@ -337,7 +338,8 @@ impl SubnetSetup {
         })
     }
 
-    /// The names of the neurons of the genesis by UID, followed by the neurons that register later.
+    /// The names of all neurons: first those in the genesis, in the order of their UIDs, then those that register
+    /// later.
     pub(super) fn neurons(&self) -> impl Iterator<Item = &str> {
         let first = self.members().filter(|member| !member.joins);
         first.chain(self.members().filter(|member| member.joins)).map(|member| member.name)
@@ -354,7 +356,7 @@ impl ValidatorSetup {
 }
 
 impl MinerSetup {
-    /// A miner that works by a method of its task.
+    /// A miner that answers with the named method of its subnet's task.
     pub fn new(name: impl Into<String>, method: impl Into<String>) -> MinerSetup {
         let (stake, policy) = (Alpha::ZERO, MinerPolicy::by(method));
         MinerSetup { name: name.into(), stake, coldkey: None, policy, joins: None, command: None, sdk: None }
@@ -373,12 +375,12 @@ impl MinerSetup {
 impl Setup {
     /// The genesis of this network.
     ///
-    /// 1. Neurons get their UIDs in order: first validators, with permits, then miners. The coldkey of a validator
-    ///    stakes the validator's alpha, and its TAO on root.
+    /// 1. Neurons get their UIDs in order: first validators, with permits, then miners. The coldkey of a validator has
+    ///    staked the amount `stake` on the subnet, and the amount `root` on root.
     /// 2. Every participant has some TAO. A participant that is also listed as an account has the balance given there.
     /// 3. The seed is part of the network's name, and block 0 has a fixed time.
-    /// 4. If a subnet asks for beliefs or a validator pays for answers, every neuron also has a funded customer
-    ///    account.
+    /// 4. If a subnet has a built-in task other than `tour`, or a validator pays for answers, every neuron also has a
+    ///    funded account from which it can buy answers.
     ///
     /// # Errors
     /// The description is invalid.
@@ -440,7 +442,8 @@ impl Setup {
         names
     }
 
-    /// The accounts of the preset and of the description, and the default balance for all other participants.
+    /// The balances at genesis. An account that the description or the preset lists has the balance given there. Every
+    /// other participant has the default balance.
     fn balances(&self, genesis: &Genesis) -> Result<Vec<GenesisAccount>, HarnessError> {
         unique(self.accounts.iter().map(|account| account.name.as_str()))?;
         let mut balances = BTreeMap::new();

@@ -141,7 +141,8 @@ impl Sim {
         Err(HarnessError::Timeout(format!("{MAX_BLOCKS} blocks")))
     }
 
-    /// Signs a call with the key from which the chain expects it ([`super::keys`]), and adds it to the mempool.
+    /// Signs a call as the participant `who`, and adds it to the mempool. The kind of call determines whether the
+    /// hotkey or the coldkey signs ([`super::keys`]).
     ///
     /// # Errors
     /// The name is invalid, or the mempool refuses the transaction.
@@ -376,7 +377,7 @@ impl Builder {
         self
     }
 
-    /// Adds an account that trades on a subnet by a policy such as `whale:2000@100..200`.
+    /// Adds an account that trades on a subnet according to a policy such as `whale:2000@100..200`.
     pub fn trader(mut self, name: &str, tao: u64, subnet: &str, policy: &str) -> Builder {
         if let Some(policy) = self.policy(policy) {
             self.setup.accounts.push(AccountSetup::new(name, tao).trades(subnet, policy));

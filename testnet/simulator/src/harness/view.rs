@@ -1,8 +1,8 @@
 //! [`View`]: reads the state of a network after a block, with names in place of keys and netuids. The numbers come from
 //! [`taonet_chain::query`]; the view also gives them as floating-point numbers, which are easier to compare in tests.
 //!
-//! Rule: the last [`KEPT`] blocks are kept. An earlier state is computed when it is needed, from the current one and
-//! the values that later blocks have replaced.
+//! Rule: the last [`KEPT`] blocks are kept. The state after an earlier block is computed when it is needed, by undoing
+//! the changes of all later blocks on top of the current state.
 
 use super::{
     HarnessError,
@@ -319,7 +319,8 @@ impl History {
 }
 
 impl View<'_> {
-    /// Explains the epoch that a subnet ran in the block of this view, from that block and the state before it.
+    /// Explains the epoch that a subnet ran in the block of this view. The caller passes that block as `block`, and the
+    /// state before it as `before`.
     ///
     /// # Errors
     /// The subnet does not exist, or it had no epoch in this block.
@@ -330,7 +331,8 @@ impl View<'_> {
     }
 }
 
-/// A described network, with its genesis and the keys of its names.
+/// The description of a network, together with its genesis. It translates the names of participants and subnets to keys
+/// and netuids.
 #[derive(Debug)]
 pub(super) struct Directory {
     pub(super) setup: Setup,

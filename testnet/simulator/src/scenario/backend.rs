@@ -18,9 +18,9 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// Why one chain cannot run a scenario that needs a network.
+/// The error message for a scenario that needs nodes or links, but runs on the single chain of a [`Sim`].
 pub(super) const NO_NETWORK: &str =
-    "one chain has no links and no nodes to break; run it with `--on cluster`";
+    "the backend `sim` has no nodes or links that could fail; run it with `--on cluster`";
 
 /// A network that a scenario runs on.
 ///
@@ -101,7 +101,7 @@ impl SimBackend {
         SimBackend::start(scenario, None)
     }
 
-    /// The network of a scenario, with another task on all its subnets.
+    /// The network of a scenario, in which every subnet works on `task` instead of its built-in task.
     ///
     /// # Errors
     /// As [`SimBackend::new`].
@@ -169,7 +169,8 @@ impl Backend for SimBackend {
 
 /// A [`Cluster`] as a backend.
 ///
-/// The backend reads facts from the first node that has the highest block, and sends the calls of actions to that node.
+/// The backend reads the chain's state from the first running node that has the highest block, and sends the calls of
+/// actions to that node.
 pub struct ClusterBackend {
     cluster: Cluster,
     started: u64,
@@ -278,13 +279,14 @@ fn link_of(link: &Link) -> Link {
     if *link == Link::default() { Link::CALM } else { *link }
 }
 
-/// The amount that is staked in addition to a lock, because a share pool rounds a stake down.
+/// `Request::LockOnRoot` stakes this much more than it locks, because a share pool rounds a stake down.
 const ROUNDING: Tao = Tao::new(1_000);
 
 /// The name of a sender, its call, and its tip.
 type Submission = (String, Call, Tao);
 
-/// Converts actions to calls, and the names in them to keys. An error describes the first invalid name or value.
+/// Converts actions to calls, and replaces the names in an action with keys. An error describes the first invalid name
+/// or value.
 ///
 /// The name `sudo` stands for the key that governs when the network starts, and `holders` for governance by vote.
 pub(super) struct CallBuilder<'a> {
@@ -329,7 +331,7 @@ impl<'a> CallBuilder<'a> {
                 add(from, Call::LockStake { hotkey: self.hot(to)?, netuid: 1, amount: *alpha });
             }
             Action::TransferStake(AlphaAction { from, to, alpha }) => {
-                let to = keys::cold(to).map_err(|error| error.to_string())?;
+                let to = keys::cold(self.setup.owner(to)).map_err(|error| error.to_string())?;
                 add(from, transfer_stake(to, self.hot(from)?, 1, *alpha));
             }
             _ => {}

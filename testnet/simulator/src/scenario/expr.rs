@@ -1,4 +1,4 @@
-//! The language of assertions: numbers, names and facts.
+//! The language of assertions. A fact is a function that reads a value from the network, such as `stake('val')`.
 //!
 //! ```text
 //! dividends('copier') < 0.9 * dividends('honest') && supply_conserved()
@@ -23,7 +23,7 @@ pub const MAX_LENGTH: usize = 1_000;
 /// The deepest nesting of parentheses, unary operators and calls. The limit protects the stack of the recursive parser.
 pub const MAX_DEPTH: usize = 32;
 
-/// An assertion, or a part of one. `at` is its first byte in the text.
+/// An assertion, or a part of one. `at` is the byte offset of its operator in the assertion's text.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq)]
 pub enum Expr {

@@ -1,9 +1,9 @@
 //! The facts of a network that assertions can use, and how each is read from the chain's state.
 //!
 //! Rules:
-//! 1. A fact of a neuron takes the neuron's name. The name of a subnet may come before it, and defaults to the first
+//! 1. A fact of a neuron takes the neuron's name. An optional first argument names the subnet; the default is the first
 //!    subnet.
-//! 2. Numbers of a neuron that is not registered, or of a subnet that does not exist, are 0. The facts `registered` and
+//! 2. A numeric fact is 0 if its neuron is not registered or its subnet does not exist. The facts `registered` and
 //!    `exists` detect these cases.
 //! 3. Amounts are in TAO or alpha; shares and scores are from 0 to 1.
 
@@ -54,9 +54,9 @@ enum Read {
     Node(fn(&Current<'_>, &str) -> Option<f64>),
     Subnet(fn(&SubnetInfo) -> f64),
     SubnetExists,
-    /// A number of a coldkey.
+    /// A numeric fact about a coldkey.
     Account(fn(&dyn StateRead, &AccountId) -> f64),
-    /// A number of a neuron. The function also gets all neurons of the subnet.
+    /// A numeric fact about a neuron. The function also gets all neurons of the subnet.
     Neuron(fn(&NeuronInfo, &[NeuronInfo]) -> f64),
     NeuronIs(fn(&NeuronInfo) -> bool),
     /// An amount that a hotkey has on a subnet, in base units.
@@ -81,7 +81,7 @@ const FACTS: &[Fact] = &[
     Fact("conviction", Read::Hotkey(conviction)),
     Fact("registered", Read::NeuronIs(|_| true)),
     Fact("permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
-    // The free TAO of a coldkey, and its free TAO plus its stake at the current prices.
+    // `balance` is the free TAO of a coldkey. `wealth` adds the value of its stake at the current prices.
     Fact("balance", Read::Account(balance)),
     Fact("wealth", Read::Account(|state, coldkey| balance(state, coldkey) + stake_value(state, coldkey))),
     Fact("price", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
@@ -272,7 +272,7 @@ fn stake_share(neuron: &NeuronInfo, all: &[NeuronInfo]) -> f64 {
     if sum > 0.0 { stake(neuron) / sum } else { 0.0 }
 }
 
-/// The root dividends of a hotkey that its owner can claim.
+/// The root dividends that the owner of a hotkey has earned with that hotkey and has not claimed yet.
 fn unclaimed(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
     let owner = stakes::owner(view.state(), hotkey);
     owner.map_or(0, |owner| claims::owed(view.state(), netuid, hotkey, &owner).units())
@@ -286,7 +286,7 @@ fn balance(state: &dyn StateRead, coldkey: &AccountId) -> f64 {
     whole(accounts::balance(state, coldkey).units())
 }
 
-/// All stake of a coldkey at the current prices.
+/// The value of all stake of a coldkey, in TAO at the current prices.
 fn stake_value(state: &dyn StateRead, coldkey: &AccountId) -> f64 {
     let price = |netuid| match query::subnet(state, netuid) {
         Some(subnet) if netuid != subnets::ROOT => whole(subnet.pool.price.rao),

@@ -24,7 +24,8 @@
 //! 2. An unknown key, name or fact is an error. The error gives the position and the most similar known name
 //!    ([`mod@super::read`]).
 //! 3. Nodes are called `n0`, `n1`, …; the authorities come first.
-//! 4. A scenario may name one change that must make it fail. This shows that its assertions can fail.
+//! 4. Under `fails_if`, a scenario may name one change to its own file. The changed scenario must fail, which shows
+//!    that the assertions can fail.
 //! 5. A network file has only the keys that describe the network. With `setup = "FILE"`, a scenario takes its network
 //!    from such a file.
 
@@ -123,7 +124,7 @@ pub enum BackendKind {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NetworkSettings {
-    /// The defaults of all parameters.
+    /// The preset, which provides the defaults of all parameters.
     pub preset: Preset,
     /// Number of nodes that make blocks.
     pub authorities: u16,
@@ -206,7 +207,8 @@ pub enum Action {
     },
     /// The sudo account dissolves a subnet.
     Dissolve(String),
-    /// These nodes stake TAO to themselves on root and become candidates for authority.
+    /// Each of these nodes stakes the given TAO to itself on root, and becomes a candidate in the election of
+    /// authorities.
     #[serde(deserialize_with = "amounts")]
     Stand(BTreeMap<String, Tao>),
     /// The sudo account switches to authorities elected by stake, from the next era on.
@@ -226,7 +228,8 @@ pub enum Action {
     TransferStake(AlphaAction),
     /// Participants send calls. If the mempool refuses one, the run ends with an error.
     Send(Requests),
-    /// Like `Send`, but the run continues if the mempool refuses a call, such as the call of a thief.
+    /// Like `Send`, but the run continues if the mempool refuses a call. Scenarios use this for the calls of a thief,
+    /// for example.
     Try(Requests),
 }
 
@@ -428,7 +431,7 @@ pub struct ScenarioError {
 }
 
 impl ScenarioError {
-    /// An error at a byte of a file.
+    /// An error at the byte offset `at` of the file's text.
     pub(super) fn at(text: &str, at: usize, sentence: impl Into<String>) -> ScenarioError {
         let head = text.get(..at).unwrap_or(text);
         let line_start = head.rfind('\n').map_or(0, |newline| newline + 1);
@@ -446,7 +449,7 @@ impl ScenarioError {
 }
 
 /// The byte offsets of the key and of the value at `path`. A path joins keys and indices (from 0) with dots, such as
-/// `subnet.0.miners.1.policy`. A missing value has the position of the table or list that would hold it.
+/// `subnet.0.miners.1.policy`. If the value is missing, returns the position of the table or list that would hold it.
 pub(super) fn position(text: &str, path: &str) -> (usize, usize) {
     let Ok(root) = DeTable::parse(text) else { return (0, 0) };
     let span = root.span();

@@ -18,8 +18,8 @@ pub use file::{BackendKind, Checked, Scenario, ScenarioError};
 pub use read::{broken, read, read_setup};
 pub use run::{Report, run, start};
 
-/// The bundled scenarios, in reading order. Each scenario names a change that must make it fail. The tests run each
-/// scenario with and without that change.
+/// The bundled scenarios, in reading order. Under `fails_if`, each scenario names a change to its own file that must
+/// make it fail. The tests run each scenario with and without that change.
 pub const LIBRARY: [(&str, &str); 39] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),

@@ -33,10 +33,10 @@ use taonet_chain::{
 use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
 use toml::{Table, Value};
 
-/// The largest number of blocks of a run: a day of the public network.
+/// The largest number of blocks of a run. The public network makes this many blocks in a day.
 pub const MAX_BLOCKS: u64 = 7_200;
 
-/// The largest number of nodes as processes, also for `taonet up`.
+/// The largest number of nodes that may run as processes. `taonet up` has the same limit.
 const MAX_PROCESSES: u16 = 32;
 
 /// The longest slot, in milliseconds: an hour.
@@ -49,8 +49,8 @@ const OR_COMMAND: &str = "; use `command` to run a program of your own";
 const PLOTS: &str = "miners earnings weights alpha_price validators bonds payments subnets dividends validator_trust \
     incentive consensus emission_by_uid height lag";
 
-/// Moves an error of a changed scenario to the `fails_if` entry that caused it. The author never sees the changed text,
-/// so a position in that text would not help.
+/// Takes an error that arose after the `fails_if` change was applied, and reports it at the `fails_if` entry of the
+/// original `text`. The author never sees the changed text, so a position in that text would not help.
 pub fn of_change(text: &str, error: &ScenarioError) -> ScenarioError {
     let sentence = format!("this change makes the scenario invalid: {}", error.sentence);
     ScenarioError::at_value(text, "fails_if.to", sentence)
@@ -135,7 +135,8 @@ pub fn with_network(text: &str, tables: &str) -> Result<String, ScenarioError> {
     Ok(format!("{before}# {after}\n{tables}"))
 }
 
-/// The scenario with the change that must make it fail; `None` if it has none.
+/// Applies the scenario's `fails_if` change, and returns the changed scenario, which must fail when it runs. Returns
+/// `None` if the scenario has no `fails_if`.
 ///
 /// # Errors
 /// The path of the change does not exist, or the changed scenario is invalid.
@@ -201,9 +202,9 @@ struct Invalid(At, String);
 enum At {
     Value(String),
     Key(String),
-    /// A byte in the quoted value of a path.
+    /// A byte offset within the string that is the value at this path.
     Byte(String, usize),
-    /// The last use of a name.
+    /// The last place at which this name occurs in quotes.
     Name(String),
 }
 
@@ -237,7 +238,7 @@ fn check_names(scenario: &Scenario, setup: &Setup) -> Valid<Vec<Expr>> {
     if name.is_empty() || name.len() > 64 || !name.bytes().all(plain) {
         return invalid(
             "name",
-            "a scenario's name has 1 to 64 lower-case letters, digits and dashes: it names files",
+            "a scenario's name is used in file names, so it must be 1 to 64 lower-case letters, digits or dashes",
         );
     }
     for (index, plot) in scenario.report.plots.iter().enumerate() {
@@ -347,7 +348,7 @@ fn check_param(
     };
     if !fits(param) {
         let (is, is_not) = if of_network { ("subnets", "the network") } else { ("the network", "a subnet") };
-        let sentence = format!("`{name}` is a parameter of {is}, not of {is_not}: set it there");
+        let sentence = format!("`{name}` is not a parameter of {is_not}; set it as a parameter of {is}");
         return Err(Invalid(name_at, sentence));
     }
     if param.who == Who::Constant {

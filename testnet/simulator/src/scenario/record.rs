@@ -3,7 +3,8 @@
 //!
 //! Rules:
 //! 1. The numbers of an epoch come from its explanation ([`Epoch`]). Amounts are in whole TAO and alpha.
-//! 2. Memory is bounded: a full series drops every second point and from then on keeps every second new one.
+//! 2. Memory is bounded: when a series is full, it drops every second point, and from then on records new points half
+//!    as often as before.
 
 use super::file::{Action, AlphaAction};
 use crate::{
@@ -19,7 +20,7 @@ use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
 use taonet_chain::{AccountId, Event, ledger::governance::HOLDERS, params::Param, query::SubnetInfo};
 
-/// The largest number of points of a series; plots are some hundred pixels wide.
+/// The largest number of points of a series. This is enough, because plots are only a few hundred pixels wide.
 pub const MAX_POINTS: usize = 2_000;
 
 /// The largest number of recorded epochs of a subnet; the oldest are dropped.
@@ -31,8 +32,8 @@ const MAX_MARKS: usize = 1_000;
 /// A report explains only this many of a subnet's last epochs.
 const MAX_EXPLAINED_EPOCHS: usize = 30;
 
-/// The size limit of a subnet's explanations, in bytes. It applies once to the texts about epochs and neurons, and once
-/// to the texts about weights, bonds and payments.
+/// The size limit of a subnet's explanations, in bytes. The texts about epochs and neurons may use this many bytes, and
+/// the texts about weights, bonds and payments as many again.
 const MAX_EXPLAINED_BYTES: usize = 150_000;
 
 /// The smallest trade that gets a mark, in rao. Every payment to a miner causes a tiny trade, which should not be
@@ -46,7 +47,7 @@ pub struct Recording {
     pub subnets: BTreeMap<u16, SubnetRecord>,
     /// The nodes by name.
     pub nodes: BTreeMap<String, NodeSeries>,
-    /// The facts that the assertions name, in their order, by block. True is 1, and false is 0.
+    /// Each fact that the assertions name, with its value after each block. True is 1, and false is 0.
     pub facts: Vec<(String, Series)>,
     /// What happened, in order.
     pub marks: Vec<Mark>,
@@ -65,7 +66,7 @@ pub struct Mark {
     pub kind: &'static str,
     /// What happened, in a few words.
     pub text: String,
-    /// The command that tells more on a running network.
+    /// The `taonet` command that shows details of the event. It works only on a running network.
     pub command: Option<String>,
 }
 
@@ -78,7 +79,7 @@ pub struct Faults {
     stopped: Vec<String>,
 }
 
-/// What the chain does not know about a neuron.
+/// The role and the method of a neuron, which the chain does not record.
 #[derive(Clone, Debug, Serialize)]
 pub struct Participant {
     /// `validator` or `miner`.
@@ -87,7 +88,7 @@ pub struct Participant {
     pub method: Option<String>,
 }
 
-/// A node over the seconds of a run.
+/// The progress of a node, by seconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct NodeSeries {
     /// The node's last block.
@@ -129,7 +130,8 @@ pub struct EpochRecord {
     pub paid: Vec<(&'static str, f64, &'static str)>,
     /// The results of each neuron, by UID.
     pub neurons: Vec<NeuronRecord>,
-    /// The UIDs of a validator and a miner, the weight, the clipped weight, and the share of the miner's bonds.
+    /// One entry for each weight: the validator's UID, the miner's UID, the weight, the clipped weight, and the
+    /// validator's share of the bonds with that miner.
     pub cells: Vec<(usize, usize, f32, f32, f32)>,
     /// The epoch, explained for a newcomer in five steps.
     pub story: Option<Story>,
@@ -230,7 +232,7 @@ impl Recording {
         self.add_marks([Mark { block, netuid: None, kind: "event", text, command: None }]);
     }
 
-    /// Marks the neurons whose policies change their behavior at a block.
+    /// Adds a mark for each neuron that, by its policy, goes offline, comes back or changes its method at `block`.
     pub(super) fn policies(&mut self, block: u64, setup: &Setup) {
         let blocks = [block.saturating_sub(1), block];
         let presence = |name: &str, [was_offline, is_offline]: [bool; 2]| {
@@ -349,7 +351,7 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
     while let Some(event) = events.split_off_first() {
         let trade = |who, verb, rao| format!("{} {verb} for {:.2} τ", name_of(who), whole(rao));
         let (netuid, kind, text) = match (event, events.first()) {
-            // Stake that moves within a subnet does not pass its pool.
+            // Stake that moves within a subnet is not traded in the pool, so these two events get no mark.
             (
                 Event::StakeRemoved { netuid, tao_out, .. },
                 Some(Event::StakeAdded { netuid: to, tao_in, .. }),

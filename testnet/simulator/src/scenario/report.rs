@@ -86,8 +86,9 @@ fn styled() -> String {
     HTML.replace(r#"<link rel="stylesheet" href="page.css">"#, &format!("<style>{STYLE}</style>"))
 }
 
-/// A page that links to `NAME/report.html` for each run. A run is given as its name, its description, and either
-/// whether its assertions held or why it could not run. Runs that held come last.
+/// A page that links to `NAME/report.html` for each run. Each run is a name, a description and a result. The result is
+/// `Ok` with whether the assertions held, or `Err` with the reason why the scenario could not run. Runs that held come
+/// last.
 pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
     runs.sort_by_key(|run| run.2 == Ok(true));
     let (held, all) = (runs.iter().filter(|run| run.2 == Ok(true)).count(), runs.len());

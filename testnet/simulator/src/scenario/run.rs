@@ -3,10 +3,10 @@
 //! Rules:
 //! 1. After each block, in this order: the state is recorded; the assertions for this block are checked; the actions
 //!    for this block are applied.
-//! 2. If an assertion fails after a block, the run ends there. Assertions for the end of the run are all checked, even
-//!    if some fail.
-//! 3. If the run ends before the block of an assertion or an action, that counts as a failure. It is not reported if
-//!    another assertion has failed already.
+//! 2. If an assertion fails after a block, the run ends there. The assertions that are due at the end of the run are
+//!    all checked, even if some of them fail.
+//! 3. If the run ends before the block of an assertion or an action, that counts as a failure. This failure is not
+//!    reported if an assertion has failed already.
 //! 4. An error that stops the run is not a failed assertion: it is reported as [`HarnessError`].
 
 use super::{
@@ -39,7 +39,7 @@ pub struct CheckResult {
     pub block: u64,
     /// The facts that the last check used.
     pub facts: Vec<(String, String)>,
-    /// Why the assertion was never checked, if the run ended before.
+    /// If the run ended before the assertion was due, a sentence that says so.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missed: Option<String>,
 }

@@ -1,8 +1,8 @@
 //! Byzantine nodes: authorities that break the protocol on purpose.
 //!
 //! A Byzantine node runs an honest replica, and a [`MessageFilter`] changes what it sends: each peer may get a
-//! different message, several, or none. The messages therefore always belong to the current height and round, so other
-//! nodes do not ignore them.
+//! different message, several, or none. Because the replica follows the protocol, the changed messages belong to the
+//! current height and round, so other nodes do not ignore them.
 
 use super::random::Random;
 use std::{collections::VecDeque, fmt};
@@ -48,8 +48,8 @@ impl Context<'_> {
         Message::Proposal(Box::new(ProposedBlock { proposal, block }))
     }
 
-    /// Whether the node itself proposes a block for the first time. A repeated proposal carries the votes for its
-    /// block, so peers would notice if the filter replaced that block.
+    /// Whether `proposal` is this node's own, and offers a new block rather than one from an earlier round. A repeated
+    /// proposal carries the votes for its block, so peers would notice if the filter replaced that block.
     fn is_own_new(&self, proposal: &Proposal) -> bool {
         proposal.proposer == self.key.account() && proposal.valid_round.is_none()
     }
@@ -194,8 +194,8 @@ pub struct SyncForger;
 /// The largest number of heights that a [`SyncForger`] adds to its own.
 const MAX_HEIGHTS_CLAIMED: u64 = 1_000;
 
-/// The percentage of answers about snapshots that are forged. The other answers are correct, so that a restore also
-/// reaches its later steps.
+/// The percentage of answers about snapshots that are forged. The other answers are correct, so that a node that
+/// restores a snapshot gets far enough to meet forgeries in the later steps too.
 const FORGED_PERCENT: u64 = 60;
 
 impl MessageFilter for SyncForger {
@@ -240,7 +240,7 @@ fn forge_blocks(mut blocks: Vec<CommittedBlock>, context: &mut Context<'_>) -> V
     blocks
 }
 
-/// Makes a certificate for another block, in which every signature is the forger's own.
+/// Changes a certificate so that it names the block `value`, and replaces every signature with the forger's own.
 fn certify_alone(certificate: &mut Certificate, value: BlockId, context: &Context<'_>) {
     certificate.value = value;
     let place = (certificate.height, certificate.round, VoteKind::Precommit);
@@ -258,7 +258,7 @@ fn forge_snapshot(mut manifest: SnapshotManifest, context: &mut Context<'_>) -> 
     match context.random.below(6) {
         0 => certified.header.state_root = Hash([1; 32]),
         1 => {
-            // The chunks still lead to the state root, but no authority certified this header.
+            // The chunks still match the header's state root, but no authority certified this header.
             certified.header.height += 1;
             certify_alone(&mut certified.certificate, certified.header.id(), context);
         }

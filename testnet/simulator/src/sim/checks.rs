@@ -240,7 +240,7 @@ impl Validity {
     }
 }
 
-/// The number of heights for which signed statements are remembered.
+/// Votes and proposals are remembered for this many past heights.
 const HEIGHTS: u64 = 16;
 
 /// The largest number of pieces of evidence that are kept.
@@ -267,7 +267,7 @@ impl Accountability {
         &self.evidence
     }
 
-    /// The number of pieces of evidence in blocks.
+    /// The number of pieces of evidence that decided blocks contain.
     pub fn punished(&self) -> u64 {
         self.punished
     }

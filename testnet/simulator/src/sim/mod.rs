@@ -1,4 +1,5 @@
-//! A network in one process: virtual time, one seed, real signatures and real execution.
+//! Simulates a network in one process. Time is virtual and all randomness comes from one seed, but nodes really sign
+//! messages and execute blocks.
 //!
 //! Rules:
 //! 1. Nodes are [`taonet_consensus::Replica`]s on a [`Disk`] in memory. Their actions become events in one queue.

@@ -3,9 +3,11 @@
 //! A disk can fail at any write, and then loses operations that were not synced.
 //!
 //! Rules:
-//! 1. Every call that writes is counted. A crash at call `n` means that call `n` and all later ones did not happen.
+//! 1. A disk counts every call of a [`Store`] method that writes. A crash at call `n` means that call `n` and all later
+//!    ones did not happen.
 //! 2. Of the operations since the last sync, only the oldest survive a crash. The [`CrashPoint`] sets how many.
-//! 3. A replica on a failed disk finishes its step as if nothing had happened; the world drops its messages.
+//! 3. A replica on a failed disk finishes its step as if nothing had happened; the simulation then drops that step's
+//!    messages and crashes the node.
 
 use super::{byzantine::MessageFilter, links::Link, trace::LINES};
 use std::{
@@ -33,7 +35,7 @@ const GOSSIP_MEMORY: usize = 2_048;
 /// Nodes are numbered: first the authorities of the genesis, then observers, then twins.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The genesis. Its authority number `n` must have the key of [`DevOptions::authority_uri`] for `n`.
+    /// The genesis. The authority at index `n` must have the key whose URI is [`DevOptions::authority_uri`]`(n)`.
     pub genesis: Genesis,
     /// The number of nodes that are not authorities.
     pub observers: u16,
@@ -117,7 +119,7 @@ impl Options {
         Options { history, ..self }
     }
 
-    /// The number of nodes without twins.
+    /// The number of nodes, not counting twins.
     fn nodes_without_twins(&self) -> usize {
         self.genesis.authorities.len() + usize::from(self.observers)
     }
@@ -134,8 +136,8 @@ pub(super) struct Node {
     pub(super) key: Keypair,
     pub(super) id: AccountId,
     pub(super) state: State,
-    /// Whether the node's key has certainly never signed anything. This is true until the node first starts or loses
-    /// its disk.
+    /// Whether the node's key has certainly never signed anything. This becomes false when the node starts for the
+    /// first time, or when it loses its disk.
     pub(super) never_signed: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
     pub(super) restarts: u32,
@@ -229,10 +231,11 @@ fn key(uri: &str) -> Keypair {
     Keypair::from_uri(uri).unwrap_or_else(|_| Keypair::from_seed([0; 32]))
 }
 
-/// The planned failure of a disk. The node owns the plan, so the plan survives restarts.
+/// The planned failure of a disk. The node owns the plan, so a plan that is made while the node is down applies after
+/// it starts.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CrashPoint {
-    /// The disk fails at this write, counted from 1 and from now on. With 0 it never fails.
+    /// Counts down the writes until the disk fails: 1 means that the next write fails, and 0 that no write fails.
     call: Arc<AtomicU64>,
     survive: Arc<AtomicU64>,
 }
@@ -258,7 +261,7 @@ pub struct Disk {
     memory: MemoryStore,
     calls: u64,
     crash_point: CrashPoint,
-    /// The content that is left and the number of lost operations; `None` until the disk fails.
+    /// The content that survived the failure, and the number of lost operations; `None` until the disk fails.
     remains: Option<(Box<MemoryStore>, u64)>,
 }
 

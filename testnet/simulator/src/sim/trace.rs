@@ -11,7 +11,7 @@ use taonet_consensus::{Message, Step, Time};
 pub(super) const LINES: usize = 60;
 
 /// The titles of the columns of a [`Line`].
-pub const COLUMNS: &str = "    SECONDS  NODE  TIP  EVENT      DETAIL";
+pub const COLUMNS: &str = "    SECONDS  NODE HEAD  EVENT      DETAIL";
 
 /// An event of a run. Its text has the columns of [`COLUMNS`].
 #[derive(Clone, Debug)]

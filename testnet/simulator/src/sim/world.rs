@@ -426,8 +426,9 @@ impl World {
         Ok(())
     }
 
-    /// Records that `node` reported a misbehaving peer. An honest node may report only Byzantine peers. Reports of a
-    /// twin are ignored, because a twin also receives the answers to requests of the other node with its key.
+    /// Records that `node` reported a misbehaving peer. An honest node may report only Byzantine peers. Reports that a
+    /// twin makes are ignored: a twin also receives the answers that the other node with its key asked for, and may
+    /// take them for misbehavior.
     fn accused(
         &mut self,
         node: usize,
@@ -445,8 +446,8 @@ impl World {
         Ok(())
     }
 
-    /// Sends a message to every node with the key `to`. Without `to`, all nodes get the message, and they forward it if
-    /// gossip is enabled.
+    /// Sends a message to every node with the key `to`. If `to` is `None`, all nodes get the message, and they forward
+    /// it if gossip is enabled.
     fn send(&mut self, from: usize, to: Option<AccountId>, message: Message) -> Result<(), Violation> {
         if self.nodes[from].filter.is_none() {
             self.checks.accountability.sent(from, &message)?;
@@ -489,7 +490,7 @@ impl World {
         let mut context = Context { key: &node.key, network: &self.network, random: &mut self.random };
         for message in filter.filter(&packet.message, to, &mut context) {
             self.checks.accountability.sent(from, &message)?;
-            // A changed message is new to all nodes.
+            // A changed message loses its gossip number, so that no node drops it as a duplicate of the original.
             let gossip = packet.gossip.filter(|_| message == *packet.message);
             self.transmit(from, to, &Packet { message: Arc::new(message), gossip });
         }
@@ -505,8 +506,8 @@ impl World {
 
 /// Nodes that start and crash.
 impl World {
-    /// Stops a node as if it lost power. A random number of its unsynced store operations survives. If the crash was
-    /// planned with [`World::crash_at_call`], that call has set the number.
+    /// Stops a node as if it lost power. Only the oldest of its unsynced store operations survive. Their number is
+    /// random, unless the crash was planned with [`World::crash_at_call`].
     pub fn crash(&mut self, node: usize) {
         if !self.is_up(node) {
             return;
@@ -535,11 +536,14 @@ impl World {
                 self.record(node, trace::Event::Started);
                 self.open(node, *store)
             }
-            _ => Err(Violation::Open { node }),
+            other => {
+                self.nodes[node].state = other;
+                Err(Violation::Open { node })
+            }
         }
     }
 
-    /// Tells a node that has just started, and all nodes that it reaches, about each other.
+    /// Reports the new connections of a node that has just started, both to that node and to each of its peers.
     fn connect(&mut self, node: usize) -> Result<(), Violation> {
         for other in 0..self.nodes.len() {
             if self.is_connected(node, other) {

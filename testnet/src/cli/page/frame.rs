@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The layout is designed for 80 columns and 24 rows. Content that does not fit can be scrolled.
 //! 2. Control characters are removed from every line, because anybody can put a name on the chain.
-//! 3. The story explains one epoch in five steps. While the user follows it or looks at a past epoch, new epochs are
-//!    not added.
+//! 3. The story explains one epoch in five steps. While the user reads the story or looks at a past epoch, new epochs
+//!    are not added to the view.
 //! 4. A row that the user can select carries the command that Enter runs.
 //! 5. Color is never the only signal: each state also has a symbol or a word.
 
@@ -51,9 +51,9 @@ const INDENT: usize = 14;
 pub(super) struct View {
     pub(super) seen: Overview,
     pub(super) tab: usize,
-    /// The selected column of a matrix, and the selected row. Only rows that have a command are counted.
+    /// The selected column of a matrix, and the selected row. The row number counts only the rows that have a command.
     pub(super) cursor: (usize, usize),
-    /// A text that covers the tab, with its first visible column and row.
+    /// A text that is shown in place of the tab, and the first visible column and row of that text.
     pub(super) pager: Option<(String, (usize, usize))>,
     /// The current step of the story, and the answer that the user chose for its final question.
     pub(super) step: Option<(usize, Option<usize>)>,
@@ -182,7 +182,7 @@ impl View {
         let chosen = (0..body.len()).filter(|at| body[*at].command.is_some()).take(self.cursor.1 + 1).last();
         let cell = chosen.and_then(|at| body[at].cell);
         let left = cell.map_or(self.cursor.0, |cell| cell.saturating_sub((width / COLUMN).saturating_sub(2)));
-        // The first line and the first column of a tab stay in place.
+        // The first line and the first column of a tab stay in place while the rest scrolls.
         let (fixed, (column, first)) = match &self.pager {
             Some((_, first)) => (0, *first),
             None => (1, (left, chosen.map_or(0, |at| (at + 1).saturating_sub(room)))),
@@ -272,7 +272,7 @@ pub(super) struct Overview {
     pub(super) epochs: Vec<EpochRecord>,
     pub(super) prices: Vec<(u64, f64)>,
     pub(super) marks: Vec<Mark>,
-    /// The position of the shown epoch in `epochs`; `None` follows the newest.
+    /// The position of the shown epoch in `epochs`. With `None`, the screen always shows the newest epoch.
     #[serde(skip)]
     pub(super) chosen: Option<usize>,
 }

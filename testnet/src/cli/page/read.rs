@@ -54,7 +54,7 @@ pub(super) struct Network {
     pub(super) branch: u32,
     pub(super) slot_ms: u64,
     pub(super) production: &'static str,
-    /// Why no blocks can be made.
+    /// What is wrong, if anything: the nodes have no quorum, or the chain cannot be read.
     pub(super) problem: Option<String>,
     pub(super) safe_mode_until: Option<u64>,
     pub(super) holders_govern: bool,
@@ -64,7 +64,7 @@ pub(super) struct Network {
     pub(super) links: Vec<Link>,
     pub(super) subnets: Vec<Subnet>,
     pub(super) participants: BTreeMap<String, Participant>,
-    /// The key of a funded account.
+    /// The URI of a funded account's key, which signs the trades that the user makes with buttons or keys.
     pub(super) trader: String,
 }
 
@@ -244,8 +244,8 @@ impl Live {
     }
 }
 
-/// Reduces the marks to [`MAX_MARKS`]. Drops contract calls first, so that they do not displace trades and events, and
-/// then the oldest marks.
+/// Reduces the marks to [`MAX_MARKS`]. Drops the marks of contract calls first, so that they do not displace trades and
+/// events. If too many remain, drops the oldest marks.
 fn shorten(marks: &mut Vec<Mark>) {
     let surplus = marks.len().saturating_sub(MAX_MARKS);
     let calls = marks.extract_if(.., |mark| mark.kind == "call").take(surplus).count();
@@ -290,7 +290,7 @@ fn reach(node: &NodeRecord) -> Option<Reached> {
         timeout(ANSWER_TIME, async { tokio::join!(client.status(), client.links()) }).await
     };
     let (status, faults) = client.ask(ask).ok()?;
-    // Only the nodes of development networks have faults.
+    // Only the nodes of development networks can simulate link faults, so other nodes refuse that request.
     Some(Reached { client, status: status.ok()?, faults: faults.unwrap_or_default() })
 }
 
@@ -300,8 +300,8 @@ fn highest(reached: Vec<Option<Reached>>) -> Result<BlockingClient, ApiError> {
     Ok(best.ok_or_else(|| ApiError::new(Code::Unknown, "NetworkDown", "no node answers", remedy))?.client)
 }
 
-/// The state of the link between two nodes. It is open if both nodes answer, are connected, and neither cut nor mute
-/// the link.
+/// The state of the link between two nodes. The link is open if both nodes answer and are connected, and neither node
+/// has cut or muted it.
 fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usize) -> Link {
     let ends = [(from, to), (to, from)].map(|(own, other)| {
         let (own, peer) = (reached[own].as_ref()?, &nodes[other].authority);

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. Reading keys, polling the nodes and running commands happen on separate threads, so a node that hangs never
 //!    blocks the keyboard.
-//! 2. If the command of a key is destructive or needs a value, the key only writes the command into the prompt. Enter
-//!    then runs it.
+//! 2. If a key stands for a command that is destructive or needs a value, pressing the key only writes the command into
+//!    the prompt. Enter then runs the command.
 //! 3. Without a terminal, or with `--json`, the command prints the current state once and exits.
 
 use super::{
@@ -92,7 +92,7 @@ fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
         *seen = Overview { netuid, network: seen.network.clone(), ..Overview::default() };
     }
     if is_far && before.height > 0 {
-        // The height has jumped, so a warp is running. Reading blocks now would slow it down.
+        // The height has jumped, so `taonet dev warp` is probably running. Reading blocks now would slow it down.
         return Ok(());
     }
     let from = seen.prices.last().map_or(0, |(block, _)| *block).max(height.saturating_sub(MAX_BLOCKS)) + 1;
@@ -159,7 +159,7 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
             Update::Key(key) => match press(&mut view, key) {
                 Some(KeyAction::Quit) => break,
                 Some(KeyAction::Show(netuid)) => drop(choose.send(netuid)),
-                // A key that is held down starts its command once.
+                // Do not start a command that is still running, because a key that is held down repeats.
                 Some(KeyAction::Run(command)) if !running.contains(&command) => {
                     if !commands::only_reads(&command) {
                         view.follow();

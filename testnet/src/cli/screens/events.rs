@@ -12,7 +12,7 @@ use taonet_node::{Client, proto};
 const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
 
 /// The sentence for each event, with its fields in braces. An event is shown as a list of fields if it has no sentence,
-/// or if a field in its sentence is empty.
+/// or if a field that its sentence needs is missing or null.
 const SENTENCES: [(&str, &str); 13] = [
     ("Transfer", "{from} sent {amount} to {to}"),
     (
@@ -48,7 +48,7 @@ pub(in crate::cli) fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> 
     amount(["tao_in", "tao_out"]).zip(amount(["alpha_out", "alpha_in"]))
 }
 
-/// Whether an event is a root claim whose amounts are all 0. Most blocks have such events.
+/// Whether an event is a claim of root dividends whose amounts are all 0. Most blocks have such events.
 pub(in crate::cli) fn is_empty_claim(event: &proto::Event) -> bool {
     event.name == "RootClaimed" && fields(event).values().filter_map(Value::as_u64).all(|amount| amount == 0)
 }
@@ -68,8 +68,8 @@ pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
 }
 
 /// Adds hotkeys to the events that name neurons only by UID, unless the output is JSON. `height` is `None` for the
-/// events of a dry run. A UID gets no hotkey if its hotkey changed in the block, or if the node no longer keeps the
-/// state.
+/// events of a dry run. No hotkey is added for a UID whose hotkey changed in the block, or if the node no longer keeps
+/// that block's state.
 pub(in crate::cli) async fn add_hotkeys(
     client: &Client,
     output: Output,
@@ -128,7 +128,7 @@ fn token_transfer(log: &Map<String, Value>) -> Option<String> {
 /// The token symbol of a field, if the field is an amount.
 fn unit(event: &str, field: &str) -> Option<char> {
     match (event, field) {
-        // The calls of a proposal are shown like events.
+        // The calls of a proposal are shown like events, so `event` can also be the name of a call.
         (call, "amount")
             if call.contains("_stake") && !call.starts_with("add_") || call.ends_with("_alpha") =>
         {

@@ -8,7 +8,7 @@ use crate::cli::{
 use serde_json::Value;
 use taonet_node::proto;
 
-/// Formats a future block with its distance from `height`.
+/// Formats the height of a future block, and how many blocks after `height` it comes.
 fn later(block: u64, height: u64) -> String {
     format!("block {} (in {})", grouped(block), grouped(block.saturating_sub(height)))
 }
@@ -97,7 +97,7 @@ pub(in crate::cli) fn proposal(answer: &proto::Proposal) -> String {
     format!("{text}\n{delegates}")
 }
 
-/// Formats a proposed call. The proposer chose its texts, so control characters are escaped.
+/// Formats a proposed call. The proposer can put any text into the call, so control characters are escaped.
 fn call(index: usize, call: &proto::ProposedCall) -> String {
     let arguments: Value = serde_json::from_str(&call.arguments_json).unwrap_or_default();
     if let Some(bytes) = arguments["bytes"].as_str().and_then(|digits| hex::decode(digits).ok()) {

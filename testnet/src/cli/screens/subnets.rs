@@ -32,8 +32,8 @@ pub(in crate::cli) fn subnets(answer: &proto::Subnets) -> String {
     format!("{table}{}", note.unwrap_or_default())
 }
 
-/// Whether a subnet's moving price is far below its price. The moving price never rises above 1 TAO, so the comparison
-/// caps the price there too.
+/// Whether a subnet gets little of the TAO emission because its moving price is below half of its price. The moving
+/// price never rises above 1 TAO, so the comparison also caps the price at 1 TAO.
 fn gets_little_tao(subnet: &proto::Subnet) -> bool {
     let pool = pool(subnet);
     subnet.emits && subnet.emission_enabled && pool.moving_price < pool.price.min(1_000_000_000) / 2

@@ -112,7 +112,7 @@ struct Commitment {
     /// The hash of data that is published elsewhere; can be repeated
     #[arg(long, value_name = "HASH", value_parser = hash)]
     hash: Vec<Hash>,
-    /// Ask validators to reset their bonds to this miner
+    /// Clear all bonds to this miner, if the subnet allows it
     #[arg(long)]
     reset_bonds: bool,
 }

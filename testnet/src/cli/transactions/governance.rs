@@ -203,7 +203,8 @@ pub(super) async fn inner_plan(
     command.plan(session, matches, account).await
 }
 
-/// Parses the words of a transaction. Options about signing belong to the outer command.
+/// Parses the words of a transaction. Refuses signing options such as `--key`, because they belong to the outer
+/// command, which wraps this transaction.
 pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<clap::ArgMatches, ApiError> {
     let line = commands::add_to(clap::Command::new("taonet"), commands);
     let words = ["taonet", "tx"].into_iter().chain(words.iter().map(String::as_str));
@@ -225,7 +226,7 @@ pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<
     }
 }
 
-/// The word between the transactions of a proposal.
+/// The word that separates the transactions of a proposal on the command line.
 const AND: &str = "and";
 
 /// The commands for proposals, votes and the handover of governance.

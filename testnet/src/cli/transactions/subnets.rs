@@ -226,8 +226,8 @@ pub(super) struct Register {
 }
 
 impl Register {
-    /// Makes the call. Its limit is the current `price` by default, because other registrations can raise the price a
-    /// hundredfold within the same block.
+    /// Makes the call. If the user gave no price limit, the limit is `price`, the current price of a registration. A
+    /// limit is needed because other registrations can raise the price a hundredfold within the same block.
     pub(super) fn at(&self, signer: AccountId, price: Tao) -> Result<Call, ApiError> {
         let (netuid, hotkey) = (self.on.subnet.netuid(), self.on.hotkey.or(signer)?);
         Ok(match self.limit {

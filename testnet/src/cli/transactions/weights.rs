@@ -1,6 +1,6 @@
 //! Transactions that set weights openly, commit and reveal them, or commit them with a time lock (yuma.md section 10).
 //!
-//! The weights and the salt of a commit are its secret. A file stores the secret until it is revealed:
+//! The weights and the salt of a commit are together called its *secret*. A file stores the secret until the reveal:
 //! 1. The file is written before the commit is submitted, so the secret cannot be lost. It is removed if the commit
 //!    fails.
 //! 2. The file is named after the committed hash, because the node lists open commits by their hashes.
@@ -336,8 +336,8 @@ async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Res
     Ok(PlannedCall { revealed, ..Call::BatchRevealWeights { netuid, reveals }.into() })
 }
 
-/// Returns the secrets whose weights the chain would accept. If it would accept none, returns the error of the newest
-/// secret.
+/// Returns the secrets whose weights the chain would accept. If the chain would accept none, returns the error with
+/// which it would refuse the newest.
 async fn valid(
     session: &Session,
     all: &[(Secret, PathBuf)],

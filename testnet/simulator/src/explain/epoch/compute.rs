@@ -6,7 +6,7 @@
 //! 2. All alpha that was set aside for the epoch is paid, withheld, unearned for a known reason, or lost to rounding.
 //!    Rounding may lose one unit for each neuron and each payment, plus about a millionth of the total. A larger
 //!    difference is an error.
-//! 3. The trace of the epoch shows which weights counted. This file only finds the reason for each other weight.
+//! 3. The trace of the epoch shows which weights counted. This file only finds out why the others did not count.
 //! 4. The epoch never sees weights that are still hidden or were not revealed. A note on the validator reports them.
 
 use super::{
@@ -374,7 +374,8 @@ fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
         let Neuron { uid, registered_at, name, .. } = epoch.neurons.get(usize::from(uid))?;
         let is_older = ballot.last_update <= *registered_at;
         let counted = voter.vote > 0.0 && voter.weight_for(*uid).weight > 0.0;
-        // The chain sets the weights for a replaced neuron to 0. Other zeros are the validator's own.
+        // A zero is reported only if its target registered later, because the chain sets the weights for a replaced
+        // neuron to 0. The validator has set all other zeros itself.
         if counted || value == 0 && !is_older {
             return None;
         }

@@ -7,7 +7,8 @@ use std::cmp::Reverse;
 /// Smaller weights are left out.
 pub(super) const VISIBLE: f64 = 0.000_05;
 
-/// The text about a neuron lists validators with a smaller share of the voting stake only if they have set weights.
+/// In the text about a neuron, a validator with less than this share of the voting stake is listed only if it has set
+/// weights.
 const NOTABLE: f64 = 0.01;
 
 /// The most lines of the table of payments.
@@ -47,7 +48,7 @@ fn footer(page: &mut Page, epoch: &Epoch) {
     let (block, entries) = (grouped(epoch.block), grouped(epoch.entries_checked as u64));
     page.line("");
     page.line(&format!(
-        "✔ block {block} executed again: {entries} state entries and {} events and receipts are the chain's own",
+        "✔ block {block} executed again: {entries} state entries and {} events and receipts match the chain's",
         epoch.events_checked
     ));
     let unearned = if epoch.sums.unearned > 0 { " + unearned" } else { "" };
@@ -85,7 +86,7 @@ fn stake(page: &mut Page, epoch: &Epoch) {
         step!(page, "", "{} of all stake is inactive or has no permit, and does not count", percent(silent));
     }
     let rules = &epoch.rules;
-    page.formula(&format!("stake = α + {:.4} × τ on root, over the sum of all", rules.tao_weight));
+    page.formula(&format!("stake = α + {:.4} × τ on root, as a share of the total", rules.tao_weight));
     let (seats, cutoff) = (rules.seats, rules.activity_cutoff);
     page.formula(&format!("votes: one of {seats} permits, and weights set in the last {cutoff} blocks"));
 }
@@ -136,7 +137,8 @@ fn by_reason<'e>(pairs: impl Iterator<Item = (&'e String, &'e String)>) -> Vec<(
     groups.into_iter().map(|(names, reason)| (first_names(&names), reason)).collect()
 }
 
-/// Adds why weights of these validators did not count. With `only`, lists only the weights for that UID.
+/// Adds lines that say why weights of these validators did not count. If `only` names a UID, weights for other UIDs are
+/// left out.
 pub(super) fn not_counted<'e>(
     page: &mut Page,
     epoch: &'e Epoch,
@@ -167,13 +169,13 @@ fn shared(shared: &ChildDividends) -> String {
     let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", exact(shared.recycled)));
     let (name, kept, recycled) = (&shared.name, exact(shared.kept), recycled.unwrap_or_default());
     format!(
-        "{name} votes with lent stake, so it passes dividends of {}; it keeps {kept} α for its own stake and its \
+        "{name} votes with lent stake, so it passes on dividends of {}; it keeps {kept} α for its own stake and its \
          childkey take{recycled}",
         parents.join(", ")
     )
 }
 
-/// The mined alpha of some neurons in each mechanism, if there are several.
+/// Lists the alpha that these neurons mined in each mechanism. Adds nothing if the subnet has only one mechanism.
 fn by_mechanism(page: &mut Page, epoch: &Epoch, neurons: &[Neuron]) {
     for mechanism in (0..epoch.mechanisms.len()).filter(|_| epoch.mechanisms.len() > 1) {
         let mined =
@@ -206,7 +208,7 @@ fn incentive(page: &mut Page, epoch: &Epoch) {
     let earning = epoch.neurons.iter().filter(|neuron| neuron.incentive > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.incentive));
     page.list_or(" 5 incentive", entries, "nobody earns: validators get the miners' half too");
-    page.formula("rank = Σ stake × clipped weight; incentive = rank over the sum of all ranks");
+    page.formula("rank = Σ stake × clipped weight; incentive = rank / sum of all ranks");
 }
 
 /// The bonds, and the dividends that follow from them.
@@ -229,8 +231,8 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
         "nobody has a bond in a neuron that earned, so validators are paid by stake",
     );
     page.formula(match rules.bond_formula {
-        2 => "Σ bond × incentive, times the validator's stake, over the sum of all",
-        _ => "Σ bond × incentive, over the sum of all",
+        2 => "Σ bond × incentive, times the validator's stake, as a share of the total",
+        _ => "Σ bond × incentive, as a share of the total",
     });
 }
 
@@ -438,6 +440,6 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let earned = share(weights.iter().map(|weight| weight.bond * incentive(weight)).sum());
     let stake = if epoch.rules.bond_formula == 2 { " × its stake" } else { "" };
     let dividends = share(neuron.dividends);
-    step!(page, "", "dividends {dividends}: its bonds earn {earned}{stake}, over the sum of all");
+    step!(page, "", "dividends {dividends}: its bonds earn {earned}{stake}, as a share of the total");
     page.formula("bond = its part of all bonds in a neuron, after this epoch");
 }

@@ -150,7 +150,7 @@ fn exact(units: u64) -> String {
 }
 
 /// Why a young subnet gets little TAO, and what to do about it.
-pub const SLOW_MOVING_PRICE: &str = "TAO is shared by the moving price, which starts at 0 and follows the price over \
+pub const SLOW_MOVING_PRICE: &str = "TAO follows the moving price, which starts at 0 and approaches the price over \
     weeks. To speed that up: taonet dev set-param subnet_moving_alpha 0.1; taonet dev set-param ema_price_halving 10 \
     -u SUBNET";
 
@@ -196,7 +196,7 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     page.line("");
     page.line(&format!("1 Shares of the TAO: {}", emission.share_rule));
     if emission.share_rule.starts_with("moving price, less") {
-        page.formula("share = price × (1 − withheld), over the sum of all; it gets share × minted");
+        page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
     }
     let row = |subnet: &SubnetEmission| {
         [
@@ -220,7 +220,7 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     claims(&mut page, emission);
     page.line("");
     page.line(&format!(
-        "✔ every part adds up, and {} state entries that the block changed are the chain's own",
+        "✔ every part adds up, and {} state entries that the block changed match the chain's",
         grouped(emission.entries_checked as u64)
     ));
     page.finish()
@@ -266,7 +266,7 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str) {
             ", so all the TAO becomes liquidity"
         },
     );
-    step!(page, "", "({rule}; root's part is {})", percent(subnet.root_proportion));
+    step!(page, "", "({rule}; that proportion is {})", percent(subnet.root_proportion));
     page.formula("alpha = its TAO / price, up to the limit; τ = alpha × price");
     step!(page, "", "{} τ and {} α into the pool", exact(subnet.tao_in), exact(subnet.alpha_in));
     step!(page, " 3 bought", "{} α for {} τ, kept by the chain", exact(subnet.bought), exact(subnet.spent));
@@ -309,17 +309,17 @@ pub fn price(price: &Price) -> String {
     if let Some(refusal) = &price.refusal {
         step!(page, " refused", "{}: {}", refusal.name, refusal.sentence);
         if price.trade.is_some() {
-            page.step("", "above is what the pool alone would do");
+            page.step("", "the steps above show what the trade would do if the chain allowed it");
         }
     }
     if !price.fixed {
         let most = price.most.map_or_else(|| "nothing".into(), |most| format!("{} {give}", exact(most)));
-        step!(page, " limits", "until the price is {} τ: {most}", price.limit);
+        step!(page, " limits", "{most} can be traded until the price is {} τ", price.limit);
         let (largest, min_stake) = (exact(price.largest), exact(price.min_stake));
         step!(
             page,
             "",
-            "a pool takes at most {largest} {give} at once; a stake has at least {min_stake} τ beside the fee"
+            "a pool takes at most {largest} {give} at once; the minimum stake is {min_stake} τ plus the fee"
         );
     }
     page.finish()
@@ -337,7 +337,7 @@ fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str)
         step!(
             page,
             " 6 out",
-            "{out} {get}; at the price before it would be {at_old_price} {get}, so {lost} is lost to slippage"
+            "{out} {get}; the old price would give {at_old_price} {get}, so {lost} is lost to slippage"
         );
         page.step("", "because each bit of the trade moves the price for the next bit");
     }

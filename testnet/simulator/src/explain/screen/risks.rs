@@ -164,7 +164,7 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
             Some(one) => {
                 format!("{}. It keeps its stake, and can register again.", removed(one, removal.netuid))
             }
-            None => format!("{name} has no UID on subnet {}, and no kept block replaced it.", removal.netuid),
+            None => format!("{name} has no UID on subnet {}, and was not replaced in any stored block.", removal.netuid),
         };
     };
     let standing = match (one.protected_by, free, place) {
@@ -198,7 +198,7 @@ fn removed(one: &Removed, netuid: u16) -> String {
             "{name} lost UID {number} to {by} in block {block}: the subnet was full, and its {own} was the lowest of \
              those that could go"
         ),
-        (Some(_), None) => format!("{name} lost UID {number} by a trim in block {block}, with an {own}"),
+        (Some(_), None) => format!("{name} lost UID {number} by a trim in block {block}, with its {own}"),
         (None, Some(by)) => format!(
             "subnet {number} ({name}) was removed when {by} created a subnet in block {block}: \
              its moving price of {score} τ was the lowest of those that could go"

@@ -3,7 +3,7 @@
 //!
 //! Rules:
 //! 1. The seed and the number of nodes determine everything: the nodes (`Plan`), the faults, and the
-//!    transactions of clients. So one command line repeats a failure.
+//!    transactions of clients. A failed storm can therefore be repeated with one command (`taonet sim replay`).
 //! 2. Byzantine nodes, twins (two nodes with one key) and nodes that lost their disk always have less than a third of
 //!    the power together. All others are honest, but may crash, be cut off and be slow at any time.
 //! 3. After each period of faults all honest nodes are up and connected, and must decide within a few rounds.
@@ -34,7 +34,7 @@ pub const HOUR_MS: Time = 3_600_000;
 pub struct Storm {
     /// The seed of all random choices.
     pub seed: u64,
-    /// The number of nodes without twins.
+    /// The number of nodes, not counting twins.
     pub nodes: u16,
     /// The length in virtual time, in milliseconds.
     pub duration_ms: Time,
@@ -91,13 +91,13 @@ pub struct Report {
     pub transactions: u64,
     /// Crashes between two steps of a node.
     pub crashes: u64,
-    /// Crashes that were planned for a write to the store.
+    /// Crashes that were scheduled to happen during a write to the store.
     pub crashes_at_calls: u64,
     /// Lost disks.
     pub wiped: u64,
     /// Partitions of the network in two.
     pub partitions: u64,
-    /// Times that single directions between nodes were cut.
+    /// The number of times that links were cut in one direction only.
     pub one_way: u64,
     /// Authorities that had a twin.
     pub twins: u64,
@@ -111,7 +111,7 @@ pub struct Report {
     pub snapshots: u64,
     /// Pieces of evidence in blocks, all against Byzantine authorities.
     pub punished: u64,
-    /// Times that only a quorum stayed connected.
+    /// The number of times that only a quorum stayed connected and had to decide.
     pub cores: u64,
     /// The largest number of rounds that a recovery took.
     pub rounds: u32,
@@ -217,9 +217,10 @@ struct Plan {
     by_stake: bool,
     /// In stake mode: the length of an era, in blocks.
     era_length: u64,
-    /// In stake mode: an authority that may withdraw its candidacy. The others are a quorum without it.
+    /// In stake mode: an authority that may withdraw its candidacy. Without it, Byzantine nodes still have less than a
+    /// third of the power.
     may_leave: Option<usize>,
-    /// In stake mode: an authority that starts late. The others are a quorum without it.
+    /// In stake mode: an authority that starts late. The other honest authorities are a quorum without it.
     late: Option<usize>,
     /// The number of blocks that each node keeps.
     history: u64,
@@ -290,7 +291,7 @@ impl Plan {
         self.twins.contains(&node) || self.byzantine.iter().any(|(byzantine, _)| *byzantine == node)
     }
 
-    /// The number of nodes without twins.
+    /// The number of nodes, not counting twins.
     fn nodes_without_twins(&self) -> usize {
         usize::from(self.authorities + self.observers)
     }
@@ -311,8 +312,8 @@ impl Plan {
 /// The number of heights for which a random transaction is valid.
 const LOAD_VALIDITY: u64 = 20;
 
-/// The clients of a storm, and the hotkeys that they stake to. They submit random transactions: transfers, stakes, and
-/// sometimes invalid transactions.
+/// The clients of a storm, and the hotkeys that they stake to. The clients submit random transactions: transfers,
+/// stakes, and sometimes invalid transactions.
 ///
 /// A client reads its nonce from the node that it submits to. If that node is behind, the client uses a nonce twice,
 /// and may replace its own transaction by paying a higher tip. None of this may fail a check.

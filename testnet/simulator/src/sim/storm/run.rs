@@ -2,9 +2,10 @@
 //! authorities, and checks that the network makes progress afterwards.
 //!
 //! Safety needs Byzantine nodes to have less than a third of the power in every set of authorities, whichever calls are
-//! executed. In stake mode their stake therefore never grows, no honest stake falls below its amount at genesis, and at
-//! most one authority of the genesis withdraws its candidacy. Each call is computed from one node's ledger and carries
-//! the nonce of that ledger, so the call cannot be executed after its sender has changed the stake again.
+//! executed. In stake mode the stake of Byzantine nodes therefore never grows, no honest stake falls below its amount
+//! at genesis, and at most one authority of the genesis withdraws its candidacy. Each call is computed from one node's
+//! ledger, and carries the sender's nonce in that ledger. So the call cannot be executed after its sender has changed
+//! the stake again.
 //!
 //! Liveness is required of honest nodes that are connected, have their disks, and hold more than two thirds of the
 //! power. After [`GRACE_ROUNDS`] rounds, they must decide the current height by the time each of them has proposed
@@ -40,7 +41,7 @@ const FAULTY_SLOTS: Time = 16;
 /// A planned crash happens within this number of writes to the store, which is a few heights.
 const MAX_CALL: u64 = 24;
 
-/// Fewer unsynced operations than this survive a planned crash.
+/// The number of unsynced operations that survive a planned crash is below this limit.
 const MAX_SURVIVING: u64 = 4;
 
 impl Storm {
@@ -155,7 +156,8 @@ struct Faults {
     side: BTreeSet<usize>,
     /// Directions that are cut besides the partition.
     one_way: BTreeSet<(usize, usize)>,
-    /// Pairs that are disconnected, in which the first node shares its key with a twin.
+    /// Pairs of nodes that are disconnected from each other. The first node of each pair is one of two nodes that share
+    /// a key.
     hidden_twins: BTreeSet<(usize, usize)>,
     /// Nodes that lost their disk and do not vote yet.
     wiped: BTreeSet<usize>,
@@ -184,7 +186,8 @@ impl Faults {
         })
     }
 
-    /// For each pair of twins, lets every node reach the first twin, the second twin, or both.
+    /// For each two nodes that share a key, chooses at random whether each other node reaches the first of them, the
+    /// second, or both.
     fn hide_twins(&mut self, world: &mut World, random: &mut Random) -> Result<(), Violation> {
         self.hidden_twins.clear();
         for &(twin, original) in &self.twins {
@@ -250,7 +253,7 @@ fn inject(run: &mut Run) -> Result<(), Violation> {
     Ok(())
 }
 
-/// Handles a node that is down: by chance the node loses its disk, and by chance it starts.
+/// Handles a node that is down. Two random draws decide whether it loses its disk, and whether it starts.
 fn restart(run: &mut Run, node: usize) -> Result<(), Violation> {
     if run.plan.wipes && run.random.chance(5) && may_wipe(run, node) {
         run.world.wipe(node);
@@ -278,7 +281,7 @@ const VALIDITY: u64 = 2;
 /// The smallest number of authorities that tolerates one Byzantine authority.
 const MIN_AUTHORITIES: usize = 4;
 
-/// The stake for each unit of power at genesis, in whole TAO: ten times the least stake of a candidate.
+/// The stake for each unit of power at genesis, in whole TAO. This is ten times the minimum stake of a candidate.
 const STAKE_PER_POWER: u64 = 10_000;
 
 /// The free balance of every node, in whole TAO.
@@ -298,8 +301,9 @@ fn change_authorities(run: &mut Run) -> Result<(), Violation> {
     }
 }
 
-/// Lets governance replace the authorities by a random set that lacks the next proposer. Does nothing if this set would
-/// be too small or Byzantine nodes would have a third of its power.
+/// Submits a governance call that replaces the authorities with a random set. That set leaves out the authority that
+/// would otherwise propose first at the height at which the set can take effect. Does nothing if this set would be too
+/// small or Byzantine nodes would have a third of its power.
 fn replace(run: &mut Run) -> Result<(), Violation> {
     let Run { world, plan, random, report, .. } = run;
     let node = random.below(world.len() as u64) as usize;
@@ -543,7 +547,8 @@ fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     if to > latest { Err(Violation::Slow { height, from, to, latest }) } else { Ok(()) }
 }
 
-/// The first round after `from` by which each authority among `nodes` has been the proposer.
+/// The last round in which `nodes` may decide `height`, if the faults ended in round `from`. After [`GRACE_ROUNDS`]
+/// more rounds, each authority among `nodes` gets one turn as the proposer.
 fn latest_round(world: &World, nodes: &[usize], authorities: &AuthoritySet, height: u64, from: u32) -> u32 {
     let genesis = world.network().genesis;
     let members = nodes.iter().map(|node| world.id(*node)).filter(|id| authorities.power(id) > 0);

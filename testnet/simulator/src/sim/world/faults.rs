@@ -14,8 +14,9 @@ use std::mem;
 use taonet_consensus::Incoming;
 
 impl World {
-    /// Plans a crash of a node at its `call`-th write to the store, counted from 1 and from now on. The count continues
-    /// after a restart, and 0 cancels the plan. The oldest `survive` unsynced operations survive the crash.
+    /// Plans a crash of a node at a future write to its store. If `call` is 1, the next write fails; if it is 2, the
+    /// write after that, and so on. 0 cancels the plan. If the node is down, the count begins when it starts. Any crash
+    /// of the node ends the plan. The oldest `survive` unsynced operations survive the crash.
     pub fn crash_at_call(&mut self, node: usize, call: u64, survive: u64) {
         self.nodes[node].crash_point.set(call, survive);
     }
@@ -58,7 +59,8 @@ impl World {
         self.rewire([(from, to, true)])
     }
 
-    /// Cuts the network in two parts: each node receives messages only from its own side.
+    /// Cuts the network in two parts. `sides` gives the side of each node, and a node receives messages only from its
+    /// own side.
     pub fn split(&mut self, sides: impl IntoIterator<Item = bool>) -> Result<(), Violation> {
         let sides: Vec<bool> = sides.into_iter().collect();
         self.rewire_all(|from, to| sides.get(from) != sides.get(to))
