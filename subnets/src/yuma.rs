@@ -24,6 +24,7 @@
 
 mod bonds;
 pub mod consensus;
+pub mod exp;
 mod interface;
 pub mod liquid;
 mod masks;
@@ -85,6 +86,7 @@ pub fn epoch_traced(
     epoch_in_parts(subnet, ballots, block, emission, usize::MAX, trace)
 }
 
+/// The epoch, with the columns cut into parts of about `weights_per_part` weights. A trace needs a single part.
 fn epoch_in_parts(
     subnet: &Subnet,
     ballots: &[Ballot],
@@ -110,14 +112,7 @@ fn epoch_in_parts(
         consensus.extend(medians);
     }
     let validator_trust = validators.by_uid(trust);
-    trace.rows(Step::WeightsNorm, &weights);
-    trace.scalar(Step::Kappa, kappa);
-    trace.vector(Step::Consensus, &consensus);
-    if trace.is_enabled() {
-        let mut clipped = weights.clone();
-        consensus::penalize(&mut clipped, &consensus, I32F32::ONE);
-        trace.rows(Step::WeightsClipped, &clipped);
-    }
+    trace_consensus(&weights, kappa, &consensus, trace);
     trace.vector(Step::ValidatorTrust, &validator_trust);
     trace.vector(Step::RanksRaw, &incentive);
     normalize(&mut incentive);
@@ -155,6 +150,18 @@ fn epoch_in_parts(
         emission,
         server_emission,
         validator_emission,
+    }
+}
+
+/// Reports W, the consensus, and the clipped weights, which only a trace needs as a matrix.
+fn trace_consensus(weights: &Rows, kappa: I32F32, consensus: &[I32F32], trace: &mut dyn Trace) {
+    trace.rows(Step::WeightsNorm, weights);
+    trace.scalar(Step::Kappa, kappa);
+    trace.vector(Step::Consensus, consensus);
+    if trace.is_enabled() {
+        let mut clipped = weights.clone();
+        consensus::penalize(&mut clipped, consensus, I32F32::ONE);
+        trace.rows(Step::WeightsClipped, &clipped);
     }
 }
 

@@ -67,7 +67,7 @@ impl<'a> Bonds<'a> {
         (self.stored, dividends)
     }
 
-    /// The first formula (7.2): per miner, bonds are shares among validators, weighted by stake. For storage, a miner's
+    /// Relative bonds (7.2): per miner, bonds are shares among validators, weighted by stake. For storage, a miner's
     /// bonds are scaled so that the largest is 1.
     fn relative(
         &mut self,
@@ -101,7 +101,7 @@ impl<'a> Bonds<'a> {
         self.store(&bonds, &range);
     }
 
-    /// The second formula (7.3): bonds follow the weights, and only the dividends depend on the stake.
+    /// Absolute bonds (7.3): bonds follow the weights, and only the dividends depend on the stake.
     fn absolute(
         &mut self,
         mut bonds: Rows,

@@ -34,7 +34,7 @@ pub struct Params {
     pub alpha_sigmoid_steepness: i16,
     /// Whether weights are committed first and revealed later.
     pub commit_reveal: bool,
-    /// Less stake weight than this counts as none, in RAO; the subnet owner is exempt.
+    /// The minimum stake weight, in RAO. A lower stake weight counts as zero, except for the subnet owner.
     pub stake_threshold: u64,
     /// How much alpha one TAO of root stake counts as, in units of 1 / (2^64 - 1).
     pub tao_weight: u64,
@@ -169,8 +169,8 @@ steps! {
     Stake = "stake",
     /// Vector S: active stake, normalized (E4).
     ActiveStake = "active_stake",
-    /// Rows: the stored weights as integers, except those of neurons without a permit, those for oneself, and those
-    /// that are older than their target's registration (E5.3).
+    /// Rows: the stored weights as integers, after masking (E5.3). Masking removes self-weights, the weights of neurons
+    /// without a permit, and weights that were set before their target registered.
     WeightsMasked = "weights_masked",
     /// Rows W: weights in force, normalized (E5.5).
     WeightsNorm = "weights_norm",
@@ -192,21 +192,21 @@ steps! {
     WeightsForBonds = "weights_for_bonds",
     /// Scalar: the rate of the plain moving average (7.1). It is reported even if liquid alpha replaces it.
     BondsAlpha = "bonds_alpha",
-    /// Rows, first formula: stored bonds, except those to replaced neurons, as integers (7.1).
+    /// Rows, for relative bonds: stored bonds, except those to replaced neurons, as integers (7.1).
     BondsPrevRaw = "bonds_prev_raw",
-    /// Rows B: old bonds, normalized by column (first formula) or as proportions (second).
+    /// Rows B: old bonds, normalized by column (relative bonds) or as proportions (absolute bonds).
     BondsPrev = "bonds_prev",
-    /// Rows, first formula: V weighted by stake (7.2).
+    /// Rows, for relative bonds: V weighted by stake (7.2).
     BondsDelta = "bonds_delta",
-    /// Rows, first formula: the same, normalized by column.
+    /// Rows, for relative bonds: the same, normalized by column.
     BondsDeltaNorm = "bonds_delta_norm",
     /// Rows: the liquid rate of each entry of V (7.4).
     Alphas = "alphas",
-    /// Rows E, second formula: the new bonds (7.3).
+    /// Rows E, for absolute bonds: the new bonds (7.3).
     BondsEma = "bonds_ema",
     /// Rows: the new bonds normalized by column.
     BondsEmaNorm = "bonds_ema_norm",
-    /// Vector Q, second formula: the value of each validator's bonds (7.3).
+    /// Vector Q, for absolute bonds: the value of each validator's bonds (7.3).
     BondsTimesIncentive = "bonds_times_incentive",
     /// Vector D: the validators' shares (7.2, 7.3).
     Dividends = "dividends",

@@ -3,12 +3,9 @@
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. A growing bond has a high rate if the validator's weight
 //! is far above the consensus. A falling bond has a high rate if the weight is far below the bond.
 
-use std::hint::select_unpredictable;
-
-use multiversion::multiversion;
-
+use super::exp::{BATCH, exp, exps, reciprocal};
 use super::masks::MaskedRow;
-use super::matrix::{fold, is_ascending, plus, product, proportion_from_u16, zip, zip3};
+use super::matrix::{is_ascending, plus, product, proportion_from_u16, zip3};
 use super::{Params, Rows};
 use crate::fixed::I32F32;
 
@@ -50,7 +47,11 @@ impl LiquidAlpha {
 
     /// The rate at a `distance`: `low + range / (1 + exp(slope * (distance - 1/2)))`.
     pub fn rate(&self, distance: I32F32) -> I32F32 {
-        self.rate_from(exp(self.slope.mul(distance.sub(HALF))))
+        self.rate_from(exp(self.exponent(distance)))
+    }
+
+    fn exponent(&self, distance: I32F32) -> I32F32 {
+        self.slope.mul(distance.sub(HALF))
     }
 
     /// The rate, given the value of `exp(slope * (distance - 1/2))`.
@@ -63,17 +64,16 @@ impl LiquidAlpha {
     /// Replaces every distance by its [`LiquidAlpha::rate`].
     fn replace_by_rates(&self, distances: &mut [I32F32]) {
         for distances in distances.chunks_mut(BATCH) {
+            // Lists the exponents of the distances that are not 0, without a branch. The `%` avoids checks of indices.
             let (mut exponents, mut positions, mut count) = ([I32F32::ZERO; BATCH], [0; BATCH], 0);
-            for (position, distance) in distances.iter_mut().enumerate() {
-                exponents[count % BATCH] =
-                    self.slope.mul(I32F32::from_bits(distance.to_bits().wrapping_sub(1 << 31)));
-                positions[count % BATCH] = position as u8;
-                count = count.wrapping_add(usize::from(*distance != I32F32::ZERO));
-                *distance = self.at_zero;
+            for (position, &distance) in distances.iter().enumerate() {
+                (exponents[count % BATCH], positions[count % BATCH]) =
+                    (self.exponent(distance), position as u8);
+                count = count.wrapping_add(usize::from(distance != I32F32::ZERO));
             }
-            let sums = series(&exponents[..count]);
-            for ((&x, &sum), &position) in exponents[..count].iter().zip(&sums.0).zip(&positions) {
-                distances[usize::from(position)] = self.rate_from(exp_from(x, sum));
+            distances.fill(self.at_zero);
+            for (exponential, &position) in exps(&exponents[..count]).zip(&positions) {
+                distances[usize::from(position)] = self.rate_from(exponential);
             }
         }
     }
@@ -91,6 +91,8 @@ impl LiquidAlpha {
         let mut traced = if is_traced { bonds.clone() } else { Rows::default() };
         let (mut weights, mut supported, mut rates) = (Vec::new(), Vec::new(), Vec::new());
         for (i, row) in bonds.0.iter_mut().enumerate() {
+            // The row holds its weights first, then the consensus of its columns, then its old bonds. `rates` holds
+            // the weights as the rates see them, then the distances, then the rates.
             weights.clone_from(&row.values);
             rates.clone_from(&row.values);
             if !row.is_dense() {
@@ -109,7 +111,7 @@ impl LiquidAlpha {
                 row.look_up(&old[i], proportion_from_u16);
             }
             zip3(&mut row.values, &weights, &rates, |bond, weight, rate| {
-                let keep = I32F32::from_bits((ONE as i64).wrapping_sub(rate.to_bits()));
+                let keep = I32F32::from_bits(I32F32::ONE.to_bits().wrapping_sub(rate.to_bits()));
                 plus(product(keep, bond), product(rate, weight)).min(I32F32::ONE)
             });
             row.retain(|bond| bond > I32F32::ZERO);
@@ -132,146 +134,11 @@ fn ascending<T: Default>(entries: impl Iterator<Item = (u16, T)>) -> impl Iterat
     })
 }
 
-/// 1 as a raw integer.
-const ONE: u64 = 1 << I32F32::FRACTION_BITS;
-/// Arguments are clamped to -20 ..= 20; in this range no step exceeds 63 bits.
-const LIMIT: i64 = 20 << I32F32::FRACTION_BITS;
-/// `e` with only 23 fraction bits. `exp` returns this instead of the series if its argument is exactly 1.
-const E: u64 = 22_802_600 << 9;
-/// The index of the last term.
-const LAST_TERM: u64 = 31;
-
-/// `e^x`, for `x` clamped to -20 ..= 20: a fixed series of 30 terms, every step floored (yuma.md section 2.5).
-///
-/// ```
-/// use taonet_subnets::{fixed::I32F32, yuma::liquid::exp};
-///
-/// assert_eq!(exp(I32F32::ZERO), I32F32::ONE);
-/// assert_eq!(exp(I32F32::from_int(5)).to_bits(), 637_429_664_624);
-/// ```
-pub fn exp(x: I32F32) -> I32F32 {
-    exp_from(x, series(&[x]).0[0])
-}
-
-/// `e^x`, given the `sum` of the [`series`] for the absolute value of `x`.
-#[inline]
-fn exp_from(x: I32F32, sum: u64) -> I32F32 {
-    let sum = if x == I32F32::ONE { E } else { sum };
-    I32F32::from_bits(select_unpredictable(x < I32F32::ZERO, reciprocal(sum), sum) as i64)
-}
-
-/// The most exponentials that are computed together.
-const BATCH: usize = 256;
-
-/// Aligned, so that no vector instruction reads two cache lines.
-#[derive(Clone)]
-#[repr(align(64))]
-struct Batch([u64; BATCH]);
-
-/// `1 + a + a^2 / 2! + ...` for the absolute value `a` of each of at most [`BATCH`] numbers. Each pass of the loop adds
-/// the next term to all the sums.
-///
-/// A term is the previous one times `a`, floored, divided by its index. This step has three implementations that give
-/// the same result, but the faster ones work only for small values. The largest `a` has the largest terms, so it
-/// decides which implementation is used, and when the loop can stop because all further terms are 0.
-fn series(numbers: &[I32F32]) -> Batch {
-    let (mut magnitudes, mut sums) = (Batch([0; BATCH]), Batch([0; BATCH]));
-    zip(&mut magnitudes.0, numbers, |a, x| *a = x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs());
-    let (mut terms, all) = (magnitudes.clone(), &magnitudes.0[..numbers.len().next_multiple_of(8)]);
-    zip(&mut sums.0, all, |sum, a| *sum = a.wrapping_add(ONE));
-    let largest = fold(all, all, 0, |largest, &a, _| a.max(largest));
-    let mut largest_term = largest;
-    for i in 2..=LAST_TERM {
-        let (dividend, divisor) = (times(largest_term, largest), SmallDivisor::new(i));
-        let (terms, sums) = (&mut terms.0, &mut sums.0);
-        largest_term = dividend / i;
-        if largest_term == 0 {
-            break;
-        } else if dividend < 1 << 31 {
-            add_terms(terms, sums, all, move |term, a| divisor.of_31_bits(term.wrapping_mul(a) >> 32));
-        } else if dividend < 1 << 47 {
-            add_terms(terms, sums, all, move |term, a| divisor.of_47_bits(times_in_halves(term, a)));
-        } else {
-            add_terms(terms, sums, all, move |term, a| times(term, a) / i);
-        }
-    }
-    sums
-}
-
-/// Replaces each term by the next term, `step(term, a)`, and adds the new term to its sum. `all` holds the values `a`.
-#[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
-fn add_terms(terms: &mut [u64], sums: &mut [u64], all: &[u64], step: impl Fn(u64, u64) -> u64) {
-    for ((term, sum), &a) in terms.iter_mut().zip(sums).zip(all) {
-        *term = step(*term, a);
-        *sum = sum.wrapping_add(*term);
-    }
-}
-
-/// `term * a`, floored.
-#[inline]
-fn times(term: u64, a: u64) -> u64 {
-    ((u128::from(term) * u128::from(a)) >> 32) as u64
-}
-
-/// Equals [`times`] if `term` and the result are below 2^47. Vector instructions multiply only 64 bits.
-#[inline]
-fn times_in_halves(term: u64, a: u64) -> u64 {
-    term.wrapping_mul(low(a >> 16)).wrapping_add(term.wrapping_mul(a & 0xffff) >> 16) >> 16
-}
-
-/// The low 32 bits. Vector instructions multiply those faster.
-#[inline]
-fn low(x: u64) -> u64 {
-    u64::from(x as u32)
-}
-
-/// A divisor `i` from 2 to 31, prepared so that a division needs only multiplications of 32 bits.
-#[derive(Clone, Copy)]
-struct SmallDivisor {
-    /// `ceil(2^shift / i)`, where `2^(shift - 31)` is the smallest power of two that is at least `i`.
-    inverse: u32,
-    shift: u32,
-    /// `floor(2^26 / i)`
-    quotient: u32,
-    /// `quotient * i`
-    multiple: u32,
-}
-
-impl SmallDivisor {
-    fn new(i: u64) -> Self {
-        let (shift, quotient) = (32 + (i - 1).ilog2(), (1 << 26) / i as u32);
-        Self { inverse: (1u64 << shift).div_ceil(i) as u32, shift, quotient, multiple: quotient * i as u32 }
-    }
-
-    /// Equals `n / i` for `n < 2^31`: the error of the inverse adds less than `1 / i`.
-    #[inline]
-    fn of_31_bits(self, n: u64) -> u64 {
-        (low(n) * u64::from(self.inverse)).wrapping_shr(self.shift)
-    }
-
-    /// Equals `n / i` for `n < 2^47`: every full 2^26 in `n` adds `quotient` to the result, and what is then left of
-    /// `n` fits into 31 bits.
-    #[inline]
-    fn of_47_bits(self, n: u64) -> u64 {
-        let high = low(n >> 26);
-        let rest = n.wrapping_sub(high * u64::from(self.multiple));
-        (high * u64::from(self.quotient)).wrapping_add(self.of_31_bits(rest))
-    }
-}
-
-/// `1 / x`, truncated, for raw `x > 2`. Equals `ONE.saturating_div(x)`, without a 128-bit division.
-///
-/// 2^64 / x and (2^64 - 1) / x differ in their integer part only if x divides 2^64.
-#[inline]
-fn reciprocal(x: u64) -> u64 {
-    u64::MAX / x + u64::from(x.is_power_of_two())
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
-    use super::{super::oracle::exp as literal, *};
+    use super::*;
 
     fn sigmoid(steepness: i16) -> LiquidAlpha {
         LiquidAlpha::new(&Params { alpha_sigmoid_steepness: steepness, ..Params::default() })
@@ -279,7 +146,10 @@ mod tests {
 
     proptest! {
         #[test]
-        fn rates_in_a_batch_equal_single_rates(raw in prop::collection::vec(prop_oneof![Just(0), 0i64..=1 << 32], 0..600), steepness: i16) {
+        fn rates_in_a_batch_equal_single_rates(
+            raw in prop::collection::vec(prop_oneof![Just(0), 0i64..=1 << 32], 0..600),
+            steepness: i16,
+        ) {
             let liquid = sigmoid(steepness);
             let mut values: Vec<I32F32> = raw.into_iter().map(I32F32::from_bits).collect();
             let expected: Vec<I32F32> = values.iter().map(|&distance| liquid.rate(distance)).collect();
@@ -309,43 +179,5 @@ mod tests {
         let pairs = [2, 0, 3, 3, 1, 5].map(|uid| (uid, I32F32::ONE));
         let seen: Vec<bool> = ascending(pairs.into_iter()).map(|(_, seen)| seen == I32F32::ONE).collect();
         assert_eq!(seen, [true, false, true, false, false, true]);
-    }
-
-    proptest! {
-        #![proptest_config(ProptestConfig::with_cases(5_000))]
-
-        #[test]
-        fn equals_the_series_as_written(raw in -(21i64 << 32)..(21i64 << 32), shift in 0u32..40) {
-            let arguments = [raw, raw >> shift, -raw, raw ^ 1].map(I32F32::from_bits).repeat(11);
-            let values = Vec::from_iter(arguments.iter().zip(series(&arguments).0).map(|(&x, sum)| exp_from(x, sum)));
-            prop_assert_eq!(values, Vec::from_iter(arguments.into_iter().map(literal)));
-        }
-
-        #[test]
-        fn multiplication_replaces_division(n in 0u64..1 << 47, below_the_limit in 1u64..100, i in 2u64..32) {
-            for n in [n, (1 << 47) - below_the_limit] {
-                prop_assert_eq!(SmallDivisor::new(i).of_47_bits(n), n / i);
-                prop_assert_eq!(SmallDivisor::new(i).of_31_bits(n % (1 << 31)), n % (1 << 31) / i);
-            }
-        }
-
-        #[test]
-        fn the_reciprocal_is_a_division_of_one(x in 3i64..i64::MAX, shift in 0u32..62) {
-            for x in [x, (x >> shift).max(3), 1 << shift.max(2)] {
-                let expected = I32F32::ONE.saturating_div(I32F32::from_bits(x));
-                prop_assert_eq!(reciprocal(x as u64), expected.to_bits() as u64);
-            }
-        }
-    }
-
-    #[test]
-    fn exponentials_at_special_points() {
-        let whole = |k: i64| I32F32::from_int(k);
-        for k in -21..=21 {
-            assert_eq!(exp(whole(k)), literal(whole(k)), "exp({k})");
-        }
-        assert_eq!(exp(whole(1)).to_bits(), 11_674_931_200);
-        assert_eq!(exp(I32F32::MIN), exp(whole(-20)));
-        assert_eq!(exp(I32F32::MAX), exp(whole(20)));
     }
 }

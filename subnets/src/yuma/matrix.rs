@@ -271,7 +271,7 @@ impl SparseRow {
     }
 }
 
-/// A sparse matrix with one row per UID (yuma.md section 2.6).
+/// A sparse matrix (yuma.md section 2.6). In a trace, it has one row per UID.
 #[derive(Clone, Debug, Default)]
 pub struct Rows(pub(super) Vec<SparseRow>);
 

@@ -13,7 +13,8 @@ use taonet_subnets::{
         Ballot, Neuron, Output, Params, Row, Rows, Step, Subnet, Trace,
         consensus::consensus,
         epoch_traced,
-        liquid::{self, LiquidAlpha},
+        exp::exp,
+        liquid::LiquidAlpha,
         matrix,
         mechanisms::{self, epochs, storage_index},
         schedule::{Counters, EpochDecision},
@@ -52,7 +53,7 @@ const KINDS: &[(&str, &[&str], Rule)] = &[
     ("num_mul", &["a", "b", "result"], |item| binary(item, I32F32::mul)),
     ("num_div_safe", &["a", "b", "result"], |item| binary(item, I32F32::div)),
     ("num_div_saturating", &["a", "b", "result"], |item| binary(item, I32F32::saturating_div)),
-    ("num_exp", &["x", "exp"], |item| Ok(results! { exp: liquid::exp(item.get("x")?) })),
+    ("num_exp", &["x", "exp"], |item| Ok(results! { exp: exp(item.get("x")?) })),
     ("num_proportion_to_u16", &["x", "u16"], |item| {
         Ok(results! { u16: matrix::proportion_to_u16(item.get("x")?) })
     }),
