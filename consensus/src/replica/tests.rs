@@ -112,12 +112,16 @@ impl TestReplica {
 
     /// The block that `author` would build now.
     fn block(&self, author: usize, timestamp_ms: Time) -> Block {
+        self.block_with(author, timestamp_ms, Vec::new())
+    }
+
+    fn block_with(&self, author: usize, timestamp_ms: Time, transactions: Vec<Transaction>) -> Block {
         let height = self.replica.chain.head.height + 1;
         let draft = Draft {
             timestamp_ms,
             proposer: self.id(author),
             evidence: Vec::new(),
-            transactions: Vec::new(),
+            transactions,
             beacon: round_secret(&self.network.genesis, height),
         };
         build(

@@ -155,6 +155,28 @@ fn submitted_transactions_are_sent_on_or_refused() {
 }
 
 #[test]
+fn only_a_valid_block_spares_the_mempool_a_signature_check() {
+    let alice = Keypair::from_uri("//Alice").expect("a constant");
+    for is_forged in [false, true] {
+        let mut node = TestReplica::started(4, 0);
+        let (signer, genesis, tip) = (alice.account(), node.network.genesis, Tao::ZERO);
+        let call = Call::Transfer { to: node.id(1), amount: Tao::whole(1) };
+        let body = Body { signer, nonce: 0, genesis, valid_from: 0, valid_until: 100, tip, call };
+        let mut transaction = Transaction::sign(&alice, body);
+        if is_forged {
+            transaction.proof = Proof::Signature(Signature([1; 64]));
+        }
+        // A proposer trusts its own mempool, so it can build a block with a forged transaction.
+        let proposed = node.proposed(1, 0, node.block_with(1, NOW, vec![transaction.clone()]));
+        node.receive(1, proposed);
+        assert_eq!(node.replica.current.has_checked(&transaction.id()), !is_forged);
+        let verdict =
+            if is_forged { Acceptance::Reject(Misbehavior::Transaction) } else { Acceptance::Accept };
+        assert_eq!(node.receive(2, Message::Transaction(transaction)), verdict);
+    }
+}
+
+#[test]
 fn a_block_from_the_future_is_prevoted_nil() {
     let drift = TestReplica::new(4, 0).genesis.timing().max_drift_ms;
     for (late, accepted) in [(drift, true), (drift + 1, false)] {
