@@ -2,8 +2,8 @@
 //! signature.
 //!
 //! Rules:
-//! 1. The node gets the transactions one by one, and each verdict affects the peer's record as if the transaction had
-//!    come alone.
+//! 1. The transactions of a batch are delivered and validated one by one. Each result (the *verdict*) counts for or
+//!    against the sending peer exactly as if the transaction had come alone.
 //! 2. Gossip forwards a batch only if all its transactions were accepted. Otherwise this node publishes the accepted
 //!    ones itself. So invalid transactions cannot spread by sharing a batch with a valid one.
 //! 3. Gossip does not recognize a duplicate transaction in a different batch, so an attacker can make honest peers send
@@ -24,8 +24,8 @@ use libp2p::{
 use std::{collections::VecDeque, mem};
 use taonet_consensus::Lane;
 
-/// A received batch that waits for verdicts. Its transactions also wait in the event queue, whose limits therefore
-/// bound the batches.
+/// A received batch that waits for verdicts. Waiting batches need no limit of their own: their transactions are also in
+/// the event queue, which has limits.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
     /// Encoded messages, in the order in which the node gets them.

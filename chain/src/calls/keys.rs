@@ -112,7 +112,7 @@ pub(super) fn increase_take(
     ensure(is_raise, CallError::DelegateTakeTooLow)?;
     let network = params::network(state);
     ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh)?;
-    let (last, limit) = (stakes::take_clock(state, hotkey), network.tx_delegate_take_rate_limit);
+    let (last, limit) = (stakes::take_set_at(state, hotkey), network.tx_delegate_take_rate_limit);
     // On the public network, this rate limit lasts one block longer than most others.
     let has_waited = limit == 0 || has_waited(last, now, limit.saturating_add(1));
     ensure(has_waited, CallError::DelegateTxRateLimitExceeded)?;
@@ -179,11 +179,11 @@ pub(super) fn set_childkey_take(
     let allowed = children::min_take(state, netuid)..=network.childkey_take_max;
     ensure(allowed.contains(&take), CallError::InvalidChildkeyTake)?;
     let is_raise = take > children::take(state, netuid, &hotkey);
-    let last = children::take_clock(state, netuid, &hotkey);
+    let last = children::take_set_at(state, netuid, &hotkey);
     let has_waited = has_waited(last, now, network.tx_childkey_take_rate_limit);
     ensure(!is_raise || has_waited, CallError::TxChildkeyTakeRateLimitExceeded)?;
     children::set_take(state, netuid, &hotkey, take);
-    children::set_take_clock(state, netuid, &hotkey, now);
+    children::set_take_set_at(state, netuid, &hotkey, now);
     Ok(vec![Event::ChildKeyTakeSet { hotkey, take }])
 }
 

@@ -272,7 +272,11 @@ fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Re
     } else {
         return Ok(());
     };
-    Err(GenesisError::new(field, sentence, "Choose at least the existential deposit, and stay within the maximum supply."))
+    Err(GenesisError::new(
+        field,
+        sentence,
+        "Choose at least the existential deposit, and stay within the maximum supply.",
+    ))
 }
 
 fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<(), GenesisError> {

@@ -34,7 +34,7 @@ tables! {
     PENDING_CHILDREN: Table<(u16, AccountId), Pending> = 102, "Requested children.", counted;
     CHILDKEY_TAKES: Table<(u16, AccountId), u16> = 103, "What a child keeps of its parents' dividends.", counted;
     CHILDREN_CLOCKS: Table<(u16, AccountId), u64> = 104, "When a hotkey last requested children.", counted;
-    CHILDKEY_TAKE_CLOCKS: Table<(u16, AccountId), u64> = 105, "When a childkey take was last set.", counted;
+    CHILDKEY_TAKE_SET_AT: Table<(u16, AccountId), u64> = 105, "When a childkey take was last set.", counted;
     NO_AUTO_PARENT: Table<AccountId, ()> = 106, "The root validators that do not lend to new subnets.";
 }
 
@@ -102,8 +102,8 @@ pub fn clock(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u64 {
 }
 
 /// The block in which the take of a hotkey on a subnet was last set; 0 for never.
-pub fn take_clock(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u64 {
-    CHILDKEY_TAKE_CLOCKS.read(state, &(netuid, *hotkey))
+pub fn take_set_at(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u64 {
+    CHILDKEY_TAKE_SET_AT.read(state, &(netuid, *hotkey))
 }
 
 /// Whether a root validator becomes a parent in every new subnet, which is the default.
@@ -214,8 +214,8 @@ pub(crate) fn set_take(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId,
 }
 
 /// Stores the block in which a take was set.
-pub(crate) fn set_take_clock(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, now: u64) {
-    CHILDKEY_TAKE_CLOCKS.put(state, &(netuid, *hotkey), &now);
+pub(crate) fn set_take_set_at(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, now: u64) {
+    CHILDKEY_TAKE_SET_AT.put(state, &(netuid, *hotkey), &now);
 }
 
 /// Sets whether a root validator becomes a parent in every new subnet.
@@ -239,7 +239,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     PENDING_CHILDREN.clear(state, &netuid);
     CHILDKEY_TAKES.clear(state, &netuid);
     CHILDREN_CLOCKS.clear(state, &netuid);
-    CHILDKEY_TAKE_CLOCKS.clear(state, &netuid);
+    CHILDKEY_TAKE_SET_AT.clear(state, &netuid);
 }
 
 /// Forgets the first `most` entries of each kind on a subnet that is being dissolved; returns whether there may be
@@ -251,7 +251,7 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
     (lending.len() == most)
         | CHILDKEY_TAKES.clear_some(state, &netuid, most)
         | CHILDREN_CLOCKS.clear_some(state, &netuid, most)
-        | CHILDKEY_TAKE_CLOCKS.clear_some(state, &netuid, most)
+        | CHILDKEY_TAKE_SET_AT.clear_some(state, &netuid, most)
 }
 
 /// Moves everything of a swapped hotkey on a subnet to the new one: links, requests that it made or that name it, the
@@ -277,7 +277,7 @@ pub(crate) fn rename(
     }
     CHILDKEY_TAKES.rename(state, &from, &to);
     CHILDREN_CLOCKS.rename(state, &from, &to);
-    CHILDKEY_TAKE_CLOCKS.rename(state, &from, &to);
+    CHILDKEY_TAKE_SET_AT.rename(state, &from, &to);
     if netuid == ROOT && !lends_to_new_subnets(state, old) {
         set_lends_to_new_subnets(state, old, true);
         set_lends_to_new_subnets(state, new, false);

@@ -300,7 +300,7 @@ pub(crate) fn sweep(state: &mut Overlay<'_>) {
     }
 }
 
-/// The number of the table of rates of root dividends.
+/// The key prefix of the table of rates of root dividends.
 pub(crate) const ROOT_RATES_PREFIX: u8 = ROOT_RATES.prefix();
 
 #[cfg(test)]

@@ -35,9 +35,9 @@ tables! {
     STAKE_POOLS: Table<(u16, AccountId), SharePool> = 74, "The share pool of each hotkey.", counted;
     STAKE_SHARES: Table<ShareKey, SafeFloat> = 75, "The share of each staker in a pool.", counted;
     AUTO_STAKE: Table<(AccountId, u16), AccountId> = 76, "With which hotkey a coldkey's miners stake their incentive.";
-    TAKE_CLOCKS: Table<AccountId, u64> = 77, "When the take of a hotkey last changed.";
-    SHARE_ORDER: Table<SharePlace, ()> = 78, "All shares in the order in which claims look at them.";
-    ASSOCIATIONS: Table<(), u32> = 79, "The next number for the table of staking hotkeys.";
+    TAKE_SET_AT: Table<AccountId, u64> = 77, "When the take of a hotkey last changed.";
+    SHARE_ORDER: Table<SharePlace, ()> = 78, "An index of all shares, by hotkey, coldkey and subnet.";
+    ASSOCIATIONS: Table<(), u32> = 79, "The sequence number of the next entry of STAKING.";
 }
 
 /// The key of a share: subnet, hotkey, coldkey.
@@ -82,8 +82,8 @@ pub fn takes(state: &dyn StateRead) -> Vec<(AccountId, u16)> {
 }
 
 /// The block in which the take of a hotkey last changed; 0 for never.
-pub fn take_clock(state: &dyn StateRead, hotkey: &AccountId) -> u64 {
-    TAKE_CLOCKS.read(state, hotkey)
+pub fn take_set_at(state: &dyn StateRead, hotkey: &AccountId) -> u64 {
+    TAKE_SET_AT.read(state, hotkey)
 }
 
 /// The hotkey with which a coldkey's miners on a subnet stake their incentive; `None` if each miner stakes with its own
@@ -268,7 +268,7 @@ pub(crate) fn become_delegate(state: &mut Overlay<'_>, hotkey: &AccountId) {
 /// Sets the take of a hotkey in a block.
 pub(crate) fn set_take(state: &mut Overlay<'_>, hotkey: &AccountId, take: u16, block: u64) {
     TAKES.put(state, hotkey, &take);
-    TAKE_CLOCKS.put(state, hotkey, &block);
+    TAKE_SET_AT.put(state, hotkey, &block);
 }
 
 /// Sets the hotkey with which a coldkey's miners on a subnet stake their incentive.
@@ -276,7 +276,7 @@ pub(crate) fn set_auto_stake(state: &mut Overlay<'_>, coldkey: &AccountId, netui
     AUTO_STAKE.put(state, &(*coldkey, netuid), hotkey);
 }
 
-/// Stores an [inflated](SharePool::inflated) pool for a hotkey without stake; only a genesis uses this.
+/// Stores an empty pool whose first deposit gets `shares_per_unit` shares for each base unit. Only a genesis uses this.
 pub(crate) fn start_pool(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, shares_per_unit: u64) {
     if shares_per_unit > 1 {
         STAKE_POOLS.put(state, &(netuid, *hotkey), &SharePool::inflated(shares_per_unit));
@@ -334,9 +334,9 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
     }
 }
 
-/// The claims of all stakers if a subnet were dissolved: coldkey and alpha, by hotkey, then coldkey. A staker whose
-/// shares are worth 0 claims one base unit of alpha for each share, unless `payout_rule` is `fair`. Empty pools are
-/// skipped. Both rules match subtensor.
+/// What each staker could claim if the subnet were dissolved, as pairs of coldkey and alpha. The pairs are sorted by
+/// hotkey, then by coldkey. A staker whose shares are worth 0 claims one base unit of alpha for each share, unless
+/// `payout_rule` is `fair`. Empty pools are skipped. Both rules match subtensor.
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
     let (mut claims, is_fair) = (Vec::new(), params::network(state).pays_fairly());
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
@@ -439,7 +439,7 @@ pub(crate) fn move_stakes(
 /// either take. Without this, a swap could make the moved stakers pay a higher take without warning.
 pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let taken = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
-    let (lower, clock) = (taken(old), take_clock(state, old).max(take_clock(state, new)));
+    let (lower, clock) = (taken(old), take_set_at(state, old).max(take_set_at(state, new)));
     if lower < taken(new) {
         set_take(state, new, lower, clock);
     }
@@ -453,10 +453,10 @@ pub(crate) fn rename(state: &mut Overlay<'_>, owner: &AccountId, old: &AccountId
     set_owner(state, new, owner);
     if take(state, new).is_some_and(|own| take(state, old).is_some_and(|moved| own < moved)) {
         TAKES.remove(state, old);
-        TAKE_CLOCKS.remove(state, old);
+        TAKE_SET_AT.remove(state, old);
     } else {
         TAKES.rename(state, old, new);
-        TAKE_CLOCKS.rename(state, old, new);
+        TAKE_SET_AT.rename(state, old, new);
     }
 }
 
@@ -506,7 +506,7 @@ pub(crate) fn replace_coldkey(
     }
 }
 
-/// The number of the table of shares.
+/// The key prefix of the table of shares.
 pub(crate) const STAKE_SHARES_PREFIX: u8 = STAKE_SHARES.prefix();
 
 #[cfg(test)]

@@ -134,7 +134,7 @@ params! {
         Owner(1_638, 65_535), Frozen Setting, ValueNotInBounds
         "The highest bond rate of liquid alpha; not below alpha_low, and only while liquid alpha is on.";
     20 alpha_sigmoid_steepness i16 = 1_000 / 1_000, -32_768..=32_767 Hundredths Subnet Owner(0, 32_767), Frozen Setting,
-        ValueNotInBounds "The steepness of the curve on which liquid alpha moves a bond rate from alpha_low to alpha_high.";
+        ValueNotInBounds "How steeply liquid alpha moves a bond rate from alpha_low to alpha_high.";
     21 min_burn u64 = 500_000 / 500_000, 0..=999_999_999 Rao Subnet
         Owner(0, 999_999_999), Frozen Setting, ValueNotInBounds
         "The lowest price of a registration; below max_burn.";

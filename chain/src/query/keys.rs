@@ -205,7 +205,7 @@ pub fn hotkey(state: &dyn StateRead, hotkey: &AccountId, netuid: Option<u16>) ->
         hotkey: *hotkey,
         owner: stakes::owner(state, hotkey),
         take: stakes::take(state, hotkey),
-        take_set_at: stakes::take_clock(state, hotkey),
+        take_set_at: stakes::take_set_at(state, hotkey),
         lends_to_new_subnets: children::lends_to_new_subnets(state, hotkey),
         subnets: netuids.into_iter().filter_map(|netuid| on_subnet(state, netuid, hotkey)).collect(),
     }

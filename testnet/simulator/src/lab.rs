@@ -255,7 +255,7 @@ pub fn text(answer: &Answer, color: bool) -> String {
          {trials} trials of {epochs} epochs, {validators} validators and {validators} miners, half of each the \
          cabal's, seed {seed}\n\
          Rows: the part of their weight that the honest give to honest miners. Columns: the cabal's part\n\
-         of the stake. Cells: percent of the emission that the honest keep; * at least their share of the stake.\n"
+         of the stake. Cells: percent of the emission that the honest keep; * at least their stake share.\n"
     );
     // Writing to a string cannot fail.
     for map in &answer.maps {
@@ -268,7 +268,8 @@ pub fn text(answer: &Answer, color: bool) -> String {
         }
         text.push('\n');
     }
-    text += "\nThe largest cabal against which the honest keep at least their share of the stake\n  honest give ";
+    text +=
+        "\nThe largest cabal against which the honest keep at least their share of the stake\n  honest give ";
     text.extend(agreements.iter().map(|agreement| format!("{agreement:>5}%")));
     for map in &answer.maps {
         let _ = write!(text, "\n  κ = {:<8}", decimal(map.kappa));

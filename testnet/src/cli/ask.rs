@@ -176,7 +176,12 @@ impl Ask {
             let count = if tours.is_empty() { 1 } else { 4 * PLACES };
             (report.questions, report.truths) = match self.input.clone() {
                 Some(input) if count == 1 => (vec![Question { input, options: Vec::new() }], Vec::new()),
-                Some(_) => return Err(ApiError::invalid("this subnet chooses the places itself, and takes no input", "Leave it out.")),
+                Some(_) => {
+                    return Err(ApiError::invalid(
+                        "this subnet chooses the places itself, and takes no input",
+                        "Leave it out.",
+                    ));
+                }
                 None => examples(&experts, count)?.into_iter().map(|one| (one.question, one.truth)).unzip(),
             };
             if count > 1 && report.truths.iter().any(|truth| truth.parse::<u16>().is_err()) {

@@ -72,7 +72,7 @@ struct Length {
     /// Simulate only a few seconds of virtual time, with quarter-second slots
     #[arg(long, conflicts_with = "hours")]
     short: bool,
-    /// How authorities are chosen: `authority` by governance, `stake` by elections among changing stakes
+    /// How authorities are chosen: `authority` (governance names them) or `stake` (elected by stake)
     #[arg(long, default_value_t = ConsensusMode::Authority, value_name = "MODE")]
     consensus: ConsensusMode,
 }
@@ -229,11 +229,11 @@ pub(super) fn print(report: &Report, seconds: f64, output: Output) {
             ("simulated chain", format!("{hours:.1} hours, {blocks} blocks")),
             ("speed", format!("{speed:.0} x real time, {seconds:.0} s")),
             ("transactions", report.transactions.to_string()),
-            ("crashes", format!("{crashes} between steps, {crashes_at_calls} at a store call")),
+            ("crashes", format!("{crashes} between inputs, {crashes_at_calls} during a write")),
             ("disks lost", report.wiped.to_string()),
             ("partitions", format!("{partitions} two-way, {one_way} one-way")),
             ("Byzantine nodes", format!("{twins} twins, {liars} others")),
-            ("punished", format!("{punished}, all of them guilty")),
+            ("punished", format!("{punished} times, only Byzantine nodes")),
             ("set changes", format!("{set_changes} requested, {eras} eras")),
             ("recovery", format!("{recovery:.1} s and {rounds} rounds at worst")),
         ];

@@ -160,7 +160,7 @@ fn a_swap_on_all_subnets_moves_stake_and_claims() {
     assert_eq!(stakes::stake(&state, ROOT, &new, &alice), stake);
     assert_eq!((stakes::owner(&state, &old), stakes::owner(&state, &new)), (None, Some(alice)));
     assert_eq!((stakes::take(&state, &old), stakes::take(&state, &new)), (None, Some(77)));
-    assert_eq!((stakes::take_clock(&state, &old), stakes::take_clock(&state, &new)), (0, 5));
+    assert_eq!((stakes::take_set_at(&state, &old), stakes::take_set_at(&state, &new)), (0, 5));
     assert_eq!(violations(&state), []);
 }
 

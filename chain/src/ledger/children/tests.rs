@@ -193,7 +193,7 @@ fn a_dissolved_subnet_leaves_nothing_behind() {
     set(&mut state, NETUID, &account("//p"), links(&[(1, "//a")]));
     request(&mut state, NETUID, &account("//p"), Vec::new(), 5).expect("room");
     set_take(&mut state, NETUID, &account("//p"), 9);
-    set_take_clock(&mut state, NETUID, &account("//p"), 5);
+    set_take_set_at(&mut state, NETUID, &account("//p"), 5);
     forget_subnet(&mut state, NETUID);
     assert_eq!(state.into_changes(), started(&base, true).into_changes());
 }

@@ -168,7 +168,7 @@ about = "Then both work alike."
                 "did you mean `epochs`?",
             ),
             ("schema = 1", "schema = 2", "line 1, column 10: this program reads schema 1", ""),
-            ("\"two-honest\"", "\"Two Honest\"", "line 2, column 8: a scenario's name has", ""),
+            ("\"two-honest\"", "\"Two Honest\"", "line 2, column 8: a scenario's name is", ""),
             ("[\"n0\"]", "[\"n7\"]", "line 20, column 6: there is no node `n7`", "`n"),
             ("\"heal\"", "\"heel\"", "line 24, column 6: unknown variant `heel`", "did you mean `heal`?"),
             (
@@ -337,8 +337,8 @@ do = { crash = "n0" }
             .replace("magic", "oropt")
             .replace("  { name = \"c\", command = \"python miner.py\" },\n", "");
         let table: [(BackendKind, &str, usize, &str); 7] = [
-            (BackendKind::Sim, FILE, 22, "no nodes to break; run it with `--on cluster`"),
-            (BackendKind::Sim, calm, 6, "no nodes to break; run it with `--on cluster`"),
+            (BackendKind::Sim, FILE, 22, "links that could fail; run it with `--on cluster`"),
+            (BackendKind::Sim, calm, 6, "links that could fail; run it with `--on cluster`"),
             (BackendKind::Cluster, FILE, 17, "`c` is a program of your own; run it with `--on processes`"),
             (BackendKind::Cluster, &misspelled, 16, "there is no method `oropt`; did you mean `or-opt`?"),
             (BackendKind::Processes, FILE, 16, "use `command`"),

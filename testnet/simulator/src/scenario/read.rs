@@ -348,7 +348,7 @@ fn check_param(
     };
     if !fits(param) {
         let (is, is_not) = if of_network { ("subnets", "the network") } else { ("the network", "a subnet") };
-        let sentence = format!("`{name}` is not a parameter of {is_not}; set it as a parameter of {is}");
+        let sentence = format!("`{name}` is a parameter of {is}, so it cannot be set for {is_not}");
         return Err(Invalid(name_at, sentence));
     }
     if param.who == Who::Constant {

@@ -32,8 +32,8 @@ const MAX_MARKS: usize = 1_000;
 /// A report explains only this many of a subnet's last epochs.
 const MAX_EXPLAINED_EPOCHS: usize = 30;
 
-/// The size limit of a subnet's explanations, in bytes. The texts about epochs and neurons may use this many bytes, and
-/// the texts about weights, bonds and payments as many again.
+/// The size limit, in bytes, of each of two groups of a subnet's explanations: the texts about epochs and neurons, and
+/// the texts about weights, bonds and payments.
 const MAX_EXPLAINED_BYTES: usize = 150_000;
 
 /// The smallest trade that gets a mark, in rao. Every payment to a miner causes a tiny trade, which should not be
@@ -47,7 +47,7 @@ pub struct Recording {
     pub subnets: BTreeMap<u16, SubnetRecord>,
     /// The nodes by name.
     pub nodes: BTreeMap<String, NodeSeries>,
-    /// Each fact that the assertions name, with its value after each block. True is 1, and false is 0.
+    /// The values that the assertions refer to (*facts*), by name and block. True is 1, and false is 0.
     pub facts: Vec<(String, Series)>,
     /// What happened, in order.
     pub marks: Vec<Mark>,
@@ -317,7 +317,7 @@ fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
 fn describe(action: &Action) -> Option<String> {
     Some(match action {
         Action::SetParam { .. } | Action::Dissolve(_) | Action::Send(_) => return None,
-        Action::Try(all) => format!("calls are tried as {}", Vec::from_iter(all.keys().cloned()).join(", ")),
+        Action::Try(all) => format!("calls are tried by {}", Vec::from_iter(all.keys().cloned()).join(", ")),
         Action::Partition(groups) => {
             let sides: Vec<String> = groups.iter().map(|group| group.join(",")).collect();
             format!("links are cut: {}", sides.join(" / "))
@@ -411,7 +411,9 @@ fn of_governance(event: &Event, name_of: &dyn Fn(&AccountId) -> String) -> Optio
         Event::Proposed { proposal, proposer, .. } => {
             format!("{} opens proposal {proposal}", name_of(proposer))
         }
-        Event::ProposalAccepted { proposal, .. } => format!("proposal {proposal} passes its first count"),
+        Event::ProposalAccepted { proposal, .. } => {
+            format!("proposal {proposal} passes the first vote count")
+        }
         Event::ProposalEnded { proposal, status, .. } => format!("proposal {proposal}: {}", status.name()),
         Event::SafeModeEntered { until, .. } => format!("safe mode until block {until}"),
         Event::SafeModeLeft { .. } => "safe mode ends".to_owned(),

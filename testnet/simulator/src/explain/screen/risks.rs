@@ -164,7 +164,10 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
             Some(one) => {
                 format!("{}. It keeps its stake, and can register again.", removed(one, removal.netuid))
             }
-            None => format!("{name} has no UID on subnet {}, and was not replaced in any stored block.", removal.netuid),
+            None => format!(
+                "{name} has no UID on subnet {}, and was not replaced in any stored block.",
+                removal.netuid
+            ),
         };
     };
     let standing = match (one.protected_by, free, place) {
