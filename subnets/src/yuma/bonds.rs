@@ -6,7 +6,7 @@
 use std::ops::Range;
 
 use super::liquid::LiquidAlpha;
-use super::masks::{MaskedRow, Part, Validators};
+use super::masks::{MaskedRow, Validators};
 use super::matrix::{Divisor, SparseRow, normalize, plus, product, proportion_from_u16, raw, zip};
 use super::{Params, Row, Rows, Step, Trace};
 use crate::fixed::{I32F32, I64F64};
@@ -45,14 +45,19 @@ impl<'a> Bonds<'a> {
         Self { params, validators, consensus, incentive, rate, liquid, stored, values }
     }
 
-    /// Applies the subnet's formula to a part, given its weights V.
-    pub(super) fn add(&mut self, weights: Rows, part: Part<'_>, trace: &mut dyn Trace) {
+    /// Applies the subnet's formula to a `range` of columns, given its weights V and its `old` bonds.
+    pub(super) fn add(
+        &mut self,
+        weights: &mut Rows,
+        old: &[MaskedRow<'_>],
+        range: Range<usize>,
+        trace: &mut dyn Trace,
+    ) {
         trace.scalar(Step::BondsAlpha, self.rate);
-        let (old, range) = (part.bonds(), part.columns);
         if self.params.yuma3 {
-            self.absolute(weights, &old, range, trace);
+            self.absolute(weights, old, range, trace);
         } else {
-            self.relative(weights, &old, range, trace);
+            self.relative(weights, old, range, trace);
         }
     }
 
@@ -71,7 +76,7 @@ impl<'a> Bonds<'a> {
     /// bonds are scaled so that the largest is 1.
     fn relative(
         &mut self,
-        mut bonds: Rows,
+        bonds: &mut Rows,
         old: &[MaskedRow<'_>],
         range: Range<usize>,
         trace: &mut dyn Trace,
@@ -86,25 +91,25 @@ impl<'a> Bonds<'a> {
         for (row, &stake) in bonds.0.iter_mut().zip(&self.validators.active_stake) {
             row.map(move |weight| product(weight, stake));
         }
-        trace.rows(Step::BondsDelta, &bonds);
+        trace.rows(Step::BondsDelta, bonds);
         bonds.normalize_columns(columns);
-        trace.rows(Step::BondsDeltaNorm, &bonds);
+        trace.rows(Step::BondsDeltaNorm, bonds);
 
         let old_sums = column_sums(old, columns);
-        average(&mut bonds, old, self.rate, |row, stored| {
+        average(bonds, old, self.rate, |row, stored| {
             row.look_up(stored, raw);
             row.divide(&old_sums);
         });
-        self.value(&mut bonds, &range, trace);
+        self.value(bonds, &range, trace);
         let maxima = bonds.fold_columns(columns, I32F32::max);
         bonds.0.iter_mut().for_each(|row| row.divide(&maxima));
-        self.store(&bonds, &range);
+        self.store(bonds, &range);
     }
 
     /// Absolute bonds (7.3): bonds follow the weights, and only the dividends depend on the stake.
     fn absolute(
         &mut self,
-        mut bonds: Rows,
+        bonds: &mut Rows,
         old: &[MaskedRow<'_>],
         range: Range<usize>,
         trace: &mut dyn Trace,
@@ -113,14 +118,14 @@ impl<'a> Bonds<'a> {
             trace.rows(Step::BondsPrev, &matrix(old, proportion_from_u16));
         }
         if let Some(liquid) = &self.liquid {
-            let rates = liquid.average(&mut bonds, old, &self.consensus[range.clone()], trace.is_enabled());
+            let rates = liquid.average(bonds, old, &self.consensus[range.clone()], trace.is_enabled());
             trace.rows(Step::Alphas, &rates);
         } else {
-            average(&mut bonds, old, self.rate, |row, stored| row.look_up(stored, proportion_from_u16));
+            average(bonds, old, self.rate, |row, stored| row.look_up(stored, proportion_from_u16));
         }
-        trace.rows(Step::BondsEma, &bonds);
-        self.store(&bonds, &range);
-        self.value(&mut bonds, &range, trace);
+        trace.rows(Step::BondsEma, bonds);
+        self.store(bonds, &range);
+        self.value(bonds, &range, trace);
     }
 
     /// Divides each bond by the sum of its column. Then adds each bond, times its miner's incentive, to `self.values`.
@@ -150,7 +155,7 @@ fn average(
         load(row, stored);
         if rate >= I32F32::ZERO {
             zip(&mut row.values, &values, move |old, &new| {
-                *old = plus(product(rate, new), product(keep, *old))
+                *old = plus(product(rate, new), product(keep, *old));
             });
         } else {
             zip(&mut row.values, &values, move |old, &new| *old = rate.mul(new).add(keep.mul(*old)));

@@ -5,7 +5,7 @@
 
 use super::exp::{BATCH, exp, exps, reciprocal};
 use super::masks::MaskedRow;
-use super::matrix::{is_ascending, plus, product, proportion_from_u16, zip3};
+use super::matrix::{is_ascending, plus, product, proportion_from_u16, zip, zip3};
 use super::{Params, Rows};
 use crate::fixed::I32F32;
 
@@ -47,11 +47,7 @@ impl LiquidAlpha {
 
     /// The rate at a `distance`: `low + range / (1 + exp(slope * (distance - 1/2)))`.
     pub fn rate(&self, distance: I32F32) -> I32F32 {
-        self.rate_from(exp(self.exponent(distance)))
-    }
-
-    fn exponent(&self, distance: I32F32) -> I32F32 {
-        self.slope.mul(distance.sub(HALF))
+        self.rate_from(exp(self.slope.mul(distance.sub(HALF))))
     }
 
     /// The rate, given the value of `exp(slope * (distance - 1/2))`.
@@ -64,14 +60,15 @@ impl LiquidAlpha {
     /// Replaces every distance by its [`LiquidAlpha::rate`].
     fn replace_by_rates(&self, distances: &mut [I32F32]) {
         for distances in distances.chunks_mut(BATCH) {
-            // Lists the exponents of the distances that are not 0, without a branch. The `%` avoids checks of indices.
+            // Lists the distances that are not 0, without a branch. The `%` avoids checks of indices.
             let (mut exponents, mut positions, mut count) = ([I32F32::ZERO; BATCH], [0; BATCH], 0);
             for (position, &distance) in distances.iter().enumerate() {
-                (exponents[count % BATCH], positions[count % BATCH]) =
-                    (self.exponent(distance), position as u8);
+                (exponents[count % BATCH], positions[count % BATCH]) = (distance, position as u8);
                 count = count.wrapping_add(usize::from(distance != I32F32::ZERO));
             }
             distances.fill(self.at_zero);
+            let slope = self.slope;
+            zip(&mut exponents[..count], &positions, move |value, _| *value = exponent(slope, *value));
             for (exponential, &position) in exps(&exponents[..count]).zip(&positions) {
                 distances[usize::from(position)] = self.rate_from(exponential);
             }
@@ -121,6 +118,15 @@ impl LiquidAlpha {
         }
         traced
     }
+}
+
+/// Equals `slope.mul(distance.sub(HALF))` for a distance in `0 ..= 1`, but needs only products of 64 bits.
+#[inline]
+fn exponent(slope: I32F32, distance: I32F32) -> I32F32 {
+    let (slope, x) = (slope.to_bits(), distance.to_bits().wrapping_sub(HALF.to_bits()));
+    I32F32::from_bits(
+        (slope >> 32).wrapping_mul(x).wrapping_add(i64::from(slope as u32).wrapping_mul(x) >> 32),
+    )
 }
 
 /// The entries of a row as the computation of rates sees them: a value becomes 0 unless its UID is greater than all

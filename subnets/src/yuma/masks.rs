@@ -119,26 +119,29 @@ pub(super) struct Part<'a> {
 }
 
 impl<'a> Part<'a> {
-    /// W: the weights, each divided by the sum of its row (E5.5).
-    pub(super) fn weights(&self) -> Rows {
-        let row = |&(row, sum): &(_, Divisor)| {
-            SparseRow::new(&self.shifted(row), move |weight| sum.share(raw(weight)))
-        };
-        Rows(self.weights.iter().map(row).collect())
-    }
-
-    /// The old bonds.
-    pub(super) fn bonds(&self) -> Vec<MaskedRow<'a>> {
-        self.bonds.iter().map(|row| self.shifted(row)).collect()
-    }
-
-    /// Renumbers the entries of `row`, so that the first column of this part is column 0.
-    fn shifted(&self, row: &'a [(u16, u16)]) -> MaskedRow<'a> {
-        let (mut shifted, start) = (Cow::from(row), self.columns.start as u16);
-        if start > 0 {
-            zip(shifted.to_mut(), row, move |entry, &(uid, value)| *entry = (uid.wrapping_sub(start), value));
+    /// Sets `rows` to W: the weights, each divided by the sum of its row (E5.5). The first column of this part becomes
+    /// column 0.
+    pub(super) fn load_weights(&self, rows: &mut Rows) {
+        rows.0.resize_with(self.weights.len(), SparseRow::default);
+        for (row, &(weights, sum)) in rows.0.iter_mut().zip(&self.weights) {
+            row.load(weights, self.columns.start as u16, move |weight| sum.share(raw(weight)));
         }
-        shifted
+    }
+
+    /// Sets `rows` to the old bonds. The first column of this part becomes column 0.
+    pub(super) fn load_bonds(&self, rows: &mut Vec<MaskedRow<'a>>) {
+        let offset = self.columns.start as u16;
+        rows.resize(self.bonds.len(), MaskedRow::default());
+        for (row, &bonds) in rows.iter_mut().zip(&self.bonds) {
+            if offset == 0 {
+                *row = bonds.into();
+            } else {
+                row.to_mut().resize(bonds.len(), (0, 0));
+                zip(row.to_mut(), bonds, move |entry, &(uid, bond)| {
+                    *entry = (uid.wrapping_sub(offset), bond);
+                });
+            }
+        }
     }
 }
 

@@ -132,21 +132,33 @@ pub(super) struct SparseRow {
 impl SparseRow {
     /// A row of these entries. `scale` converts their values.
     pub(super) fn new<T: Copy>(entries: &[(u16, T)], scale: impl Fn(T) -> I32F32) -> Self {
-        let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Self::default() };
-        let width = usize::from(last.0.saturating_sub(first.0)) + 1;
+        let mut row = Self::default();
+        row.load(entries, 0, scale);
+        row
+    }
+
+    /// Replaces the entries, and reuses the memory of the old ones. The UID `offset` becomes column 0.
+    pub(super) fn load<T: Copy>(&mut self, entries: &[(u16, T)], offset: u16, scale: impl Fn(T) -> I32F32) {
+        let [first, last] =
+            [entries.first(), entries.last()].map(|entry| entry.map_or(offset, |entry| entry.0));
+        let width = usize::from(last.saturating_sub(first)) + 1;
         let is_dense = width <= MAX_POSITIONS_PER_ENTRY * entries.len() && is_ascending(entries);
         let length = if is_dense { width } else { entries.len() };
-        let (mut uids, mut values) = (vec![GAP; length], vec![I32F32::ZERO; length]);
+        let Self { uids, values, start } = self;
+        *start = is_dense.then(|| usize::from(first - offset));
+        uids.resize(length, GAP);
+        values.resize(length, I32F32::ZERO);
         if length == entries.len() {
-            zip(&mut uids, entries, |uid, entry| *uid = entry.0);
-            zip(&mut values, entries, move |value, entry| *value = scale(entry.1));
+            zip(uids, entries, move |uid, entry| *uid = entry.0.wrapping_sub(offset));
+            zip(values, entries, move |value, entry| *value = scale(entry.1));
         } else {
+            uids.fill(GAP);
+            values.fill(I32F32::ZERO);
             for &(uid, value) in entries {
-                let position = usize::from(uid - first.0);
-                (uids[position], values[position]) = (uid, scale(value));
+                let position = usize::from(uid - first);
+                (uids[position], values[position]) = (uid - offset, scale(value));
             }
         }
-        Self { uids, values, start: is_dense.then_some(first.0.into()) }
     }
 
     pub(super) fn is_dense(&self) -> bool {
@@ -179,7 +191,7 @@ impl SparseRow {
     pub(super) fn update<T>(&mut self, columns: &[T], rule: impl Fn(I32F32, &T) -> I32F32) {
         if let Some(start) = self.start {
             return zip(&mut self.values, &columns[start..], move |value, column| {
-                *value = rule(*value, column)
+                *value = rule(*value, column);
             });
         }
         for (value, &uid) in self.values.iter_mut().zip(&self.uids) {
