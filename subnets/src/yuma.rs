@@ -49,8 +49,8 @@ use matrix::{normalize, pay, proportion_from_u16, proportion_to_u16, sum};
 use stake::Voters;
 
 /// The number of weights in one part, which is a range of columns that is computed together (see `masks.rs`). A matrix
-/// of this many weights takes 640 KiB.
-const WEIGHTS_PER_PART: usize = 1 << 16;
+/// of this many weights takes 320 KiB.
+const WEIGHTS_PER_PART: usize = 1 << 15;
 
 /// Runs one epoch of one mechanism in `block`, distributing `emission` RAO.
 ///
