@@ -241,6 +241,10 @@ const fn multiply_i64(a: i64, b: i64, fraction: u32) -> i64 {
 /// Quotient of 64-bit raw integers; the intermediate fits 128 bits.
 #[inline]
 fn divide_i64(a: i64, b: i64, fraction: u32) -> Option<i64> {
+    // If `a` is in `0 .. 1`, a 64-bit division gives the same quotient, and is faster.
+    if let (Ok(a), Ok(b), 32) = (u32::try_from(a), u64::try_from(b), fraction) {
+        return i64::try_from((u64::from(a) << 32).checked_div(b)?).ok();
+    }
     let quotient = (i128::from(a) << fraction).checked_div(b.into())?;
     i64::try_from(quotient).ok()
 }

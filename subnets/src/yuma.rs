@@ -105,8 +105,8 @@ fn epoch_in_parts(
     let (mut consensus, mut incentive, mut weights) = (Vec::new(), Vec::new(), Rows::default());
     let mut trust = vec![I32F32::ZERO; validators.active_stake.len()];
     for part in &parts {
-        part.load_weights(&mut weights);
-        let medians = consensus::consensus(&weights, &validators.active_stake, part.columns.len(), kappa);
+        validators.load_weights(part, &mut weights);
+        let medians = consensus::consensus(&weights, &validators.active_stake, part.len(), kappa);
         weights.add_row_sums(&mut trust, &medians, I32F32::min);
         incentive.extend(consensus::ranks(&weights, &medians, &validators.active_stake));
         consensus.extend(medians);
@@ -121,16 +121,14 @@ fn epoch_in_parts(
     let penalty = proportion_from_u16(subnet.params.bonds_penalty);
     trace.scalar(Step::BondsPenalty, penalty);
     let mut bonds = Bonds::new(&subnet.params, &validators, &consensus, &incentive);
-    let mut old = Vec::new();
     for part in &parts {
         // A single part still has its weights from the first loop.
         if parts.len() > 1 {
-            part.load_weights(&mut weights);
+            validators.load_weights(part, &mut weights);
         }
-        part.load_bonds(&mut old);
-        consensus::penalize(&mut weights, &consensus[part.columns.clone()], penalty);
+        consensus::penalize(&mut weights, &consensus[part.clone()], penalty);
         trace.rows(Step::WeightsForBonds, &weights);
-        bonds.add(&mut weights, &old, part.columns.clone(), trace);
+        bonds.add(&mut weights, &validators.old_bonds(part), part.clone(), trace);
     }
     let (bonds, dividends) = bonds.finish(trace);
     let (mut bonds, dividends) = (validators.by_uid(bonds), validators.by_uid(dividends));

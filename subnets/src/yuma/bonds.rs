@@ -6,12 +6,14 @@
 use std::ops::Range;
 
 use super::liquid::LiquidAlpha;
-use super::masks::{MaskedRow, Validators};
-use super::matrix::{Divisor, SparseRow, normalize, plus, product, proportion_from_u16, raw, zip};
+use super::masks::Validators;
+use super::matrix::{
+    Divisor, Entries, SparseRow, map, normalize, plus, product, proportion_from_u16, raw, zip,
+};
 use super::{Params, Row, Rows, Step, Trace};
 use crate::fixed::{I32F32, I64F64};
 
-/// Computes the new bonds and what they earn, for one range of columns (a `Part`) after the other.
+/// Computes the new bonds and what they earn, for one range of columns after the other.
 pub(super) struct Bonds<'a> {
     params: &'a Params,
     validators: &'a Validators<'a>,
@@ -49,7 +51,7 @@ impl<'a> Bonds<'a> {
     pub(super) fn add(
         &mut self,
         weights: &mut Rows,
-        old: &[MaskedRow<'_>],
+        old: &[Entries<'_>],
         range: Range<usize>,
         trace: &mut dyn Trace,
     ) {
@@ -77,7 +79,7 @@ impl<'a> Bonds<'a> {
     fn relative(
         &mut self,
         bonds: &mut Rows,
-        old: &[MaskedRow<'_>],
+        old: &[Entries<'_>],
         range: Range<usize>,
         trace: &mut dyn Trace,
     ) {
@@ -89,7 +91,7 @@ impl<'a> Bonds<'a> {
             trace.rows(Step::BondsPrev, &previous);
         }
         for (row, &stake) in bonds.0.iter_mut().zip(&self.validators.active_stake) {
-            row.map(move |weight| product(weight, stake));
+            map(&mut row.values, move |weight| product(weight, stake));
         }
         trace.rows(Step::BondsDelta, bonds);
         bonds.normalize_columns(columns);
@@ -110,7 +112,7 @@ impl<'a> Bonds<'a> {
     fn absolute(
         &mut self,
         bonds: &mut Rows,
-        old: &[MaskedRow<'_>],
+        old: &[Entries<'_>],
         range: Range<usize>,
         trace: &mut dyn Trace,
     ) {
@@ -142,16 +144,11 @@ impl<'a> Bonds<'a> {
 
 /// Turns `new` into `rate * new + (1 - rate) * old`. The resulting rows are sorted by UID and have no zeros. `load`
 /// overwrites the values of a row with the proportions of its old bonds.
-fn average(
-    new: &mut Rows,
-    old: &[MaskedRow<'_>],
-    rate: I32F32,
-    load: impl Fn(&mut SparseRow, &[(u16, u16)]),
-) {
+fn average(new: &mut Rows, old: &[Entries<'_>], rate: I32F32, load: impl Fn(&mut SparseRow, Entries<'_>)) {
     let (keep, mut values) = (I32F32::ONE.sub(rate), Vec::new());
-    for (row, stored) in new.0.iter_mut().zip(old) {
+    for (row, &stored) in new.0.iter_mut().zip(old) {
         row.include(stored);
-        values.clone_from(&row.values);
+        row.take_values(&mut values);
         load(row, stored);
         if rate >= I32F32::ZERO {
             zip(&mut row.values, &values, move |old, &new| {
@@ -165,10 +162,10 @@ fn average(
 }
 
 /// The raw sum of each column.
-fn column_sums(old: &[MaskedRow<'_>], columns: usize) -> Vec<Divisor> {
+fn column_sums(old: &[Entries<'_>], columns: usize) -> Vec<Divisor> {
     let mut sums = vec![I32F32::ZERO; columns];
     for row in old {
-        for &(uid, bond) in row.iter() {
+        for (uid, bond) in row.iter() {
             let sum = &mut sums[usize::from(uid)];
             *sum = plus(*sum, raw(bond));
         }
@@ -177,6 +174,6 @@ fn column_sums(old: &[MaskedRow<'_>], columns: usize) -> Vec<Divisor> {
 }
 
 /// The old bonds as a matrix, for a trace.
-fn matrix(old: &[MaskedRow<'_>], scale: fn(u16) -> I32F32) -> Rows {
-    Rows(old.iter().map(|row| SparseRow::new(row, scale)).collect())
+fn matrix(old: &[Entries<'_>], scale: fn(u16) -> I32F32) -> Rows {
+    Rows(old.iter().map(|&row| SparseRow::new(row, scale)).collect())
 }

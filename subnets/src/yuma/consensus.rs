@@ -1,7 +1,7 @@
 //! The consensus on weights, and what follows from it (yuma.md section 6, steps E6 to E9).
 
 use super::Rows;
-use super::matrix::{SparseRow, normalize, plus, product, sum};
+use super::matrix::{Entries, SparseRow, normalize, product, sum};
 use crate::fixed::I32F32;
 
 /// Turns the weights W into V, the weights from which bonds are made (E9). With a penalty of 0, V equals W. With a
@@ -30,20 +30,19 @@ fn interpolate(row: &mut SparseRow, consensus: &[I32F32], penalty: I32F32) {
     row.update(consensus, move |weight, &consensus| {
         weight.add(penalty.mul(weight.min(consensus).sub(weight)))
     });
-    row.include(&[]);
+    row.include(Entries::new(&[]));
     row.retain(|weight| weight > I32F32::ZERO);
 }
 
 /// R: for each neuron, the clipped weights times the stake behind them (E8).
 pub(super) fn ranks(weights: &Rows, consensus: &[I32F32], stakes: &[I32F32]) -> Vec<I32F32> {
-    let mut columns: Vec<_> = consensus.iter().map(|&consensus| (consensus, I32F32::ZERO)).collect();
+    let mut ranks = vec![I32F32::ZERO; consensus.len()];
     for (row, &stake) in weights.0.iter().zip(stakes) {
-        row.add_to(&mut columns, move |column, weight| {
-            let (consensus, rank) = *column;
-            *column = (consensus, plus(rank, product(stake, weight.min(consensus))));
+        row.add_to_sums(&mut ranks, consensus, move |weight, consensus| {
+            product(stake, weight.min(consensus))
         });
     }
-    columns.into_iter().map(|(_, rank)| rank).collect()
+    ranks
 }
 
 /// C: the median of each of the `columns` columns of `weights` (E6), weighted by the `active_stake` of the rows. A

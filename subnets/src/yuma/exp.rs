@@ -27,16 +27,19 @@ const LAST_TERM: u64 = 31;
 /// assert_eq!(exp(I32F32::from_int(5)).to_bits(), 637_429_664_624);
 /// ```
 pub fn exp(x: I32F32) -> I32F32 {
-    exps(&[x]).next().unwrap_or_default()
+    let mut numbers = [x];
+    replace_by_exps(&mut numbers);
+    numbers[0]
 }
 
-/// The [`exp`] of each of at most [`BATCH`] numbers.
-pub(super) fn exps(numbers: &[I32F32]) -> impl Iterator<Item = I32F32> {
-    let sums = series(numbers);
-    numbers.iter().enumerate().map(move |(k, &x)| {
-        let sum = if x == I32F32::ONE { E } else { sums.0[k % BATCH] };
-        I32F32::from_bits(select_unpredictable(x < I32F32::ZERO, reciprocal(sum), sum) as i64)
-    })
+/// Replaces each of at most [`BATCH`] numbers by its [`exp`].
+pub(super) fn replace_by_exps(numbers: &mut [I32F32]) {
+    let mut sums = Batch([0; BATCH]);
+    series(numbers, &mut sums);
+    for (x, &sum) in numbers.iter_mut().zip(&sums.0) {
+        let sum = if *x == I32F32::ONE { E } else { sum };
+        *x = I32F32::from_bits(select_unpredictable(*x < I32F32::ZERO, reciprocal(sum), sum) as i64);
+    }
 }
 
 /// The most exponentials that are computed together. A position among them fits into a byte.
@@ -47,14 +50,14 @@ pub(super) const BATCH: usize = 256;
 #[repr(align(64))]
 struct Batch([u64; BATCH]);
 
-/// `1 + a + a^2 / 2! + ...` for the absolute value `a` of each of at most [`BATCH`] numbers. Each pass of the loop adds
-/// the next term to all the sums.
+/// Writes `1 + a + a^2 / 2! + ...` to `sums` for each number, where `a` is the number's absolute value. Each pass of
+/// the loop adds the next term to all the sums.
 ///
-/// A term is the previous one times `a`, floored, divided by its index. This step has three implementations that give
-/// the same result, but the faster ones work only for small values. The largest `a` has the largest terms, so it
-/// decides which implementation is used, and when the loop can stop because all further terms are 0.
-fn series(numbers: &[I32F32]) -> Batch {
-    let (mut magnitudes, mut sums) = (Batch([0; BATCH]), Batch([0; BATCH]));
+/// Term `i` is `floor(floor(previous_term * a) / i)`. This step has three implementations with the same result, but the
+/// faster two work only for small values. The largest `a` has the largest terms, so its term selects the
+/// implementation. The loop stops when that term is 0.
+fn series(numbers: &[I32F32], sums: &mut Batch) {
+    let mut magnitudes = Batch([0; BATCH]);
     zip(&mut magnitudes.0, numbers, |a, x| *a = x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs());
     let (mut terms, all) = (magnitudes.clone(), &magnitudes.0[..numbers.len().next_multiple_of(8)]);
     zip(&mut sums.0, all, |sum, a| *sum = a.wrapping_add(ONE));
@@ -74,7 +77,6 @@ fn series(numbers: &[I32F32]) -> Batch {
             add_terms(terms, sums, all, move |term, a| times(term, a) / i);
         }
     }
-    sums
 }
 
 /// Replaces each term by the next term, `step(term, a)`, and adds the new term to its sum. `all` holds the values `a`.
@@ -157,8 +159,10 @@ mod tests {
 
         #[test]
         fn equals_the_series_as_written(raw in -(21i64 << 32)..(21i64 << 32), shift in 0u32..40) {
-            let arguments = [raw, raw >> shift, -raw, raw ^ 1].map(I32F32::from_bits).repeat(11);
-            prop_assert_eq!(Vec::from_iter(exps(&arguments)), Vec::from_iter(arguments.iter().copied().map(literal)));
+            let mut numbers = [raw, raw >> shift, -raw, raw ^ 1].map(I32F32::from_bits).repeat(11);
+            let expected = Vec::from_iter(numbers.iter().copied().map(literal));
+            replace_by_exps(&mut numbers);
+            prop_assert_eq!(numbers, expected);
         }
 
         #[test]

@@ -3,9 +3,8 @@
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. A growing bond has a high rate if the validator's weight
 //! is far above the consensus. A falling bond has a high rate if the weight is far below the bond.
 
-use super::exp::{BATCH, exp, exps, reciprocal};
-use super::masks::MaskedRow;
-use super::matrix::{is_ascending, plus, product, proportion_from_u16, zip, zip3};
+use super::exp::{BATCH, exp, reciprocal, replace_by_exps};
+use super::matrix::{Entries, all, map, plus, product, proportion_from_u16, zip3};
 use super::{Params, Rows};
 use crate::fixed::I32F32;
 
@@ -18,7 +17,7 @@ pub struct LiquidAlpha {
     low: I32F32,
     /// `alpha_high - alpha_low`, at least 0.
     range: I32F32,
-    /// The steepness with its sign reversed. The distance is multiplied by it in the exponent.
+    /// The factor of the distance in the exponent: `-alpha_sigmoid_steepness / 100`.
     slope: I32F32,
     /// The rate at the distance 0, which is very common.
     at_zero: I32F32,
@@ -47,32 +46,41 @@ impl LiquidAlpha {
 
     /// The rate at a `distance`: `low + range / (1 + exp(slope * (distance - 1/2)))`.
     pub fn rate(&self, distance: I32F32) -> I32F32 {
-        self.rate_from(exp(self.slope.mul(distance.sub(HALF))))
+        let exponential = exp(self.slope.mul(distance.sub(HALF)));
+        self.low.add(I32F32::ONE.saturating_div(I32F32::ONE.add(exponential)).mul(self.range))
     }
 
-    /// The rate, given the value of `exp(slope * (distance - 1/2))`.
-    fn rate_from(&self, exponential: I32F32) -> I32F32 {
-        // exp is positive, so this is `ONE.saturating_div(ONE.add(exponential))`.
-        let sigmoid = I32F32::from_bits(reciprocal(plus(I32F32::ONE, exponential).to_bits() as u64) as i64);
-        plus(self.low, product(sigmoid, self.range))
-    }
-
-    /// Replaces every distance by its [`LiquidAlpha::rate`].
+    /// Replaces every distance by its [`LiquidAlpha::rate`]. A distance of 0 costs no exponential.
     fn replace_by_rates(&self, distances: &mut [I32F32]) {
         for distances in distances.chunks_mut(BATCH) {
+            if all(distances, |&distance| distance != I32F32::ZERO) {
+                self.compute_rates(distances);
+                continue;
+            }
             // Lists the distances that are not 0, without a branch. The `%` avoids checks of indices.
-            let (mut exponents, mut positions, mut count) = ([I32F32::ZERO; BATCH], [0; BATCH], 0);
+            let (mut values, mut positions, mut count) = ([I32F32::ZERO; BATCH], [0; BATCH], 0);
             for (position, &distance) in distances.iter().enumerate() {
-                (exponents[count % BATCH], positions[count % BATCH]) = (distance, position as u8);
+                (values[count % BATCH], positions[count % BATCH]) = (distance, position as u8);
                 count = count.wrapping_add(usize::from(distance != I32F32::ZERO));
             }
             distances.fill(self.at_zero);
-            let slope = self.slope;
-            zip(&mut exponents[..count], &positions, move |value, _| *value = exponent(slope, *value));
-            for (exponential, &position) in exps(&exponents[..count]).zip(&positions) {
-                distances[usize::from(position)] = self.rate_from(exponential);
+            self.compute_rates(&mut values[..count]);
+            for (&rate, &position) in values[..count].iter().zip(&positions) {
+                distances[usize::from(position)] = rate;
             }
         }
+    }
+
+    /// Replaces each of at most [`BATCH`] distances by its rate. The divisions have a loop of their own, so that the
+    /// other loops can use vector instructions.
+    fn compute_rates(&self, values: &mut [I32F32]) {
+        let Self { slope, low, range, .. } = *self;
+        map(values, move |distance| exponent(slope, distance));
+        replace_by_exps(values);
+        for value in values.iter_mut() {
+            *value = I32F32::from_bits(reciprocal(plus(I32F32::ONE, *value).to_bits() as u64) as i64);
+        }
+        map(values, move |sigmoid| plus(low, product(sigmoid, range)));
     }
 
     /// Turns the weights V in `bonds` into the new bonds E. Each weight is averaged with its `old` bond at the rate of
@@ -81,31 +89,27 @@ impl LiquidAlpha {
     pub(super) fn average(
         &self,
         bonds: &mut Rows,
-        old: &[MaskedRow<'_>],
+        old: &[Entries<'_>],
         consensus: &[I32F32],
         is_traced: bool,
     ) -> Rows {
         let mut traced = if is_traced { bonds.clone() } else { Rows::default() };
-        let (mut weights, mut supported, mut rates) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut weights, mut seen, mut rates) = (Vec::new(), Vec::new(), Vec::new());
         for (i, row) in bonds.0.iter_mut().enumerate() {
-            // The row holds its weights first, then the consensus of its columns, then its old bonds. `rates` holds
-            // the weights as the rates see them, then the distances, then the rates.
-            weights.clone_from(&row.values);
-            rates.clone_from(&row.values);
             if !row.is_dense() {
-                rates.splice(.., ascending(row.entries()).map(|(_, weight)| weight));
+                seen.splice(.., ascending(row.entries()).map(|(_, weight)| weight));
             }
+            // The row holds its weights first, then the consensus of its columns, then its old bonds. `rates` holds
+            // the consensus, then the distances, then the rates.
+            row.take_values(&mut weights);
             row.update(consensus, |_, &consensus| consensus);
-            supported.clone_from(&row.values);
-            let unsorted =
-                (!is_ascending(&old[i])).then(|| Vec::from_iter(ascending(old[i].iter().copied())));
-            row.look_up(unsorted.as_deref().unwrap_or(&old[i]), proportion_from_u16);
-            zip3(&mut rates, &supported, &row.values, |weight, consensus, bond| {
-                Self::distance(consensus, weight, bond)
-            });
+            row.take_values(&mut rates);
+            let unsorted = (!old[i].is_ascending).then(|| Vec::from_iter(ascending(old[i].iter())));
+            row.look_up(unsorted.as_deref().map_or(old[i], Entries::new), proportion_from_u16);
+            zip3(&mut rates, if row.is_dense() { &weights } else { &seen }, &row.values, Self::distance);
             self.replace_by_rates(&mut rates);
             if unsorted.is_some() {
-                row.look_up(&old[i], proportion_from_u16);
+                row.look_up(old[i], proportion_from_u16);
             }
             zip3(&mut row.values, &weights, &rates, |bond, weight, rate| {
                 let keep = I32F32::from_bits(I32F32::ONE.to_bits().wrapping_sub(rate.to_bits()));
@@ -129,8 +133,8 @@ fn exponent(slope: I32F32, distance: I32F32) -> I32F32 {
     )
 }
 
-/// The entries of a row as the computation of rates sees them: a value becomes 0 unless its UID is greater than all
-/// earlier UIDs of the row. A sorted row does not change.
+/// Sets a value to 0 unless its UID is greater than all earlier UIDs of the row. The specification applies this rule
+/// when it computes the rates. A sorted row does not change.
 fn ascending<T: Default>(entries: impl Iterator<Item = (u16, T)>) -> impl Iterator<Item = (u16, T)> {
     let mut greatest = None;
     entries.map(move |(uid, value)| {

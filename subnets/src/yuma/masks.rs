@@ -1,31 +1,52 @@
 //! Which stored weights and bonds count in an epoch (yuma.md section 6, step E5, and section 7.1).
 //!
 //! Rules:
-//! 1. A weight counts if its validator has a permit, and set it after the target registered. Only the subnet's owner
-//!    may set a weight for itself. Explicit zeros are kept.
-//! 2. A bond counts unless its target registered since the last epoch. Its validator needs no permit.
-//! 3. Apart from sums, no step of an epoch mixes columns. So a large subnet is computed in parts: ranges of columns,
-//!    each of which fits into the processor's cache.
+//! 1. A weight counts if the validator has a permit and the weight is newer than the registration of its target. A
+//!    validator's weight for itself counts only if the validator is the subnet's owner. Explicit zeros are kept.
+//! 2. A bond counts unless its target has registered since the last epoch. The validator does not need a permit.
+//! 3. A large subnet is computed in *parts*. A part is a range of columns that fits into the processor's cache. This is
+//!    possible because only sums combine values from different columns.
 
 use std::{borrow::Cow, ops::Range};
 
-use super::matrix::{Divisor, SparseRow, all, fold, is_ascending, plus, raw, zip};
+use super::matrix::{Divisor, Entries, SparseRow, fold, plus, raw};
 use super::stake::Voters;
 use super::{Ballot, Rows, Step, Subnet, Trace};
 use crate::fixed::I32F32;
 
 /// A stored row without the entries that do not count. Most rows lose no entry, and are not copied.
-pub(super) type MaskedRow<'a> = Cow<'a, [(u16, u16)]>;
+struct MaskedRow<'a> {
+    pairs: Cow<'a, [(u16, u16)]>,
+    is_ascending: bool,
+    /// The sum of the raw values.
+    sum: I32F32,
+}
 
-/// The neurons that have a permit or bonds; in a traced epoch, all neurons. The matrices of an epoch have
-/// one row for each of them.
+impl<'a> MaskedRow<'a> {
+    fn new(pairs: impl Into<Cow<'a, [(u16, u16)]>>) -> Self {
+        let pairs = pairs.into();
+        let step = |(previous, is_ascending, sum), &(uid, value): &(u16, u16), _: &_| {
+            (i32::from(uid), is_ascending & (previous < i32::from(uid)), plus(sum, raw(value)))
+        };
+        let (_, is_ascending, sum) = fold(&pairs, &pairs, (-1, true, I32F32::ZERO), step);
+        Self { pairs, is_ascending, sum }
+    }
+
+    /// The entries in the columns of `part`. An unsorted row is returned whole, because its epoch has only one part.
+    fn entries(&self, part: &Range<usize>) -> Entries<'_> {
+        let all = Entries::known(&self.pairs, self.is_ascending);
+        if self.is_ascending { all.within(part) } else { all }
+    }
+}
+
+/// The neurons that have a row in the matrices of an epoch. These are the neurons with a permit or with bonds. A traced
+/// epoch has a row for every neuron.
 #[derive(Default)]
 pub(super) struct Validators<'a> {
     uids: Vec<usize>,
-    /// S
+    /// S, the active stake of each validator.
     pub(super) active_stake: Vec<I32F32>,
-    /// The weights that count, and their sum.
-    weights: Vec<(MaskedRow<'a>, Divisor)>,
+    weights: Vec<MaskedRow<'a>>,
     bonds: Vec<MaskedRow<'a>>,
     /// The number of neurons.
     columns: usize,
@@ -52,18 +73,20 @@ impl<'a> Validators<'a> {
             }
             let itself = u16::try_from(uid).ok().filter(|_| !subnet.is_owner(uid));
             let weights = if voters.permit[uid] { &ballot.weights[..] } else { &[] };
-            let mut weights = registrations.before(ballot.last_update, weights.into(), itself);
-            unscaled.0.extend(is_traced.then(|| SparseRow::new(&weights, I32F32::from_int)));
+            let mut weights = registrations.before(ballot.last_update, MaskedRow::new(weights), itself);
+            if is_traced {
+                unscaled.push(weights.pairs.iter().map(|&(uid, weight)| (uid, I32F32::from_int(weight))));
+            }
             // E5.4: while a validator has an unrevealed commit, its weights for neurons that registered after the
-            // commit do not count. It may have chosen them for the earlier holder of the UID.
+            // commit do not count. The validator may have meant these weights for the previous holder of the UID.
             if let Some(commit) = ballot.oldest_commit.filter(|_| subnet.params.commit_reveal) {
                 weights = registrations.before(commit.saturating_add(1), weights, None);
             }
-            let sum = fold(&weights, &weights, I32F32::ZERO, |sum, entry, _| plus(sum, raw(entry.1)));
             validators.uids.push(uid);
             validators.active_stake.push(voters.active_stake[uid]);
-            validators.weights.push((weights, Divisor::new(sum)));
-            validators.bonds.push(registrations.before(last_epoch, (&ballot.bonds).into(), None));
+            validators.weights.push(weights);
+            let bonds = registrations.before(last_epoch, MaskedRow::new(&ballot.bonds), None);
+            validators.bonds.push(bonds);
         }
         trace.rows(Step::WeightsMasked, &unscaled);
         validators
@@ -71,27 +94,31 @@ impl<'a> Validators<'a> {
 
     /// The number of weights of each validator.
     pub(super) fn weight_counts(&self) -> impl Iterator<Item = usize> {
-        self.weights.iter().map(|(row, _)| row.len())
+        self.weights.iter().map(|row| row.pairs.len())
     }
 
-    /// Cuts all rows into parts with about `weights_per_part` weights. Only ascending rows can be cut.
-    pub(super) fn parts(&self, weights_per_part: usize) -> Vec<Part<'_>> {
+    /// Cuts the columns into parts with about `weights_per_part` weights. Only ascending rows can be cut.
+    pub(super) fn parts(&self, weights_per_part: usize) -> Vec<Range<usize>> {
         let count = self.weight_counts().sum::<usize>().div_ceil(weights_per_part);
+        let mut rows = self.weights.iter().chain(&self.bonds);
+        let is_cut = count > 1 && rows.all(|row| row.is_ascending);
         // Loops are fastest with a power of two.
-        let width = if count > 1 { 1 << (self.columns / count).max(1).ilog2() } else { self.columns.max(1) };
-        let part = |start: usize| Part { columns: start..self.columns.min(start + width), ..Part::default() };
-        let mut parts: Vec<_> = (0..self.columns.max(1)).step_by(width).map(part).collect();
-        for ((weights, sum), bonds) in self.weights.iter().zip(&self.bonds) {
-            if count > 1 && !(is_ascending(weights) && is_ascending(bonds)) {
-                return self.parts(usize::MAX);
-            }
-            let (mut weights, mut bonds) = (&weights[..], &bonds[..]);
-            for part in &mut parts {
-                part.weights.push((take_below(&mut weights, part.columns.end), *sum));
-                part.bonds.push(take_below(&mut bonds, part.columns.end));
-            }
+        let width = if is_cut { 1 << (self.columns / count).max(1).ilog2() } else { self.columns.max(1) };
+        (0..self.columns.max(1)).step_by(width).map(|start| start..self.columns.min(start + width)).collect()
+    }
+
+    /// Loads the columns of `part` of W into `rows`. Each weight is divided by the sum of its whole row (E5.5).
+    pub(super) fn load_weights(&self, part: &Range<usize>, rows: &mut Rows) {
+        rows.0.resize_with(self.weights.len(), SparseRow::default);
+        for ((row, entries), weights) in rows.0.iter_mut().zip(cut(&self.weights, part)).zip(&self.weights) {
+            let sum = Divisor::new(weights.sum);
+            row.load(entries, move |weight| sum.share(raw(weight)));
         }
-        parts
+    }
+
+    /// The old bonds of each validator in the columns of a part.
+    pub(super) fn old_bonds(&self, part: &Range<usize>) -> Vec<Entries<'_>> {
+        cut(&self.bonds, part)
     }
 
     /// Turns one value per validator into one per neuron. The other neurons get the default value.
@@ -102,47 +129,11 @@ impl<'a> Validators<'a> {
     }
 }
 
-/// Takes the entries with a UID below `end` off the front of a row.
-fn take_below<'a>(row: &mut &'a [(u16, u16)], end: usize) -> &'a [(u16, u16)] {
-    let (front, rest) = row.split_at(row.partition_point(|entry| usize::from(entry.0) < end));
-    *row = rest;
-    front
-}
-
-/// A range of the columns of all validators.
-#[derive(Default)]
-pub(super) struct Part<'a> {
-    pub(super) columns: Range<usize>,
-    /// Each validator's weights in these columns, with the sum of its whole row.
-    weights: Vec<(&'a [(u16, u16)], Divisor)>,
-    bonds: Vec<&'a [(u16, u16)]>,
-}
-
-impl<'a> Part<'a> {
-    /// Sets `rows` to W: the weights, each divided by the sum of its row (E5.5). The first column of this part becomes
-    /// column 0.
-    pub(super) fn load_weights(&self, rows: &mut Rows) {
-        rows.0.resize_with(self.weights.len(), SparseRow::default);
-        for (row, &(weights, sum)) in rows.0.iter_mut().zip(&self.weights) {
-            row.load(weights, self.columns.start as u16, move |weight| sum.share(raw(weight)));
-        }
-    }
-
-    /// Sets `rows` to the old bonds. The first column of this part becomes column 0.
-    pub(super) fn load_bonds(&self, rows: &mut Vec<MaskedRow<'a>>) {
-        let offset = self.columns.start as u16;
-        rows.resize(self.bonds.len(), MaskedRow::default());
-        for (row, &bonds) in rows.iter_mut().zip(&self.bonds) {
-            if offset == 0 {
-                *row = bonds.into();
-            } else {
-                row.to_mut().resize(bonds.len(), (0, 0));
-                zip(row.to_mut(), bonds, move |entry, &(uid, bond)| {
-                    *entry = (uid.wrapping_sub(offset), bond);
-                });
-            }
-        }
-    }
+/// Returns the entries of each row in the columns of `part`, and loads them into the processor's cache.
+fn cut<'a>(rows: &'a [MaskedRow<'_>], part: &Range<usize>) -> Vec<Entries<'a>> {
+    let entries: Vec<_> = rows.iter().map(|row| row.entries(part)).collect();
+    entries.iter().for_each(|row| row.prefetch());
+    entries
 }
 
 /// The blocks in which the neurons registered. A weight or bond that is older than its target's registration was meant
@@ -159,13 +150,18 @@ impl Registrations {
     }
 
     /// Keeps the entries for neurons that registered before `block`. Also drops the entry for the UID in `except`.
-    fn before<'a>(&self, block: u64, mut row: MaskedRow<'a>, except: Option<u16>) -> MaskedRow<'a> {
+    fn before<'a>(&self, block: u64, row: MaskedRow<'a>, except: Option<u16>) -> MaskedRow<'a> {
         let end = u16::try_from(self.by_uid.len()).unwrap_or(u16::MAX);
         let except = except.unwrap_or(end);
-        let is_other = move |uid| (uid < end) & (uid != except);
-        if self.latest >= block || !all(&row, move |&(uid, _)| is_other(uid)) {
-            row.to_mut().retain(|&(uid, _)| is_other(uid) && self.by_uid[usize::from(uid)] < block);
+        let keeps_all = self.latest < block
+            && row.is_ascending
+            && row.pairs.last().is_none_or(|pair| pair.0 < end)
+            && row.pairs.binary_search_by_key(&except, |pair| pair.0).is_err();
+        if keeps_all {
+            return row;
         }
-        row
+        let mut pairs = row.pairs.into_owned();
+        pairs.retain(|&(uid, _)| uid < end && uid != except && self.by_uid[usize::from(uid)] < block);
+        MaskedRow::new(pairs)
     }
 }

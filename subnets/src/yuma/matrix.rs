@@ -1,7 +1,10 @@
 //! Vectors and sparse matrices of fixed-point numbers (yuma.md section 2).
 //!
-//! Each step of an epoch combines the entries of a row with one value per column. [`zip`] and [`fold`] are the loops
-//! that do so. They use the widest vector instructions of the processor, and give the same integers on every processor.
+//! Each step of an epoch combines the entries of a row with one value per column. The loops for this are [`map`], [`zip`],
+//! [`zip3`] and [`fold`]. They use the processor's widest vector instructions, and compute the same integers on every
+//! processor.
+
+use std::ops::Range;
 
 use multiversion::multiversion;
 
@@ -69,6 +72,14 @@ pub(super) fn raw(k: u16) -> I32F32 {
     I32F32::from_bits(k.into())
 }
 
+/// Replaces each value by `rule(value)`.
+#[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
+pub(super) fn map(values: &mut [I32F32], rule: impl Fn(I32F32) -> I32F32) {
+    for value in values {
+        *value = rule(*value);
+    }
+}
+
 /// Calls `rule` with each element of `targets` and the element of `others` at the same index.
 #[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
 pub(super) fn zip<A, B>(targets: &mut [A], others: &[B], mut rule: impl FnMut(&mut A, &B)) {
@@ -104,9 +115,61 @@ pub(super) fn all<A>(items: &[A], test: impl Fn(&A) -> bool) -> bool {
     items.is_empty() || fold(items, items, true, move |all, item, _| all & test(item))
 }
 
-/// Whether each UID is greater than the one before.
-pub(super) fn is_ascending<T>(entries: &[(u16, T)]) -> bool {
-    entries.len() < 2 || fold(entries, &entries[1..], true, |all, a, b| all & (a.0 < b.0))
+/// Pairs of UID and value, as a [`SparseRow`] reads them: a whole stored row, or a range of its columns.
+#[derive(Clone, Copy)]
+pub(super) struct Entries<'a, T = u16> {
+    pairs: &'a [(u16, T)],
+    /// The UID of column 0.
+    offset: u16,
+    /// Whether each UID is greater than the previous UID.
+    pub(super) is_ascending: bool,
+}
+
+impl<'a, T: Copy> Entries<'a, T> {
+    pub(super) fn new(pairs: &'a [(u16, T)]) -> Self {
+        let is_ascending = pairs.len() < 2 || fold(pairs, &pairs[1..], true, |all, a, b| all & (a.0 < b.0));
+        Self::known(pairs, is_ascending)
+    }
+
+    /// [`Entries::new`] for a caller that already knows whether the UIDs ascend.
+    pub(super) fn known(pairs: &'a [(u16, T)], is_ascending: bool) -> Self {
+        Self { pairs, offset: 0, is_ascending }
+    }
+
+    /// The entries of a whole ascending row whose UIDs are in `uids`. The start of the range becomes column 0.
+    pub(super) fn within(self, uids: &Range<usize>) -> Self {
+        let span = self.span().unwrap_or_default();
+        let gaps = span.len() - self.pairs.len();
+        // Without gaps, a UID is at the position `uid - span.start`. Each gap can move it one position to the front.
+        let position = |uid: usize| {
+            let latest = uid.clamp(span.start, span.end) - span.start;
+            let (earliest, latest) = (latest.saturating_sub(gaps), latest.min(self.pairs.len()));
+            earliest + self.pairs[earliest..latest].partition_point(|pair| usize::from(pair.0) < uid)
+        };
+        Self {
+            pairs: &self.pairs[position(uids.start)..position(uids.end)],
+            offset: uids.start as u16,
+            ..self
+        }
+    }
+
+    /// Loads the entries into the cache by reading one entry of each cache line. The processor can overlap these reads,
+    /// because there is no other work between them.
+    pub(super) fn prefetch(self) {
+        std::hint::black_box(self.pairs.iter().step_by(16).fold(0, |bits, pair| bits ^ pair.0));
+    }
+
+    /// The columns with their values.
+    pub(super) fn iter(self) -> impl Iterator<Item = (u16, T)> {
+        self.pairs.iter().map(move |&(uid, value)| (uid.wrapping_sub(self.offset), value))
+    }
+
+    /// The columns from the first entry to the last. `None` if there is no entry, or if the UIDs do not ascend.
+    fn span(self) -> Option<Range<usize>> {
+        let column = |pair: &(u16, T)| usize::from(pair.0 - self.offset);
+        let (first, last) = self.pairs.first().zip(self.pairs.last()).filter(|_| self.is_ascending)?;
+        Some(column(first)..column(last) + 1)
+    }
 }
 
 /// Stands in place of the UID at a position of a dense row that has no entry. The value at this position is 0.
@@ -131,34 +194,37 @@ pub(super) struct SparseRow {
 
 impl SparseRow {
     /// A row of these entries. `scale` converts their values.
-    pub(super) fn new<T: Copy>(entries: &[(u16, T)], scale: impl Fn(T) -> I32F32) -> Self {
+    pub(super) fn new<T: Copy>(entries: Entries<'_, T>, scale: impl Fn(T) -> I32F32) -> Self {
         let mut row = Self::default();
-        row.load(entries, 0, scale);
+        row.load(entries, scale);
         row
     }
 
-    /// Replaces the entries, and reuses the memory of the old ones. The UID `offset` becomes column 0.
-    pub(super) fn load<T: Copy>(&mut self, entries: &[(u16, T)], offset: u16, scale: impl Fn(T) -> I32F32) {
-        let [first, last] =
-            [entries.first(), entries.last()].map(|entry| entry.map_or(offset, |entry| entry.0));
-        let width = usize::from(last.saturating_sub(first)) + 1;
-        let is_dense = width <= MAX_POSITIONS_PER_ENTRY * entries.len() && is_ascending(entries);
-        let length = if is_dense { width } else { entries.len() };
+    /// Replaces the entries, and reuses the memory of the old ones.
+    pub(super) fn load<T: Copy>(&mut self, entries: Entries<'_, T>, scale: impl Fn(T) -> I32F32) {
+        let Entries { pairs, offset, .. } = entries;
+        let dense = entries.span().filter(|span| span.len() <= MAX_POSITIONS_PER_ENTRY * pairs.len());
         let Self { uids, values, start } = self;
-        *start = is_dense.then(|| usize::from(first - offset));
+        let length = dense.as_ref().map_or(pairs.len(), Range::len);
+        *start = dense.map(|span| span.start);
         uids.resize(length, GAP);
         values.resize(length, I32F32::ZERO);
-        if length == entries.len() {
-            zip(uids, entries, move |uid, entry| *uid = entry.0.wrapping_sub(offset));
-            zip(values, entries, move |value, entry| *value = scale(entry.1));
-        } else {
+        if let Some(start) = start.filter(|_| length > pairs.len()) {
             uids.fill(GAP);
             values.fill(I32F32::ZERO);
-            for &(uid, value) in entries {
-                let position = usize::from(uid - first);
-                (uids[position], values[position]) = (uid - offset, scale(value));
+            for (uid, value) in entries.iter() {
+                let position = usize::from(uid) - start;
+                (uids[position], values[position]) = (uid, scale(value));
             }
+        } else {
+            zip(uids, pairs, move |uid, pair| *uid = pair.0.wrapping_sub(offset));
+            zip(values, pairs, move |value, pair| *value = scale(pair.1));
         }
+    }
+
+    /// The columns of a dense row.
+    fn span(&self) -> Option<Range<usize>> {
+        self.start.map(|start| start..start + self.uids.len())
     }
 
     pub(super) fn is_dense(&self) -> bool {
@@ -182,12 +248,14 @@ impl SparseRow {
         }
     }
 
-    /// Replaces every value by what `rule` returns for it.
-    pub(super) fn map(&mut self, rule: impl Fn(I32F32) -> I32F32) {
-        zip(&mut self.values, &self.uids, move |value, _| *value = rule(*value));
+    /// Moves the values into `taken` without copying them. The row keeps its UIDs, and the caller must overwrite its
+    /// values next.
+    pub(super) fn take_values(&mut self, taken: &mut Vec<I32F32>) {
+        taken.resize(self.values.len(), I32F32::ZERO);
+        std::mem::swap(&mut self.values, taken);
     }
 
-    /// Replaces every value by what `rule` returns for it and for the element of its column.
+    /// Replaces each value by `rule(value, columns[uid])`.
     pub(super) fn update<T>(&mut self, columns: &[T], rule: impl Fn(I32F32, &T) -> I32F32) {
         if let Some(start) = self.start {
             return zip(&mut self.values, &columns[start..], move |value, column| {
@@ -199,7 +267,7 @@ impl SparseRow {
         }
     }
 
-    /// Lets `rule` add every value to the element of its column.
+    /// Calls `rule(&mut columns[uid], value)` for each entry.
     pub(super) fn add_to<T>(&self, columns: &mut [T], mut rule: impl FnMut(&mut T, I32F32)) {
         if let Some(start) = self.start {
             return zip(&mut columns[start..], &self.values, move |column, &value| rule(column, value));
@@ -209,7 +277,23 @@ impl SparseRow {
         }
     }
 
-    /// The sum of what `rule` returns for every value and the element of its column.
+    /// Adds `rule(value, columns[uid])` to `sums[uid]` for each entry.
+    pub(super) fn add_to_sums(
+        &self,
+        sums: &mut [I32F32],
+        columns: &[I32F32],
+        rule: impl Fn(I32F32, I32F32) -> I32F32,
+    ) {
+        let add = move |sum, value, column| plus(sum, rule(value, column));
+        if let Some(start) = self.start {
+            return zip3(&mut sums[start..], &self.values, &columns[start..], add);
+        }
+        for (&value, j) in self.values.iter().zip(self.uids.iter().copied().map(usize::from)) {
+            sums[j] = add(sums[j], value, columns[j]);
+        }
+    }
+
+    /// The sum of `rule(value, columns[uid])` over all entries.
     fn sum(&self, columns: &[I32F32], rule: impl Fn(I32F32, I32F32) -> I32F32) -> I32F32 {
         let add = move |sum, &value: &I32F32, &column: &I32F32| plus(sum, rule(value, column));
         if let Some(start) = self.start {
@@ -247,29 +331,31 @@ impl SparseRow {
 
     /// Sorts the entries, and adds an entry with the value 0 for each UID of `stored` that this row lacks. It may add
     /// such entries for other UIDs too.
-    pub(super) fn include(&mut self, stored: &[(u16, u16)]) {
-        if let Some(start) = self.start
-            && let (first, length) = (start as u16, self.uids.len() as u16)
-            && all(stored, move |entry| entry.0.wrapping_sub(first) < length)
-        {
-            self.uids.iter_mut().enumerate().for_each(|(k, uid)| *uid = first.wrapping_add(k as u16));
-        } else if !(self.has_uids_of(stored) && is_ascending(stored)) {
-            let mut entries = Vec::with_capacity(self.uids.len() + stored.len());
-            entries.extend(self.entries().chain(stored.iter().map(|&(uid, _)| (uid, I32F32::ZERO))));
+    pub(super) fn include(&mut self, stored: Entries<'_>) {
+        let covers = |own: &Range<usize>| {
+            stored.pairs.is_empty()
+                || stored.span().is_some_and(|span| own.start <= span.start && span.end <= own.end)
+        };
+        if let Some(own) = self.span().filter(covers) {
+            self.uids.iter_mut().enumerate().for_each(|(k, uid)| *uid = own.start.wrapping_add(k) as u16);
+        } else if !(stored.is_ascending && self.has_positions_of(stored)) {
+            let mut entries = Vec::with_capacity(self.uids.len() + stored.pairs.len());
+            entries.extend(self.entries().chain(stored.iter().map(|(uid, _)| (uid, I32F32::ZERO))));
             entries.sort_by_key(|&(uid, _)| uid);
             entries.dedup_by_key(|&mut (uid, _)| uid);
-            *self = Self::new(&entries, |value| value);
+            *self = Self::new(Entries::known(&entries, true), |value| value);
         }
     }
 
-    /// Replaces the values by those that `stored` has for the same UIDs, converted by `scale`; 0 where it has none.
-    pub(super) fn look_up(&mut self, stored: &[(u16, u16)], scale: impl Fn(u16) -> I32F32) {
-        if self.has_uids_of(stored) {
-            return zip(&mut self.values, stored, move |value, entry| *value = scale(entry.1));
+    /// Replaces each value by the value that `stored` has for the same UID, converted by `scale`. A UID that is missing
+    /// from `stored` gets the value 0.
+    pub(super) fn look_up(&mut self, stored: Entries<'_>, scale: impl Fn(u16) -> I32F32) {
+        if self.has_positions_of(stored) {
+            return zip(&mut self.values, stored.pairs, move |value, pair| *value = scale(pair.1));
         }
         let end = fold(&self.uids, &self.uids, 0, |end, uid, _| uid.wrapping_add(1).max(end));
-        let mut by_uid = vec![0; self.start.map_or(end.into(), |start| start + self.uids.len())];
-        for &(uid, value) in stored {
+        let mut by_uid = vec![0; self.span().map_or(end.into(), |span| span.end)];
+        for (uid, value) in stored.iter() {
             if let Some(slot) = by_uid.get_mut(usize::from(uid)) {
                 *slot = value;
             }
@@ -277,9 +363,16 @@ impl SparseRow {
         self.update(&by_uid, move |_, &value| scale(value));
     }
 
-    fn has_uids_of(&self, stored: &[(u16, u16)]) -> bool {
-        self.uids.len() == stored.len()
-            && fold(&self.uids, stored, true, |all, &uid, entry| all & (uid == entry.0))
+    /// Whether this row and `stored` have the same columns at the same positions.
+    fn has_positions_of(&self, stored: Entries<'_>) -> bool {
+        let is_same =
+            move |all, &uid: &u16, pair: &(u16, u16)| all & (uid == pair.0.wrapping_sub(stored.offset));
+        self.uids.len() == stored.pairs.len()
+            && if self.is_dense() {
+                self.span() == stored.span()
+            } else {
+                fold(&self.uids, stored.pairs, true, is_same)
+            }
     }
 }
 
@@ -290,7 +383,7 @@ pub struct Rows(pub(super) Vec<SparseRow>);
 impl Rows {
     /// Appends a row of UIDs and their values.
     pub fn push(&mut self, entries: impl IntoIterator<Item = (u16, I32F32)>) {
-        self.0.push(SparseRow::new(&Vec::from_iter(entries), |value| value));
+        self.0.push(SparseRow::new(Entries::new(&Vec::from_iter(entries)), |value| value));
     }
 
     /// The number of rows.

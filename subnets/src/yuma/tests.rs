@@ -9,7 +9,7 @@ use proptest::{
 
 use super::*;
 use crate::yuma::{
-    matrix::{Divisor, product},
+    matrix::{Divisor, Entries, product},
     stake::is_active,
 };
 
@@ -112,6 +112,19 @@ proptest! {
         let (scores, stakes): (Vec<_>, Vec<_>) = sorted.into_iter().unzip();
         let at = (0..scores.len()).find(|&k| sum(&stakes[..=k]) > sum(&stakes).sub(kappa));
         prop_assert_eq!(consensus::consensus(&weights, &raw, 1, kappa), [scores[at.unwrap_or(scores.len() - 1)]]);
+    }
+
+    #[test]
+    fn a_range_of_columns_has_the_entries_that_a_filter_finds(
+        is_set in vec(prop::bool::weighted(0.8), 0..40),
+        first in 0u16..20,
+        start in 0u16..70,
+        width in 0u16..70,
+    ) {
+        let row: Row = (first..).zip(is_set).filter(|&(_, is_set)| is_set).map(|(uid, _)| (uid, !uid)).collect();
+        let within = Entries::new(&row).within(&(start.into()..usize::from(start + width)));
+        let filtered = row.iter().filter(|(uid, _)| (start..start + width).contains(uid));
+        prop_assert!(within.iter().eq(filtered.map(|&(uid, value)| (uid - start, value))));
     }
 
     #[test]
