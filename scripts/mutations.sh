@@ -13,13 +13,14 @@ copy=${TMPDIR:-/tmp}/taonet-mutations
 only=${1:-}
 rules=consensus/src/tendermint/rules.rs
 replica=consensus/src/replica.rs
+wal=consensus/src/replica/wal.rs
 
 mutations() {
     cat <<LIST
-no log replay after a crash%consensus/src/replica.rs%log.into_iter().for_each(|entry| replica.handle(entry));%drop(log);
-log without timeouts%consensus/src/replica.rs%self.log(LogEntry::Timeout { round, step });%self.feed(crate::tendermint::Input::Timeout { round, step });
-nothing synced before it is sent%consensus/src/replica/agreement.rs%self.must_sync = true;%self.must_sync = false;
-a damaged log is read%consensus/src/store.rs%LogEntry::Vote(vote) => vote.height == height .*,%LogEntry::Vote(_) => true,
+no log replay after a crash%$wal%wal.into_iter().for_each(|entry| self.handle_wal_entry(entry));%drop(wal);
+log without timeouts%consensus/src/replica.rs%self.append_to_wal_and_handle(WalEntry::Timeout { round, step });%self.feed(crate::tendermint::Input::Timeout { round, step });
+nothing synced before it is sent%$wal%self.must_sync = true;%self.must_sync = false;
+a damaged log is read%consensus/src/store.rs%WalEntry::Vote(vote) => vote.height == height .*,%WalEntry::Vote(_) => true,
 wiped nodes vote at once%consensus/src/replica.rs%!chain.is_new() \&\& %
 ignore the lock (L23)%$rules%self.locked.is_none_or(|(_, locked)| locked == value);%true;
 never lock (L38)%$rules%self.locked = Some((self.round, value));%

@@ -3,9 +3,7 @@
 //! Such a node may have voted at the height in progress already. It must not vote there again, because it does not know
 //! what it signed.
 //!
-//! A node that still has its data knows its votes from its write-ahead log. A vote becomes durable in
-//! [`Replica::step`](crate::replica::Replica::step) (`replica.rs`), which syncs the log before it returns the vote for
-//! sending.
+//! A node that still has its data knows its votes from its write-ahead log (`replica/wal.rs`).
 //!
 //! Rules:
 //! 1. A node at block 0 with an empty log observes: it follows the chain and signs nothing.
@@ -18,7 +16,7 @@
 //! 4. A node whose key has never signed anything votes at once ([`Config::trust_empty`](crate::Config)). The operator
 //!    sets that option for a new node. The nodes of a new network start in the same way.
 //! 5. An authority that is a quorum by itself votes at once, because it cannot learn from the others what it signed.
-//! 6. The log records that the node observes ([`LogEntry::Observing`](crate::store::LogEntry)), so that the node still
+//! 6. The log records that the node observes ([`WalEntry::Observing`](crate::store::WalEntry)), so that the node still
 //!    observes after a restart.
 //!
 //! If a third or more of the authorities lose their data at once, the chain stops until an operator confirms that the

@@ -12,8 +12,9 @@
 //! that is too far behind to catch up by blocks gets a [`snapshot`] of the state, verified against a certified header.
 //!
 //! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled, and the log is durable
-//! before the node sends any signed message ([`store`]). A restarted node replays its log and repeats its messages. A
-//! node that lost its log does not know what it signed, and does not vote for a while ([`double_sign_guard`]).
+//! before the node sends any signed message (`replica/wal.rs`). A restarted node replays its log and repeats its
+//! messages. A node that lost its log does not know what it signed, and does not vote for a while
+//! ([`double_sign_guard`]).
 //!
 //! **Development networks.** Heights can wait for a command or for transactions. A node can mine blocks at full speed,
 //! and the clocks of the nodes then follow the timestamps of these blocks ([`control`]).
@@ -64,7 +65,7 @@ pub use replica::{
     control::{self, MiningError},
 };
 pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
-pub use store::{LogEntry, MemoryStore, Store};
+pub use store::{MemoryStore, Store, WalEntry};
 pub use tendermint::{Agreement, Step};
 pub use timing::{Control, Production, Time};
 

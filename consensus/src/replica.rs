@@ -3,9 +3,7 @@
 //! Rules:
 //! 1. [`Replica::step`] is deterministic: the same store and the same inputs at the same times give the same outputs.
 //!    Effects that take time are returned as data ([`Outgoing`]). A call to the [`Store`] is complete when it returns.
-//! 2. *Durable before sent.* Every input of the height in progress is appended to the write-ahead log before it is
-//!    handled. A step returns its outputs at its end, after syncing the store if it signed anything. Opening a store
-//!    replays the log; by rule 1 this restores the state from before the crash and repeats the same signatures.
+//! 2. *Durable before sent.* A step returns what it signed only after it has synced the write-ahead log (`wal.rs`).
 //! 3. Only [`Agreement`] decides. Synchronization passes the certificates of received blocks to the agreement, so all
 //!    blocks are committed by the same code.
 //! 4. A step executes at most one block, so that other inputs do not wait long. [`Timer::Work`] continues with the
@@ -17,6 +15,7 @@ pub mod control;
 mod messages;
 mod restore;
 mod sync;
+mod wal;
 
 use crate::{
     Error,
@@ -25,7 +24,7 @@ use crate::{
     mempool::Mempool,
     message::NodeId,
     peers::Peers,
-    store::{LogEntry, Store},
+    store::{Store, WalEntry},
     tendermint::{Agreement, Step},
     timing::{self, Control, Time},
 };
@@ -72,12 +71,9 @@ impl<S: Store> Replica<S> {
     /// were signed before a crash are signed and sent again.
     pub fn open(config: Config, store: S, now: Time, out: &mut Vec<Outgoing>) -> Result<Replica<S>, Error> {
         let chain = Chain::open(config.network, store)?;
-        let (log, height) = (chain.store.log(), chain.next_height());
-        if let Some(record) = log.iter().position(|entry| !entry.belongs_to(height, &config.network)) {
-            return Err(Error::Log { height, record });
-        }
-        let observed = |entry: &LogEntry| matches!(entry, LogEntry::Observing | LogEntry::Joined);
-        let may_vote = !chain.is_new() && !log.iter().any(observed);
+        let wal = chain.read_checked_wal()?;
+        let observed = |entry: &WalEntry| matches!(entry, WalEntry::Observing | WalEntry::Joined);
+        let may_vote = !chain.is_new() && !wal.iter().any(observed);
         let guard = if may_vote { DoubleSignGuard::MayVote } else { DoubleSignGuard::Observing };
         let (me, control) = (config.key.account(), chain.store.control());
         let now = control.clock(now);
@@ -104,7 +100,7 @@ impl<S: Store> Replica<S> {
         };
         replica.follow_chain_clock();
         replica.current.entered = replica.now;
-        log.into_iter().for_each(|entry| replica.handle(entry));
+        replica.replay_wal(wal);
         replica.resume(out);
         Ok(replica)
     }
@@ -117,13 +113,13 @@ impl<S: Store> Replica<S> {
             return out.push(Outgoing::Halted { height, reason: BlockError::NotTrusted });
         }
         if self.config.trust_empty && !self.guard.is_open() {
-            self.log(LogEntry::Joined);
+            self.append_to_wal_and_handle(WalEntry::Joined);
         }
         self.update_guard();
         self.await_start();
         self.settle();
         self.heartbeat();
-        self.release(out);
+        self.sync_wal_and_release(out);
     }
 
     /// Handles one input at the time `now` and adds all resulting actions to `out`.
@@ -142,7 +138,7 @@ impl<S: Store> Replica<S> {
             Incoming::Produce(production) => self.set_production(production),
         }
         self.settle();
-        self.release(out);
+        self.sync_wal_and_release(out);
     }
 
     fn wake(&mut self, timer: Timer) {
@@ -158,7 +154,7 @@ impl<S: Store> Replica<S> {
                 }
             }
             Timer::Timeout { height, round, step } if height == self.height() => {
-                self.log(LogEntry::Timeout { round, step });
+                self.append_to_wal_and_handle(WalEntry::Timeout { round, step });
             }
             Timer::Heartbeat => self.heartbeat(),
             Timer::Response { peer } => self.answer_postponed(peer),
@@ -195,14 +191,6 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Syncs the store if necessary, and only then hands the outputs of this step to the caller (rule 2).
-    fn release(&mut self, out: &mut Vec<Outgoing>) {
-        if std::mem::take(&mut self.must_sync) {
-            self.chain.store.sync();
-        }
-        out.append(&mut self.outgoing);
-    }
-
     fn wake_at(&mut self, at: Time, timer: Timer) {
         self.outgoing.push(Outgoing::WakeAt { at: self.control.wall(at), timer });
     }
@@ -224,7 +212,7 @@ impl<S: Store> Replica<S> {
         let is_waiting = self.current.is_due && self.current.agreement.step() == Step::Waiting;
         if is_waiting && self.may_start() && (!self.chain.is_new() || self.has_quorum_online()) {
             self.update_guard();
-            self.log(LogEntry::Start);
+            self.append_to_wal_and_handle(WalEntry::Start);
         }
     }
 
@@ -239,7 +227,7 @@ impl<S: Store> Replica<S> {
     fn update_guard(&mut self) {
         let guard = self.guard_after(&self.chain.head);
         if guard.is_open() && !self.guard.is_open() {
-            self.log(LogEntry::Joined);
+            self.append_to_wal_and_handle(WalEntry::Joined);
         } else {
             self.guard = guard;
         }

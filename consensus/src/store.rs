@@ -4,18 +4,15 @@
 //! 1. Every method is synchronous: later calls see its effect. Only a snapshot may be taken in the background. A
 //!    store that fails ends the process.
 //! 2. Inputs of the height in progress are appended to the write-ahead log before they are handled, and the log is
-//!    synced before the node sends any signed message. A vote becomes durable in
-//!    [`Replica::step`](crate::replica::Replica::step) (`replica.rs`), which calls [`Store::sync`] before it returns
-//!    the vote for sending. After a crash, replaying the log restores the state of the agreement, so that the node
-//!    signs exactly the same messages again.
+//!    synced before the node sends any signed message. `replica/wal.rs` does both, and replays the log after a crash.
 //! 3. A commit is atomic: state, block, head and the new log change together.
 //! 4. Every change of authorities is kept forever ([`AuthoritySetChange`]), because new nodes follow these changes from
 //!    the genesis to verify a snapshot.
 //! 5. Besides the state, a store holds at most one snapshot, which the node either serves or receives
 //!    ([`crate::snapshot`]).
-//! 6. A crash or a power failure may lose operations since the last [`Store::sync`]. If an operation is lost, so are
-//!    all later ones.
-//! 7. A log with a damaged entry is rejected ([`LogEntry::belongs_to`]): a node that does not know what it signed must
+//! 6. A crash or a power failure may lose operations since the last [`Store::sync_wal`]. If an operation is lost, so
+//!    are all later ones.
+//! 7. A log with a damaged entry is rejected ([`WalEntry::belongs_to`]): a node that does not know what it signed must
 //!    not vote.
 
 use crate::{
@@ -36,7 +33,7 @@ use taonet_chain::{
 /// An entry of the write-ahead log: an input of the height in progress.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[allow(missing_docs)]
-pub enum LogEntry {
+pub enum WalEntry {
     /// This node does not know what it signed before, and does not vote at this height (see
     /// [`crate::double_sign_guard`]).
     Observing,
@@ -54,17 +51,17 @@ pub enum LogEntry {
     Timeout { round: u32, step: Step },
 }
 
-impl LogEntry {
+impl WalEntry {
     /// Whether this can be an entry of `height` on `network`: it is about that height, and its signatures are valid.
     /// Otherwise the log is damaged.
     pub fn belongs_to(&self, height: u64, network: &Network) -> bool {
         match self {
-            LogEntry::Observing | LogEntry::Joined | LogEntry::Start | LogEntry::Timeout { .. } => true,
-            LogEntry::Value { block, .. } => block.header.height == height,
-            LogEntry::Proposal { proposal, block, .. } => {
+            WalEntry::Observing | WalEntry::Joined | WalEntry::Start | WalEntry::Timeout { .. } => true,
+            WalEntry::Value { block, .. } => block.header.height == height,
+            WalEntry::Proposal { proposal, block, .. } => {
                 proposal.height == height && proposal.value == block.id() && proposal.verify(network)
             }
-            LogEntry::Vote(vote) => vote.height == height && vote.verify(network),
+            WalEntry::Vote(vote) => vote.height == height && vote.verify(network),
         }
     }
 }
@@ -83,10 +80,10 @@ pub trait Store: StateRead {
     }
 
     /// The log, oldest entry first.
-    fn log(&self) -> Vec<LogEntry>;
+    fn read_wal(&self) -> Vec<WalEntry>;
 
     /// Appends to the log.
-    fn append(&mut self, record: &LogEntry);
+    fn append_to_wal(&mut self, record: &WalEntry);
 
     /// The developer's settings for block production and the clock; the default if none were stored.
     fn control(&self) -> Control;
@@ -94,12 +91,12 @@ pub trait Store: StateRead {
     /// Keeps the developer's settings.
     fn keep_control(&mut self, control: &Control);
 
-    /// Makes everything durable.
-    fn sync(&mut self);
+    /// Makes the log durable, and with it all other writes so far.
+    fn sync_wal(&mut self);
 
     /// Adds a decided block with its outcome, and replaces the log by `log`. The head becomes
     /// [`taonet_chain::next_head`].
-    fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[LogEntry]);
+    fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[WalEntry]);
 
     /// The changes that revert the block at a height, if they are still kept.
     fn undo(&self, height: u64) -> Option<Changes>;
@@ -138,7 +135,7 @@ pub trait Store: StateRead {
 
     /// Replaces the state by the complete snapshot, the head by its header, the authority changes by `set_changes`,
     /// and the log by `log`. All blocks are deleted. This is atomic and durable.
-    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]);
+    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[WalEntry]);
 }
 
 /// Whether new nodes need the header of this block. They do if the block changes the authorities, or if it is the first
@@ -161,7 +158,7 @@ pub const HISTORY: u64 = 1_000;
 pub struct MemoryStore {
     state: MemoryState,
     head: Head,
-    log: Vec<LogEntry>,
+    log: Vec<WalEntry>,
     control: Control,
     blocks: BTreeMap<u64, StoredBlock>,
     history: u64,
@@ -186,7 +183,7 @@ struct StoredBlock {
 enum Operation {
     Append,
     SetControl { before: Control },
-    Commit { log_before: Vec<LogEntry>, forgotten: Option<Box<StoredBlock>> },
+    Commit { log_before: Vec<WalEntry>, forgotten: Option<Box<StoredBlock>> },
 }
 
 impl MemoryStore {
@@ -263,11 +260,11 @@ impl Store for MemoryStore {
         self.blocks.get(&height).map(|kept| kept.block.clone())
     }
 
-    fn log(&self) -> Vec<LogEntry> {
+    fn read_wal(&self) -> Vec<WalEntry> {
         self.log.clone()
     }
 
-    fn append(&mut self, record: &LogEntry) {
+    fn append_to_wal(&mut self, record: &WalEntry) {
         self.log.push(record.clone());
         self.unsynced.push_back(Operation::Append);
     }
@@ -281,11 +278,11 @@ impl Store for MemoryStore {
         self.unsynced.push_back(Operation::SetControl { before });
     }
 
-    fn sync(&mut self) {
+    fn sync_wal(&mut self) {
         self.unsynced.clear();
     }
 
-    fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[LogEntry]) {
+    fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[WalEntry]) {
         let undo = self.state.undo_of(&outcome.changes);
         self.state.apply(&outcome.changes);
         let head_before = std::mem::replace(&mut self.head, next_head(&block.block, outcome));
@@ -347,7 +344,7 @@ impl Store for MemoryStore {
         }
     }
 
-    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]) {
+    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[WalEntry]) {
         let Some((manifest, chunks)) = &self.snapshot else { return };
         let entries = chunks.values().flatten().cloned();
         self.state = MemoryState::default();
@@ -379,7 +376,7 @@ mod tests {
         (Network { genesis: genesis.hash(), branch: 0 }, MemoryStore::new(head, &changes, history))
     }
 
-    fn grow(network: &Network, store: &mut MemoryStore, log: &[LogEntry]) {
+    fn grow(network: &Network, store: &mut MemoryStore, log: &[WalEntry]) {
         let head = store.head();
         let proposer = head.authorities.iter().next().expect("there are authorities").id;
         let beacon = round_secret(&network.genesis, head.height + 1);
@@ -393,16 +390,16 @@ mod tests {
 
     #[test]
     fn what_was_not_synced_is_lost_from_the_end_backwards() {
-        let timeout = |round| LogEntry::Timeout { round, step: Step::Propose };
+        let timeout = |round| WalEntry::Timeout { round, step: Step::Propose };
         let (network, mut store) = store(2);
         grow(&network, &mut store, &[]);
         grow(&network, &mut store, &[]);
-        store.append(&timeout(0));
-        store.sync();
-        let synced = (store.head(), store.log(), Tree::of(&store).root());
-        store.append(&timeout(1));
-        grow(&network, &mut store, &[LogEntry::Observing]);
-        store.append(&timeout(2));
+        store.append_to_wal(&timeout(0));
+        store.sync_wal();
+        let synced = (store.head(), store.read_wal(), Tree::of(&store).root());
+        store.append_to_wal(&timeout(1));
+        grow(&network, &mut store, &[WalEntry::Observing]);
+        store.append_to_wal(&timeout(2));
         assert!(store.block(1).is_none(), "the oldest of three is forgotten");
         assert_eq!(store.at_risk(), 3);
         for survive in (0..=3).rev() {
@@ -411,13 +408,13 @@ mod tests {
             let root = Tree::of(&crashed).root();
             assert_eq!(root, crashed.head().state_root, "{survive} survive: state and tip agree");
             match survive {
-                0 => assert_eq!((crashed.head(), crashed.log(), root), synced.clone()),
+                0 => assert_eq!((crashed.head(), crashed.read_wal(), root), synced.clone()),
                 1 => assert_eq!(
-                    (crashed.head(), crashed.log()),
+                    (crashed.head(), crashed.read_wal()),
                     (synced.0.clone(), vec![timeout(0), timeout(1)])
                 ),
-                2 => assert_eq!((crashed.head().height, crashed.log()), (3, vec![LogEntry::Observing])),
-                _ => assert_eq!((crashed.head().height, crashed.log().len()), (3, 2)),
+                2 => assert_eq!((crashed.head().height, crashed.read_wal()), (3, vec![WalEntry::Observing])),
+                _ => assert_eq!((crashed.head().height, crashed.read_wal().len()), (3, 2)),
             }
             assert_eq!(crashed.block(1).is_some(), survive < 2, "{survive} survive");
         }

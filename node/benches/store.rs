@@ -64,7 +64,7 @@ impl Disk {
         let certificate =
             Certificate { height: block.header.height, round: 0, value, signatures: Vec::new() };
         self.store.commit(&CommittedBlock { block, certificate }, &outcome, &[]);
-        self.store.sync();
+        self.store.sync_wal();
         self.tree.apply(outcome.delta);
     }
 

@@ -1,11 +1,11 @@
-//! The height in progress: logs its inputs, carries out what [`Agreement`] requests, and commits the decided block.
+//! The height in progress: carries out what [`Agreement`] requests, and commits the decided block.
 
 use super::{Chain, Replica};
 use crate::{
     double_sign_guard::DoubleSignGuard,
     interface::{Committed, Outgoing, Timer},
     message::{Message, ProposedBlock},
-    store::{LogEntry, Store},
+    store::{Store, WalEntry},
     tendermint::{Agreement, Input, Output, Step, Validity},
     timing::{self, Time},
 };
@@ -82,39 +82,7 @@ pub(super) struct Candidate {
 }
 
 impl<S: Store> Replica<S> {
-    /// Appends an input of the height in progress to the log, then handles it.
-    pub(super) fn log(&mut self, entry: LogEntry) {
-        self.chain.store.append(&entry);
-        self.handle(entry);
-    }
-
-    /// Handles a log entry, for the first time or again after a crash.
-    pub(super) fn handle(&mut self, entry: LogEntry) {
-        match entry {
-            LogEntry::Observing => {}
-            LogEntry::Joined => {
-                // This entry must be durable. It may be all that lets the node vote after a restart, when
-                // `Config::trust_empty` may no longer be set.
-                self.must_sync = true;
-                self.guard = DoubleSignGuard::MayVote;
-                self.current.agreement.join(self.me);
-            }
-            LogEntry::Start => self.feed(Input::Start),
-            LogEntry::Value { round, block } => {
-                let value = self.keep_block(block);
-                self.current.to_build = None;
-                self.feed(Input::Value { round, value });
-            }
-            LogEntry::Proposal { proposal, block, validity } => {
-                self.keep_block(block);
-                self.feed(Input::Proposal(proposal, validity));
-            }
-            LogEntry::Vote(vote) => self.feed(Input::Vote(vote)),
-            LogEntry::Timeout { round, step } => self.feed(Input::Timeout { round, step }),
-        }
-    }
-
-    fn keep_block(&mut self, block: Block) -> BlockId {
+    pub(super) fn keep_block(&mut self, block: Block) -> BlockId {
         let id = block.id();
         self.current.blocks.entry(id).or_insert(Candidate { block, result: None, checked: BTreeSet::new() });
         id
@@ -142,13 +110,13 @@ impl<S: Store> Replica<S> {
                 let (key, place) = (&self.config.key, (self.height(), round));
                 let proposal = Proposal::sign(key, &self.config.network, place, value, justification);
                 let proposed = ProposedBlock { proposal: proposal.clone(), block };
-                self.broadcast_signed(Message::Proposal(Box::new(proposed)));
+                self.broadcast_after_wal_sync(Message::Proposal(Box::new(proposed)));
                 return Some(Input::Proposal(proposal, Validity::Valid));
             }
             Output::Vote { round, kind, value } => {
                 let (key, place) = (&self.config.key, (self.height(), round, kind));
                 let vote = Vote::sign(key, &self.config.network, place, value);
-                self.broadcast_signed(Message::Vote(vote.clone()));
+                self.broadcast_after_wal_sync(Message::Vote(vote.clone()));
                 return Some(Input::Vote(vote));
             }
             Output::Schedule { round, step } => {
@@ -159,11 +127,6 @@ impl<S: Store> Replica<S> {
             Output::Equivocation(evidence) => self.add_evidence(*evidence),
         }
         None
-    }
-
-    fn broadcast_signed(&mut self, message: Message) {
-        self.must_sync = true;
-        self.outgoing.push(Outgoing::Broadcast(message));
     }
 
     /// Keeps evidence for our next block. The latest evidence against each authority is enough, because one punishment
@@ -194,7 +157,7 @@ impl<S: Store> Replica<S> {
         if (round, Step::Propose) == (agreement.round(), agreement.step()) {
             let stamp = timing::stamp(&self.config.timing, self.chain.head.timestamp_ms, self.now);
             let block = self.build_block(self.me, stamp);
-            self.log(LogEntry::Value { round, block });
+            self.append_to_wal_and_handle(WalEntry::Value { round, block });
         }
     }
 
@@ -295,9 +258,9 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns the double sign guard for the height after `head`, and the first entries of that height's log.
-    pub(super) fn next_guard(&self, head: &Head) -> (DoubleSignGuard, Vec<LogEntry>) {
+    pub(super) fn next_guard(&self, head: &Head) -> (DoubleSignGuard, Vec<WalEntry>) {
         let guard = self.guard_after(head);
-        (guard, if guard.is_open() { Vec::new() } else { vec![LogEntry::Observing] })
+        (guard, if guard.is_open() { Vec::new() } else { vec![WalEntry::Observing] })
     }
 
     /// Enters the height after `head`. `settled` is the block at the head; `None` if the head came with a snapshot.

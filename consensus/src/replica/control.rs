@@ -126,7 +126,7 @@ impl<S: Store> Replica<S> {
         self.feed(Input::Certified { round: 0, value });
         self.settle();
         self.mining = false;
-        self.release(out);
+        self.sync_wal_and_release(out);
         Ok(())
     }
 
@@ -137,7 +137,7 @@ impl<S: Store> Replica<S> {
         self.send_statuses();
         self.await_start();
         self.settle();
-        self.release(out);
+        self.sync_wal_and_release(out);
     }
 
     /// Checks whether blocks can be mined now.

@@ -13,7 +13,7 @@ use crate::{
     interface::{Acceptance, Misbehavior, Outgoing},
     mempool::MempoolError,
     message::{Message, NodeId, ProposedBlock},
-    store::{LogEntry, Store},
+    store::{Store, WalEntry},
     tendermint::has_consistent_polka,
     timing::{self, Time},
 };
@@ -101,7 +101,7 @@ impl<S: Store> Replica<S> {
         } else if !vote.verify(&self.config.network) {
             Acceptance::Reject(Misbehavior::Signature)
         } else {
-            self.log(LogEntry::Vote(vote));
+            self.append_to_wal_and_handle(WalEntry::Vote(vote));
             Acceptance::Accept
         }
     }
@@ -126,7 +126,7 @@ impl<S: Store> Replica<S> {
         let votes: Vec<Vote> = same_round.cloned().collect();
         let power = self.current.agreement.power_of(votes.iter().map(|vote| &vote.voter));
         if self.current.agreement.authorities().is_blocking(power) {
-            votes.into_iter().for_each(|vote| self.log(LogEntry::Vote(vote)));
+            votes.into_iter().for_each(|vote| self.append_to_wal_and_handle(WalEntry::Vote(vote)));
         }
         Acceptance::Ignore
     }
@@ -209,7 +209,7 @@ impl<S: Store> Replica<S> {
         let proposals =
             proposals.into_iter().filter(|((round, id), _)| agreement.proposer(*round) == Some(*id));
         self.current.early_proposals = proposals.map(|(_, proposed)| proposed).collect();
-        votes.into_values().for_each(|vote| self.log(LogEntry::Vote(vote)));
+        votes.into_values().for_each(|vote| self.append_to_wal_and_handle(WalEntry::Vote(vote)));
     }
 
     /// Executes the block of a proposal whose signatures were verified, and logs the proposal.
@@ -219,7 +219,7 @@ impl<S: Store> Replica<S> {
             return Acceptance::Ignore;
         }
         let validity = self.check_block(&proposal, block.clone());
-        self.log(LogEntry::Proposal { proposal, block, validity });
+        self.append_to_wal_and_handle(WalEntry::Proposal { proposal, block, validity });
         Acceptance::Accept
     }
 

@@ -27,7 +27,7 @@ use std::{
     sync::Arc,
 };
 use taonet_chain::{Head, Transaction};
-use taonet_consensus::{Control, LogEntry, Production, Time};
+use taonet_consensus::{Control, Production, Time, WalEntry};
 
 /// The maximum number of checkpoints of one node; each may be as large as the database.
 pub(crate) const MAX_CHECKPOINTS: usize = 64;
@@ -150,13 +150,13 @@ fn begin_branch(database: &Database, revert: &Revert) -> Result<(), StoreError> 
     batch.put_cf(column, meta::BRANCH, encode(&revert.branch));
     batch.put_cf(column, meta::CONTROL, encode(&control));
     let log = database.column(Column::Log)?;
-    for sequence in 0..database.entries::<LogEntry>(Column::Log)?.len() as u64 {
+    for sequence in 0..database.entries::<WalEntry>(Column::Log)?.len() as u64 {
         batch.delete_cf(log, sequence.to_be_bytes());
     }
     // Without this record a node at block 0 would assume that it has lost its log.
-    batch.put_cf(log, 0u64.to_be_bytes(), encode(&LogEntry::Joined));
+    batch.put_cf(log, 0u64.to_be_bytes(), encode(&WalEntry::Joined));
     database.write(batch)?;
-    database.sync()
+    database.fsync_wal()
 }
 
 /// Copies a database. RocksDB's `.sst` files never change, so they are hard-linked instead of copied.

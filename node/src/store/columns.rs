@@ -218,8 +218,9 @@ impl Database {
         Err(StoreError::NoSpace { dir: dir.clone(), free_mib, needed_mib })
     }
 
-    /// Everything written so far survives a loss of power once this returns.
-    pub(super) fn sync(&self) -> Result<(), StoreError> {
+    /// Syncs RocksDB's own write-ahead log to the disk. Every write passes through that file, so the replica's WAL and
+    /// everything else written so far survive a loss of power once this returns.
+    pub(super) fn fsync_wal(&self) -> Result<(), StoreError> {
         self.db.flush_wal(true).map_err(|error| self.failed(&error))
     }
 

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. One batch writes the state, the block, its results, the index, the undo record and the head, **and replaces the
 //!    log of the finished height**. So all of these always agree, and a restart needs no repair.
-//! 2. Written data survives a crash of the process immediately, and a power failure after the next `sync`. The replica
-//!    syncs after each block that it decides, and once for many blocks when it catches up.
+//! 2. Written data survives a crash of the process immediately, and a power failure after the next `sync_wal`. The
+//!    replica syncs after each block that it decides, and once for many blocks when it catches up.
 //! 3. The disk must have free space when a node starts and before each commit ([`RocksStore::keep_free`]). If space is
 //!    short, the store fails before it writes. So its log stays intact, and the node can continue later.
 //! 4. A store that fails is not used again: [`fatal`] unwinds to the start of the driver's thread, which stops the
@@ -48,7 +48,7 @@ use taonet_chain::{
     state::{Changes, MemoryState, StateRead, chunks::Entry as StateEntry},
 };
 use taonet_consensus::{
-    Chunk, Control, LogEntry, Snapshot, SnapshotManifest, Store, store::changes_authorities,
+    Chunk, Control, Snapshot, SnapshotManifest, Store, WalEntry, store::changes_authorities,
 };
 
 /// Undo records kept by default: those of four minutes with 250 ms blocks, or of three hours with 12 s blocks.
@@ -117,7 +117,7 @@ impl RocksStore {
         let database = open::open(dir, genesis)?;
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
-        let next = database.entries::<LogEntry>(Column::Log)?.len() as u64;
+        let next = database.entries::<WalEntry>(Column::Log)?.len() as u64;
         let (database, free_mib) = (Arc::new(database), DEFAULT_FREE_MIB);
         Ok(RocksStore {
             database,
@@ -182,7 +182,7 @@ impl RocksStore {
         &mut self,
         committed: &CommittedBlock,
         outcome: &Outcome,
-        log: &[LogEntry],
+        log: &[WalEntry],
     ) -> Result<(), StoreError> {
         let head = next_head(&committed.block, outcome);
         // This list is sorted by key, so it has the same encoding as the map `Changes`.
@@ -195,7 +195,7 @@ impl RocksStore {
         self.put_block(batch, committed, outcome)?;
         batch.put_cf(self.database.column(Column::Heights)?, head.id.0, encode(&head.height));
         batch.put_cf(self.database.column(Column::Undo)?, head.height.to_be_bytes(), encode(&undo));
-        self.replace_log(batch, log)?;
+        self.replace_wal(batch, log)?;
         for (key, value) in &outcome.changes {
             self.cache.set(key, value.as_ref());
             match group.state.get_mut(key) {
@@ -230,7 +230,7 @@ impl RocksStore {
     }
 
     /// Replaces the log of the finished height.
-    fn replace_log(&self, batch: &mut WriteBatch, log: &[LogEntry]) -> Result<(), StoreError> {
+    fn replace_wal(&self, batch: &mut WriteBatch, log: &[WalEntry]) -> Result<(), StoreError> {
         let column = self.database.column(Column::Log)?;
         for sequence in 0..self.next {
             batch.delete_cf(column, sequence.to_be_bytes());
@@ -368,11 +368,11 @@ impl Store for RocksStore {
         blocks.map_while(|(next, height)| (next.block.header.height == height).then_some(next))
     }
 
-    fn log(&self) -> Vec<LogEntry> {
+    fn read_wal(&self) -> Vec<WalEntry> {
         self.flushed().entries(Column::Log).unwrap_or_else(|error| fatal(error))
     }
 
-    fn append(&mut self, record: &LogEntry) {
+    fn append_to_wal(&mut self, record: &WalEntry) {
         let key = self.next.to_be_bytes();
         self.flushed().put(Column::Log, &key, record).unwrap_or_else(|error| fatal(error));
         self.next += 1;
@@ -392,11 +392,11 @@ impl Store for RocksStore {
         }
     }
 
-    fn sync(&mut self) {
-        self.flushed().sync().unwrap_or_else(|error| fatal(error));
+    fn sync_wal(&mut self) {
+        self.flushed().fsync_wal().unwrap_or_else(|error| fatal(error));
     }
 
-    fn commit(&mut self, committed: &CommittedBlock, outcome: &Outcome, log: &[LogEntry]) {
+    fn commit(&mut self, committed: &CommittedBlock, outcome: &Outcome, log: &[WalEntry]) {
         self.try_commit(committed, outcome, log).unwrap_or_else(|error| fatal(error));
     }
 
@@ -468,7 +468,7 @@ impl Store for RocksStore {
         self.try_put_chunk(chunk).unwrap_or_else(|error| fatal(error));
     }
 
-    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]) {
+    fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[WalEntry]) {
         self.copy = None;
         self.snapshot.take();
         self.flush();

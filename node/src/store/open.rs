@@ -120,7 +120,7 @@ fn write_block_zero(
     batch.put_cf(column, meta::GENESIS, encode(&genesis));
     batch.put_cf(column, meta::HEAD, encode(head));
     database.write(batch)?;
-    database.sync()
+    database.fsync_wal()
 }
 
 fn check_identity(database: &Database, expected: &Hash) -> Result<(), StoreError> {

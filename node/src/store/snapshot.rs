@@ -34,7 +34,7 @@ use taonet_chain::{
         chunks::{Entry as StateEntry, chunk_of},
     },
 };
-use taonet_consensus::{Chunk, LogEntry, Snapshot, SnapshotManifest};
+use taonet_consensus::{Chunk, Snapshot, SnapshotManifest, WalEntry};
 
 /// Greater than all keys of any column.
 const END: [u8; 64] = [u8::MAX; 64];
@@ -102,7 +102,7 @@ impl RocksStore {
     pub(super) fn try_install(
         &self,
         set_changes: &[AuthoritySetChange],
-        log: &[LogEntry],
+        log: &[WalEntry],
     ) -> Result<Option<Head>, StoreError> {
         let Some(manifest) = self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)? else {
             return Ok(None);
@@ -128,9 +128,9 @@ impl RocksStore {
         }
         batch.put_cf(self.database.column(Column::Heights)?, head.id.0, encode(&head.height));
         batch.put_cf(self.database.column(Column::Meta)?, meta::HEAD, encode(&head));
-        self.replace_log(&mut batch, log)?;
+        self.replace_wal(&mut batch, log)?;
         self.database.write(batch)?;
-        self.database.sync()?;
+        self.database.fsync_wal()?;
         Ok(Some(head))
     }
 }

@@ -45,7 +45,7 @@ impl Fixture {
     }
 
     /// Commits a block with a transfer to the store and to the chain in memory.
-    fn commit(&mut self, store: &mut RocksStore, log: &[LogEntry]) -> CommittedBlock {
+    fn commit(&mut self, store: &mut RocksStore, log: &[WalEntry]) -> CommittedBlock {
         let transfer = self.transfer();
         let (block, outcome) = self.chain.produce(vec![transfer]);
         let height = block.header.height;
@@ -78,12 +78,12 @@ fn what_is_committed_is_there_after_reopening() {
     let mut store = fixture.open();
     fixture.assert_same(&store);
     let blocks: Vec<CommittedBlock> =
-        (0..5).map(|_| fixture.commit(&mut store, &[LogEntry::Start])).collect();
+        (0..5).map(|_| fixture.commit(&mut store, &[WalEntry::Start])).collect();
     fixture.assert_same(&store);
     drop(store);
     let store = fixture.open();
     fixture.assert_same(&store);
-    assert_eq!(store.log(), [LogEntry::Start]);
+    assert_eq!(store.read_wal(), [WalEntry::Start]);
     for block in blocks {
         assert_eq!(store.block(block.block.header.height), Some(block));
     }
@@ -124,16 +124,18 @@ fn grouped_blocks_and_cached_tables_read_like_the_state_in_memory() {
 fn the_log_grows_and_is_replaced_by_a_commit() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();
-    [LogEntry::Observing, LogEntry::Joined, LogEntry::Start].iter().for_each(|record| store.append(record));
-    store.sync();
+    [WalEntry::Observing, WalEntry::Joined, WalEntry::Start]
+        .iter()
+        .for_each(|record| store.append_to_wal(record));
+    store.sync_wal();
     drop(store);
     let mut store = fixture.open();
-    store.append(&LogEntry::Joined);
-    assert_eq!(store.log(), [LogEntry::Observing, LogEntry::Joined, LogEntry::Start, LogEntry::Joined]);
-    fixture.commit(&mut store, &[LogEntry::Start]);
-    assert_eq!(store.log(), [LogEntry::Start]);
+    store.append_to_wal(&WalEntry::Joined);
+    assert_eq!(store.read_wal(), [WalEntry::Observing, WalEntry::Joined, WalEntry::Start, WalEntry::Joined]);
+    fixture.commit(&mut store, &[WalEntry::Start]);
+    assert_eq!(store.read_wal(), [WalEntry::Start]);
     fixture.commit(&mut store, &[]);
-    assert_eq!(store.log(), []);
+    assert_eq!(store.read_wal(), []);
 }
 
 #[test]
@@ -142,14 +144,14 @@ fn a_killed_process_loses_nothing() {
     let mut store = fixture.open();
     for _ in 0..3 {
         fixture.commit(&mut store, &[]);
-        store.append(&LogEntry::Start);
+        store.append_to_wal(&WalEntry::Start);
     }
     let killed = tempfile::tempdir().expect("a folder");
     copy(&fixture.database(), killed.path());
     let survived =
         RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).expect("a whole store");
     fixture.assert_same(&survived);
-    assert_eq!(survived.log(), [LogEntry::Start]);
+    assert_eq!(survived.read_wal(), [WalEntry::Start]);
 }
 
 #[test]
@@ -322,8 +324,8 @@ fn an_unfinished_creation_is_begun_again() {
 fn a_log_that_is_lost_after_a_kill_is_noticed() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();
-    fixture.commit(&mut store, &[LogEntry::Start]);
-    store.sync();
+    fixture.commit(&mut store, &[WalEntry::Start]);
+    store.sync_wal();
     let killed = tempfile::tempdir().expect("a folder");
     copy(&fixture.database(), killed.path());
     damage(killed.path(), ".log", |path| fs::remove_file(path).expect("removed"));
@@ -366,7 +368,7 @@ fn filled() -> Fixture {
     for _ in 0..2 {
         // Opening writes the records of the previous log into tables.
         let mut store = fixture.open();
-        (0..20).for_each(|_| drop(fixture.commit(&mut store, &[LogEntry::Start])));
+        (0..20).for_each(|_| drop(fixture.commit(&mut store, &[WalEntry::Start])));
     }
     fixture
 }
@@ -476,14 +478,14 @@ fn a_snapshot_taken_here_is_installed_there_and_the_chain_goes_on() {
     let chunks = chunks(&store, &manifest);
     assert!(chunks.iter().all(|chunk| manifest.has(chunk)), "each is what its hash says");
     let (dir, mut joined) = other();
-    joined.append(&LogEntry::Start);
+    joined.append_to_wal(&WalEntry::Start);
     joined.begin_snapshot(&manifest);
     chunks.iter().for_each(|chunk| joined.put_chunk(chunk));
-    joined.install(std::slice::from_ref(&manifest.change), &[LogEntry::Observing]);
+    joined.install(std::slice::from_ref(&manifest.change), &[WalEntry::Observing]);
     let mut joined = reopened(&dir, joined);
     assert_eq!(joined.head(), manifest.head());
     assert_eq!(Tree::of(&joined).root(), manifest.head().state_root);
-    assert_eq!((joined.block(4), joined.undo(4), joined.log()), (None, None, vec![LogEntry::Observing]));
+    assert_eq!((joined.block(4), joined.undo(4), joined.read_wal()), (None, None, vec![WalEntry::Observing]));
     assert_eq!(joined.authority_set_changes(0, 9), std::slice::from_ref(&manifest.change));
     // Executing the next two blocks gives the same head.
     let mut follow = MemoryChain::new(&genesis("store-test")).expect("a genesis");
@@ -600,11 +602,11 @@ fn a_process_killed_at_any_moment_leaves_whole_blocks() {
     for blocks in [1, 4, 2, 9, 1, 30, 6, 3] {
         let written = kill_after(blocks, folder.path());
         let store = open(&dir);
-        let (head, log) = (store.head(), store.log());
+        let (head, log) = (store.head(), store.read_wal());
         assert!(head.height >= written, "block {written} was written, the store is at {}", head.height);
         assert_eq!(Tree::of(&store).root(), head.state_root);
         grown(head.height).assert_same(&store);
-        let whole = [LogEntry::Start, LogEntry::Joined];
+        let whole = [WalEntry::Start, WalEntry::Joined];
         assert!(log == whole || log == whole[..1] && head.height > written, "{log:?} at {}", head.height);
     }
 }
@@ -636,10 +638,10 @@ fn commit_until_killed(dir: &Path) -> ! {
     let mut store = open(dir);
     let mut fixture = grown(store.head().height);
     loop {
-        let height = fixture.commit(&mut store, &[LogEntry::Start]).block.header.height;
-        store.append(&LogEntry::Joined);
+        let height = fixture.commit(&mut store, &[WalEntry::Start]).block.header.height;
+        store.append_to_wal(&WalEntry::Joined);
         if height.is_multiple_of(3) {
-            store.sync();
+            store.sync_wal();
         }
         println!("\nblock {height}");
     }
@@ -650,8 +652,8 @@ fn a_torn_end_of_the_log_loses_its_end_and_nothing_else() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();
     for _ in 0..6 {
-        fixture.commit(&mut store, &[LogEntry::Start]);
-        store.append(&LogEntry::Joined);
+        fixture.commit(&mut store, &[WalEntry::Start]);
+        store.append_to_wal(&WalEntry::Joined);
     }
     let length = wal(&fixture.database()).metadata().expect("it is there").len();
     let mut last = 6;
@@ -663,7 +665,7 @@ fn a_torn_end_of_the_log_loses_its_end_and_nothing_else() {
         let height = store.head().height;
         assert!(height <= last, "less of the log is left");
         grown(height).assert_same(&store);
-        assert!([LogEntry::Start, LogEntry::Joined].starts_with(&store.log()), "{:?}", store.log());
+        assert!([WalEntry::Start, WalEntry::Joined].starts_with(&store.read_wal()), "{:?}", store.read_wal());
         last = height;
     }
     assert_eq!(last, 0, "all blocks were in the log");
@@ -680,7 +682,7 @@ fn wal(dir: &Path) -> fs::File {
 fn a_full_disk_is_noticed_before_anything_is_committed() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();
-    fixture.commit(&mut store, &[LogEntry::Start]);
+    fixture.commit(&mut store, &[WalEntry::Start]);
     let error = store.keep_free(u64::MAX).expect_err("no disk is that large");
     assert!(matches!(error, StoreError::NoSpace { needed_mib: u64::MAX, .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
@@ -695,7 +697,7 @@ fn a_full_disk_is_noticed_before_anything_is_committed() {
     fixture.chain = before;
     let mut store = fixture.open();
     fixture.assert_same(&store);
-    assert_eq!(store.log(), [LogEntry::Start], "the log is intact");
+    assert_eq!(store.read_wal(), [WalEntry::Start], "the log is intact");
     fixture.commit(&mut store, &[]);
     fixture.assert_same(&store);
 }

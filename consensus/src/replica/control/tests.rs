@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     interface::{Config, Incoming, Timer},
     message::Message,
-    store::{LogEntry, MemoryStore},
+    store::{MemoryStore, WalEntry},
 };
 use std::collections::{BTreeMap, VecDeque};
 use taonet_chain::{
@@ -189,7 +189,7 @@ fn a_height_starts_when_another_node_has_started_it() {
     assert!(!solo.replica.may_start());
     let network = Network { genesis: solo.genesis.hash(), branch: 0 };
     let vote = Vote::sign(&key(&solo.keys[1]), &network, (1, 0, VoteKind::Prevote), None);
-    solo.replica.log(LogEntry::Vote(vote));
+    solo.replica.append_to_wal_and_handle(WalEntry::Vote(vote));
     assert!(solo.replica.may_start());
 }
 

@@ -283,7 +283,7 @@ fn an_answer_with_votes_of_many_rounds_is_refused_before_a_signature_is_checked(
 #[test]
 fn votes_far_ahead_are_logged_only_when_an_honest_authority_must_be_there() {
     let mut node = TestReplica::started(4, 0);
-    let logged = node.replica.chain.store.log().len();
+    let logged = node.replica.chain.store.read_wal().len();
     for round in 1_000..=1_200 {
         // One is verified per heartbeat.
         node.now += 1_000;
@@ -292,11 +292,11 @@ fn votes_far_ahead_are_logged_only_when_an_honest_authority_must_be_there() {
             assert_eq!(node.receive(1, Message::Vote(vote)), Acceptance::Ignore);
         }
     }
-    assert_eq!(node.replica.chain.store.log().len(), logged, "one authority alone leaves no trace");
+    assert_eq!(node.replica.chain.store.read_wal().len(), logged, "one authority alone leaves no trace");
     let second = node.vote(2, VoteKind::Precommit, 1_200, None);
     node.receive(2, Message::Vote(second));
     assert_eq!(node.replica.current.agreement.round(), 1_200);
-    assert_eq!(node.replica.chain.store.log().len(), logged + 2);
+    assert_eq!(node.replica.chain.store.read_wal().len(), logged + 2);
 }
 
 #[test]
@@ -385,7 +385,7 @@ fn a_replica_repeats_its_messages_after_a_crash_at_any_log_entry() {
         let again =
             Replica::open(node.replica.config.clone(), store.clone(), node.now, &mut out).expect("sound");
         assert_eq!(said(&out), *history);
-        assert_eq!(again.store().log(), store.log(), "replaying adds nothing to the log");
+        assert_eq!(again.store().read_wal(), store.read_wal(), "replaying adds nothing to the log");
     }
 }
 
@@ -413,22 +413,22 @@ fn a_damaged_log_is_not_opened() {
     let mut other = block.clone();
     other.header.height = 7;
     let damaged = [
-        ("a vote of another height", LogEntry::Vote(Vote { height: 9, ..vote.clone() })),
-        ("a vote whose bytes changed", LogEntry::Vote(Vote { value: None, ..vote })),
-        ("a block of another height", LogEntry::Value { round: 0, block: other.clone() }),
+        ("a vote of another height", WalEntry::Vote(Vote { height: 9, ..vote.clone() })),
+        ("a vote whose bytes changed", WalEntry::Vote(Vote { value: None, ..vote })),
+        ("a block of another height", WalEntry::Value { round: 0, block: other.clone() }),
         (
             "a proposal with another block",
-            LogEntry::Proposal { proposal: proposal.clone(), block: other, validity },
+            WalEntry::Proposal { proposal: proposal.clone(), block: other, validity },
         ),
         (
             "a proposal whose bytes changed",
-            LogEntry::Proposal { proposal: Proposal { round: 3, ..proposal }, block, validity },
+            WalEntry::Proposal { proposal: Proposal { round: 3, ..proposal }, block, validity },
         ),
     ];
-    let length = node.replica.chain.store.log().len();
+    let length = node.replica.chain.store.read_wal().len();
     for (name, record) in damaged {
         let mut store = node.replica.chain.store.clone();
-        store.append(&record);
+        store.append_to_wal(&record);
         let mut out = Vec::new();
         let error = Replica::open(node.replica.config.clone(), store, NOW, &mut out).err();
         assert_eq!(error, Some(Error::Log { height: 1, record: length }), "{name}");

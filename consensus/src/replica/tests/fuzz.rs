@@ -504,8 +504,8 @@ impl Attack {
         let replica = &self.node.replica;
         assert_eq!(violations(&replica.chain.store), Vec::new());
         // Each record of the log is a vote, proposal, block or timeout that counted.
-        let log = replica.chain.store.log();
-        let votes = log.iter().filter(|record| matches!(record, LogEntry::Vote(_))).count();
+        let log = replica.chain.store.read_wal();
+        let votes = log.iter().filter(|record| matches!(record, WalEntry::Vote(_))).count();
         let rounds = self.rounds.len() + (ROUNDS_BEHIND + 1 + ROUNDS_AHEAD) as usize;
         assert!(votes <= 4 * usize::from(AUTHORITIES) * rounds, "{votes} votes logged in {rounds} rounds");
         let again =
@@ -541,7 +541,7 @@ fn messages_and_records_decode_or_fail() {
     let mut records = BTreeSet::new();
     while attack.sent.len() < 64 || attack.height < 4 {
         attack.attack_once(random);
-        let log = attack.node.replica.chain.store.log();
+        let log = attack.node.replica.chain.store.read_wal();
         records.extend(log.iter().map(|record| borsh::to_vec(record).expect("a vector takes all")));
     }
     let records: Vec<Vec<u8>> = records.into_iter().collect();
@@ -552,7 +552,7 @@ fn messages_and_records_decode_or_fail() {
             assert_eq!(message.encode(), bytes, "{message:?}");
             decoded[0] += 1;
         }
-        decoded[1] += usize::from(one_form::<LogEntry>(&damaged(random, &records)).is_some());
+        decoded[1] += usize::from(one_form::<WalEntry>(&damaged(random, &records)).is_some());
     });
     assert!(decoded.iter().all(|count| *count > 0), "too much damage to reach anything: {decoded:?}");
 }
@@ -567,7 +567,7 @@ fn votes_for_rounds_that_never_come_take_no_room() {
             assert!(!matches!(node.receive(1, Message::Vote(vote)), Acceptance::Reject(_)), "round {round}");
         }
     }
-    let log = node.replica.chain.store.log();
+    let log = node.replica.chain.store.read_wal();
     assert!(log.len() <= 2 * (ROUNDS_AHEAD as usize + 1) + 4, "{} records", log.len());
     assert_eq!(node.replica.current.future_votes.len(), 1);
 }

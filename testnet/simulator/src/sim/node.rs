@@ -23,8 +23,8 @@ use taonet_chain::{
     state::{Changes, StateRead, chunks::Entry},
 };
 use taonet_consensus::{
-    Chunk, Committed, Control, LogEntry, MemoryStore, MempoolError, Misbehavior, Replica, Snapshot,
-    SnapshotManifest, Store, Time, store::HISTORY,
+    Chunk, Committed, Control, MemoryStore, MempoolError, Misbehavior, Replica, Snapshot, SnapshotManifest,
+    Store, Time, WalEntry, store::HISTORY,
 };
 
 /// The number of gossip messages that a node remembers. This is enough for a few heights.
@@ -342,7 +342,7 @@ forward! {
     read {
         fn head(&self) -> Head;
         fn block(&self, height: u64) -> Option<CommittedBlock>;
-        fn log(&self) -> Vec<LogEntry>;
+        fn read_wal(&self) -> Vec<WalEntry>;
         fn control(&self) -> Control;
         fn undo(&self, height: u64) -> Option<Changes>;
         fn authority_set_changes(&self, from: u64, limit: usize) -> Vec<AuthoritySetChange>;
@@ -351,13 +351,13 @@ forward! {
         fn chunk(&self, index: u16, from: &[u8]) -> Box<dyn Iterator<Item = Entry> + '_>;
     }
     write {
-        fn append(&mut self, record: &LogEntry);
+        fn append_to_wal(&mut self, record: &WalEntry);
         fn keep_control(&mut self, control: &Control);
-        fn sync(&mut self);
-        fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[LogEntry]);
+        fn sync_wal(&mut self);
+        fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[WalEntry]);
         fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes);
         fn begin_snapshot(&mut self, manifest: &SnapshotManifest);
         fn put_chunk(&mut self, chunk: &Chunk);
-        fn install(&mut self, changes: &[AuthoritySetChange], log: &[LogEntry]);
+        fn install(&mut self, changes: &[AuthoritySetChange], log: &[WalEntry]);
     }
 }

@@ -72,7 +72,7 @@ impl Storm {
 pub fn check_replay(world: &World, node: usize) -> Result<bool, Violation> {
     let Some(replica) = world.replica(node) else { return Ok(false) };
     let store = replica.store().clone().into_memory();
-    let has_log = !store.log().is_empty();
+    let has_log = !store.read_wal().is_empty();
     let reopened = Replica::open(world.config(node), store, world.now(), &mut Vec::new());
     let is_same = reopened.is_ok_and(|reopened| reopened.agreement() == replica.agreement());
     if is_same { Ok(has_log) } else { Err(Violation::Replay { node }) }

@@ -1,0 +1,82 @@
+//! The write-ahead log (WAL), which makes a vote durable before the node sends it.
+//!
+//! Rules:
+//! 1. Every input of the height in progress is appended to the WAL before it is handled ([`WalEntry`]).
+//! 2. A signed vote or proposal waits among the outputs of its step. At the end of the step,
+//!    [`Replica::sync_wal_and_release`] syncs the WAL. **This is where a vote becomes durable.**
+//! 3. A node that starts replays its WAL. The replica is deterministic, so the same inputs restore the state from
+//!    before the crash and lead to the same signatures.
+
+use super::{Chain, Replica};
+use crate::{
+    Error,
+    double_sign_guard::DoubleSignGuard,
+    interface::Outgoing,
+    message::Message,
+    store::{Store, WalEntry},
+    tendermint::Input,
+};
+
+impl<S: Store> Replica<S> {
+    /// Appends an input of the height in progress to the WAL, then handles it.
+    pub(super) fn append_to_wal_and_handle(&mut self, entry: WalEntry) {
+        self.chain.store.append_to_wal(&entry);
+        self.handle_wal_entry(entry);
+    }
+
+    /// Holds back a vote or proposal that this node signed, until the WAL is synced.
+    pub(super) fn broadcast_after_wal_sync(&mut self, message: Message) {
+        self.must_sync = true;
+        self.outgoing.push(Outgoing::Broadcast(message));
+    }
+
+    /// Syncs the WAL if necessary, and only then hands the outputs of this step to the caller (rule 2).
+    pub(super) fn sync_wal_and_release(&mut self, out: &mut Vec<Outgoing>) {
+        if std::mem::take(&mut self.must_sync) {
+            self.chain.store.sync_wal();
+        }
+        out.append(&mut self.outgoing);
+    }
+
+    /// Handles the entries from before a crash again (rule 3).
+    pub(super) fn replay_wal(&mut self, wal: Vec<WalEntry>) {
+        wal.into_iter().for_each(|entry| self.handle_wal_entry(entry));
+    }
+
+    /// Handles an entry, for the first time or again after a crash.
+    fn handle_wal_entry(&mut self, entry: WalEntry) {
+        match entry {
+            WalEntry::Observing => {}
+            WalEntry::Joined => {
+                // This entry must be durable. It may be all that lets the node vote after a restart, when
+                // `Config::trust_empty` may no longer be set.
+                self.must_sync = true;
+                self.guard = DoubleSignGuard::MayVote;
+                self.current.agreement.join(self.me);
+            }
+            WalEntry::Start => self.feed(Input::Start),
+            WalEntry::Value { round, block } => {
+                let value = self.keep_block(block);
+                self.current.to_build = None;
+                self.feed(Input::Value { round, value });
+            }
+            WalEntry::Proposal { proposal, block, validity } => {
+                self.keep_block(block);
+                self.feed(Input::Proposal(proposal, validity));
+            }
+            WalEntry::Vote(vote) => self.feed(Input::Vote(vote)),
+            WalEntry::Timeout { round, step } => self.feed(Input::Timeout { round, step }),
+        }
+    }
+}
+
+impl<S: Store> Chain<S> {
+    /// Reads the WAL, and rejects it if an entry is damaged.
+    pub(super) fn read_checked_wal(&self) -> Result<Vec<WalEntry>, Error> {
+        let (wal, height) = (self.store.read_wal(), self.next_height());
+        match wal.iter().position(|entry| !entry.belongs_to(height, &self.network)) {
+            Some(record) => Err(Error::Log { height, record }),
+            None => Ok(wal),
+        }
+    }
+}
