@@ -47,6 +47,7 @@
 
 pub mod double_sign_guard;
 pub mod interface;
+pub mod link;
 pub mod mempool;
 pub mod message;
 mod peers;
@@ -58,6 +59,7 @@ pub mod timing;
 
 pub use double_sign_guard::DoubleSignGuard;
 pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, Outgoing, Timer};
+pub use link::{Link, LinkStatus};
 pub use mempool::{Mempool, MempoolError};
 pub use message::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
 pub use replica::{

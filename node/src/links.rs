@@ -22,9 +22,10 @@ use crate::{
     files, proto,
 };
 use serde::{Deserialize, Serialize};
-use std::{fs, io, path::Path, time::Duration};
+use std::{fs, io, path::Path};
 use taonet_chain::{AccountId, Genesis};
-use taonet_p2p::{FaultControl, LinkFaults, LinkStatus, NodeFaults};
+use taonet_consensus::{Link, LinkStatus};
+use taonet_p2p::{FaultControl, NodeFaults};
 
 /// The name of the file in a node's directory.
 pub const LINKS_FILE: &str = "links.toml";
@@ -102,12 +103,12 @@ pub fn save(dir: &Path, link_faults: &NodeFaults) -> io::Result<()> {
 
 fn entries(link_faults: &NodeFaults) -> impl Iterator<Item = LinkEntry> + '_ {
     // The conversion cannot overflow, because the transport allows delays of at most a second.
-    let milliseconds = |duration: Duration| u32::try_from(duration.as_millis()).unwrap_or(u32::MAX);
+    let milliseconds = |time: u64| u32::try_from(time).unwrap_or(u32::MAX);
     link_faults.links.iter().map(move |(peer, link)| LinkEntry {
         peer: peer.to_string(),
         status: link.status,
-        latency_ms: milliseconds(link.latency),
-        jitter_ms: milliseconds(link.jitter),
+        latency_ms: milliseconds(link.latency_ms),
+        jitter_ms: milliseconds(link.jitter_ms),
         loss_ppm: link.loss_ppm,
     })
 }
@@ -118,13 +119,8 @@ fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiErro
             let sentence = format!("invalid node `{}`: {error}", quoted(&entry.peer));
             ApiError::invalid(sentence, "Name the SS58 account of a node.")
         })?;
-        let link = LinkFaults {
-            status: entry.status,
-            latency: Duration::from_millis(entry.latency_ms.into()),
-            jitter: Duration::from_millis(entry.jitter_ms.into()),
-            loss_ppm: entry.loss_ppm,
-        };
-        Ok((peer, link))
+        let delay = Link::delay(entry.latency_ms.into(), entry.jitter_ms.into());
+        Ok((peer, Link { status: entry.status, loss_ppm: entry.loss_ppm, ..delay }))
     };
     Ok(NodeFaults { seed, links: entries.into_iter().map(link).collect::<Result<_, ApiError>>()? })
 }
@@ -163,14 +159,9 @@ mod tests {
 
     fn link_faults() -> NodeFaults {
         let peer = |n| Keypair::from_seed([n; 32]).account();
-        let slow = LinkFaults {
-            latency: Duration::from_millis(40),
-            jitter: Duration::from_millis(10),
-            loss_ppm: 10_000,
-            ..LinkFaults::default()
-        };
-        let cut = LinkFaults { status: LinkStatus::Cut, ..LinkFaults::default() };
-        let mute = LinkFaults { status: LinkStatus::Mute, ..slow };
+        let slow = Link { loss_ppm: 10_000, ..Link::delay(40, 10) };
+        let cut = Link { status: LinkStatus::Cut, ..Link::default() };
+        let mute = Link { status: LinkStatus::Mute, ..slow };
         NodeFaults { seed: 9, links: [(peer(1), slow), (peer(2), cut), (peer(3), mute)].into() }
     }
 

@@ -1,7 +1,7 @@
 //! Link faults, which can be changed while the node runs.
 //!
 //! Rules:
-//! 1. A [`LinkFaults`] describes the faults that this node applies to one peer. Each end of a connection has its own
+//! 1. A [`Link`] describes the faults that this node applies to one peer. Each end of a connection has its own
 //!    faults, and `taonet net` sets both.
 //! 2. **Cut**: connections to the peer are closed at once, and neither side can open a new one. Nothing is transmitted.
 //! 3. **Mute**: a one-way cut. The bytes of the peer still arrive, but this node's bytes wait until the link is open
@@ -15,7 +15,7 @@
 
 use crate::{Error, config::DIAL_TARGETS};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
-use taonet_consensus::NodeId;
+use taonet_consensus::{Link, NodeId};
 use tokio::{sync::watch, time::Instant};
 
 /// The longest latency and jitter together. A handshake crosses the link three times and may take five seconds.
@@ -24,50 +24,18 @@ pub const MAX_DELAY: Duration = Duration::from_secs(1);
 /// The highest packet loss, in millionths. A real stream would fail above one half.
 pub const MAX_LOSS_PPM: u32 = 500_000;
 
-/// Whether a link transmits bytes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum LinkStatus {
-    /// The link transmits in both directions.
-    #[default]
-    Open,
-    /// The link transmits only from the peer to this node.
-    Mute,
-    /// The link transmits nothing.
-    Cut,
-}
-
-/// The faults of the link to one peer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LinkFaults {
-    /// Whether the link transmits bytes.
-    pub status: LinkStatus,
-    /// The delay of outgoing bytes.
-    pub latency: Duration,
-    /// The variation of the latency, up and down.
-    pub jitter: Duration,
-    /// The packet loss, in millionths.
-    pub loss_ppm: u32,
-}
-
-impl LinkFaults {
-    /// Whether there are no faults.
-    pub(crate) fn is_clear(&self) -> bool {
-        *self == LinkFaults::default()
-    }
-
-    /// Checks the limits.
-    pub fn check(&self) -> Result<(), Error> {
-        if self.latency.saturating_add(self.jitter) > MAX_DELAY {
-            return Err(Error::LinkFaults(format!("latency and jitter together are at most {MAX_DELAY:?}")));
-        }
-        if self.loss_ppm > MAX_LOSS_PPM {
-            return Err(Error::LinkFaults(format!(
-                "at most {} % of the packets may be lost",
-                MAX_LOSS_PPM / 10_000
-            )));
-        }
-        Ok(())
-    }
+/// Checks that a stream of bytes can have the faults of a link.
+pub fn check_link(link: &Link) -> Result<(), Error> {
+    let sentence = if Duration::from_millis(link.latency_ms.saturating_add(link.jitter_ms)) > MAX_DELAY {
+        format!("latency and jitter together are at most {MAX_DELAY:?}")
+    } else if link.loss_ppm > MAX_LOSS_PPM {
+        format!("at most {} % of the packets may be lost", MAX_LOSS_PPM / Link::PERCENT)
+    } else if link.duplicate_percent > 0 || link.reorder_percent > 0 {
+        "a stream of bytes neither duplicates nor reorders messages".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Error::LinkFaults(sentence))
 }
 
 /// The link faults of a node.
@@ -76,12 +44,12 @@ pub struct NodeFaults {
     /// The seed of the random numbers.
     pub seed: u64,
     /// The links by peer; all others have no faults.
-    pub links: BTreeMap<NodeId, LinkFaults>,
+    pub links: BTreeMap<NodeId, Link>,
 }
 
 impl NodeFaults {
     /// The link to a peer.
-    pub fn link(&self, peer: &NodeId) -> LinkFaults {
+    pub fn link(&self, peer: &NodeId) -> Link {
         self.links.get(peer).copied().unwrap_or_default()
     }
 
@@ -89,7 +57,7 @@ impl NodeFaults {
         if self.links.len() > DIAL_TARGETS {
             return Err(Error::LinkFaults(format!("at most {DIAL_TARGETS} links can have faults")));
         }
-        self.links.values().try_for_each(LinkFaults::check)
+        self.links.values().try_for_each(check_link)
     }
 }
 
@@ -154,7 +122,7 @@ impl Delays {
     }
 
     /// The time at which a write at `now` leaves.
-    pub(crate) fn due(&mut self, now: Instant, link: &LinkFaults, bytes: usize) -> Instant {
+    pub(crate) fn due(&mut self, now: Instant, link: &Link, bytes: usize) -> Instant {
         let packets = bytes.div_ceil(PACKET_BYTES).max(1);
         let delay = (0..packets).map(|_| self.packet(link)).max().unwrap_or_default();
         let due = (now + delay).max(self.last.unwrap_or(now));
@@ -162,10 +130,11 @@ impl Delays {
         due
     }
 
-    fn packet(&mut self, link: &LinkFaults) -> Duration {
-        let jitter = u64::try_from(link.jitter.as_micros()).unwrap_or(u64::MAX);
-        let varied = Duration::from_micros(self.below(jitter.saturating_mul(2).saturating_add(1)));
-        let mut delay = (link.latency + varied).saturating_sub(link.jitter);
+    fn packet(&mut self, link: &Link) -> Duration {
+        let [latency, jitter] = [link.latency_ms, link.jitter_ms].map(Duration::from_millis);
+        let varied =
+            Duration::from_micros(self.below(link.jitter_ms.saturating_mul(2_000).saturating_add(1)));
+        let mut delay = (latency + varied).saturating_sub(jitter);
         for retry in 0..RETRIES {
             if self.below(MILLION) >= u64::from(link.loss_ppm) {
                 break;
@@ -196,7 +165,8 @@ mod tests {
     fn faults_above_a_limit_change_nothing() {
         let peer = NodeId::default();
         let one = |link| NodeFaults { seed: 1, links: [(peer, link)].into() };
-        let good = LinkFaults { latency: MAX_DELAY, loss_ppm: MAX_LOSS_PPM, ..LinkFaults::default() };
+        let good =
+            Link { latency_ms: MAX_DELAY.as_millis() as u64, loss_ppm: MAX_LOSS_PPM, ..Link::default() };
         let links = FaultControl::new(one(good)).unwrap();
         let many = (0..=DIAL_TARGETS as u64).map(|n| {
             let mut id = [0; 32];
@@ -204,9 +174,11 @@ mod tests {
             (taonet_chain::AccountId(id), good)
         });
         let table = [
-            one(LinkFaults { jitter: Duration::from_millis(1), ..good }),
-            one(LinkFaults { latency: Duration::MAX, jitter: Duration::MAX, ..good }),
-            one(LinkFaults { loss_ppm: MAX_LOSS_PPM + 1, ..good }),
+            one(Link { jitter_ms: 1, ..good }),
+            one(Link { latency_ms: u64::MAX, jitter_ms: u64::MAX, ..good }),
+            one(Link { loss_ppm: MAX_LOSS_PPM + 1, ..good }),
+            one(Link { duplicate_percent: 1, ..good }),
+            one(Link { reorder_percent: 1, ..good }),
             NodeFaults { seed: 1, links: many.collect() },
         ];
         for bad in table {
@@ -218,7 +190,7 @@ mod tests {
 
     #[test]
     fn latency_varies_by_the_jitter_and_nothing_overtakes() {
-        let link = LinkFaults { latency: ms(40), jitter: ms(10), ..LinkFaults::default() };
+        let link = Link::delay(40, 10);
         let start = Instant::now();
         let (mut fresh, mut last) = (Vec::new(), start);
         for seed in 0..200 {
@@ -233,13 +205,13 @@ mod tests {
             last = due;
         }
         // With jitter above the latency, the delay must not become negative.
-        let link = LinkFaults { latency: ms(1), jitter: ms(30), ..LinkFaults::default() };
+        let link = Link::delay(1, 30);
         assert!((0..200).all(|seed| Delays::new(seed).due(start, &link, 1) >= start));
     }
 
     #[test]
     fn a_lost_packet_comes_late_by_its_retransmissions() {
-        let link = LinkFaults { latency: ms(5), loss_ppm: 500_000, ..LinkFaults::default() };
+        let link = Link { latency_ms: 5, loss_ppm: 500_000, ..Link::default() };
         let start = Instant::now();
         let mut seen = [0u32; 5];
         for seed in 0..1_000 {
@@ -249,7 +221,7 @@ mod tests {
         }
         // Each is lost again in one of two cases.
         assert!((400..600).contains(&seen[0]) && (170..330).contains(&seen[1]) && seen[4] > 0, "{seen:?}");
-        let few = LinkFaults { loss_ppm: 10_000, ..LinkFaults::default() };
+        let few = Link { loss_ppm: 10_000, ..Link::default() };
         let late =
             |bytes| (0..1_000).filter(|&seed| Delays::new(seed).due(start, &few, bytes) > start).count();
         assert!(late(1_400) < 30, "one packet of a hundred");
@@ -258,7 +230,7 @@ mod tests {
 
     #[test]
     fn the_same_seed_draws_the_same_times() {
-        let link = LinkFaults { latency: ms(40), jitter: ms(10), loss_ppm: 100_000, ..LinkFaults::default() };
+        let link = Link { latency_ms: 40, jitter_ms: 10, loss_ppm: 100_000, ..Link::default() };
         let start = Instant::now();
         let draws = |seed| {
             let mut delays = Delays::new(seed);

@@ -47,7 +47,7 @@ mod transport;
 
 pub use address::Address;
 pub use config::Limits;
-pub use faults::{FaultControl, LinkFaults, LinkStatus, MAX_DELAY, MAX_LOSS_PPM, NodeFaults};
+pub use faults::{FaultControl, MAX_DELAY, MAX_LOSS_PPM, NodeFaults, check_link};
 pub use network::{Config, Network, spawn};
 pub use queue::{Event, Events, GossipId};
 pub use swarm_loop::Command;

@@ -14,9 +14,7 @@
 //!    a full queue.
 //! 6. Closing a connection takes at most [`CLOSE_TIME`].
 
-use crate::{
-    FaultControl, LinkFaults, LinkStatus, NodeFaults, address::node_id, config::CLOSE_TIME, faults::Delays,
-};
+use crate::{FaultControl, NodeFaults, address::node_id, config::CLOSE_TIME, faults::Delays};
 use futures::{
     AsyncRead, AsyncWrite, StreamExt,
     stream::{self, BoxStream},
@@ -37,7 +35,7 @@ use std::{
     task::{Context, Poll, ready},
     time::Duration,
 };
-use taonet_consensus::NodeId;
+use taonet_consensus::{Link, LinkStatus, NodeId};
 use tokio::{
     sync::watch,
     time::{Instant, Sleep, sleep, sleep_until},
@@ -238,7 +236,7 @@ impl LinkState {
         LinkState { node, link_faults, delays, pipes, task: AtomicWaker::new(), is_unread: false.into() }
     }
 
-    fn link(&self) -> LinkFaults {
+    fn link(&self) -> Link {
         self.link_faults.borrow().link(&self.node)
     }
 
@@ -346,7 +344,7 @@ impl ShapedStream {
     }
 
     /// The faults of the link, or an error if the link is cut.
-    fn link(&self) -> io::Result<LinkFaults> {
+    fn link(&self) -> io::Result<Link> {
         let link = self.state.link();
         if link.status == LinkStatus::Cut { Err(cut()) } else { Ok(link) }
     }
@@ -364,7 +362,7 @@ impl AsyncWrite for ShapedStream {
         let link = self.link()?;
         let mut pipe = lock(&self.pipe);
         let was_empty = pipe.is_empty();
-        if was_empty && link.is_clear() {
+        if was_empty && link == Link::default() {
             let written = pipe.stream().poll_write(cx, buf);
             drop(pipe);
             return self.watch(written, cx);

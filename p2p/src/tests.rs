@@ -4,8 +4,8 @@
 mod hostile;
 
 use crate::{
-    Address, Command, Config, Error, Event, GossipId, Limits, LinkFaults, LinkStatus, Network, NodeFaults,
-    config::GOSSIP_BYTES, spawn,
+    Address, Command, Config, Error, Event, GossipId, Limits, Network, NodeFaults, config::GOSSIP_BYTES,
+    spawn,
 };
 use prometheus_client::{encoding::text::encode, registry::Registry};
 use std::{
@@ -16,7 +16,9 @@ use taonet_chain::{
     AccountId, Block, Body, Call, Certificate, CommittedBlock, Hash, Header, Keypair, Proposal, Transaction,
     Vote, VoteKind,
 };
-use taonet_consensus::{Acceptance, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId, ProposedBlock};
+use taonet_consensus::{
+    Acceptance, Link, LinkStatus, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId, ProposedBlock,
+};
 use taonet_subnets::amount::Tao;
 use tokio::time::Instant;
 
@@ -501,8 +503,7 @@ async fn a_node_without_peers_can_broadcast() {
     node.network.stop().await;
 }
 
-const CUT: LinkFaults =
-    LinkFaults { status: LinkStatus::Cut, latency: Duration::ZERO, jitter: Duration::ZERO, loss_ppm: 0 };
+const CUT: Link = Link { status: LinkStatus::Cut, ..Link::delay(0, 0) };
 
 /// Two connected nodes; the second dials the first.
 async fn pair() -> [Node; 2] {
@@ -515,7 +516,7 @@ async fn pair() -> [Node; 2] {
 }
 
 /// Sets the faults of the link from `node` to `peer`.
-fn link(node: &Node, peer: &Node, link: LinkFaults) {
+fn link(node: &Node, peer: &Node, link: Link) {
     let links = [(peer.id, link)].into();
     node.network.links.set(NodeFaults { seed: 7, links }).expect("within bounds");
 }
@@ -603,7 +604,7 @@ async fn a_cut_does_not_affect_other_links() {
 #[tokio::test]
 async fn a_mute_node_receives_and_its_messages_arrive_later() {
     let [mut mute, mut other] = pair().await;
-    link(&mute, &other, LinkFaults { status: LinkStatus::Mute, ..LinkFaults::default() });
+    link(&mute, &other, Link { status: LinkStatus::Mute, ..Link::default() });
     mute.broadcast(&vote(1)).await;
     other.broadcast(&vote(2)).await;
     mute.expect(&vote(2), Acceptance::Accept).await;
@@ -620,7 +621,7 @@ async fn a_mute_node_receives_and_its_messages_arrive_later() {
 async fn latency_applies_only_in_the_given_direction() {
     let [mut slow, mut other] = pair().await;
     let latency = Duration::from_millis(150);
-    link(&slow, &other, LinkFaults { latency, ..LinkFaults::default() });
+    link(&slow, &other, Link::delay(latency.as_millis() as u64, 0));
     let started = Instant::now();
     slow.broadcast(&vote(1)).await;
     other.expect(&vote(1), Acceptance::Accept).await;
@@ -636,8 +637,7 @@ async fn latency_applies_only_in_the_given_direction() {
 #[tokio::test]
 async fn a_lossy_link_delays_messages_but_loses_none() {
     let [lossy, mut other] = pair().await;
-    let jitter = Duration::from_millis(5);
-    link(&lossy, &other, LinkFaults { latency: jitter, jitter, loss_ppm: 200_000, status: LinkStatus::Open });
+    link(&lossy, &other, Link { loss_ppm: 200_000, ..Link::delay(5, 5) });
     for n in 0..20 {
         lossy.broadcast(&vote(n)).await;
     }

@@ -29,12 +29,9 @@ use crate::network::{
 use crate::screen::Screen;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use std::{
-    process::ExitCode,
-    time::{Duration, Instant},
-};
+use std::{process::ExitCode, time::Instant};
+use taonet_consensus::{Link, LinkStatus};
 use taonet_node::{cli::Global, proto::Status};
-use taonet_p2p::{LinkFaults, LinkStatus};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Net {
@@ -88,10 +85,10 @@ pub(super) struct LinkArgs {
     to: String,
     /// The delay of all bytes, such as 40ms; at most 1s together with the jitter
     #[arg(long, value_parser = time)]
-    latency: Option<Duration>,
+    latency: Option<u64>,
     /// The variation of the latency, up and down
     #[arg(long, value_parser = time)]
-    jitter: Option<Duration>,
+    jitter: Option<u64>,
     /// The share of packets that are lost and sent again, at most 50%
     #[arg(long, value_parser = loss, value_name = "PERCENT")]
     loss: Option<u32>,
@@ -112,16 +109,15 @@ pub(super) struct LinkArgs {
     seed: Option<u64>,
 }
 
-/// Parses a duration with its unit: `40ms`, `0.5s`.
-fn time(text: &str) -> Result<Duration, &'static str> {
+/// Parses a duration such as `40ms` or `0.5s`, and returns it in milliseconds.
+fn time(text: &str) -> Result<u64, &'static str> {
     let (number, unit_ms) = match text.strip_suffix("ms") {
         Some(number) => (number, 1.0),
         None => (text.strip_suffix('s').unwrap_or("no unit"), 1_000.0),
     };
     let ms = number.trim().parse().ok().map(|number: f64| (number * unit_ms).round());
     let ms = ms.filter(|ms| (0.0..=60_000.0).contains(ms));
-    ms.map(|ms| Duration::from_millis(ms as u64))
-        .ok_or("expected a time up to a minute, such as 40ms or 0.5s")
+    ms.map(|ms| ms as u64).ok_or("expected a time up to a minute, such as 40ms or 0.5s")
 }
 
 /// Parses a percentage such as `1%` or `1`, and returns it in millionths.
@@ -254,7 +250,7 @@ async fn change(record: &Record, args: LinkArgs) -> Result<String, CliError> {
         (.., true) => Some(LinkStatus::Open),
         _ => None,
     };
-    let change = Change { status, latency: args.latency, jitter: args.jitter, loss_ppm: args.loss };
+    let change = Change { status, latency_ms: args.latency, jitter_ms: args.jitter, loss_ppm: args.loss };
     if change == Change::default() && args.seed.is_none() {
         let hint = "Use some of: --latency 40ms --jitter 10ms --loss 1% --cut --mute --open";
         return Err(CliError::new("nothing to change", hint));
@@ -301,7 +297,7 @@ fn show(record: &Record, faults: &Faults, statuses: &[Option<Status>]) -> String
 
 /// Returns a line for each link with a fault. Two directions with the same faults share a line.
 fn links(record: &Record, faults: &Faults) -> Vec<String> {
-    let line = |((from, to), link): ((usize, usize), LinkFaults)| {
+    let line = |((from, to), link): ((usize, usize), Link)| {
         let both = faults.link(to, from) == link;
         if both && to < from {
             return None;
@@ -314,8 +310,8 @@ fn links(record: &Record, faults: &Faults) -> Vec<String> {
 }
 
 /// Describes the faults of a link: `latency 40 ms ± 10 ms, loss 1 %`.
-fn describe(link: &LinkFaults) -> String {
-    let (latency, jitter) = (link.latency.as_millis(), link.jitter.as_millis());
+fn describe(link: &Link) -> String {
+    let (latency, jitter) = (link.latency_ms, link.jitter_ms);
     let parts = [
         (link.status != LinkStatus::Open).then(|| name(link.status).to_owned()),
         (latency + jitter > 0).then(|| format!("latency {latency} ms ± {jitter} ms")),
@@ -344,13 +340,13 @@ fn as_json(
         json!({ "name": node.name, "state": NodeState::of(node.process).name(), "process": node.process,
             "height": height, "peers": peers })
     };
-    let link = |((from, to), link): ((usize, usize), LinkFaults)| {
+    let link = |((from, to), link): ((usize, usize), Link)| {
         json!({
             "from": record.nodes.get(from).map(|node| &node.name),
             "to": record.nodes.get(to).map(|node| &node.name),
             "status": name(link.status),
-            "latency_ms": link.latency.as_millis() as u64,
-            "jitter_ms": link.jitter.as_millis() as u64,
+            "latency_ms": link.latency_ms,
+            "jitter_ms": link.jitter_ms,
             "loss_ppm": link.loss_ppm,
         })
     };
@@ -533,7 +529,7 @@ mod tests {
 
     #[test]
     fn times_and_losses_are_read_with_their_units() {
-        let time = |text: &str| time(text).map(|time| time.as_millis()).ok();
+        let time = |text: &str| time(text).ok();
         assert_eq!(["40ms", "0.5s", "1s", "0s"].map(time), [Some(40), Some(500), Some(1_000), Some(0)]);
         assert_eq!(["40", "ms", "-1ms", "x s", "61s", "nans"].map(time), [None; 6]);
         assert_eq!(["1%", "0.5", "0"].map(loss), [Ok(10_000), Ok(5_000), Ok(0)]);
@@ -542,10 +538,9 @@ mod tests {
 
     #[test]
     fn the_faults_of_a_link_are_described() {
-        let (latency, jitter) = (Duration::from_millis(40), Duration::from_millis(10));
-        let slow = LinkFaults { latency, jitter, loss_ppm: 5_000, ..LinkFaults::default() };
+        let slow = Link { loss_ppm: 5_000, ..Link::delay(40, 10) };
         assert_eq!(describe(&slow), "latency 40 ms ± 10 ms, loss 0.5 %");
-        assert_eq!(describe(&LinkFaults { status: LinkStatus::Cut, ..LinkFaults::default() }), "cut");
+        assert_eq!(describe(&Link { status: LinkStatus::Cut, ..Link::default() }), "cut");
     }
 
     fn words(text: &str) -> Vec<String> {

@@ -28,7 +28,7 @@ use taonet_node::{
     ApiError, Client,
     proto::{Production, ReadStateRequest},
 };
-use taonet_p2p::LinkFaults;
+use taonet_p2p::check_link;
 use taonet_simulator::{
     explain::{Record, epoch::Epoch},
     harness::{
@@ -71,7 +71,7 @@ const LOG_BYTES: usize = 1 << 20;
 pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
     if checked.scenario.on == BackendKind::Processes {
         check_links(checked, |link| {
-            link_of(link).check().map_err(|error| format!("{error}, where nodes are processes"))
+            check_link(link).map_err(|error| format!("{error}, where nodes are processes"))
         })?;
     }
     check_backend(checked)
@@ -322,17 +322,14 @@ fn first_miners(setup: &Setup) -> Vec<AccountId> {
     miners.filter(is_first).filter_map(|miner| keys::account(&miner.name, KeyName::Hot)).collect()
 }
 
-/// The settings of a link in the form that nodes accept.
-fn link_of(link: &Link) -> LinkFaults {
-    // If the loss rate overflows, use the maximum. The nodes refuse it like any other loss rate that is too high.
-    let loss_ppm = u32::try_from(link.loss_percent.saturating_mul(10_000)).unwrap_or(u32::MAX);
-    let (latency, jitter) = (Duration::from_millis(link.latency_ms), Duration::from_millis(link.jitter_ms));
-    LinkFaults { latency, jitter, loss_ppm, ..LinkFaults::default() }
-}
-
 fn change(link: &Link) -> Change {
-    let LinkFaults { latency, jitter, loss_ppm, .. } = link_of(link);
-    Change { status: None, latency: Some(latency), jitter: Some(jitter), loss_ppm: Some(loss_ppm) }
+    let Link { latency_ms, jitter_ms, loss_ppm, .. } = *link;
+    Change {
+        status: None,
+        latency_ms: Some(latency_ms),
+        jitter_ms: Some(jitter_ms),
+        loss_ppm: Some(loss_ppm),
+    }
 }
 
 /// The end of a log.

@@ -15,8 +15,9 @@ use super::{
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt, io, time::Duration};
 use taonet_chain::AccountId;
+use taonet_consensus::{Link, LinkStatus};
 use taonet_node::{ApiError, links, proto::Status};
-use taonet_p2p::{LinkFaults, LinkStatus, NodeFaults};
+use taonet_p2p::{NodeFaults, check_link};
 use tokio::time::timeout;
 
 /// How long a node may take to apply new settings.
@@ -28,7 +29,7 @@ pub struct Faults {
     /// The random seed for jitter and loss.
     pub seed: u64,
     /// The faults of each direction, by sender and receiver. Links without faults are left out.
-    links: BTreeMap<(usize, usize), LinkFaults>,
+    links: BTreeMap<(usize, usize), Link>,
 }
 
 /// A change of a link; `None` keeps the old value.
@@ -36,10 +37,10 @@ pub struct Faults {
 pub struct Change {
     /// Whether the link is open.
     pub status: Option<LinkStatus>,
-    /// The delay of everything that is sent.
-    pub latency: Option<Duration>,
-    /// The variation of the delay.
-    pub jitter: Option<Duration>,
+    /// The delay of everything that is sent, in milliseconds.
+    pub latency_ms: Option<u64>,
+    /// The variation of the delay, in milliseconds.
+    pub jitter_ms: Option<u64>,
     /// Packets lost, in millionths.
     pub loss_ppm: Option<u32>,
 }
@@ -106,16 +107,16 @@ impl Faults {
     /// # Errors
     /// The first value out of bounds.
     pub fn check(&self) -> Result<(), taonet_p2p::Error> {
-        self.links.values().try_for_each(LinkFaults::check)
+        self.links.values().try_for_each(check_link)
     }
 
     /// The faults of the direction from one node to another.
-    pub fn link(&self, from: usize, to: usize) -> LinkFaults {
+    pub fn link(&self, from: usize, to: usize) -> Link {
         self.links.get(&(from, to)).copied().unwrap_or_default()
     }
 
     /// All links with faults, by the indices of their nodes.
-    pub fn faulty_links(&self) -> impl Iterator<Item = ((usize, usize), LinkFaults)> + '_ {
+    pub fn faulty_links(&self) -> impl Iterator<Item = ((usize, usize), Link)> + '_ {
         self.links.iter().map(|(&ends, &link)| (ends, link))
     }
 
@@ -140,17 +141,18 @@ impl Faults {
     /// Changes the faults of the direction from one node to another.
     pub fn change(&mut self, from: usize, to: usize, change: &Change) {
         let link = self.link(from, to);
-        let changed = LinkFaults {
+        let changed = Link {
             status: change.status.unwrap_or(link.status),
-            latency: change.latency.unwrap_or(link.latency),
-            jitter: change.jitter.unwrap_or(link.jitter),
+            latency_ms: change.latency_ms.unwrap_or(link.latency_ms),
+            jitter_ms: change.jitter_ms.unwrap_or(link.jitter_ms),
             loss_ppm: change.loss_ppm.unwrap_or(link.loss_ppm),
+            ..link
         };
         self.set(from, to, changed);
     }
 
-    fn set(&mut self, from: usize, to: usize, link: LinkFaults) {
-        if from == to || link == LinkFaults::default() {
+    fn set(&mut self, from: usize, to: usize, link: Link) {
+        if from == to || link == Link::default() {
             self.links.remove(&(from, to));
         } else {
             self.links.insert((from, to), link);

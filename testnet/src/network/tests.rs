@@ -20,11 +20,10 @@ use std::{
     os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::Command,
-    time::Duration,
 };
 use taonet_chain::{AccountId, Genesis, Sr25519Keypair};
+use taonet_consensus::{Link, LinkStatus};
 use taonet_node::proto::Production;
-use taonet_p2p::{LinkFaults, LinkStatus};
 use taonet_simulator::harness::{
     AccountSetup, MinerSetup, Setup, SubnetSetup, ValidatorSetup,
     keys::{KeyName, account},
@@ -388,11 +387,10 @@ fn only_folder_errors_mention_the_folder() {
     assert_eq!(asked.remedy, "`taonet up --help` lists all options");
 }
 
-const SLOW: Change =
-    Change { status: None, latency: Some(Duration::from_millis(40)), jitter: None, loss_ppm: Some(10_000) };
+const SLOW: Change = Change { status: None, latency_ms: Some(40), jitter_ms: None, loss_ppm: Some(10_000) };
 
 fn cuts(faults: &Faults) -> Vec<(usize, usize)> {
-    let cut = |(_, link): &((usize, usize), LinkFaults)| link.status == LinkStatus::Cut;
+    let cut = |(_, link): &((usize, usize), Link)| link.status == LinkStatus::Cut;
     faults.faulty_links().filter(cut).map(|(ends, _)| ends).collect()
 }
 
@@ -415,9 +413,9 @@ fn a_slow_link_stays_slow_through_a_partition() {
     faults.partition(&[vec![0], vec![1]], 2);
     faults.open(2);
     let link = faults.link(0, 1);
-    assert_eq!((link.latency, link.loss_ppm), (Duration::from_millis(40), 10_000));
-    assert_eq!(faults.link(1, 0), LinkFaults::default(), "only the direction that was changed");
-    faults.change(0, 1, &Change { latency: Some(Duration::ZERO), loss_ppm: Some(0), ..Change::default() });
+    assert_eq!((link.latency_ms, link.loss_ppm), (40, 10_000));
+    assert_eq!(faults.link(1, 0), Link::default(), "only the direction that was changed");
+    faults.change(0, 1, &Change { latency_ms: Some(0), loss_ppm: Some(0), ..Change::default() });
     assert_eq!(faults, Faults::default());
 }
 

@@ -10,8 +10,8 @@
 use crate::home::{Home, TAONET, number, text};
 use serde_json::Value;
 use std::{collections::BTreeSet, fs, os::unix::fs::PermissionsExt, path::Path, time::Duration};
+use taonet_consensus::LinkStatus;
 use taonet_node::proto::Head;
-use taonet_p2p::LinkStatus;
 use taonet_simulator::sim::Random;
 use taonet_testnet::network::{
     Options, Running,
@@ -179,12 +179,7 @@ async fn two_halves_stop_and_continue_after_healing() {
 async fn slow_and_lossy_links_delay_blocks_and_stop_none() {
     let mut fixture = Fixture::start().await;
     fixture.faults.seed = 7;
-    let slow = Change {
-        latency: Some(Duration::from_millis(15)),
-        jitter: Some(Duration::from_millis(5)),
-        loss_ppm: Some(5_000),
-        status: None,
-    };
+    let slow = Change { latency_ms: Some(15), jitter_ms: Some(5), loss_ppm: Some(5_000), status: None };
     for (from, to) in (0..4).flat_map(|from| (0..4).map(move |to| (from, to))) {
         fixture.faults.change(from, to, &slow);
     }
@@ -221,8 +216,8 @@ async fn a_random_sequence_of_faults_is_survived() {
             3 => fixture.partition(&[&[victim, others[0]], &others[1..]]).await,
             _ => {
                 let loss = random.between(1_000, 20_000) as u32;
-                let latency = Duration::from_millis(random.between(1, 20));
-                let change = Change { loss_ppm: Some(loss), latency: Some(latency), ..Change::default() };
+                let latency = random.between(1, 20);
+                let change = Change { loss_ppm: Some(loss), latency_ms: Some(latency), ..Change::default() };
                 for &other in &others {
                     fixture.faults.change(victim, other, &change);
                     fixture.faults.change(other, victim, &change);

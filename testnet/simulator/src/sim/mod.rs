@@ -21,7 +21,6 @@
 
 pub mod byzantine;
 pub mod checks;
-pub mod links;
 pub mod node;
 pub mod random;
 pub mod storm;
@@ -29,9 +28,9 @@ pub mod trace;
 pub mod world;
 
 pub use checks::Violation;
-pub use links::Link;
 pub use node::{Disk, Options};
 pub use random::Random;
+pub use taonet_consensus::Link;
 pub use world::World;
 
 /// The time at which every simulation begins, in milliseconds since the Unix epoch.

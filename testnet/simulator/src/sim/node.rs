@@ -9,7 +9,7 @@
 //! 3. A replica on a failed disk finishes its step as if nothing had happened; the simulation then drops that step's
 //!    messages and crashes the node.
 
-use super::{byzantine::MessageFilter, links::Link, trace::LINES};
+use super::{byzantine::MessageFilter, trace::LINES};
 use std::{
     collections::BTreeSet,
     sync::{
@@ -23,8 +23,8 @@ use taonet_chain::{
     state::{Changes, StateRead, chunks::Entry},
 };
 use taonet_consensus::{
-    Chunk, Committed, Control, MemoryStore, MempoolError, Misbehavior, Replica, Snapshot, SnapshotManifest,
-    Store, Time, WalEntry, store::HISTORY,
+    Chunk, Committed, Control, Link, MemoryStore, MempoolError, Misbehavior, Replica, Snapshot,
+    SnapshotManifest, Store, Time, WalEntry, store::HISTORY,
 };
 
 /// The number of gossip messages that a node remembers. This is enough for a few heights.

@@ -10,11 +10,11 @@ use super::{
     START_MS,
     byzantine::Context,
     checks::{Checks, Violation},
-    links::Links,
     node::{Disk, Node, Options, State},
     random::Random,
     trace::{self, Line},
 };
+use faults::Links;
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     mem,
@@ -498,7 +498,7 @@ impl World {
     }
 
     fn transmit(&mut self, from: usize, to: usize, packet: &Packet) {
-        for at in self.links.get(from, to).arrivals(self.now, &mut self.random) {
+        for at in self.links.arrivals(from, to, self.now, &mut self.random) {
             self.schedule(at, to, Event::Deliver { from, packet: packet.clone() });
         }
     }

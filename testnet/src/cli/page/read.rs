@@ -22,8 +22,9 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{AccountId, Code, Event, Receipt, ledger::subnets, query::Price};
+use taonet_consensus::LinkStatus;
 use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, config::load_genesis, proto};
-use taonet_p2p::{LinkStatus, NodeFaults};
+use taonet_p2p::NodeFaults;
 use taonet_simulator::{
     explain::{Names, epoch::epoch, whole},
     scenario::record::{EpochRecord, Mark, Participant, marks},
@@ -61,7 +62,7 @@ pub(super) struct Network {
     pub(super) proposals: Vec<Proposal>,
     pub(super) checkpoints: Vec<String>,
     pub(super) nodes: Vec<Node>,
-    pub(super) links: Vec<Link>,
+    pub(super) links: Vec<LinkRow>,
     pub(super) subnets: Vec<Subnet>,
     pub(super) participants: BTreeMap<String, Participant>,
     /// The URI of a funded account's key, which signs the trades that the user makes with buttons or keys.
@@ -76,11 +77,11 @@ pub(super) struct Node {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Link {
+pub(super) struct LinkRow {
     pub(super) from: String,
     pub(super) to: String,
     pub(super) state: &'static str,
-    latency_ms: u128,
+    latency_ms: u64,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -302,7 +303,7 @@ fn highest(reached: Vec<Option<Reached>>) -> Result<BlockingClient, ApiError> {
 
 /// The state of the link between two nodes. The link is open if both nodes answer and are connected, and neither node
 /// has cut or muted it.
-fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usize) -> Link {
+fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usize) -> LinkRow {
     let ends = [(from, to), (to, from)].map(|(own, other)| {
         let (own, peer) = (reached[own].as_ref()?, &nodes[other].authority);
         Some((own.faults.link(&peer.parse().ok()?), own.status.connected.contains(peer)))
@@ -314,8 +315,8 @@ fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usiz
         [Some((_, true)), Some((_, true))] => "open",
         _ => "down",
     };
-    let latency_ms = ends.iter().flatten().map(|(faults, _)| faults.latency.as_millis()).max().unwrap_or(0);
-    Link { from: nodes[from].name.clone(), to: nodes[to].name.clone(), state, latency_ms }
+    let latency_ms = ends.iter().flatten().map(|(faults, _)| faults.latency_ms).max().unwrap_or(0);
+    LinkRow { from: nodes[from].name.clone(), to: nodes[to].name.clone(), state, latency_ms }
 }
 
 fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiError> {

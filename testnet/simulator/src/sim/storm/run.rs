@@ -14,9 +14,8 @@
 
 use super::{Failed, Load, Plan, Report, Storm, replace_authorities, submit};
 use crate::sim::{
-    START_MS,
+    Link, START_MS,
     checks::Violation,
-    links::Link,
     node::{Options, observer_key},
     random::Random,
     world::World,
@@ -208,9 +207,10 @@ fn bad_link(timing: Timing, random: &mut Random) -> Link {
     Link {
         latency_ms: random.between(1, timing.vote_ms / 20),
         jitter_ms: random.between(1, timing.vote_ms / 2),
-        loss_percent: random.below(15),
+        loss_ppm: random.below(15) as u32 * Link::PERCENT,
         duplicate_percent: random.below(10),
         reorder_percent: random.below(10),
+        ..Link::default()
     }
 }
 

@@ -1,17 +1,17 @@
 //! Faults of a running network: failing and lost disks, Byzantine nodes, wrong clocks, and slow or cut links.
 
 use super::{
-    super::{
-        byzantine::MessageFilter,
-        checks::Violation,
-        links::{Link, Links},
-        node::State,
-        trace::Event,
-    },
+    super::{byzantine::MessageFilter, checks::Violation, node::State, random::Random, trace::Event},
     World, empty_store,
 };
-use std::mem;
-use taonet_consensus::Incoming;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    mem,
+};
+use taonet_consensus::{Incoming, Link, LinkStatus, Time};
+
+/// A message that is held back for reordering waits for up to this many times the link's longest delay.
+const MAX_HOLD: Time = 10;
 
 impl World {
     /// Plans a crash of a node at a future write to its store. If `call` is 1, the next write fails; if it is 2, the
@@ -99,5 +99,54 @@ impl World {
             }
         }
         Ok(())
+    }
+}
+
+/// The links between all nodes, by sender and receiver.
+///
+/// Rules:
+/// 1. Each direction between two nodes can have its own [`Link`]. All other directions share one default link.
+/// 2. A direction can be cut ([`World::cut`]): messages are lost, and neither node is told. If both directions are cut,
+///    both nodes are told that they are disconnected.
+#[derive(Clone, Debug)]
+pub(super) struct Links {
+    common: Link,
+    own: BTreeMap<(usize, usize), Link>,
+    pub(super) cut: BTreeSet<(usize, usize)>,
+}
+
+impl Links {
+    pub(super) fn new(common: Link) -> Links {
+        Links { common, own: BTreeMap::new(), cut: BTreeSet::new() }
+    }
+
+    /// The arrival times of a message that is sent at `now`. A lost message has none, and a duplicated message has two.
+    pub(super) fn arrivals(&self, from: usize, to: usize, now: Time, random: &mut Random) -> Vec<Time> {
+        let link = self.own.get(&(from, to)).unwrap_or(&self.common);
+        if link.status != LinkStatus::Open || draw_loss(link, random) {
+            return Vec::new();
+        }
+        let copies = if random.chance(link.duplicate_percent) { 2 } else { 1 };
+        (0..copies).map(|_| now + draw_delay(link, random)).collect()
+    }
+
+    /// Whether messages between two nodes arrive in at least one direction.
+    pub(super) fn connects(&self, a: usize, b: usize) -> bool {
+        !self.cut.contains(&(a, b)) || !self.cut.contains(&(b, a))
+    }
+}
+
+/// Whether a message is lost. The last two digits of the number weigh most, so that a whole percentage gives the same
+/// result as [`Random::chance`].
+fn draw_loss(link: &Link, random: &mut Random) -> bool {
+    let number = random.below(1_000_000);
+    number % 100 * 10_000 + number / 100 < u64::from(link.loss_ppm)
+}
+
+fn draw_delay(link: &Link, random: &mut Random) -> Time {
+    let delay = link.latency_ms + random.between(0, link.jitter_ms);
+    match random.chance(link.reorder_percent) {
+        true => delay + random.between(0, (link.latency_ms + link.jitter_ms) * MAX_HOLD),
+        false => delay,
     }
 }
