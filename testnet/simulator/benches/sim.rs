@@ -2,11 +2,11 @@
 
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 use std::hint::black_box;
-use taonet_simulator::harness::{Builder, Sim, SubnetSetup, quality};
+use taonet_simulator::harness::{Builder, Sim, SubnetSpec, quality};
 
 /// A subnet whose task takes no time, so that the work of miners is not measured.
 fn subnet(validators: u16, miners: u16, tempo: u16) -> Builder {
-    let subnet = SubnetSetup::named("bids").tempo(tempo).param("max_allowed_uids", 256);
+    let subnet = SubnetSpec::named("bids").tempo(tempo).param("max_allowed_uids", 256);
     let builder = Sim::builder().subnet(subnet).work(quality());
     let validator = |builder: Builder, at| builder.validator(&format!("val-{at}"), 1_000 + at, "honest");
     let builder = (0..u64::from(validators)).fold(builder, validator);
@@ -20,7 +20,7 @@ fn built(builder: Builder) -> Sim {
 fn blocks(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("sim");
     group.throughput(Throughput::Elements(1));
-    let mut idle = built(Sim::builder().subnet(SubnetSetup::named("idle").tempo(20)));
+    let mut idle = built(Sim::builder().subnet(SubnetSpec::named("idle").tempo(20)));
     group.bench_function("an empty block", |bencher| bencher.iter(|| idle.run_blocks(1)));
     let mut small = built(subnet(3, 5, 20));
     small.run_blocks(40);

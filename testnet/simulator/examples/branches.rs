@@ -9,7 +9,7 @@
 //! for each kappa and each stake of the cabal.
 
 use taonet_chain::Call;
-use taonet_simulator::harness::{HarnessError, Sim, SubnetSetup};
+use taonet_simulator::harness::{HarnessError, Sim, SubnetSpec};
 use taonet_subnets::amount::Tao;
 
 /// Kappa is the share of stake that must support a weight. Each value is given in 65,535ths and as a decimal.
@@ -22,7 +22,7 @@ fn main() -> Result<(), HarnessError> {
     let mut net = Sim::builder()
         .seed(7)
         .account("boss", 50_000)
-        .subnet(SubnetSetup::named("tour").tempo(20).pool(20_000, 20_000))
+        .subnet(SubnetSpec::named("tour").tempo(20).pool(20_000, 20_000))
         .validator("val-a", 3_000, "honest")
         .validator("val-b", 2_000, "honest")
         .validator("val-c", 1_000, "honest")

@@ -6,7 +6,7 @@ use my_subnet::registry;
 
 use std::error::Error;
 use taonet_simulator::{
-    harness::{Sim, SubnetSetup},
+    harness::{Sim, SubnetSpec},
     scenario::{self, SimBackend},
 };
 
@@ -14,7 +14,7 @@ use taonet_simulator::{
 fn the_exact_miner_earns_most() -> Result<(), Box<dyn Error>> {
     let mut net = Sim::builder()
         .seed(7)
-        .subnet(SubnetSetup::named("change").tempo(20))
+        .subnet(SubnetSpec::named("change").tempo(20))
         .work(registry())
         .validator("val-a", 6_000, "honest")
         .validator("val-b", 4_000, "honest")

@@ -19,7 +19,7 @@ use std::{
 use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global};
 use taonet_simulator::{
-    harness::Setup,
+    harness::NetworkSpec,
     scenario::{
         ScenarioError,
         read::{named_setup, network_tables, read_setup, with_network},
@@ -158,7 +158,7 @@ impl Source {
     }
 
     /// Parses the network that the text describes.
-    pub(super) fn setup(&self) -> Result<Setup, CliError> {
+    pub(super) fn setup(&self) -> Result<NetworkSpec, CliError> {
         read_setup(&self.text).map_err(|error| self.invalid(&error))
     }
 }

@@ -35,7 +35,7 @@ use taonet_chain::{
     genesis::DEV_NETUID,
 };
 use taonet_node::{fork_subnet, proto::Production};
-use taonet_simulator::harness::setup::{SDK_SLOT_MS, SDK_TEMPO};
+use taonet_simulator::harness::spec::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
 /// The remedy for an invalid network file.
@@ -235,7 +235,7 @@ impl Up {
         let mut options = plan::Options {
             preset: self.preset,
             subnets: self.subnets(),
-            nodes: setup.as_ref().map_or(nodes, |setup| setup.authorities),
+            nodes,
             setup,
             folder: source.map_or_else(|| ".".into(), |source| source.folder),
             sdk_port: self.sdk_port,
@@ -439,6 +439,6 @@ mod tests {
             assert!(error.remedy.starts_with("Correct "), "{error:?}");
         }
         fs::write(&file, "[network]\nauthorities = 1\n").expect("written");
-        assert_eq!(up.options(None).map(|options| options.nodes).ok(), Some(1));
+        assert_eq!(up.options(None).map(|options| options.node_count()).ok(), Some(1));
     }
 }

@@ -32,7 +32,7 @@ use taonet_p2p::check_link;
 use taonet_simulator::{
     explain::{Record, epoch::Epoch},
     harness::{
-        HarnessError, MinerSetup, RemoteChain, Setup, View,
+        HarnessError, MinerSpec, NetworkSpec, RemoteChain, View,
         keys::{self, KeyName},
     },
     scenario::{
@@ -315,10 +315,10 @@ async fn state_after(client: &Client, height: u64) -> Result<MemoryState, ApiErr
 }
 
 /// The built-in miners that publish their addresses before block 1.
-fn first_miners(setup: &Setup) -> Vec<AccountId> {
+fn first_miners(setup: &NetworkSpec) -> Vec<AccountId> {
     let miners = setup.subnets.iter().flat_map(|subnet| &subnet.miners);
     let is_first =
-        |miner: &&MinerSetup| miner.command.is_none() && miner.joins.is_none() && !miner.policy.is_offline(0);
+        |miner: &&MinerSpec| miner.command.is_none() && miner.joins.is_none() && !miner.policy.is_offline(0);
     miners.filter(is_first).filter_map(|miner| keys::account(&miner.name, KeyName::Hot)).collect()
 }
 
@@ -343,7 +343,7 @@ impl Backend for ProcessBackend {
         BackendKind::Processes
     }
 
-    fn setup(&self) -> &Setup {
+    fn setup(&self) -> &NetworkSpec {
         self.chain.setup()
     }
 

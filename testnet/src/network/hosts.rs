@@ -35,7 +35,7 @@ use taonet_node::{
     files,
 };
 use taonet_p2p::Address;
-use taonet_simulator::harness::Setup;
+use taonet_simulator::harness::NetworkSpec;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
@@ -61,7 +61,7 @@ const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// If real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
-pub fn options(setup: Setup, folder: PathBuf) -> Result<Options, String> {
+pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
     let declared = neurons::of_setup(&setup, false)?;
     let options = Options { folder, ..Options::of(setup) };
     let mut both = options.neurons()?.into_iter().zip(declared);
@@ -109,8 +109,8 @@ pub async fn command(
 
 /// Writes the genesis, and returns the record of the network.
 fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record> {
-    if hosts.len() != usize::from(options.nodes) {
-        let (nodes, hosts) = (options.nodes, hosts.len());
+    if hosts.len() != usize::from(options.node_count()) {
+        let (nodes, hosts) = (options.node_count(), hosts.len());
         return Err(invalid(format!("the file has `authorities = {nodes}`, and --hosts names {hosts}")));
     }
     let neurons = options.neurons().map_err(invalid)?;

@@ -41,7 +41,7 @@ impl Manifests {
     /// # Errors
     /// If a custom program has no image, or a name is not valid in Kubernetes.
     pub fn network(&self, options: &Options, text: &str) -> Result<Vec<Value>, String> {
-        let nodes: Vec<String> = (0..options.nodes).map(|index| format!("n{index}")).collect();
+        let nodes: Vec<String> = (0..options.node_count()).map(|index| format!("n{index}")).collect();
         let hosts = nodes.iter().map(|node| self.name_of(node)).collect::<Vec<_>>().join(",");
         let mut all = vec![
             self.object("v1", "ConfigMap", &self.name, json!({ "data": { "network.toml": text } })),

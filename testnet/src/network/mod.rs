@@ -15,8 +15,8 @@
 //! 2. All processes end when the [`Running`] value is dropped or the program is killed, unless [`Running::detach`] was
 //!    called.
 //! 3. A network comes from a preset, from a [`Fork`] of another network, or from a
-//!    [`Setup`](taonet_simulator::harness::Setup) (see [`Options::of`]). The test harness can run the same `Setup` in
-//!    memory.
+//!    [`NetworkSpec`](taonet_simulator::harness::NetworkSpec) (see [`Options::of`]). The test harness can run the
+//!    same description in memory.
 //! 4. A neuron is a built-in program, or a custom program in any language ([`Options::programs`]). Both get their
 //!    settings from the environment:
 //!

@@ -1,7 +1,7 @@
 //! Plans, starts, pauses, kills and restarts the miners and validators of a network.
 //!
 //! Rules:
-//! 1. A description ([`Setup`]) gives each neuron its name, keys, subnet and policy, as on all backends.
+//! 1. A description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy, as on all backends.
 //! 2. A neuron may be a custom program, including a program that uses the official SDK ([`super::sdk`]). A description
 //!    with accounts that trade, or with miners that join later, is refused unless a scenario runs it.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
@@ -46,7 +46,7 @@ use taonet_chain::{
 };
 use taonet_node::{ApiError, Client, client::Access, config::save_key, files, telemetry};
 use taonet_simulator::harness::{
-    MinerSetup, Setup,
+    MinerSpec, NetworkSpec,
     keys::{self, KeyName},
 };
 use taonet_subnets::{
@@ -81,7 +81,7 @@ pub(super) fn neuron(
 }
 
 /// Lists the neurons of a description. Unless `in_scenario` is set, refuses what only a scenario can run (rule 2).
-pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
+pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
     let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
     if let Some(account) = trader.filter(|_| !in_scenario) {
         return Err(format!("the account {} trades, which needs a scenario", account.name));
@@ -127,7 +127,7 @@ pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRec
 }
 
 /// Returns a miner's method and policy. The policy is `None` if it only names the method.
-fn work_of(miner: &MinerSetup, subnet: &str) -> Result<(String, Option<String>), String> {
+fn work_of(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), String> {
     let (mut policy, (default, methods)) = (miner.policy.clone(), AnyTask::methods_of(subnet));
     if policy.method.is_empty() {
         default.clone_into(&mut policy.method);

@@ -30,7 +30,7 @@ use taonet_node::config::{
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::{
-    Setup,
+    NetworkSpec,
     keys::{self, KeyName},
 };
 use taonet_subnets::amount::Tao;
@@ -70,11 +70,10 @@ pub struct Options {
     /// The built-in subnets of the development preset, by name.
     pub subnets: Vec<String>,
     /// A description of the network, from a network file or a scenario. It replaces the preset.
-    pub setup: Option<Setup>,
+    pub setup: Option<NetworkSpec>,
     /// A genesis that continues a subnet of another network, instead of the preset.
     pub fork: Option<Fork>,
-    /// The number of nodes. Every node is an authority. With a description, this must equal the description's number of
-    /// authorities.
+    /// The number of nodes of a preset or a fork. A description has its own number ([`Options::node_count`]).
     pub nodes: u16,
     /// Keep all history.
     pub archive: bool,
@@ -127,8 +126,13 @@ impl Default for Options {
 
 impl Options {
     /// The network of a description, with one node for each of its authorities.
-    pub fn of(setup: Setup) -> Options {
-        Options { nodes: setup.authorities, setup: Some(setup), ..Options::default() }
+    pub fn of(setup: NetworkSpec) -> Options {
+        Options { setup: Some(setup), ..Options::default() }
+    }
+
+    /// The number of nodes. Every node is an authority.
+    pub fn node_count(&self) -> u16 {
+        self.setup.as_ref().map_or(self.nodes, |setup| setup.network.authorities)
     }
 
     /// Whether the genesis is that of the development preset, and not that of a fork or a description.
@@ -238,7 +242,7 @@ pub(crate) fn names(options: &Options) -> Vec<(String, String)> {
         }
         names.push((neuron.name, neuron.uri));
     }
-    for name in options.setup.iter().flat_map(Setup::participants) {
+    for name in options.setup.iter().flat_map(NetworkSpec::participants) {
         names.extend([
             (name.to_owned(), format!("//{name}")),
             (format!("{name}.hot"), format!("//{name}//hot")),
@@ -257,7 +261,7 @@ fn write(
     fs::write(dir.join("genesis.toml"), genesis.to_toml())?;
     let mut ports = Ports::default();
     let mut nodes = Vec::new();
-    for index in 0..options.nodes {
+    for index in 0..options.node_count() {
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let uri = DevOptions::authority_uri(index);
         let (p2p, rpc) = (local(ports.reserve(0)?), local(ports.reserve(0)?));
@@ -292,7 +296,7 @@ fn write(
 
 /// Builds the genesis of a fork, a description or a preset. The development accounts are funded in each case.
 pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> io::Result<Genesis> {
-    let (authorities, consensus, preset) = (options.nodes, options.consensus, options.preset);
+    let (authorities, consensus, preset) = (options.node_count(), options.consensus, options.preset);
     if preset != Preset::Dev && consensus == ConsensusMode::Stake {
         let name = preset.name();
         let sentence =

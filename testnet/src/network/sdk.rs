@@ -28,7 +28,7 @@ use taonet_chain::{
     AccountId, Genesis, Keypair, Sr25519Keypair, crypto::KeyError, genesis::GenesisAccount,
     keys::DEV_ACCOUNTS,
 };
-use taonet_simulator::harness::Setup;
+use taonet_simulator::harness::NetworkSpec;
 
 /// The port at which the SDK looks for a local network.
 pub(super) const PORT: u16 = 9944;
@@ -63,7 +63,7 @@ fn imports_sdk(command: &str, folder: &Path) -> bool {
 }
 
 /// Sets `sdk` for every custom program in a description (rule 3). The programs start in `folder`.
-pub(super) fn declared(mut setup: Setup, folder: &Path) -> Setup {
+pub(super) fn declared(mut setup: NetworkSpec, folder: &Path) -> NetworkSpec {
     for subnet in &mut setup.subnets {
         let validators = subnet.validators.iter_mut().map(|one| (&one.command, &mut one.sdk));
         for (command, sdk) in

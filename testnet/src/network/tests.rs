@@ -25,7 +25,7 @@ use taonet_chain::{AccountId, Genesis, Sr25519Keypair};
 use taonet_consensus::{Link, LinkStatus};
 use taonet_node::proto::Production;
 use taonet_simulator::harness::{
-    AccountSetup, MinerSetup, Setup, SubnetSetup, ValidatorSetup,
+    AccountSpec, MinerSpec, NetworkSpec, SubnetSpec, ValidatorSpec,
     keys::{KeyName, account},
 };
 use taonet_subnets::neurons::tour::Method;
@@ -219,22 +219,22 @@ fn a_pipe_in_the_place_of_a_record_is_refused_and_not_waited_for() {
 
 #[test]
 fn a_plan_that_fails_leaves_no_folder() {
-    let validator = ValidatorSetup::new("n0", 100);
-    let subnet = SubnetSetup::named("tour").validator(validator).miner(MinerSetup::new("m", ""));
-    let options = Options::of(Setup { subnets: vec![subnet], ..Setup::default() });
+    let validator = ValidatorSpec::new("n0", 100);
+    let subnet = SubnetSpec::named("tour").validator(validator).miner(MinerSpec::new("m", ""));
+    let options = Options::of(NetworkSpec { subnets: vec![subnet], ..NetworkSpec::default() });
     let folder = tempfile::tempdir().expect("a folder");
     let made = make(&Home::at(folder.path()), "quiet-falcon-7f3a12", &options);
     made.expect_err("a node has this name");
     assert_eq!(fs::read_dir(folder.path()).expect("the home").count(), 0);
 }
 
-fn setup(subnets: Vec<SubnetSetup>) -> Setup {
-    Setup { subnets, ..Setup::default() }
+fn setup(subnets: Vec<SubnetSpec>) -> NetworkSpec {
+    NetworkSpec { subnets, ..NetworkSpec::default() }
 }
 
-fn tour(miner: &str) -> SubnetSetup {
-    let miner = MinerSetup::new("m", "").policy(miner).expect("a policy");
-    SubnetSetup::named("tour").validator(ValidatorSetup::new("v", 100)).miner(miner)
+fn tour(miner: &str) -> SubnetSpec {
+    let miner = MinerSpec::new("m", "").policy(miner).expect("a policy");
+    SubnetSpec::named("tour").validator(ValidatorSpec::new("v", 100)).miner(miner)
 }
 
 #[test]
@@ -259,7 +259,7 @@ fn a_custom_program_may_use_any_method() {
 }
 
 /// The description of a network with a miner that runs `command`.
-fn with_program(command: &str, sdk: Option<bool>) -> Setup {
+fn with_program(command: &str, sdk: Option<bool>) -> NetworkSpec {
     let mut own = setup(vec![tour("magic")]);
     (own.subnets[0].miners[0].command, own.subnets[0].miners[0].sdk) = (Some(command.into()), sdk);
     own
@@ -352,8 +352,8 @@ fn descriptions_that_need_a_scenario_are_refused() {
         let refused = of_setup(&setup(vec![tour(policy)]), false).expect_err(policy);
         assert!(refused.contains("no method magic"), "{refused}");
     }
-    let trader = AccountSetup::new("whale", 1).trades("tour", "whale:10@5".parse().expect("a policy"));
-    let trading = Setup { accounts: vec![trader], ..setup(vec![tour("sweep")]) };
+    let trader = AccountSpec::new("whale", 1).trades("tour", "whale:10@5".parse().expect("a policy"));
+    let trading = NetworkSpec { accounts: vec![trader], ..setup(vec![tour("sweep")]) };
     assert!(of_setup(&trading, false).expect_err("a trader").contains("whale"));
     assert!(of_setup(&trading, true).is_ok(), "a scenario trades for it");
     let mut later = setup(vec![tour("sweep")]);

@@ -15,8 +15,8 @@
 use super::{
     HarnessError, keys,
     participants::{Actor, BlockView, Participants, Request},
-    setup::Setup,
     sim::Builder,
+    spec::NetworkSpec,
     view::{Directory, Done, History, View},
 };
 use crate::{
@@ -298,7 +298,7 @@ impl Cluster {
     }
 
     /// The description from which the cluster was built.
-    pub fn setup(&self) -> &Setup {
+    pub fn setup(&self) -> &NetworkSpec {
         &self.directory.setup
     }
 
@@ -396,6 +396,11 @@ impl Cluster {
     }
 }
 
+/// A link without settings becomes [`Link::CALM`], a fast local network.
+pub(crate) fn or_calm(link: Link) -> Link {
+    if link == Link::default() { Link::CALM } else { link }
+}
+
 /// The number of the node with this name.
 fn node_index(name: &str, nodes: usize) -> Result<usize, HarnessError> {
     let index = name.strip_prefix('n').and_then(|number| number.parse().ok());
@@ -406,7 +411,8 @@ fn node_index(name: &str, nodes: usize) -> Result<usize, HarnessError> {
 impl Builder {
     /// Switches to a builder that makes a cluster from this description. The cluster has a node for each authority.
     pub fn cluster(self) -> ClusterBuilder {
-        ClusterBuilder { network: self, options: Options::calm(1), node_of: BTreeMap::new() }
+        let options = Options::calm(1).link(or_calm(self.setup.network.link));
+        ClusterBuilder { network: self, options, node_of: BTreeMap::new() }
     }
 }
 
@@ -467,7 +473,7 @@ impl ClusterBuilder {
         }
         let mut node_of = BTreeMap::new();
         for (index, (actor, name)) in actors.into_iter().enumerate() {
-            let next = index % usize::from(directory.setup.authorities);
+            let next = index % usize::from(directory.setup.network.authorities);
             let chosen = self.node_of.get(name).map(|node| node_index(node, world.len()));
             node_of.insert(actor, chosen.unwrap_or(Ok(next))?);
         }

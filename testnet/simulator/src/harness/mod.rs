@@ -7,8 +7,8 @@
 //! | processes | real nodes, by `taonet up --setup` or a scenario | miners and validators in any language |
 //!
 //! How to use it:
-//! 1. Describe a network, step by step with [`Sim::builder`], or as plain data with [`Setup`], which can be read from a
-//!    TOML file. Participants have names, and the keys follow from the names ([`keys`]).
+//! 1. Describe a network, step by step with [`Sim::builder`], or as plain data with [`NetworkSpec`], which can be read
+//!    from a TOML file. Participants have names, and the keys follow from the names ([`keys`]).
 //! 2. Miners and validators work on a built-in task or on a task of yours: a [`TaskRegistry`] holds the code with which
 //!    validators score answers (the judge) and the ways in which miners answer (the methods). A policy such as `late:1`
 //!    or `two-opt+offline:100..200` changes the behavior of a participant; [`taonet_subnets::neurons::policy`] lists
@@ -19,11 +19,11 @@
 //! 4. The same description and the same seed give the same blocks on `Sim` and, without faults, on `Cluster`.
 //!
 //! ```
-//! use taonet_simulator::harness::{Sim, SubnetSetup};
+//! use taonet_simulator::harness::{Sim, SubnetSpec};
 //!
 //! let mut net = Sim::builder()
 //!     .seed(7)
-//!     .subnet(SubnetSetup::named("tour").tempo(20))
+//!     .subnet(SubnetSpec::named("tour").tempo(20))
 //!     .validator("val-a", 6_000, "honest")
 //!     .validator("val-b", 4_000, "honest")
 //!     .miner("good", "or-opt")
@@ -52,17 +52,20 @@ use taonet_subnets::{
 mod cluster;
 pub mod keys;
 mod participants;
-pub mod setup;
 mod sim;
+pub mod spec;
 #[cfg(test)]
 mod tests;
 mod view;
 
+pub(crate) use cluster::or_calm;
 pub use cluster::{Cluster, ClusterBuilder, Cut, NodeReport};
 pub use participants::RemoteChain;
-pub(crate) use setup::as_text;
-pub use setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, TradeSetup, ValidatorSetup};
 pub use sim::{Builder, Checkpoint, Sim};
+pub(crate) use spec::as_text;
+pub use spec::{
+    AccountSpec, MinerSpec, NetworkSettings, NetworkSpec, Preset, SubnetSpec, TradeSpec, ValidatorSpec,
+};
 pub use taonet_subnets::neurons::registry::{AnyTask, TaskRegistry};
 pub use view::{Done, Metagraph, NeuronView, Pool, View};
 
@@ -198,9 +201,9 @@ impl Miner<Quality> for ConstantMiner {
 /// The task [`Quality`] with three methods: `good`, `fair` and `bad`.
 ///
 /// ```
-/// use taonet_simulator::harness::{Sim, SubnetSetup, quality};
+/// use taonet_simulator::harness::{Sim, SubnetSpec, quality};
 ///
-/// let subnet = SubnetSetup::named("trusting").tempo(10);
+/// let subnet = SubnetSpec::named("trusting").tempo(10);
 /// let net = Sim::builder().subnet(subnet).work(quality()).validator("val", 1_000, "honest").miner("m", "good");
 /// assert!(net.build().is_ok());
 /// ```

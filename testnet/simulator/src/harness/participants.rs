@@ -18,7 +18,7 @@
 use super::{
     HarnessError,
     keys::{KeyName, VALIDITY_BLOCKS, hot, key},
-    setup::{MinerSetup, Setup, SubnetSetup},
+    spec::{MinerSpec, NetworkSpec, SubnetSpec},
     view::{Directory, View},
 };
 use std::{
@@ -60,7 +60,7 @@ pub(super) enum Actor {
     Customer,
 }
 
-impl Setup {
+impl NetworkSpec {
     /// All participants that act, with their names.
     pub(super) fn actors(&self) -> Vec<(Actor, &str)> {
         let mut actors = Vec::new();
@@ -147,7 +147,7 @@ impl Participants {
         tasks: &BTreeMap<String, AnyTask>,
     ) -> Result<Participants, HarnessError> {
         tasks.keys().try_for_each(|subnet| directory.netuid(subnet).map(drop))?;
-        let Setup { subnets, accounts, .. } = &directory.setup;
+        let NetworkSpec { subnets, accounts, .. } = &directory.setup;
         let mut traders = Vec::new();
         for (account, trade) in
             accounts.iter().flat_map(|one| one.trades.iter().map(move |trade| (one, trade)))
@@ -158,7 +158,7 @@ impl Participants {
             let (key, hotkey) = (key(&account.name, KeyName::Cold)?, directory.setup.hotkey(with)?);
             traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
         }
-        let neurons = |(netuid, subnet): (u16, &SubnetSetup)| {
+        let neurons = |(netuid, subnet): (u16, &SubnetSpec)| {
             let task = tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?;
             Neurons::new(&directory.setup, netuid, subnet, &task)
         };
@@ -220,13 +220,13 @@ impl Participants {
 
 impl Neurons {
     fn new(
-        network: &Setup,
+        network: &NetworkSpec,
         netuid: u16,
-        setup: &SubnetSetup,
+        setup: &SubnetSpec,
         task: &AnyTask,
     ) -> Result<Neurons, HarnessError> {
         let miner =
-            |(at, one): (u16, &MinerSetup)| Miner::new(network, FIRST_PORT.saturating_add(at), one, task);
+            |(at, one): (u16, &MinerSpec)| Miner::new(network, FIRST_PORT.saturating_add(at), one, task);
         let miners: Vec<Miner> = (0..).zip(&setup.miners).map(miner).collect::<Result<_, _>>()?;
         let positions = miners.iter().enumerate().map(|(at, miner)| (miner.key.account(), at)).collect();
         let mut validators = Vec::new();
@@ -241,7 +241,12 @@ impl Neurons {
 }
 
 impl Miner {
-    fn new(network: &Setup, port: u16, setup: &MinerSetup, task: &AnyTask) -> Result<Miner, HarnessError> {
+    fn new(
+        network: &NetworkSpec,
+        port: u16,
+        setup: &MinerSpec,
+        task: &AnyTask,
+    ) -> Result<Miner, HarnessError> {
         let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
         let unknown = |name: &str| HarnessError::unknown(name, "the methods", task.methods());
         let method = |name: &str| Ok((name.to_owned(), task.miner(name).ok_or_else(|| unknown(name))?));
@@ -480,8 +485,8 @@ impl Market<'_> {
 /// A voucher with its channel, and the price that it pays.
 type Payment = (ChannelView, Voucher, Tao);
 
-/// The names and keys of a [`Setup`] whose nodes and neurons run as real processes. This type starts no process; it
-/// lets the caller read the network's state and choose signing keys by name.
+/// The names and keys of a [`NetworkSpec`] whose nodes and neurons run as real processes. This type starts no
+/// process; it lets the caller read the network's state and choose signing keys by name.
 pub struct RemoteChain {
     directory: Directory,
     participants: Participants,
@@ -492,14 +497,14 @@ impl RemoteChain {
     ///
     /// # Errors
     /// The description is invalid.
-    pub fn new(setup: Setup) -> Result<RemoteChain, HarnessError> {
+    pub fn new(setup: NetworkSpec) -> Result<RemoteChain, HarnessError> {
         let directory = Directory::new(setup)?;
         let participants = Participants::new(&directory, &BTreeMap::new())?;
         Ok(RemoteChain { directory, participants })
     }
 
     /// The description.
-    pub fn setup(&self) -> &Setup {
+    pub fn setup(&self) -> &NetworkSpec {
         &self.directory.setup
     }
 

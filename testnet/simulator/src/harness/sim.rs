@@ -12,7 +12,7 @@
 use super::{
     HarnessError, keys,
     participants::{BlockView, Participants, Request},
-    setup::{AccountSetup, MinerSetup, Preset, Setup, SubnetSetup, ValidatorSetup},
+    spec::{AccountSpec, MinerSpec, NetworkSpec, Preset, SubnetSpec, ValidatorSpec},
     view::{Directory, Done, History, Metagraph, Pool, View},
 };
 use crate::explain::{Record, epoch::Epoch, screen};
@@ -63,7 +63,7 @@ impl Sim {
     ///
     /// # Errors
     /// The description is invalid.
-    pub fn new(setup: Setup, tasks: &BTreeMap<String, AnyTask>) -> Result<Sim, HarnessError> {
+    pub fn new(setup: NetworkSpec, tasks: &BTreeMap<String, AnyTask>) -> Result<Sim, HarnessError> {
         let directory = Directory::in_process(setup)?;
         let chain = MemoryChain::new(&directory.genesis)?;
         let participants = Participants::new(&directory, tasks)?;
@@ -94,7 +94,7 @@ impl Sim {
     }
 
     /// The description.
-    pub fn setup(&self) -> &Setup {
+    pub fn setup(&self) -> &NetworkSpec {
         &self.directory.setup
     }
 
@@ -331,7 +331,7 @@ impl SimState {
 /// [`Builder::build`] returns its error.
 #[derive(Clone, Default)]
 pub struct Builder {
-    setup: Setup,
+    pub(super) setup: NetworkSpec,
     pub(super) tasks: BTreeMap<String, AnyTask>,
     error: Option<HarnessError>,
 }
@@ -339,7 +339,7 @@ pub struct Builder {
 impl Builder {
     /// Sets the parameters and the timing that the network starts from.
     pub fn preset(mut self, preset: Preset) -> Builder {
-        self.setup.preset = preset;
+        self.setup.network.preset = preset;
         self
     }
 
@@ -351,13 +351,13 @@ impl Builder {
 
     /// Sets the number of authorities.
     pub fn authorities(mut self, authorities: u16) -> Builder {
-        self.setup.authorities = authorities;
+        self.setup.network.authorities = authorities;
         self
     }
 
     /// Sets the least time between two blocks, in milliseconds.
     pub fn slot_ms(mut self, slot_ms: u64) -> Builder {
-        self.setup.slot_ms = Some(slot_ms);
+        self.setup.network.slot_ms = Some(slot_ms);
         self
     }
 
@@ -365,7 +365,7 @@ impl Builder {
     pub fn param(mut self, name: &str, value: impl fmt::Display) -> Builder {
         let params = match self.setup.subnets.last_mut() {
             Some(subnet) => &mut subnet.params,
-            None => &mut self.setup.params,
+            None => &mut self.setup.network.params,
         };
         params.insert(name.to_owned(), ParamText::from(value));
         self
@@ -373,20 +373,20 @@ impl Builder {
 
     /// Adds an account with a balance in whole TAO.
     pub fn account(mut self, name: &str, tao: u64) -> Builder {
-        self.setup.accounts.push(AccountSetup::new(name, tao));
+        self.setup.accounts.push(AccountSpec::new(name, tao));
         self
     }
 
     /// Adds an account that trades on a subnet according to a policy such as `whale:2000@100..200`.
     pub fn trader(mut self, name: &str, tao: u64, subnet: &str, policy: &str) -> Builder {
         if let Some(policy) = self.policy(policy) {
-            self.setup.accounts.push(AccountSetup::new(name, tao).trades(subnet, policy));
+            self.setup.accounts.push(AccountSpec::new(name, tao).trades(subnet, policy));
         }
         self
     }
 
     /// Adds a subnet. The following steps apply to it.
-    pub fn subnet(mut self, subnet: SubnetSetup) -> Builder {
+    pub fn subnet(mut self, subnet: SubnetSpec) -> Builder {
         self.setup.subnets.push(subnet);
         self
     }
@@ -408,7 +408,7 @@ impl Builder {
     pub fn validator(mut self, name: &str, alpha: u64, policy: &str) -> Builder {
         let Some(policy) = self.policy(policy) else { return self };
         self.last_subnet("a validator", |subnet| {
-            subnet.validators.push(ValidatorSetup { policy, ..ValidatorSetup::new(name, alpha) });
+            subnet.validators.push(ValidatorSpec { policy, ..ValidatorSpec::new(name, alpha) });
         })
     }
 
@@ -416,7 +416,7 @@ impl Builder {
     pub fn miner(mut self, name: &str, policy: &str) -> Builder {
         let Some(policy) = self.policy(policy) else { return self };
         self.last_subnet("a miner", |subnet| {
-            subnet.miners.push(MinerSetup { policy, ..MinerSetup::new(name, "") });
+            subnet.miners.push(MinerSpec { policy, ..MinerSpec::new(name, "") });
         })
     }
 
@@ -430,7 +430,7 @@ impl Builder {
     ///
     /// # Errors
     /// The first error of any step.
-    pub fn setup(self) -> Result<Setup, HarnessError> {
+    pub fn setup(self) -> Result<NetworkSpec, HarnessError> {
         self.error.map_or(Ok(self.setup), Err)
     }
 
@@ -447,7 +447,7 @@ impl Builder {
         policy.parse().map_err(|error| self.fail(HarnessError::Policy(error))).ok()
     }
 
-    fn last_subnet(mut self, what: &'static str, change: impl FnOnce(&mut SubnetSetup)) -> Builder {
+    fn last_subnet(mut self, what: &'static str, change: impl FnOnce(&mut SubnetSpec)) -> Builder {
         match self.setup.subnets.last_mut() {
             Some(subnet) => change(subnet),
             None => self.fail(HarnessError::NoSubnet(what)),
@@ -460,8 +460,8 @@ impl Builder {
     }
 }
 
-impl From<Setup> for Builder {
-    fn from(setup: Setup) -> Builder {
+impl From<NetworkSpec> for Builder {
+    fn from(setup: NetworkSpec) -> Builder {
         Builder { setup, ..Builder::default() }
     }
 }

@@ -1,8 +1,8 @@
 //! Networks under test: descriptions, policies, one chain with checkpoints, and clusters with faults.
 
 use super::{
-    AccountSetup, Builder, Cluster, ClusterBuilder, HarnessError, Metagraph, MinerSetup, Preset, Setup, Sim,
-    SubnetSetup, ValidatorSetup,
+    AccountSpec, Builder, Cluster, ClusterBuilder, HarnessError, Metagraph, MinerSpec, NetworkSettings,
+    NetworkSpec, Preset, Sim, SubnetSpec, ValidatorSpec,
     keys::{cold, hot},
     quality,
 };
@@ -12,13 +12,18 @@ use taonet_chain::{AccountId, Call, CallError, Event, Hash, ledger::subnets, mem
 use taonet_consensus::Time;
 use taonet_subnets::amount::{Alpha, Tao};
 
-fn setup() -> Setup {
-    let subnet = SubnetSetup::named("tour")
+fn setup() -> NetworkSpec {
+    let subnet = SubnetSpec::named("tour")
         .tempo(10)
-        .validator(ValidatorSetup::new("val-a", 6_000))
-        .miner(MinerSetup::new("m1", "two-opt"))
+        .validator(ValidatorSpec::new("val-a", 6_000))
+        .miner(MinerSpec::new("m1", "two-opt"))
         .sybils("mallory", 2, &"sweep".parse().expect("a policy"));
-    Setup { seed: 7, subnets: vec![subnet], accounts: vec![AccountSetup::new("bob", 5)], ..Setup::default() }
+    NetworkSpec {
+        seed: 7,
+        subnets: vec![subnet],
+        accounts: vec![AccountSpec::new("bob", 5)],
+        ..NetworkSpec::default()
+    }
 }
 
 #[test]
@@ -38,7 +43,7 @@ fn neurons_have_the_order_of_the_description() {
 
 #[test]
 fn another_seed_is_another_network() {
-    let hash = |seed| Setup { seed, ..setup() }.genesis().expect("it makes sense").hash();
+    let hash = |seed| NetworkSpec { seed, ..setup() }.genesis().expect("it makes sense").hash();
     assert_eq!(hash(7), hash(7));
     assert_ne!(hash(7), hash(8));
 }
@@ -46,25 +51,26 @@ fn another_seed_is_another_network() {
 #[test]
 fn every_preset_builds() {
     for preset in [Preset::Dev, Preset::Mainnet] {
-        let genesis = Setup { preset, ..setup() }.genesis();
+        let network = NetworkSettings { preset, ..NetworkSettings::default() };
+        let genesis = NetworkSpec { network, ..setup() }.genesis();
         assert!(genesis.is_ok_and(|genesis| genesis.dev), "{preset:?}");
     }
 }
 
 #[test]
 fn invalid_descriptions_are_refused() {
-    type Change = fn(&mut Setup);
+    type Change = fn(&mut NetworkSpec);
     let refused = |change: Change| {
         let mut setup = setup();
         change(&mut setup);
         setup.genesis().expect_err("it makes no sense").to_string()
     };
     let table: [(Change, &str); 5] = [
-        (|setup| setup.authorities = 0, "0 authorities cannot make blocks; use 1 to 128"),
+        (|setup| setup.network.authorities = 0, "0 authorities cannot make blocks; use 1 to 128"),
         (|setup| setup.subnets[0].owner = "no name".into(), "invalid name `no name`"),
         (|setup| setup.subnets[0].miners[0].name = "val-a".into(), "`val-a` is used twice"),
-        (|setup| setup.subnets.push(SubnetSetup::named("tour")), "`tour` is used twice"),
-        (|setup| drop(setup.params.insert("tempoo".into(), 3.into())), "there is no such parameter"),
+        (|setup| setup.subnets.push(SubnetSpec::named("tour")), "`tour` is used twice"),
+        (|setup| drop(setup.network.params.insert("tempoo".into(), 3.into())), "there is no such parameter"),
     ];
     for (change, says) in table {
         let error = refused(change);
@@ -74,7 +80,7 @@ fn invalid_descriptions_are_refused() {
 
 /// A subnet of this task without neurons.
 fn subnet() -> Builder {
-    Sim::builder().subnet(SubnetSetup::named("s").tempo(10)).work(quality())
+    Sim::builder().subnet(SubnetSpec::named("s").tempo(10)).work(quality())
 }
 
 /// Two honest validators and two miners.
@@ -215,7 +221,7 @@ fn each_sybil_earns_what_its_method_is_worth() {
 fn tour_network() -> Builder {
     Sim::builder()
         .seed(7)
-        .subnet(SubnetSetup::named("tour").tempo(10))
+        .subnet(SubnetSpec::named("tour").tempo(10))
         .validator("val-a", 6_000, "honest")
         .validator("val-b", 4_000, "honest")
         .miner("best", "or-opt")
@@ -324,7 +330,7 @@ fn errors_of_the_steps_are_returned_by_build() {
 #[test]
 fn an_epoch_is_explained_with_the_names_of_the_test() {
     // A task whose answers do not depend on block hashes, so that the table changes only when the economy does.
-    let builder = Sim::builder().subnet(SubnetSetup::named("tour").tempo(10)).work(quality());
+    let builder = Sim::builder().subnet(SubnetSpec::named("tour").tempo(10)).work(quality());
     let builder = builder.validator("val-a", 6_000, "honest").validator("val-b", 4_000, "late:1");
     let mut sim =
         built(builder.miner("best", "good").miner("fair", "fair+drift:15=bad").miner("poor", "bad"));
@@ -351,7 +357,7 @@ proptest! {
         after in 1u64..25,
         astray in 0u64..15,
     ) {
-        let quick = Sim::builder().subnet(SubnetSetup::named("tour").tempo(10)).validator("val-a", 6_000, "copier");
+        let quick = Sim::builder().subnet(SubnetSpec::named("tour").tempo(10)).validator("val-a", 6_000, "copier");
         let quick = quick.validator("val-b", 4_000, "cabal:mallory-1+late:1").sybils("mallory", 3, "sweep");
         let mut sim = built(quick.seed(seed).trader("whale", 500, "tour", "whale:100@12..20"));
         sim.run_blocks(before);
@@ -386,7 +392,7 @@ fn network() -> Builder {
     Sim::builder()
         .seed(3)
         .trader("whale", 500, "tour", "whale:100@8..15")
-        .subnet(SubnetSetup::named("tour").tempo(10))
+        .subnet(SubnetSpec::named("tour").tempo(10))
         .work(quality())
         .param("commit_reveal_enabled", true)
         .validator("val-a", 6_000, "honest")
@@ -493,7 +499,7 @@ fn incentive_follows_skill_on_every_built_in_subnet() {
         ("health", classifiers),
     ];
     for (seed, (subnet, methods)) in (0..4).flat_map(|seed| table.map(|row| (seed, row))) {
-        let net = Sim::builder().seed(seed).subnet(SubnetSetup::named(subnet).tempo(20));
+        let net = Sim::builder().seed(seed).subnet(SubnetSpec::named(subnet).tempo(20));
         let net = net.validator("val-a", 6_000, "pays:8").validator("val-b", 5_000, "pays:8");
         let mut net =
             methods.iter().fold(net, |net, method| net.miner(method, method)).build().expect("a network");
@@ -512,7 +518,7 @@ fn incentive_follows_skill_on_every_built_in_subnet() {
 
 #[test]
 fn relays_that_buy_from_each_other_come_to_an_end() {
-    let net = Sim::builder().subnet(SubnetSetup::named("health").tempo(10)).validator("val", 6_000, "honest");
+    let net = Sim::builder().subnet(SubnetSpec::named("health").tempo(10)).validator("val", 6_000, "honest");
     let mut net =
         net.miner("source", "nearest+offline:50..").sybils("relay", 3, "relay").build().expect("a network");
     net.run_blocks(50);

@@ -7,7 +7,7 @@
 use super::{
     HarnessError,
     keys::{KeyName, account, key, node, signs},
-    setup::Setup,
+    spec::NetworkSpec,
 };
 use crate::explain::{
     self, Names, Record,
@@ -335,7 +335,7 @@ impl View<'_> {
 /// and netuids.
 #[derive(Debug)]
 pub(super) struct Directory {
-    pub(super) setup: Setup,
+    pub(super) setup: NetworkSpec,
     pub(super) genesis: Genesis,
     /// The hash of the genesis.
     pub(super) id: Hash,
@@ -344,7 +344,7 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    pub(super) fn new(setup: Setup) -> Result<Directory, HarnessError> {
+    pub(super) fn new(setup: NetworkSpec) -> Result<Directory, HarnessError> {
         let genesis = setup.genesis()?;
         let mut names = Names::default();
         for name in setup.participants() {
@@ -355,7 +355,7 @@ impl Directory {
     }
 
     /// Like [`Directory::new`], but fails if a neuron has a shell command, which a simulation cannot run.
-    pub(super) fn in_process(setup: Setup) -> Result<Directory, HarnessError> {
+    pub(super) fn in_process(setup: NetworkSpec) -> Result<Directory, HarnessError> {
         let program = setup.members().find(|member| member.has_command).map(|member| member.name.to_owned());
         match program {
             Some(name) => Err(HarnessError::Program(name)),
@@ -384,7 +384,7 @@ impl Directory {
     }
 
     fn key(&self, who: &str, default: KeyName) -> Result<Keypair, HarnessError> {
-        let node = node(who, self.setup.authorities);
+        let node = node(who, self.setup.network.authorities);
         if let Some(key) = node.filter(|_| !self.setup.participants().contains(who)) {
             return Ok(key);
         }

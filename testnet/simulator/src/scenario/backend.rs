@@ -7,8 +7,9 @@ use super::file::{Action, AlphaAction, Amount, BackendKind, Names, Request, Requ
 use crate::{
     explain::epoch::Epoch,
     harness::{
-        AnyTask, Builder, Cluster, HarnessError, Setup, Sim, View,
+        AnyTask, Builder, Cluster, HarnessError, NetworkSpec, Sim, View,
         keys::{self, SUDO},
+        or_calm,
     },
     sim::Link,
 };
@@ -31,7 +32,7 @@ pub trait Backend {
     fn layer(&self) -> BackendKind;
 
     /// The description of the network.
-    fn setup(&self) -> &Setup;
+    fn setup(&self) -> &NetworkSpec;
 
     /// Makes, or waits for, one more block.
     fn advance(&mut self) -> Result<(), HarnessError>;
@@ -125,7 +126,7 @@ impl Backend for SimBackend {
         BackendKind::Sim
     }
 
-    fn setup(&self) -> &Setup {
+    fn setup(&self) -> &NetworkSpec {
         self.sim.setup()
     }
 
@@ -184,8 +185,8 @@ impl ClusterBackend {
     /// # Errors
     /// If the scenario describes an invalid network.
     pub fn new(scenario: &Scenario) -> Result<ClusterBackend, HarnessError> {
-        let link = link_of(&scenario.network.link);
-        let builder = Builder::from(scenario.setup()).cluster().link_default(link);
+        let link = or_calm(scenario.network.link);
+        let builder = Builder::from(scenario.setup()).cluster();
         let cluster = builder.build()?;
         let names = (0..scenario.network.authorities).map(|index| format!("n{index}")).collect();
         Ok(ClusterBackend { started: cluster.time(), cluster, names, link })
@@ -204,7 +205,7 @@ impl Backend for ClusterBackend {
         BackendKind::Cluster
     }
 
-    fn setup(&self) -> &Setup {
+    fn setup(&self) -> &NetworkSpec {
         self.cluster.setup()
     }
 
@@ -237,7 +238,7 @@ impl Backend for ClusterBackend {
             Action::Crash(node) => self.cluster.crash(node),
             Action::Start(node) => self.cluster.restart(node),
             Action::Link { from, to, link } => {
-                let link = link_of(link);
+                let link = or_calm(*link);
                 self.cluster.set_link(from, to, link).and_then(|()| self.cluster.set_link(to, from, link))
             }
             _ => Ok(()),
@@ -274,11 +275,6 @@ impl Backend for ClusterBackend {
     }
 }
 
-/// A link without settings becomes [`Link::CALM`], a fast local network.
-fn link_of(link: &Link) -> Link {
-    if *link == Link::default() { Link::CALM } else { *link }
-}
-
 /// `Request::LockOnRoot` stakes this much more than it locks, because a share pool rounds a stake down.
 const ROUNDING: Tao = Tao::new(1_000);
 
@@ -290,12 +286,12 @@ type Submission = (String, Call, Tao);
 ///
 /// The name `sudo` stands for the key that governs when the network starts, and `holders` for governance by vote.
 pub(super) struct CallBuilder<'a> {
-    setup: &'a Setup,
+    setup: &'a NetworkSpec,
     names: Names<'a>,
 }
 
 impl<'a> CallBuilder<'a> {
-    pub(super) fn new(setup: &'a Setup) -> CallBuilder<'a> {
+    pub(super) fn new(setup: &'a NetworkSpec) -> CallBuilder<'a> {
         CallBuilder { setup, names: Names::of(setup) }
     }
 
@@ -378,7 +374,8 @@ impl<'a> CallBuilder<'a> {
     }
 
     fn authority(&self, node: &str) -> Result<Authority, String> {
-        let id = keys::node(node, self.setup.authorities).map(|key| key.account()).unwrap_or_default();
+        let id =
+            keys::node(node, self.setup.network.authorities).map(|key| key.account()).unwrap_or_default();
         self.names.node(node).map(|()| Authority { id, power: 1 })
     }
 

@@ -31,7 +31,7 @@
 
 use super::expr::Expr;
 use crate::{
-    harness::{AccountSetup, Preset, Setup, SubnetSetup, as_text},
+    harness::{AccountSpec, NetworkSettings, NetworkSpec, SubnetSpec, as_text},
     sim::Link,
 };
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -71,10 +71,10 @@ pub struct Scenario {
     pub time: Duration,
     /// Funded accounts besides neurons.
     #[serde(default, rename = "account")]
-    pub accounts: Vec<AccountSetup>,
+    pub accounts: Vec<AccountSpec>,
     /// The subnets; the first has netuid 1.
     #[serde(default, rename = "subnet")]
-    pub subnets: Vec<SubnetSetup>,
+    pub subnets: Vec<SubnetSpec>,
     /// The actions and their times.
     #[serde(default, rename = "at")]
     pub actions: Vec<ScheduledAction>,
@@ -89,24 +89,6 @@ pub struct Scenario {
     pub fails_if: Option<Change>,
 }
 
-/// A network file.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub(super) struct NetworkFile {
-    seed: u64,
-    pub(super) network: NetworkSettings,
-    account: Vec<AccountSetup>,
-    subnet: Vec<SubnetSetup>,
-}
-
-impl NetworkFile {
-    pub(super) fn setup(self) -> Setup {
-        let NetworkFile { seed, network, account: accounts, subnet: subnets } = self;
-        let NetworkSettings { preset, authorities, slot_ms, params, new_subnet, .. } = network;
-        Setup { preset, seed, authorities, slot_ms, params, new_subnet, accounts, subnets }
-    }
-}
-
 /// The backend of a scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -118,37 +100,6 @@ pub enum BackendKind {
     Cluster,
     /// Real node processes.
     Processes,
-}
-
-/// The network of a scenario.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct NetworkSettings {
-    /// The preset, which provides the defaults of all parameters.
-    pub preset: Preset,
-    /// Number of nodes that make blocks.
-    pub authorities: u16,
-    /// The milliseconds between two blocks; by default those of the preset.
-    pub slot_ms: Option<u64>,
-    /// Parameters of the whole network, by name.
-    pub params: ParamTexts,
-    /// Parameters of new subnets, by name.
-    pub new_subnet: ParamTexts,
-    /// The settings of all links.
-    pub link: Link,
-}
-
-impl Default for NetworkSettings {
-    fn default() -> NetworkSettings {
-        NetworkSettings {
-            preset: Preset::Dev,
-            authorities: 4,
-            slot_ms: None,
-            params: ParamTexts::new(),
-            new_subnet: ParamTexts::new(),
-            link: Link::default(),
-        }
-    }
 }
 
 /// The duration of a scenario.
@@ -305,13 +256,9 @@ fn amounts<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, Tao>, 
 
 impl Scenario {
     /// The network under test.
-    pub fn setup(&self) -> Setup {
-        self.network_file().setup()
-    }
-
-    pub(super) fn network_file(&self) -> NetworkFile {
-        let (account, subnet) = (self.accounts.clone(), self.subnets.clone());
-        NetworkFile { seed: self.seed, network: self.network.clone(), account, subnet }
+    pub fn setup(&self) -> NetworkSpec {
+        let (accounts, subnets) = (self.accounts.clone(), self.subnets.clone());
+        NetworkSpec { seed: self.seed, network: self.network.clone(), accounts, subnets }
     }
 
     /// Whether the scenario needs links or several nodes.
@@ -480,7 +427,7 @@ pub(super) struct Names<'a> {
 }
 
 impl<'a> Names<'a> {
-    pub(super) fn of(setup: &'a Setup) -> Names<'a> {
+    pub(super) fn of(setup: &'a NetworkSpec) -> Names<'a> {
         let neurons = setup.subnets.iter().flat_map(|subnet| {
             let validators = subnet.validators.iter().map(|validator| &validator.name);
             validators.chain(subnet.miners.iter().map(|miner| &miner.name)).chain([&subnet.owner])
@@ -489,7 +436,7 @@ impl<'a> Names<'a> {
         Names {
             subnets: setup.subnets.iter().map(|subnet| subnet.name.as_str()).collect(),
             participants: neurons.chain(accounts).map(String::as_str).collect(),
-            nodes: (0..setup.authorities).map(|index| format!("n{index}")).collect(),
+            nodes: (0..setup.network.authorities).map(|index| format!("n{index}")).collect(),
         }
     }
 

@@ -125,7 +125,7 @@ about = "Then both work alike."
         let checked = read(GOOD).expect("it is good");
         let scenario = &checked.scenario;
         let setup = scenario.setup();
-        assert_eq!((setup.authorities, setup.seed, setup.subnets.len()), (3, 7, 1));
+        assert_eq!((setup.network.authorities, setup.seed, setup.subnets.len()), (3, 7, 1));
         assert_eq!(setup.subnets[0].miners[1].policy.to_string(), "sweep");
         assert_eq!(
             scenario.assertions.iter().map(|a| a.when).collect::<Vec<_>>(),

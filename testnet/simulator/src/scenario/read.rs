@@ -17,12 +17,12 @@ use super::{
     expr::{self, Call, Expr, ExprError, FUNCTIONS},
     facts::{Fact, Kind},
     file::{
-        Action, Assertion, BackendKind, Change, Checked, Names, NetworkFile, SCHEMA, Scenario, ScenarioError,
-        Until, When, known, nearest, position,
+        Action, Assertion, BackendKind, Change, Checked, Names, SCHEMA, Scenario, ScenarioError, Until, When,
+        known, nearest, position,
     },
 };
 use crate::{
-    harness::{HarnessError, Setup},
+    harness::{HarnessError, NetworkSpec},
     sim::Link,
 };
 use serde::de::DeserializeOwned;
@@ -81,24 +81,23 @@ fn read_unchanged(text: &str) -> Result<Checked, ScenarioError> {
 ///
 /// # Errors
 /// The first error in the file.
-pub fn read_setup(text: &str) -> Result<Setup, ScenarioError> {
-    let file = network_file(text)?;
-    if file.network.link != Link::default() {
+pub fn read_setup(text: &str) -> Result<NetworkSpec, ScenarioError> {
+    let setup = network_file(text)?;
+    if setup.network.link != Link::default() {
         let sentence = "only a scenario sets links; on a running network, use `taonet net link`";
         return Err(ScenarioError::at_value(text, "network.link", sentence));
     }
-    let setup = file.setup();
     located(text, check_methods(&setup, OR_COMMAND).and_then(|()| check_nodes(&setup, "")))?;
     Ok(setup)
 }
 
-fn network_file(text: &str) -> Result<NetworkFile, ScenarioError> {
+fn network_file(text: &str) -> Result<NetworkSpec, ScenarioError> {
     if parse::<Table>(text)?.contains_key("schema") {
-        return Ok(read_unchanged(text)?.scenario.network_file());
+        return Ok(read_unchanged(text)?.scenario.setup());
     }
-    let file: NetworkFile = parse(text)?;
-    located(text, check_network(&file.clone().setup()))?;
-    Ok(file)
+    let setup = parse(text)?;
+    located(text, check_network(&setup))?;
+    Ok(setup)
 }
 
 /// The tables that describe a network.
@@ -229,7 +228,7 @@ fn located<T>(text: &str, result: Valid<T>) -> Result<T, ScenarioError> {
 }
 
 /// Checks the names in a scenario, and parses its assertions.
-fn check_names(scenario: &Scenario, setup: &Setup) -> Valid<Vec<Expr>> {
+fn check_names(scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
     if scenario.schema != SCHEMA {
         return invalid("schema", format!("this program reads schema {SCHEMA} only"));
     }
@@ -261,7 +260,7 @@ fn check_names(scenario: &Scenario, setup: &Setup) -> Valid<Vec<Expr>> {
 }
 
 impl Names<'_> {
-    fn check_action(&self, action: &Action, setup: &Setup) -> Result<(), String> {
+    fn check_action(&self, action: &Action, setup: &NetworkSpec) -> Result<(), String> {
         match action {
             Action::Partition(groups) => groups.iter().flatten().try_for_each(|node| self.node(node)),
             Action::Stand(nodes) => nodes.keys().try_for_each(|node| self.node(node)),
@@ -303,15 +302,18 @@ impl Names<'_> {
 }
 
 /// Checks that `setup` describes a valid network.
-fn check_network(setup: &Setup) -> Valid {
-    if !(1..=128).contains(&setup.authorities) {
-        return invalid("network.authorities", HarnessError::Authorities(setup.authorities).to_string());
+fn check_network(setup: &NetworkSpec) -> Valid {
+    if !(1..=128).contains(&setup.network.authorities) {
+        return invalid(
+            "network.authorities",
+            HarnessError::Authorities(setup.network.authorities).to_string(),
+        );
     }
-    if let Some(slot_ms) = setup.slot_ms.filter(|slot_ms| !(1..=MAX_SLOT_MS).contains(slot_ms)) {
+    if let Some(slot_ms) = setup.network.slot_ms.filter(|slot_ms| !(1..=MAX_SLOT_MS).contains(slot_ms)) {
         return invalid("network.slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
-    check_params("network.params", &setup.params, true)?;
-    check_params("network.new_subnet", &setup.new_subnet, false)?;
+    check_params("network.params", &setup.network.params, true)?;
+    check_params("network.new_subnet", &setup.network.new_subnet, false)?;
     for (index, subnet) in setup.subnets.iter().enumerate() {
         check_params(&format!("subnet.{index}.params"), &subnet.params, false)?;
     }
@@ -362,7 +364,7 @@ fn check_param(
 }
 
 /// Checks that trades and policies name only subnets and participants that exist.
-fn check_references(setup: &Setup) -> Valid {
+fn check_references(setup: &NetworkSpec) -> Valid {
     let (names, participants) = (Names::of(setup), setup.participants());
     let participant = |name: &String| known("neuron or account", name, participants.iter().copied());
     for (index, account) in setup.accounts.iter().enumerate() {
@@ -384,7 +386,7 @@ fn check_references(setup: &Setup) -> Valid {
 }
 
 /// Checks that each built-in miner uses only methods that its subnet's task has. `hint` is appended to the error.
-fn check_methods(setup: &Setup, hint: &str) -> Valid {
+fn check_methods(setup: &NetworkSpec, hint: &str) -> Valid {
     for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
         if subnet.questions.is_some() {
             let path = format!("subnet.{subnet_index}.questions");
@@ -403,15 +405,15 @@ fn check_methods(setup: &Setup, hint: &str) -> Valid {
 }
 
 /// Checks that the nodes are few enough to run as processes. `hint` is appended to the error.
-fn check_nodes(setup: &Setup, hint: &str) -> Valid {
-    if setup.authorities <= MAX_PROCESSES {
+fn check_nodes(setup: &NetworkSpec, hint: &str) -> Valid {
+    if setup.network.authorities <= MAX_PROCESSES {
         return Ok(());
     }
     invalid("network.authorities", format!("at most {MAX_PROCESSES} nodes run as processes{hint}"))
 }
 
 /// Checks that a scenario ends, and that no action or assertion comes after the end.
-fn check_duration(scenario: &Scenario, setup: &Setup) -> Valid {
+fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
     let last = match scenario.time.until {
         Until::Epochs(epochs) => {
             check_epochs(scenario, setup, epochs)?;
@@ -441,7 +443,7 @@ fn check_duration(scenario: &Scenario, setup: &Setup) -> Valid {
 
 /// Checks that the first subnet can run this number of epochs within [`MAX_BLOCKS`]. The check is skipped if an action
 /// changes a tempo or dissolves that subnet.
-fn check_epochs(scenario: &Scenario, setup: &Setup, epochs: u64) -> Valid {
+fn check_epochs(scenario: &Scenario, setup: &NetworkSpec, epochs: u64) -> Valid {
     let Some(first) = scenario.subnets.first() else {
         return invalid("time.until", "epochs need a subnet, and there is none; add one or use `blocks`");
     };
@@ -462,7 +464,7 @@ fn check_epochs(scenario: &Scenario, setup: &Setup, epochs: u64) -> Valid {
 }
 
 /// The tempo with which the first subnet starts.
-fn tempo(setup: &Setup) -> Option<u64> {
+fn tempo(setup: &NetworkSpec) -> Option<u64> {
     let genesis = setup.genesis().ok()?;
     let text = genesis.subnets.first()?.params.get("tempo").or_else(|| genesis.new_subnet.get("tempo"));
     let param = Param::by_name("tempo")?;
@@ -503,7 +505,7 @@ fn check_no_faults(scenario: &Scenario) -> Valid {
     if scenario.network.link == Link::default() { Ok(()) } else { invalid("network.link", NO_NETWORK) }
 }
 
-fn check_no_programs(setup: &Setup) -> Valid {
+fn check_no_programs(setup: &NetworkSpec) -> Valid {
     for (index, subnet) in setup.subnets.iter().enumerate() {
         let validators = subnet.validators.iter().map(|one| (&one.name, &one.command)).enumerate();
         let miners = subnet.miners.iter().map(|one| (&one.name, &one.command)).enumerate();

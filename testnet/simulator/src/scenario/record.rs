@@ -14,7 +14,7 @@ use crate::{
         story::{Story, story},
         whole,
     },
-    harness::Setup,
+    harness::NetworkSpec,
 };
 use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
@@ -233,7 +233,7 @@ impl Recording {
     }
 
     /// Adds a mark for each neuron that, by its policy, goes offline, comes back or changes its method at `block`.
-    pub(super) fn policies(&mut self, block: u64, setup: &Setup) {
+    pub(super) fn policies(&mut self, block: u64, setup: &NetworkSpec) {
         let blocks = [block.saturating_sub(1), block];
         let presence = |name: &str, [was_offline, is_offline]: [bool; 2]| {
             let verb = if is_offline { "goes offline" } else { "is back" };

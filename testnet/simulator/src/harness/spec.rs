@@ -13,7 +13,7 @@ use super::{
     HarnessError,
     keys::{KeyName, cold, hot, key, uri},
 };
-use crate::sim::START_MS;
+use crate::sim::{Link, START_MS};
 use serde::Deserialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -57,13 +57,28 @@ pub const SDK_SLOT_MS: u64 = 1_000;
 /// The tempo for programs of the official SDK, which set weights every hundred blocks.
 pub const SDK_TEMPO: u16 = 100;
 
-/// A network under test.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Setup {
-    /// The default parameters and timing.
-    pub preset: Preset,
+/// A network under test. It has the keys of a network file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct NetworkSpec {
     /// The seed. With another seed, validators ask other questions.
     pub seed: u64,
+    /// The nodes, their links, and the parameters of the chain.
+    pub network: NetworkSettings,
+    /// Funded accounts, in addition to those of neurons and to the development accounts such as Alice.
+    #[serde(rename = "account")]
+    pub accounts: Vec<AccountSpec>,
+    /// The subnets; the first has netuid 1, the next 2, and so on.
+    #[serde(rename = "subnet")]
+    pub subnets: Vec<SubnetSpec>,
+}
+
+/// The table `[network]` of a network file or a scenario.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct NetworkSettings {
+    /// The default parameters and timing.
+    pub preset: Preset,
     /// The number of authorities, 1 to 128.
     pub authorities: u16,
     /// The least time between two blocks, in milliseconds.
@@ -72,16 +87,14 @@ pub struct Setup {
     pub params: ParamTexts,
     /// Parameters with which all subnets start, by name.
     pub new_subnet: ParamTexts,
-    /// Funded accounts, in addition to those of neurons and to the development accounts such as Alice.
-    pub accounts: Vec<AccountSetup>,
-    /// The subnets; the first has netuid 1, the next 2, and so on.
-    pub subnets: Vec<SubnetSetup>,
+    /// The faults of all links. A cluster has them from the start; processes get them only in a scenario.
+    pub link: Link,
 }
 
 /// An account with money.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct AccountSetup {
+pub struct AccountSpec {
     /// The account's name.
     pub name: String,
     /// The account's free balance.
@@ -89,13 +102,13 @@ pub struct AccountSetup {
     pub balance: Tao,
     /// The trades that the account makes.
     #[serde(default)]
-    pub trades: Vec<TradeSetup>,
+    pub trades: Vec<TradeSpec>,
 }
 
 /// Trades of an account on a subnet.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct TradeSetup {
+pub struct TradeSpec {
     /// The name of the subnet.
     pub subnet: String,
     /// The neuron to whose hotkey the account stakes; by default the first validator of the subnet.
@@ -108,7 +121,7 @@ pub struct TradeSetup {
 /// A subnet.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct SubnetSetup {
+pub struct SubnetSpec {
     /// The subnet's name, which chooses its built-in task: `text`, `hear`, `see`, `health`, `see-hear`, or else `tour`.
     pub name: String,
     /// The questions that validators ask instead of the built-in test set. Each line is one question.
@@ -138,16 +151,16 @@ pub struct SubnetSetup {
     pub timeout_ms: u64,
     /// The subnet's validators, which have the first uids.
     #[serde(default)]
-    pub validators: Vec<ValidatorSetup>,
+    pub validators: Vec<ValidatorSpec>,
     /// The subnet's miners, which have the next uids.
     #[serde(default)]
-    pub miners: Vec<MinerSetup>,
+    pub miners: Vec<MinerSpec>,
 }
 
 /// A validator.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ValidatorSetup {
+pub struct ValidatorSpec {
     /// The validator's name.
     pub name: String,
     /// The alpha that the validator's own coldkey has staked to its hotkey.
@@ -171,7 +184,7 @@ pub struct ValidatorSetup {
 /// A miner.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct MinerSetup {
+pub struct MinerSpec {
     /// The miner's name.
     pub name: String,
     /// The alpha that the miner's own coldkey has staked to its hotkey.
@@ -187,29 +200,27 @@ pub struct MinerSetup {
     pub joins: Option<u64>,
     /// A shell command that replaces the built-in neuron. Only networks of processes can run it.
     pub command: Option<String>,
-    /// Whether this command runs a program of the official SDK. See [`ValidatorSetup::sdk`].
+    /// Whether this command runs a program of the official SDK. See [`ValidatorSpec::sdk`].
     pub sdk: Option<bool>,
 }
 
-impl Default for Setup {
-    fn default() -> Setup {
-        Setup {
+impl Default for NetworkSettings {
+    fn default() -> NetworkSettings {
+        NetworkSettings {
             preset: Preset::Dev,
-            seed: 0,
             authorities: 4,
             slot_ms: None,
             params: ParamTexts::new(),
             new_subnet: ParamTexts::new(),
-            accounts: Vec::new(),
-            subnets: Vec::new(),
+            link: Link::default(),
         }
     }
 }
 
-impl Setup {
+impl NetworkSpec {
     /// The neurons of all subnets.
     pub(super) fn members(&self) -> impl Iterator<Item = Member<'_>> {
-        self.subnets.iter().flat_map(SubnetSetup::members)
+        self.subnets.iter().flat_map(SubnetSpec::members)
     }
 
     /// Whether any neuron is a custom program. Only a network of processes can run programs.
@@ -236,15 +247,15 @@ impl Setup {
     }
 }
 
-impl AccountSetup {
+impl AccountSpec {
     /// An account with a balance in whole TAO.
-    pub fn new(name: impl Into<String>, tao: u64) -> AccountSetup {
-        AccountSetup { name: name.into(), balance: Tao::whole(tao), trades: Vec::new() }
+    pub fn new(name: impl Into<String>, tao: u64) -> AccountSpec {
+        AccountSpec { name: name.into(), balance: Tao::whole(tao), trades: Vec::new() }
     }
 
     /// Adds trades on a subnet. The account stakes with the subnet's first validator.
-    pub fn trades(mut self, subnet: impl Into<String>, policy: TraderPolicy) -> AccountSetup {
-        self.trades.push(TradeSetup { subnet: subnet.into(), with: None, policy });
+    pub fn trades(mut self, subnet: impl Into<String>, policy: TraderPolicy) -> AccountSpec {
+        self.trades.push(TradeSpec { subnet: subnet.into(), with: None, policy });
         self
     }
 }
@@ -261,10 +272,10 @@ pub(super) struct Member<'a> {
     uses_sdk: bool,
 }
 
-impl SubnetSetup {
+impl SubnetSpec {
     /// A started subnet without neurons, with the pool of a development network.
-    pub fn named(name: impl Into<String>) -> SubnetSetup {
-        SubnetSetup {
+    pub fn named(name: impl Into<String>) -> SubnetSpec {
+        SubnetSpec {
             name: name.into(),
             questions: None,
             tempo: None,
@@ -281,41 +292,41 @@ impl SubnetSetup {
     }
 
     /// Sets the number of blocks between two epochs.
-    pub fn tempo(mut self, blocks: u16) -> SubnetSetup {
+    pub fn tempo(mut self, blocks: u16) -> SubnetSpec {
         self.tempo = Some(blocks);
         self
     }
 
     /// Sets the whole TAO and the whole alpha in the pool.
-    pub fn pool(mut self, tao: u64, alpha: u64) -> SubnetSetup {
+    pub fn pool(mut self, tao: u64, alpha: u64) -> SubnetSpec {
         (self.tao, self.alpha) = (Tao::whole(tao), Alpha::whole(alpha));
         self
     }
 
     /// Sets a parameter.
-    pub fn param(mut self, name: impl Into<String>, value: impl fmt::Display) -> SubnetSetup {
+    pub fn param(mut self, name: impl Into<String>, value: impl fmt::Display) -> SubnetSpec {
         self.params.insert(name.into(), ParamText::from(value));
         self
     }
 
     /// Adds a validator.
-    pub fn validator(mut self, validator: ValidatorSetup) -> SubnetSetup {
+    pub fn validator(mut self, validator: ValidatorSpec) -> SubnetSpec {
         self.validators.push(validator);
         self
     }
 
     /// Adds a miner.
-    pub fn miner(mut self, miner: MinerSetup) -> SubnetSetup {
+    pub fn miner(mut self, miner: MinerSpec) -> SubnetSpec {
         self.miners.push(miner);
         self
     }
 
     /// Adds `count` miners with the coldkey of `name` and the same policy: `name-1`, `name-2`, …
-    pub fn sybils(mut self, name: &str, count: u16, policy: &MinerPolicy) -> SubnetSetup {
-        self.miners.extend((1..=count).map(|number| MinerSetup {
+    pub fn sybils(mut self, name: &str, count: u16, policy: &MinerPolicy) -> SubnetSpec {
+        self.miners.extend((1..=count).map(|number| MinerSpec {
             coldkey: Some(name.to_owned()),
             policy: policy.clone(),
-            ..MinerSetup::new(format!("{name}-{number}"), "")
+            ..MinerSpec::new(format!("{name}-{number}"), "")
         }));
         self
     }
@@ -346,33 +357,33 @@ impl SubnetSetup {
     }
 }
 
-impl ValidatorSetup {
+impl ValidatorSpec {
     /// An honest validator with a stake in whole alpha.
-    pub fn new(name: impl Into<String>, alpha: u64) -> ValidatorSetup {
+    pub fn new(name: impl Into<String>, alpha: u64) -> ValidatorSpec {
         let (stake, root) = (Alpha::whole(alpha), Tao::ZERO);
         let (coldkey, command, sdk) = (None, None, None);
-        ValidatorSetup { name: name.into(), stake, root, coldkey, policy: Policy::honest(), command, sdk }
+        ValidatorSpec { name: name.into(), stake, root, coldkey, policy: Policy::honest(), command, sdk }
     }
 }
 
-impl MinerSetup {
+impl MinerSpec {
     /// A miner that answers with the named method of its subnet's task.
-    pub fn new(name: impl Into<String>, method: impl Into<String>) -> MinerSetup {
+    pub fn new(name: impl Into<String>, method: impl Into<String>) -> MinerSpec {
         let (stake, policy) = (Alpha::ZERO, MinerPolicy::by(method));
-        MinerSetup { name: name.into(), stake, coldkey: None, policy, joins: None, command: None, sdk: None }
+        MinerSpec { name: name.into(), stake, coldkey: None, policy, joins: None, command: None, sdk: None }
     }
 
     /// Sets the policy.
     ///
     /// # Errors
     /// The text is not a policy.
-    pub fn policy(mut self, policy: &str) -> Result<MinerSetup, ParseError> {
+    pub fn policy(mut self, policy: &str) -> Result<MinerSpec, ParseError> {
         self.policy = policy.parse()?;
         Ok(self)
     }
 }
 
-impl Setup {
+impl NetworkSpec {
     /// The genesis of this network.
     ///
     /// 1. Neurons get their UIDs in order: first validators, with permits, then miners. The coldkey of a validator has
@@ -385,14 +396,14 @@ impl Setup {
     /// # Errors
     /// The description is invalid.
     pub fn genesis(&self) -> Result<Genesis, HarnessError> {
-        if !(1..=128).contains(&self.authorities) {
-            return Err(HarnessError::Authorities(self.authorities));
+        if !(1..=128).contains(&self.network.authorities) {
+            return Err(HarnessError::Authorities(self.network.authorities));
         }
         let mut genesis = self.preset();
         genesis.timestamp_ms = START_MS;
-        genesis.timing.slot_ms = self.slot_ms.unwrap_or(genesis.timing.slot_ms);
-        genesis.params.extend(self.params.clone());
-        genesis.new_subnet.extend(self.new_subnet.clone());
+        genesis.timing.slot_ms = self.network.slot_ms.unwrap_or(genesis.timing.slot_ms);
+        genesis.params.extend(self.network.params.clone());
+        genesis.new_subnet.extend(self.network.new_subnet.clone());
         genesis.root.stakes.clear();
         genesis.subnets.clear();
         unique(self.subnets.iter().map(|subnet| subnet.name.as_str()))?;
@@ -411,8 +422,9 @@ impl Setup {
     /// The preset, with the name and the authorities of this network.
     fn preset(&self) -> Genesis {
         let id = format!("lab-{}", self.seed);
-        let mut dev = Genesis::dev(DevOptions { id, authorities: self.authorities, ..DevOptions::default() });
-        match self.preset {
+        let mut dev =
+            Genesis::dev(DevOptions { id, authorities: self.network.authorities, ..DevOptions::default() });
+        match self.network.preset {
             Preset::Dev => dev,
             Preset::Sdk => {
                 dev.timing.slot_ms = SDK_SLOT_MS;
@@ -450,9 +462,9 @@ impl Setup {
         for name in self.participants() {
             balances.insert(cold(name)?, default_balance());
         }
-        let pays = |subnet: &SubnetSetup| subnet.validators.iter().any(|one| one.policy.pays > 0);
+        let pays = |subnet: &SubnetSpec| subnet.validators.iter().any(|one| one.policy.pays > 0);
         if self.subnets.iter().any(|subnet| BuiltIn::named(&subnet.name).is_some() || pays(subnet)) {
-            for name in self.subnets.iter().flat_map(SubnetSetup::neurons) {
+            for name in self.subnets.iter().flat_map(SubnetSpec::neurons) {
                 balances.insert(customer_key(&key(name, KeyName::Hot)?).account(), default_balance());
             }
         }
@@ -465,7 +477,7 @@ impl Setup {
     }
 }
 
-impl SubnetSetup {
+impl SubnetSpec {
     /// The coldkey that owns the neuron `name`. If no neuron has this name, returns the participant's own coldkey.
     fn coldkey_of(&self, name: &str) -> Result<AccountId, HarnessError> {
         let member = self.members().find(|member| member.name == name);
