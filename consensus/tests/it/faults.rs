@@ -138,6 +138,15 @@ fn a_lone_authority_builds_the_very_same_chain_after_a_crash() -> Result<(), Vio
     Ok(())
 }
 
+#[test]
+fn starting_a_running_node_fails_and_leaves_it_running() -> Result<(), Violation> {
+    let mut world = world(4)?;
+    assert_eq!(world.start(0), Err(Violation::Open { node: 0 }));
+    assert!(world.is_up(0));
+    assert!(world.run_until(5_000, |world| world.height(0) >= HEIGHT)?);
+    Ok(())
+}
+
 fn run(storm: &Storm) -> Report {
     storm.run().unwrap_or_else(|failed| panic!("{failed}"))
 }

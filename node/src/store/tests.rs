@@ -701,3 +701,26 @@ fn a_full_disk_is_noticed_before_anything_is_committed() {
     fixture.commit(&mut store, &[]);
     fixture.assert_same(&store);
 }
+
+#[test]
+fn a_new_checkpoint_has_its_name_before_the_old_one_is_deleted() {
+    let fixture = Fixture::new();
+    let store = fixture.open();
+    let checkpoints = Checkpoints::of(fixture.dir.path());
+    let info = |clock_ms| CheckpointInfo {
+        name: "a".into(),
+        head: store.head(),
+        clock_ms,
+        transactions: Vec::new(),
+    };
+    let make = |clock_ms| store.reader().read(|view| checkpoints.make(view, &info(clock_ms)));
+    make(1).expect("a new checkpoint");
+    make(2).expect("its replacement");
+    assert_eq!(checkpoints.list(), [info(2)]);
+
+    // A file in place of the old folder stops `make` at the deletion, as a crash could.
+    let old = fixture.dir.path().join("checkpoints/a");
+    fs::remove_dir_all(&old).and_then(|()| fs::write(&old, "")).expect("a file instead");
+    make(3).expect_err("a file is no folder");
+    assert_eq!(checkpoints.list(), [info(3)]);
+}

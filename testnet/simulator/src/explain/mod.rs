@@ -124,8 +124,12 @@ mod tests {
         memory::MemoryChain,
         params::ParamId,
         state::{MemoryState, Overlay, StateRead, tree::Tree},
+        step::StepEvent,
     };
-    use taonet_subnets::amount::Tao;
+    use taonet_subnets::{
+        amount::{Alpha, Tao},
+        emission::Accrual,
+    };
 
     /// A block with the states around it.
     struct Seen {
@@ -238,6 +242,18 @@ mod tests {
         assert!(claimed > 0, "root dividends were claimed by lot");
         let supply = |state: &MemoryState| taonet_chain::ledger::issuance::issuance(state).total.units();
         assert_eq!(supply(&end.chain.state) - supply(&genesis), minted);
+    }
+
+    #[test]
+    fn a_rest_of_more_than_three_units_is_not_dust() {
+        let explain = |rest| {
+            let set_aside =
+                StepEvent::SetAside { netuid: 1, emission: Alpha::new(rest), accrual: Accrual::default() };
+            let trace = BlockTrace { step_events: vec![set_aside], ..BlockTrace::default() };
+            emission(&trace, &MemoryState::default()).map(|explained| explained.subnets[0].set_aside.dust)
+        };
+        assert_eq!(explain(3), Ok(3));
+        assert!(matches!(explain(4), Err(ExplainError::Sum { parts: 3, whole: 4, .. })));
     }
 
     fn root_stake(state: &MemoryState) -> u64 {

@@ -71,6 +71,7 @@ pub fn bundled(name: &str) -> Option<&'static str> {
 mod tests {
     use super::{
         Checked, LIBRARY,
+        backend::CallBuilder,
         file::{BackendKind, When},
         read::{broken, check_backend, read, read_setup},
         record::{EpochRecord, NeuronRecord, Recording},
@@ -78,6 +79,8 @@ mod tests {
         run::{Report, run},
         start,
     };
+    use crate::harness::keys;
+    use taonet_chain::Call;
 
     const GOOD: &str = r#"schema = 1
 name = "two-honest"
@@ -132,6 +135,19 @@ about = "Then both work alike."
             [When::End, When::EveryBlock]
         );
         assert!(scenario.actions.iter().any(|one| one.action.is_fault()));
+    }
+
+    #[test]
+    fn transferred_stake_goes_to_the_owner_of_the_receiver() {
+        let transfer = r#"{ transfer-stake = { from = "val-a", to = "poor", alpha = "1" } }"#;
+        let text = GOOD.replace(r#""heal""#, transfer).replace(r#""sweep""#, r#""sweep", coldkey = "good""#);
+        let scenario = read(&text).expect("a scenario").scenario;
+        let calls =
+            CallBuilder::new(&scenario.setup()).of_action(&scenario.actions[1].action).expect("a call");
+        let [(_, Call::TransferStake { destination_coldkey, .. }, _)] = &calls[..] else {
+            panic!("{calls:?}")
+        };
+        assert_eq!(*destination_coldkey, keys::cold("good").expect("a name"));
     }
 
     #[test]
