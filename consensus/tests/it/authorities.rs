@@ -115,7 +115,7 @@ fn submit(world: &mut World, signer: &str, calls: Vec<Call>) -> Result<(), Viola
 }
 
 /// Makes a hotkey a candidate: its owner claims it, stakes to it, and joins the election.
-fn stand(world: &mut World, coldkey: &str, hotkey: AccountId, tao: u64) -> Result<(), Violation> {
+fn join_authorities(world: &mut World, coldkey: &str, hotkey: AccountId, tao: u64) -> Result<(), Violation> {
     let stake = Call::AddStake { hotkey, netuid: 0, amount: Tao::whole(tao) };
     let calls = vec![Call::TryAssociateHotkey { hotkey }, stake, Call::JoinAuthorities { hotkey }];
     submit(world, coldkey, calls)
@@ -124,9 +124,9 @@ fn stand(world: &mut World, coldkey: &str, hotkey: AccountId, tao: u64) -> Resul
 /// Bob, Charlie, Dave and the observer stand for election, Eve does not; governance asks for it.
 fn ask_for_stake_mode(world: &mut World) -> Result<(), Violation> {
     for (uri, tao) in [("//Bob", 28_000), ("//Charlie", 26_000), ("//Dave", 24_000)] {
-        stand(world, uri, account(uri), tao)?;
+        join_authorities(world, uri, account(uri), tao)?;
     }
-    stand(world, "//Ferdie", account("//observer//4"), 30_000)?;
+    join_authorities(world, "//Ferdie", account("//observer//4"), 30_000)?;
     submit(world, "//Alice", vec![Call::SetConsensusMode { mode: ConsensusMode::Stake }])
 }
 

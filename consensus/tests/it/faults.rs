@@ -161,7 +161,7 @@ fn storms_break_neither_agreement_nor_progress() {
     println!("{all:#?}");
     let kinds = [all.crashes, all.crashes_at_calls, all.partitions, all.one_way, all.set_changes];
     assert!(kinds.iter().all(|count| *count > 200), "these were no storms: {all:#?}");
-    assert!(all.twins > 15 && all.liars > 40 && all.wiped > 10 && all.punished > 30, "{all:#?}");
+    assert!(all.twins > 15 && all.byzantine > 40 && all.wiped > 10 && all.punished > 30, "{all:#?}");
 }
 
 /// The same in stake mode, where eras of a few blocks elect whoever has the stake at the time.

@@ -435,7 +435,7 @@ fn a_new_node_synchronizes_among_byzantine_peers_and_blames_them() -> Result<(),
         assert_eq!(root(&world, NEWCOMER), root(&world, 0), "seed {seed}");
     }
     println!(
-        "{blamed} of 24 worlds blamed a byzantine for a snapshot, {from_byzantine} snapshots came from liars"
+        "{blamed} of 24 worlds blamed a Byzantine node for a snapshot, {from_byzantine} snapshots came from one"
     );
     assert!(blamed >= 20, "{blamed} of 24");
     Ok(())

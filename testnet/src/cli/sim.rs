@@ -214,15 +214,15 @@ pub(super) fn print(report: &Report, seconds: f64, output: Output) {
         "transactions": report.transactions, "crashes": report.crashes,
         "crashes_at_store_calls": report.crashes_at_calls, "disks_lost": report.wiped,
         "partitions": report.partitions, "one_way_partitions": report.one_way,
-        "twins": report.twins, "liars": report.liars, "punished": report.punished,
+        "twins": report.twins, "byzantine": report.byzantine, "punished": report.punished,
         "set_changes": report.set_changes, "eras": report.eras, "snapshots": report.snapshots,
-        "bare_quorums": report.cores,
+        "quorum_recoveries": report.quorum_recoveries,
         "most_rounds_to_recover": report.rounds, "longest_recovery_ms": report.recovery_ms,
         "digest": format!("{:016x}", report.digest), "seconds": seconds, "times_real_time": speed,
     });
     output.result(&value, || {
         let Report { runs, blocks, crashes, crashes_at_calls, partitions, one_way, .. } = report;
-        let Report { twins, liars, punished, set_changes, eras, rounds, digest, .. } = report;
+        let Report { twins, byzantine, punished, set_changes, eras, rounds, digest, .. } = report;
         let recovery = report.recovery_ms as f64 / 1_000.0;
         let rows = [
             ("storms survived", format!("{runs}, digest {digest:016x}")),
@@ -232,7 +232,7 @@ pub(super) fn print(report: &Report, seconds: f64, output: Output) {
             ("crashes", format!("{crashes} between inputs, {crashes_at_calls} during a write")),
             ("disks lost", report.wiped.to_string()),
             ("partitions", format!("{partitions} two-way, {one_way} one-way")),
-            ("Byzantine nodes", format!("{twins} twins, {liars} others")),
+            ("Byzantine nodes", format!("{twins} twins, {byzantine} others")),
             ("punished", format!("{punished} times, only Byzantine nodes")),
             ("set changes", format!("{set_changes} requested, {eras} eras")),
             ("recovery", format!("{recovery:.1} s and {rounds} rounds at worst")),

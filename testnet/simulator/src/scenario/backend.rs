@@ -304,7 +304,7 @@ impl<'a> CallBuilder<'a> {
             Action::SetParam { subnet, name, value } => add(SUDO, self.set_param(subnet, name, value)?),
             Action::Dissolve(subnet) => add(SUDO, Call::DissolveNetwork { netuid: self.netuid(subnet)? }),
             Action::StakeMode => add(SUDO, Call::SetConsensusMode { mode: ConsensusMode::Stake }),
-            Action::Stand(nodes) => {
+            Action::JoinAuthorities(nodes) => {
                 for (node, &amount) in nodes {
                     let hotkey = self.authority(node)?.id;
                     add(node, Call::TryAssociateHotkey { hotkey });

@@ -160,8 +160,8 @@ pub enum Action {
     Dissolve(String),
     /// Each of these nodes stakes the given TAO to itself on root, and becomes a candidate in the election of
     /// authorities.
-    #[serde(deserialize_with = "amounts")]
-    Stand(BTreeMap<String, Tao>),
+    #[serde(deserialize_with = "amounts", alias = "stand")]
+    JoinAuthorities(BTreeMap<String, Tao>),
     /// The sudo account switches to authorities elected by stake, from the next era on.
     StakeMode,
     /// These participants claim their root dividends of the first subnet.

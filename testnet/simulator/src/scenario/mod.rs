@@ -151,6 +151,15 @@ about = "Then both work alike."
     }
 
     #[test]
+    fn stand_is_an_alias_of_join_authorities() {
+        let action = |name: &str| {
+            let text = GOOD.replace(r#""heal""#, &format!("{{ {name} = {{ n0 = 5 }} }}"));
+            read(&text).expect(name).scenario.actions.remove(1).action
+        };
+        assert_eq!(action("stand"), action("join-authorities"));
+    }
+
+    #[test]
     fn the_change_that_must_make_it_fail_is_applied() {
         let checked = read(GOOD).expect("it is good");
         let broken = broken(&checked).expect("it names one").expect("it is a scenario");

@@ -263,7 +263,7 @@ impl Names<'_> {
     fn check_action(&self, action: &Action, setup: &NetworkSpec) -> Result<(), String> {
         match action {
             Action::Partition(groups) => groups.iter().flatten().try_for_each(|node| self.node(node)),
-            Action::Stand(nodes) => nodes.keys().try_for_each(|node| self.node(node)),
+            Action::JoinAuthorities(nodes) => nodes.keys().try_for_each(|node| self.node(node)),
             Action::Crash(node) | Action::Start(node) => self.node(node),
             Action::Link { from, to, .. } => self.node(from).and_then(|()| self.node(to)),
             Action::SetParam { subnet, .. } => subnet.iter().try_for_each(|subnet| self.subnet(subnet)),

@@ -326,7 +326,7 @@ fn describe(action: &Action) -> Option<String> {
         Action::Crash(node) => format!("{node} crashes"),
         Action::Start(node) => format!("{node} starts"),
         Action::Link { from, to, .. } => format!("the link from {from} to {to} changes"),
-        Action::Stand(_) => "nodes become candidates".to_owned(),
+        Action::JoinAuthorities(_) => "nodes become candidates".to_owned(),
         Action::StakeMode => "sudo asks for elections by stake".to_owned(),
         Action::Claim(all) => format!("root claims: {}", all.join(", ")),
         Action::LeaveRoot(who) => format!("{who} leaves root"),

@@ -102,7 +102,8 @@ pub struct Report {
     /// Authorities that had a twin.
     pub twins: u64,
     /// Byzantine authorities.
-    pub liars: u64,
+    #[serde(alias = "liars")]
+    pub byzantine: u64,
     /// Submitted calls that can change the set of authorities.
     pub set_changes: u64,
     /// Eras that ended.
@@ -112,7 +113,8 @@ pub struct Report {
     /// Pieces of evidence in blocks, all against Byzantine authorities.
     pub punished: u64,
     /// The number of times that only a quorum stayed connected and had to decide.
-    pub cores: u64,
+    #[serde(alias = "cores")]
+    pub quorum_recoveries: u64,
     /// The largest number of rounds that a recovery took.
     pub rounds: u32,
     /// The longest recovery, in milliseconds.
@@ -135,12 +137,12 @@ impl Report {
             (&mut self.partitions, other.partitions),
             (&mut self.one_way, other.one_way),
             (&mut self.twins, other.twins),
-            (&mut self.liars, other.liars),
+            (&mut self.byzantine, other.byzantine),
             (&mut self.set_changes, other.set_changes),
             (&mut self.eras, other.eras),
             (&mut self.snapshots, other.snapshots),
             (&mut self.punished, other.punished),
-            (&mut self.cores, other.cores),
+            (&mut self.quorum_recoveries, other.quorum_recoveries),
         ];
         sums.into_iter().for_each(|(sum, more)| *sum = sum.saturating_add(more));
         self.rounds = self.rounds.max(other.rounds);

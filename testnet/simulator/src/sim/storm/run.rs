@@ -95,8 +95,8 @@ impl Run {
         let mut world = World::new(options, storm.seed)?;
         plan.apply(&mut world);
         let (end, timing) = (world.now() + storm.duration_ms, storm.timing);
-        let (twins, liars) = (plan.twins.len() as u64, plan.byzantine.len() as u64);
-        let report = Report { runs: 1, twins, liars, ..Report::default() };
+        let (twins, byzantine) = (plan.twins.len() as u64, plan.byzantine.len() as u64);
+        let report = Report { runs: 1, twins, byzantine, ..Report::default() };
         let faults = Faults {
             twins: (plan.nodes_without_twins()..).zip(plan.twins.iter().copied()).collect(),
             ..Faults::default()
@@ -470,7 +470,7 @@ fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
         }
     }
     run.world.set_links(Link::CALM);
-    run.report.cores += 1;
+    run.report.quorum_recoveries += 1;
     check_progress(run, &quorum)
 }
 
