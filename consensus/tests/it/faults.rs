@@ -138,6 +138,15 @@ fn a_lone_authority_builds_the_very_same_chain_after_a_crash() -> Result<(), Vio
     Ok(())
 }
 
+#[test]
+fn starting_a_running_node_fails_and_leaves_it_running() -> Result<(), Violation> {
+    let mut world = world(4)?;
+    assert_eq!(world.start(0), Err(Violation::Open { node: 0 }));
+    assert!(world.is_up(0));
+    assert!(world.run_until(5_000, |world| world.height(0) >= HEIGHT)?);
+    Ok(())
+}
+
 fn run(storm: &Storm) -> Report {
     storm.run().unwrap_or_else(|failed| panic!("{failed}"))
 }
@@ -152,7 +161,7 @@ fn storms_break_neither_agreement_nor_progress() {
     println!("{all:#?}");
     let kinds = [all.crashes, all.crashes_at_calls, all.partitions, all.one_way, all.set_changes];
     assert!(kinds.iter().all(|count| *count > 200), "these were no storms: {all:#?}");
-    assert!(all.twins > 15 && all.liars > 40 && all.wiped > 10 && all.punished > 30, "{all:#?}");
+    assert!(all.twins > 15 && all.byzantine > 40 && all.wiped > 10 && all.punished > 30, "{all:#?}");
 }
 
 /// The same in stake mode, where eras of a few blocks elect whoever has the stake at the time.

@@ -28,11 +28,11 @@ use taonet_node::{
     ApiError, Client,
     proto::{Production, ReadStateRequest},
 };
-use taonet_p2p::LinkFaults;
+use taonet_p2p::check_link;
 use taonet_simulator::{
     explain::{Record, epoch::Epoch},
     harness::{
-        HarnessError, MinerSetup, RemoteChain, Setup, View,
+        HarnessError, MinerSpec, NetworkSpec, RemoteChain, View,
         keys::{self, KeyName},
     },
     scenario::{
@@ -71,7 +71,7 @@ const LOG_BYTES: usize = 1 << 20;
 pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
     if checked.scenario.on == BackendKind::Processes {
         check_links(checked, |link| {
-            link_of(link).check().map_err(|error| format!("{error}, where nodes are processes"))
+            check_link(link).map_err(|error| format!("{error}, where nodes are processes"))
         })?;
     }
     check_backend(checked)
@@ -315,24 +315,21 @@ async fn state_after(client: &Client, height: u64) -> Result<MemoryState, ApiErr
 }
 
 /// The built-in miners that publish their addresses before block 1.
-fn first_miners(setup: &Setup) -> Vec<AccountId> {
+fn first_miners(setup: &NetworkSpec) -> Vec<AccountId> {
     let miners = setup.subnets.iter().flat_map(|subnet| &subnet.miners);
     let is_first =
-        |miner: &&MinerSetup| miner.command.is_none() && miner.joins.is_none() && !miner.policy.is_offline(0);
+        |miner: &&MinerSpec| miner.command.is_none() && miner.joins.is_none() && !miner.policy.is_offline(0);
     miners.filter(is_first).filter_map(|miner| keys::account(&miner.name, KeyName::Hot)).collect()
 }
 
-/// The settings of a link in the form that nodes accept.
-fn link_of(link: &Link) -> LinkFaults {
-    // If the loss rate overflows, use the maximum. The nodes refuse it like any other loss rate that is too high.
-    let loss_ppm = u32::try_from(link.loss_percent.saturating_mul(10_000)).unwrap_or(u32::MAX);
-    let (latency, jitter) = (Duration::from_millis(link.latency_ms), Duration::from_millis(link.jitter_ms));
-    LinkFaults { latency, jitter, loss_ppm, ..LinkFaults::default() }
-}
-
 fn change(link: &Link) -> Change {
-    let LinkFaults { latency, jitter, loss_ppm, .. } = link_of(link);
-    Change { status: None, latency: Some(latency), jitter: Some(jitter), loss_ppm: Some(loss_ppm) }
+    let Link { latency_ms, jitter_ms, loss_ppm, .. } = *link;
+    Change {
+        status: None,
+        latency_ms: Some(latency_ms),
+        jitter_ms: Some(jitter_ms),
+        loss_ppm: Some(loss_ppm),
+    }
 }
 
 /// The end of a log.
@@ -346,7 +343,7 @@ impl Backend for ProcessBackend {
         BackendKind::Processes
     }
 
-    fn setup(&self) -> &Setup {
+    fn setup(&self) -> &NetworkSpec {
         self.chain.setup()
     }
 

@@ -71,6 +71,7 @@ pub fn bundled(name: &str) -> Option<&'static str> {
 mod tests {
     use super::{
         Checked, LIBRARY,
+        backend::CallBuilder,
         file::{BackendKind, When},
         read::{broken, check_backend, read, read_setup},
         record::{EpochRecord, NeuronRecord, Recording},
@@ -78,6 +79,8 @@ mod tests {
         run::{Report, run},
         start,
     };
+    use crate::harness::keys;
+    use taonet_chain::Call;
 
     const GOOD: &str = r#"schema = 1
 name = "two-honest"
@@ -125,13 +128,35 @@ about = "Then both work alike."
         let checked = read(GOOD).expect("it is good");
         let scenario = &checked.scenario;
         let setup = scenario.setup();
-        assert_eq!((setup.authorities, setup.seed, setup.subnets.len()), (3, 7, 1));
+        assert_eq!((setup.network.authorities, setup.seed, setup.subnets.len()), (3, 7, 1));
         assert_eq!(setup.subnets[0].miners[1].policy.to_string(), "sweep");
         assert_eq!(
             scenario.assertions.iter().map(|a| a.when).collect::<Vec<_>>(),
             [When::End, When::EveryBlock]
         );
         assert!(scenario.actions.iter().any(|one| one.action.is_fault()));
+    }
+
+    #[test]
+    fn transferred_stake_goes_to_the_owner_of_the_receiver() {
+        let transfer = r#"{ transfer-stake = { from = "val-a", to = "poor", alpha = "1" } }"#;
+        let text = GOOD.replace(r#""heal""#, transfer).replace(r#""sweep""#, r#""sweep", coldkey = "good""#);
+        let scenario = read(&text).expect("a scenario").scenario;
+        let calls =
+            CallBuilder::new(&scenario.setup()).of_action(&scenario.actions[1].action).expect("a call");
+        let [(_, Call::TransferStake { destination_coldkey, .. }, _)] = &calls[..] else {
+            panic!("{calls:?}")
+        };
+        assert_eq!(*destination_coldkey, keys::cold("good").expect("a name"));
+    }
+
+    #[test]
+    fn stand_is_an_alias_of_join_authorities() {
+        let action = |name: &str| {
+            let text = GOOD.replace(r#""heal""#, &format!("{{ {name} = {{ n0 = 5 }} }}"));
+            read(&text).expect(name).scenario.actions.remove(1).action
+        };
+        assert_eq!(action("stand"), action("join-authorities"));
     }
 
     #[test]

@@ -14,9 +14,8 @@
 
 use super::{Failed, Load, Plan, Report, Storm, replace_authorities, submit};
 use crate::sim::{
-    START_MS,
+    Link, START_MS,
     checks::Violation,
-    links::Link,
     node::{Options, observer_key},
     random::Random,
     world::World,
@@ -96,8 +95,8 @@ impl Run {
         let mut world = World::new(options, storm.seed)?;
         plan.apply(&mut world);
         let (end, timing) = (world.now() + storm.duration_ms, storm.timing);
-        let (twins, liars) = (plan.twins.len() as u64, plan.byzantine.len() as u64);
-        let report = Report { runs: 1, twins, liars, ..Report::default() };
+        let (twins, byzantine) = (plan.twins.len() as u64, plan.byzantine.len() as u64);
+        let report = Report { runs: 1, twins, byzantine, ..Report::default() };
         let faults = Faults {
             twins: (plan.nodes_without_twins()..).zip(plan.twins.iter().copied()).collect(),
             ..Faults::default()
@@ -208,9 +207,10 @@ fn bad_link(timing: Timing, random: &mut Random) -> Link {
     Link {
         latency_ms: random.between(1, timing.vote_ms / 20),
         jitter_ms: random.between(1, timing.vote_ms / 2),
-        loss_percent: random.below(15),
+        loss_ppm: random.below(15) as u32 * Link::PERCENT,
         duplicate_percent: random.below(10),
         reorder_percent: random.below(10),
+        ..Link::default()
     }
 }
 
@@ -470,7 +470,7 @@ fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
         }
     }
     run.world.set_links(Link::CALM);
-    run.report.cores += 1;
+    run.report.quorum_recoveries += 1;
     check_progress(run, &quorum)
 }
 
