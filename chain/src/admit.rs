@@ -28,6 +28,7 @@ pub const MAX_NONCE_AHEAD: u64 = 64;
 
 errors! {
     /// Why a transaction is rejected.
+    #[derive(Copy)]
     InvalidTransaction {
         TooLarge "the transaction is longer than {MAX_TRANSACTION_BYTES} bytes";
         WrongNetwork "the transaction is signed for another network";

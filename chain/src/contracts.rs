@@ -26,7 +26,7 @@ pub use backend::{Rules, code};
 pub use machine::run_with_rules;
 
 use crate::{
-    Body, CallError, DecodeError, Event, Hash, InvalidTransaction, Proof, Transaction,
+    Body, CallError, Error, Event, Hash, InvalidTransaction, Proof, Transaction,
     block::BlockContext,
     error::ensure,
     ethereum::{self, GAS_PER_COST, WEI_PER_RAO, keccak},
@@ -101,7 +101,7 @@ impl Message {
 ///
 /// # Errors
 /// Why the bytes are not a transaction.
-pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, DecodeError> {
+pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, Error> {
     let (nonce, message, signature) = ethereum::decode(bytes)?;
     let body = Body::ethereum(genesis, nonce, message.tip(limits), message);
     Ok(Transaction { body, proof: Proof::Signature(signature) })

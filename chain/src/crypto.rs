@@ -9,7 +9,7 @@
 //! 5. The address of an account is its SS58 form (keys-and-axons.md section 1): base58 of the prefix byte 42, the 32
 //!    bytes of the account, and the first two bytes of blake2b-512("SS58PRE" ‖ prefix ‖ account).
 
-use crate::error::errors;
+use crate::Error;
 use blake2::{Blake2b512, Digest};
 use borsh::{BorshDeserialize, BorshSerialize};
 use curve25519_dalek::Scalar;
@@ -333,18 +333,6 @@ const PREFIX: u8 = 42;
 /// to decode base58 grows with the square of the length.
 pub const MAX_ADDRESS_CHARS: usize = 48;
 
-errors! {
-    /// Why a text is not an address or a secret URI.
-    KeyError {
-        NotBase58 "not base58; an address looks like 5FA9nQDV…";
-        NotAnAccount "not an address with SS58 prefix 42";
-        Checksum "the address has a wrong checksum; check it for typing errors";
-        Phrase "the part before // must be empty (development keys) or 64 hex digits of a seed";
-        SoftJunction "ed25519 keys have only hard junctions: write // instead of /";
-        EmptyJunction "a junction is empty; write a name or a number after each //";
-    }
-}
-
 fn checksum(body: &[u8]) -> [u8; 2] {
     let hash = Blake2b512::new().chain_update(b"SS58PRE").chain_update(body).finalize();
     [hash[0], hash[1]]
@@ -366,17 +354,17 @@ impl fmt::Debug for AccountId {
 }
 
 impl FromStr for AccountId {
-    type Err = KeyError;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<AccountId, KeyError> {
+    fn from_str(text: &str) -> Result<AccountId, Error> {
         if text.len() > MAX_ADDRESS_CHARS {
-            return Err(KeyError::NotAnAccount);
+            return Err(Error::NotAnAccount);
         }
-        let bytes = bs58::decode(text).into_vec().map_err(|_| KeyError::NotBase58)?;
-        let Some((body, sum)) = bytes.split_last_chunk::<2>() else { return Err(KeyError::NotAnAccount) };
-        let Some((&PREFIX, account)) = body.split_first() else { return Err(KeyError::NotAnAccount) };
-        let account = account.try_into().map_err(|_| KeyError::NotAnAccount)?;
-        if checksum(body) == *sum { Ok(AccountId(account)) } else { Err(KeyError::Checksum) }
+        let bytes = bs58::decode(text).into_vec().map_err(|_| Error::NotBase58)?;
+        let Some((body, sum)) = bytes.split_last_chunk::<2>() else { return Err(Error::NotAnAccount) };
+        let Some((&PREFIX, account)) = body.split_first() else { return Err(Error::NotAnAccount) };
+        let account = account.try_into().map_err(|_| Error::NotAnAccount)?;
+        if checksum(body) == *sum { Ok(AccountId(account)) } else { Err(Error::Checksum) }
     }
 }
 
@@ -394,19 +382,19 @@ impl<'de> Deserialize<'de> for AccountId {
 
 #[cfg(test)]
 mod tests {
-    use super::{KeyError, MAX_ADDRESS_CHARS};
-    use crate::AccountId;
+    use super::MAX_ADDRESS_CHARS;
+    use crate::{AccountId, Error};
     use proptest::prelude::*;
 
     #[test]
     fn invalid_addresses_are_rejected() {
         let table = [
-            ("", KeyError::NotAnAccount),
-            ("0OIl", KeyError::NotBase58),
-            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTp", KeyError::NotAnAccount),
-            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv", KeyError::Checksum),
+            ("", Error::NotAnAccount),
+            ("0OIl", Error::NotBase58),
+            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTp", Error::NotAnAccount),
+            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv", Error::Checksum),
             // The same key with another network's prefix.
-            ("15oF4uVJwmo4TdGW7VfQxNLavjCXviqxT9S1MgbjMNHr6Sp5", KeyError::NotAnAccount),
+            ("15oF4uVJwmo4TdGW7VfQxNLavjCXviqxT9S1MgbjMNHr6Sp5", Error::NotAnAccount),
         ];
         for (text, error) in table {
             assert_eq!(text.parse::<AccountId>(), Err(error), "{text:?}");
@@ -419,7 +407,7 @@ mod tests {
         assert_eq!(longest, Some(MAX_ADDRESS_CHARS));
         // Decoding it would fail at the character that base58 does not have.
         let text = format!("{}0", "5".repeat(MAX_ADDRESS_CHARS));
-        assert_eq!(text.parse::<AccountId>(), Err(KeyError::NotAnAccount));
+        assert_eq!(text.parse::<AccountId>(), Err(Error::NotAnAccount));
     }
 
     proptest! {

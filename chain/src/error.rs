@@ -16,7 +16,7 @@ macro_rules! errors {
         $message:literal $(, $argument:expr)*;
     )+ }) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[derive(Clone, Debug, PartialEq, Eq)]
         #[allow(missing_docs)]
         pub enum $name {
             $(#[doc = $message] $variant $(($($item_type),+))? $({ $($field: $field_type),+ })?),+
@@ -35,27 +35,6 @@ macro_rules! errors {
 }
 
 pub(crate) use errors;
-
-errors! {
-    /// Why an extrinsic, or the bytes that an Ethereum wallet sent, cannot be a transaction here.
-    DecodeError {
-        Format "the extrinsic is not signed, not of version 4, or cut off";
-        TooLong(max: usize) "an extrinsic has at most {max} bytes";
-        Padded "the call has bytes without an effect, such as repeated members of a set; leave them out";
-        Signer "nobody can sign for this account";
-        Era(max: u64) "the era of the extrinsic is longer than {max} blocks, or does not begin with the named block";
-        Call "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
-        Unavailable(call: &'static str) "{call} cannot be called on this network";
-        Nested "a batch cannot contain another batch or a development call";
-        UnequalLists "the lists of revealed weights have different lengths";
-        NotText "a text is not UTF-8";
-        Beacon "weights that are sealed to the public randomness beacon cannot be opened here; switch \
-            commit_reveal_weights_enabled off, or commit by hash";
-        EthereumType "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
-        Rlp "the transaction is not in canonical RLP, or names no chain id (EIP-155)";
-        EthereumSignature "the signature of the transaction is invalid";
-    }
-}
 
 macro_rules! codes {
     ($($name:ident = $text:literal),* $(,)?) => {

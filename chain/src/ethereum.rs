@@ -9,7 +9,7 @@
 //!    (EIP-2), and every field that the wallet did not sign has only one valid value.
 
 use self::TransactionType::{AccessList, DynamicFee, Legacy};
-use crate::{AccountId, DecodeError, Hash, Signature};
+use crate::{AccountId, Error, Hash, Signature};
 use blake2::{Blake2b, digest::consts::U32};
 use borsh::{BorshDeserialize, BorshSerialize};
 use evm::uint::{H160, H256, U256, U256Ext};
@@ -127,19 +127,19 @@ pub(crate) fn as_hex<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok
 }
 
 /// Decodes the bytes that a wallet sent into the nonce, the message and the signature.
-pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), DecodeError> {
+pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), Error> {
     let (kind, list) = match bytes {
         [1, list @ ..] => (AccessList, list),
         [2, list @ ..] => (DynamicFee, list),
-        [..0x80, ..] => return Err(DecodeError::EthereumType),
+        [..0x80, ..] => return Err(Error::EthereumType),
         _ => (Legacy, bytes),
     };
     let mut message = Message { kind, ..Message::default() };
-    let (nonce, signature) = read(&Rlp::new(list), &mut message).ok_or(DecodeError::Rlp)?;
+    let (nonce, signature) = read(&Rlp::new(list), &mut message).ok_or(Error::Rlp)?;
     if encode(nonce, &message, Some(&signature)) != bytes {
-        return Err(DecodeError::Rlp);
+        return Err(Error::Rlp);
     }
-    message.from = sender(nonce, &message, &signature).ok_or(DecodeError::EthereumSignature)?;
+    message.from = sender(nonce, &message, &signature).ok_or(Error::EthereumSignature)?;
     Ok((nonce, message, signature))
 }
 

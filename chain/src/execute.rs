@@ -16,12 +16,11 @@
 mod run;
 
 use crate::{
-    admit::InvalidTransaction,
+    Error,
     authority::{AuthorityId, AuthoritySet},
     beacon::round_secret,
     block::{Block, BlockContext, Head, Header, Receipt, evidence_root, list_root, transactions_root},
     crypto::Hash,
-    error::errors,
     event::Event,
     ledger::{
         epochs::EpochFunction,
@@ -82,24 +81,6 @@ pub struct Replay {
     pub receipts: Vec<Receipt>,
     /// All events: first those of the block itself, then those of each transaction.
     pub events: Vec<Event>,
-}
-
-errors! {
-    /// Why a block is invalid.
-    BlockError {
-        WrongNetwork "the block belongs to another network";
-        NotNext "the block does not follow the head of the chain";
-        NotTrusted "it is not the block that the operator trusts at this height";
-        Proposer "the block's proposer is not an authority";
-        TooEarly "the block is earlier than one slot after its parent";
-        Beacon "the block's beacon secret is not that of its height";
-        Authorities "the block names another set of authorities";
-        Lists "the block's lists are not those its header commits to";
-        TooMuch "the block is above the limits of bytes, cost or evidence";
-        Evidence(index: usize) "evidence {index} of the block is invalid, too old or already punished";
-        Transaction(index: usize, error: InvalidTransaction) "transaction {index} of the block: {error}";
-        Result "executing the block does not give the result in its header";
-    }
 }
 
 /// Builds the block of a draft on top of `head`. Transactions that are invalid or do not fit are left out.
@@ -172,7 +153,7 @@ pub fn execute(
     state: &dyn StateRead,
     tree: &Tree,
     block: &Block,
-) -> Result<Outcome, BlockError> {
+) -> Result<Outcome, Error> {
     execute_with(network, head, state, tree, block, &|_| false)
 }
 
@@ -187,11 +168,11 @@ pub fn execute_with(
     tree: &Tree,
     block: &Block,
     is_checked: &dyn Fn(&Hash) -> bool,
-) -> Result<Outcome, BlockError> {
+) -> Result<Outcome, Error> {
     let header = &block.header;
     let mut run = Run::start(network, state, context(head, header.proposer), header.timestamp_ms);
     check_header(network, head, &run.settings, header)?;
-    let ids = block.checked_ids().ok_or(BlockError::Lists)?;
+    let ids = block.checked_ids().ok_or(Error::BlockLists)?;
     run.all_evidence(&block.evidence)?;
     run.step();
     run.all_transactions(&block.transactions, &ids, is_checked)?;
@@ -199,7 +180,7 @@ pub fn execute_with(
     let is_same = outcome.root == header.state_root
         && receipts_root(&outcome) == header.receipts_root
         && outcome.authorities.hash() == header.next_authorities;
-    if is_same { Ok(outcome) } else { Err(BlockError::Result) }
+    if is_same { Ok(outcome) } else { Err(Error::BlockResult) }
 }
 
 /// Executes a decided block again on the state before it, with `epoch` as the function that runs its epochs, and
@@ -214,7 +195,7 @@ pub fn replay(
     block: &Block,
     epoch: &EpochFunction<'_>,
     observer: &mut dyn StepObserver,
-) -> Result<Replay, BlockError> {
+) -> Result<Replay, Error> {
     let header = &block.header;
     let context =
         BlockContext { number: header.height, author: Some(header.proposer), parent_hash: header.parent };
@@ -241,20 +222,15 @@ fn context(head: &Head, author: AuthorityId) -> BlockContext {
     BlockContext { number: head.height.saturating_add(1), author: Some(author), parent_hash: head.id }
 }
 
-fn check_header(
-    network: &Network,
-    head: &Head,
-    settings: &Settings,
-    header: &Header,
-) -> Result<(), BlockError> {
+fn check_header(network: &Network, head: &Head, settings: &Settings, header: &Header) -> Result<(), Error> {
     let height = head.height.saturating_add(1);
     let checks = [
-        (header.genesis == network.genesis, BlockError::WrongNetwork),
-        (header.height == height && header.parent == head.id, BlockError::NotNext),
-        (head.authorities.power(&header.proposer) > 0, BlockError::Proposer),
-        (header.timestamp_ms >= head.timestamp_ms.saturating_add(settings.slot_ms), BlockError::TooEarly),
-        (header.beacon == round_secret(&network.genesis, height), BlockError::Beacon),
-        (header.authorities == head.authorities.hash(), BlockError::Authorities),
+        (header.genesis == network.genesis, Error::BlockNetwork),
+        (header.height == height && header.parent == head.id, Error::NotNext),
+        (head.authorities.power(&header.proposer) > 0, Error::Proposer),
+        (header.timestamp_ms >= head.timestamp_ms.saturating_add(settings.slot_ms), Error::BlockTooEarly),
+        (header.beacon == round_secret(&network.genesis, height), Error::BlockBeacon),
+        (header.authorities == head.authorities.hash(), Error::BlockAuthorities),
     ];
     checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, error)| Err(error))
 }

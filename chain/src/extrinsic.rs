@@ -21,9 +21,9 @@ pub mod calls;
 pub mod types;
 
 use crate::{
+    Error,
     call::{Call, MAX_TRANSACTION_BYTES},
     crypto::{AccountId, Hash, Signature},
-    error::DecodeError,
     ledger::accounts,
 };
 use blake2::{Blake2b, Digest, digest::consts::U32};
@@ -81,19 +81,19 @@ pub struct Era {
 
 impl Era {
     /// The era in the first bytes of `input`; `None` for an extrinsic that never expires.
-    fn read(input: &mut &[u8]) -> Result<Option<Era>, DecodeError> {
-        let first = u8::decode(input).map_err(|_| DecodeError::Format)?;
+    fn read(input: &mut &[u8]) -> Result<Option<Era>, Error> {
+        let first = u8::decode(input).map_err(|_| Error::ExtrinsicFormat)?;
         if first == 0 {
             return Ok(None);
         }
-        let second = u8::decode(input).map_err(|_| DecodeError::Format)?;
+        let second = u8::decode(input).map_err(|_| Error::ExtrinsicFormat)?;
         let bits = u16::from_le_bytes([first, second]);
         // Substrate encodes the phase differently for periods above 4,096 blocks, but such eras are refused.
         let (period, phase) = (2u64 << (bits & 15), u64::from(bits >> 4));
         if (4..=MAX_ERA).contains(&period) && phase < period {
             Ok(Some(Era { period, phase }))
         } else {
-            Err(DecodeError::Era(MAX_ERA))
+            Err(Error::Era(MAX_ERA))
         }
     }
 
@@ -117,21 +117,21 @@ pub(crate) struct Parts<'a> {
 }
 
 impl<'a> Parts<'a> {
-    pub(crate) fn read(bytes: &'a [u8]) -> Result<Parts<'a>, DecodeError> {
+    pub(crate) fn read(bytes: &'a [u8]) -> Result<Parts<'a>, Error> {
         if bytes.len() > MAX_TRANSACTION_BYTES {
-            return Err(DecodeError::TooLong(MAX_TRANSACTION_BYTES));
+            return Err(Error::ExtrinsicTooLong(MAX_TRANSACTION_BYTES));
         }
-        let format = |_| DecodeError::Format;
+        let format = |_| Error::ExtrinsicFormat;
         let input = &mut &*bytes;
         let Compact(length) = Compact::<u32>::decode(input).map_err(format)?;
         let version = <[u8; 2]>::decode(input).map_err(format)?;
         // The second byte gives the form of the signer's address. It must be 0, which means that the account follows.
         if length as usize != input.len().saturating_add(2) || version != [SIGNED, 0] {
-            return Err(DecodeError::Format);
+            return Err(Error::ExtrinsicFormat);
         }
         let (signer, signature) = Decode::decode(input).map_err(format)?;
         if accounts::is_keyless(&signer) {
-            return Err(DecodeError::Signer);
+            return Err(Error::UnusableSigner);
         }
         let rest = *input;
         let era = Era::read(input)?;
@@ -140,9 +140,9 @@ impl<'a> Parts<'a> {
         Ok(Parts { signer, signature, era, nonce: nonce.0, tip: tip.0, extensions, call })
     }
 
-    pub(crate) fn decode_call(&self) -> Result<Call, DecodeError> {
+    pub(crate) fn decode_call(&self) -> Result<Call, Error> {
         RuntimeCall::decode_all_with_depth_limit(MAX_DEPTH, &mut &*self.call)
-            .map_err(|_| DecodeError::Call)?
+            .map_err(|_| Error::UndecodableCall)?
             .0
     }
 }
@@ -151,19 +151,19 @@ impl<'a> Parts<'a> {
 ///
 /// # Errors
 /// Why the bytes are not an extrinsic.
-pub fn era(bytes: &[u8]) -> Result<Option<Era>, DecodeError> {
+pub fn era(bytes: &[u8]) -> Result<Option<Era>, Error> {
     Parts::read(bytes).map(|parts| parts.era)
 }
 
 impl Extrinsic {
     /// The last height at which the extrinsic is valid. Fails if the block of birth is not the first block of `era`.
-    pub(crate) fn valid_until(&self, era: Option<Era>) -> Result<u64, DecodeError> {
+    pub(crate) fn valid_until(&self, era: Option<Era>) -> Result<u64, Error> {
         match era {
             Some(Era { period, phase }) if self.birth % period == phase => {
                 Ok(self.birth.saturating_add(period - 1))
             }
             None if self.birth == 0 && self.birth_hash == self.genesis => Ok(u64::MAX),
-            _ => Err(DecodeError::Era(MAX_ERA)),
+            _ => Err(Error::Era(MAX_ERA)),
         }
     }
 
@@ -206,11 +206,12 @@ pub fn blake2_256(bytes: &[u8]) -> Hash {
 #[cfg(test)]
 mod tests {
     use super::{
-        DecodeError, Era, Extrinsic, MAX_ERA, MAX_TRANSACTION_BYTES, SPEC_VERSION, TRANSACTION_VERSION, era,
+        Era, Extrinsic, MAX_ERA, MAX_TRANSACTION_BYTES, SPEC_VERSION, TRANSACTION_VERSION, era,
         types::{MultiAddress, MultiSignature},
     };
     use crate::{
-        AccountId, BatchMode, Call, Hash, InvalidTransaction, Keypair, Receipt, Sr25519Keypair, Transaction,
+        AccountId, BatchMode, Call, Error, Hash, InvalidTransaction, Keypair, Receipt, Sr25519Keypair,
+        Transaction,
         admit::admit,
         ledger::{accounts, blocks, governance::HOLDERS, subnets},
         memory::MemoryChain,
@@ -338,7 +339,7 @@ mod tests {
         assert!(block.transactions.is_empty());
         chain.produce(Vec::new());
         assert_eq!(admit(&chain.state, 9, &moved), Err(InvalidTransaction::UnknownBlock));
-        assert_eq!(Extrinsic { birth: 8, ..signed }.decode(), Err(DecodeError::Era(MAX_ERA)));
+        assert_eq!(Extrinsic { birth: 8, ..signed }.decode(), Err(Error::Era(MAX_ERA)));
     }
 
     #[test]
@@ -348,7 +349,7 @@ mod tests {
             let mut forged = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 0);
             // The account begins after the length (two bytes), the version and the form of the address.
             forged.bytes[4..36].copy_from_slice(&keyless.0);
-            assert_eq!(forged.decode(), Err(DecodeError::Signer));
+            assert_eq!(forged.decode(), Err(Error::UnusableSigner));
             assert!(!forged.verify());
             let bytes = borsh::to_vec(&(accounts::BURN_ACCOUNT, forged)).expect("memory does not fail");
             assert!(borsh::from_slice::<Transaction>(&bytes).is_err());
@@ -361,15 +362,15 @@ mod tests {
         let good = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 64);
         let of = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 64).decode().map(|body| body.call);
         let cut = Extrinsic { bytes: good.bytes[..80].to_vec(), ..good.clone() };
-        assert_eq!(cut.decode(), Err(DecodeError::Format));
+        assert_eq!(cut.decode(), Err(Error::ExtrinsicFormat));
         let long = Extrinsic { bytes: [&good.bytes[..], &[0]].concat(), ..good.clone() };
-        assert_eq!(long.decode(), Err(DecodeError::Format));
-        assert_eq!(of(call([2, 0], Compact(1u64))), Err(DecodeError::Unavailable("Timestamp.set")));
+        assert_eq!(long.decode(), Err(Error::ExtrinsicFormat));
+        assert_eq!(of(call([2, 0], Compact(1u64))), Err(Error::Unavailable("Timestamp.set")));
         let deep = (0..200).fold(transfer("//Bob", 1), |call, _| sudo(call));
-        assert_eq!(of(deep), Err(DecodeError::Call));
-        assert_eq!(of(batch_all(&[batch_all(&[])])), Err(DecodeError::Nested));
+        assert_eq!(of(deep), Err(Error::UndecodableCall));
+        assert_eq!(of(batch_all(&[batch_all(&[])])), Err(Error::NestedBatch));
         let timelocked_weights = call([7, 113], (1u16, vec![1u8], 1u64, 4u16));
-        assert_eq!(of(timelocked_weights), Err(DecodeError::Beacon));
+        assert_eq!(of(timelocked_weights), Err(Error::PublicBeacon));
     }
 
     #[test]
@@ -399,10 +400,10 @@ mod tests {
         let cost = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 0).decode().map(|body| body.cost());
         let encrypted = |bytes| call([30, 1], vec![7u8; bytes]);
         assert!(cost(encrypted(30_000)).expect("a call") >= 7_500);
-        assert_eq!(cost(encrypted(40_000)), Err(DecodeError::TooLong(MAX_TRANSACTION_BYTES)));
+        assert_eq!(cost(encrypted(40_000)), Err(Error::ExtrinsicTooLong(MAX_TRANSACTION_BYTES)));
         let keep_subnets = |times| call([7, 122], (2u8, vec![1u16; times]));
         assert!(cost(keep_subnets(2)).is_ok());
-        assert_eq!(cost(keep_subnets(15_000)), Err(DecodeError::Padded));
+        assert_eq!(cost(keep_subnets(15_000)), Err(Error::PaddedCall));
     }
 
     /// The key and the value that the SDK's own tests write.
@@ -429,7 +430,7 @@ mod tests {
         let of = |period| era(&extrinsic(&chain, "//Alice", &transfer("//Bob", 1), 0, period).bytes);
         assert_eq!(of(0), Ok(None));
         assert_eq!(of(256), Ok(Some(Era { period: 256, phase: 0 })));
-        assert_eq!(of(512), Err(DecodeError::Era(MAX_ERA)));
+        assert_eq!(of(512), Err(Error::Era(MAX_ERA)));
     }
 
     #[test]

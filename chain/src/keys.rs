@@ -10,7 +10,10 @@
 //!
 //! Here a phrase is the root seed itself, as 64 hex digits. The wallet derives a root seed from mnemonic words.
 
-use crate::crypto::{AccountId, Domain, KeyError, Keypair, Signature, Sr25519Keypair};
+use crate::{
+    Error,
+    crypto::{AccountId, Domain, Keypair, Signature, Sr25519Keypair},
+};
 use blake2::{Blake2b, Digest, digest::consts::U32};
 use parity_scale_codec::Encode;
 
@@ -34,7 +37,7 @@ impl Keypair {
     ///
     /// # Errors
     /// The part of the URI that is not a phrase or a path.
-    pub fn from_uri(uri: &str) -> Result<Keypair, KeyError> {
+    pub fn from_uri(uri: &str) -> Result<Keypair, Error> {
         let (seed, path) = parse(uri)?;
         Ok(Keypair::from_seed(path.into_iter().fold(seed, |seed, code| derive(&seed, &code))))
     }
@@ -79,37 +82,37 @@ impl Sr25519Keypair {
     ///
     /// # Errors
     /// The part of the URI that is not a phrase or a path.
-    pub fn from_uri(uri: &str) -> Result<Sr25519Keypair, KeyError> {
+    pub fn from_uri(uri: &str) -> Result<Sr25519Keypair, Error> {
         let (seed, path) = parse(uri)?;
         Ok(path.into_iter().fold(Sr25519Keypair::from_seed(seed), |key, code| key.derive(code)))
     }
 }
 
 /// The root seed and the chain codes of a URI.
-fn parse(uri: &str) -> Result<([u8; 32], Vec<[u8; 32]>), KeyError> {
+fn parse(uri: &str) -> Result<([u8; 32], Vec<[u8; 32]>), Error> {
     let (phrase, path) = uri.split_at(uri.find('/').unwrap_or(uri.len()));
     Ok((root_seed(phrase)?, junctions(path)?.into_iter().map(chain_code).collect()))
 }
 
-fn root_seed(phrase: &str) -> Result<[u8; 32], KeyError> {
+fn root_seed(phrase: &str) -> Result<[u8; 32], Error> {
     if phrase.is_empty() {
         return Ok(DEV_SEED);
     }
     let mut seed = [0; 32];
     hex::decode_to_slice(phrase.strip_prefix("0x").unwrap_or(phrase), &mut seed)
-        .map_err(|_| KeyError::Phrase)?;
+        .map_err(|_| Error::Phrase)?;
     Ok(seed)
 }
 
-fn junctions(path: &str) -> Result<Vec<&str>, KeyError> {
+fn junctions(path: &str) -> Result<Vec<&str>, Error> {
     if path.is_empty() {
         return Ok(Vec::new());
     }
-    let path = path.strip_prefix("//").ok_or(KeyError::SoftJunction)?;
+    let path = path.strip_prefix("//").ok_or(Error::SoftJunction)?;
     path.split("//")
         .map(|junction| match junction {
-            "" => Err(KeyError::EmptyJunction),
-            soft if soft.contains('/') => Err(KeyError::SoftJunction),
+            "" => Err(Error::EmptyJunction),
+            soft if soft.contains('/') => Err(Error::SoftJunction),
             hard => Ok(hard),
         })
         .collect()
@@ -139,8 +142,8 @@ fn derive(seed: &[u8; 32], chain_code: &[u8; 32]) -> [u8; 32] {
 
 #[cfg(test)]
 mod tests {
-    use super::{DEV_ACCOUNTS, KeyError};
-    use crate::{AccountId, Keypair, Signature};
+    use super::DEV_ACCOUNTS;
+    use crate::{AccountId, Error, Keypair, Signature};
 
     /// Accounts made with the wallets of the ecosystem.
     const VECTORS: &str = include_str!("../../vectors/keys/dev_accounts.json");
@@ -184,13 +187,13 @@ mod tests {
     #[test]
     fn invalid_uris_are_rejected() {
         let table = [
-            ("bottom drive obey", KeyError::Phrase),
-            ("zz//Alice", KeyError::Phrase),
-            ("/Alice", KeyError::SoftJunction),
-            ("//Alice/soft", KeyError::SoftJunction),
-            ("//", KeyError::EmptyJunction),
-            ("//Alice//", KeyError::EmptyJunction),
-            ("//a////b", KeyError::EmptyJunction),
+            ("bottom drive obey", Error::Phrase),
+            ("zz//Alice", Error::Phrase),
+            ("/Alice", Error::SoftJunction),
+            ("//Alice/soft", Error::SoftJunction),
+            ("//", Error::EmptyJunction),
+            ("//Alice//", Error::EmptyJunction),
+            ("//a////b", Error::EmptyJunction),
         ];
         for (text, error) in table {
             assert_eq!(Keypair::from_uri(text).map(|key| key.account()), Err(error), "{text:?}");

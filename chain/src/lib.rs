@@ -57,15 +57,128 @@ pub use block::{Block, BlockContext, CommittedBlock, Head, Header, Receipt};
 pub use call::{AxonInfo, BatchMode, Call, Inner, PrometheusInfo, Reveal, RootClaimType};
 pub use calls::dispatch;
 pub use crypto::{AccountId, Domain, Hash, Keypair, Signature, Sr25519Keypair, WalletKey};
-pub use error::{CallError, Code, DecodeError};
+pub use error::{CallError, Code};
 pub use event::Event;
-pub use execute::{BlockError, Draft, Outcome, Replay, build, execute, execute_with, next_head, replay};
+pub use execute::{Draft, Outcome, Replay, build, execute, execute_with, next_head, replay};
 pub use extrinsic::Extrinsic;
-pub use genesis::{DevOptions, Genesis, GenesisError, MainnetOptions, Timing};
-pub use ledger::invariants::{Violation, violations};
-pub use light::{AuthoritySetChange, CertifiedHeader, LightChain, LightError};
+pub use genesis::{DevOptions, Genesis, MainnetOptions, Timing};
+pub use ledger::invariants::violations;
+pub use light::{AuthoritySetChange, CertifiedHeader, LightChain};
 pub use transaction::{Body, MAX_TRANSACTION_BYTES, Proof, SigningKey, Transaction};
 pub use vote::{BlockId, Certificate, Evidence, Network, Proposal, Vote, VoteKind};
+
+use taonet_subnets::amount::{Alpha, Tao};
+
+error::errors! {
+    /// Why a genesis, a key, foreign bytes, a block, a proof or a state is invalid. Calls fail with a [`CallError`],
+    /// and transactions are rejected with an [`InvalidTransaction`].
+    Error {
+        // The line of the file counts from 1. The field is empty for invalid TOML.
+        Genesis { line: Option<usize>, field: String, sentence: String, remedy: &'static str }
+            "genesis{}{}: {sentence}. {remedy}",
+            line.map(|line| format!(" line {line}")).unwrap_or_default(),
+            if field.is_empty() { String::new() } else { format!(", field `{field}`") };
+
+        // Addresses and secret URIs.
+        NotBase58 "not base58; an address looks like 5FA9nQDV…";
+        NotAnAccount "not an address with SS58 prefix 42";
+        Checksum "the address has a wrong checksum; check it for typing errors";
+        Phrase "the part before // must be empty (development keys) or 64 hex digits of a seed";
+        SoftJunction "ed25519 keys have only hard junctions: write // instead of /";
+        EmptyJunction "a junction is empty; write a name or a number after each //";
+
+        // Extrinsics, and the bytes that an Ethereum wallet sent.
+        ExtrinsicFormat "the extrinsic is not signed, not of version 4, or cut off";
+        ExtrinsicTooLong(max: usize) "an extrinsic has at most {max} bytes";
+        PaddedCall "the call has bytes without an effect, such as repeated members of a set; leave them out";
+        UnusableSigner "nobody can sign for this account";
+        Era(max: u64) "the era of the extrinsic is longer than {max} blocks, or does not begin with the named block";
+        UndecodableCall "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
+        Unavailable(call: &'static str) "{call} cannot be called on this network";
+        NestedBatch "a batch cannot contain another batch or a development call";
+        UnequalLists "the lists of revealed weights have different lengths";
+        NotText "a text is not UTF-8";
+        PublicBeacon "weights that are sealed to the public randomness beacon cannot be opened here; switch \
+            commit_reveal_weights_enabled off, or commit by hash";
+        EthereumType "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
+        Rlp "the transaction is not in canonical RLP, or names no chain id (EIP-155)";
+        EthereumSignature "the signature of the transaction is invalid";
+
+        // Blocks.
+        BlockNetwork "the block belongs to another network";
+        NotNext "the block does not follow the head of the chain";
+        NotTrusted "it is not the block that the operator trusts at this height";
+        Proposer "the block's proposer is not an authority";
+        BlockTooEarly "the block is earlier than one slot after its parent";
+        BlockBeacon "the block's beacon secret is not that of its height";
+        BlockAuthorities "the block names another set of authorities";
+        BlockLists "the block's lists are not those its header commits to";
+        BlockTooLarge "the block is above the limits of bytes, cost or evidence";
+        Evidence(index: usize) "evidence {index} of the block is invalid, too old or already punished";
+        Transaction(index: usize, error: InvalidTransaction) "transaction {index} of the block: {error}";
+        BlockResult "executing the block does not give the result in its header";
+
+        // Certificates. `is_of_certificate` lists them too.
+        RepeatedSigner "the certificate counts an authority twice";
+        UnknownSigner "a signer of the certificate is not an authority of its height";
+        CertificateSignature "a signature of the certificate is invalid";
+        NoQuorum "the signers of the certificate have two thirds of the power or less";
+
+        // Headers, changes of authorities and proofs that a light client checks.
+        OtherNetwork "the header belongs to another network";
+        NotAfter { known: u64 } "the header is not after block {known}";
+        NotTheAnchor "the header is not the one that is trusted";
+        OtherAuthorities "the header names other authorities than those known for its height";
+        OtherBlock "the certificate is about another block";
+        NextAuthorities "the authorities are not those that the header names for the next height";
+        Proof "the proof does not lead from the value to the state root";
+
+        // Invariants that do not hold.
+        AboveCap { issued: Tao } "{issued} TAO exist, which is above the cap";
+        Issuance { issued: Tao, held: Tao } "{issued} TAO are issued, but accounts hold {held}";
+        Backing { netuid: u16, held: Tao, reserve: Tao }
+            "the account of subnet {netuid} holds {held} TAO, but its pool claims {reserve}";
+        AlphaOut { netuid: u16, owed: Alpha, alpha_out: Alpha }
+            "subnet {netuid} owes {owed} alpha, but only {alpha_out} is out";
+        Shares { netuid: u16, hotkey: AccountId, owned: Alpha, total: Alpha }
+            "stakers of {hotkey} on subnet {netuid} own {owned} alpha, but it has {total}";
+        Short { netuid: u16, hotkey: AccountId, owned: Alpha, total: Alpha }
+            "{hotkey} has {total} alpha on subnet {netuid}, but its stakers own only {owned}";
+        Root { tao: Tao, alpha_out: Alpha, staked: Alpha }
+            "root has {tao} TAO, {alpha_out} alpha out and {staked} staked";
+        Owner { hotkey: AccountId } "the owner of {hotkey} and the list of its owner's hotkeys disagree";
+        Dust { account: AccountId, held: Tao } "{account} holds {held} TAO, which is too little to exist";
+        Slot { netuid: u16, hotkey: AccountId }
+            "{hotkey} holds a slot of subnet {netuid} that the index does not know";
+        Index { indexed: usize, slots: usize } "the index of slots has {indexed} entries for {slots} slots";
+        Vectors { netuid: u16, slots: usize } "an epoch vector of subnet {netuid} does not have {slots} entries";
+        Link { netuid: u16, hotkey: AccountId }
+            "a link of {hotkey} on subnet {netuid} is not the same at its other end";
+        Lock { netuid: u16, coldkey: AccountId } "the index of locks on subnet {netuid} is wrong about {coldkey}";
+        Claimants { listed: u64, indexed: usize, entries: usize }
+            "{listed} claimants are listed, but {entries} have entries and {indexed} are indexed";
+        Authority { authority: AccountId }
+            "{authority} is a jailed authority, or its open term does not match the authority set";
+        Proposal { number: u32 } "proposal {number} does not agree with the agenda or with its voters";
+        Handover "the offer of governance is not consistent";
+        Leftover { table: &'static str, netuid: u16 }
+            "table {table} has entries of subnet {netuid}, which does not exist";
+    }
+}
+
+impl Error {
+    fn genesis(field: impl Into<String>, sentence: impl Into<String>, remedy: &'static str) -> Error {
+        Error::Genesis { line: None, field: field.into(), sentence: sentence.into(), remedy }
+    }
+
+    /// Whether [`Certificate::verify`] returns this error.
+    pub fn is_of_certificate(&self) -> bool {
+        matches!(
+            self,
+            Error::RepeatedSigner | Error::UnknownSigner | Error::CertificateSignature | Error::NoQuorum
+        )
+    }
+}
 
 /// The chapters of the book whose examples are doc tests of this crate.
 #[cfg(doctest)]

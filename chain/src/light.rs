@@ -16,16 +16,16 @@
 //! let genesis = Genesis::dev(DevOptions::default());
 //! let light = LightChain::at_genesis(&genesis, 0)?;
 //! assert_eq!((light.height(), light.authorities().len()), (0, 4));
-//! # Ok::<(), taonet_chain::GenesisError>(())
+//! # Ok::<(), taonet_chain::Error>(())
 //! ```
 
 use crate::{
+    Error,
     authority::AuthoritySet,
     block::{CommittedBlock, Header},
-    error::errors,
-    genesis::{Genesis, GenesisError},
+    genesis::Genesis,
     state::tree::Proof,
-    vote::{BlockId, Certificate, CertificateError, Network},
+    vote::{BlockId, Certificate, Network},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -66,20 +66,6 @@ impl AuthoritySetChange {
     }
 }
 
-errors! {
-    /// Why a header, a change of authorities or a proof is invalid.
-    LightError {
-        OtherNetwork "the header belongs to another network";
-        NotAfter { known: u64 } "the header is not after block {known}";
-        NotTheAnchor "the header is not the one that is trusted";
-        OtherAuthorities "the header names other authorities than those known for its height";
-        OtherBlock "the certificate is about another block";
-        Certificate(error: CertificateError) "{error}";
-        NextAuthorities "the authorities are not those that the header names for the next height";
-        Proof "the proof does not lead from the value to the state root";
-    }
-}
-
 /// The authorities of a chain, as far as a light client has followed it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LightChain {
@@ -93,7 +79,7 @@ impl LightChain {
     ///
     /// # Errors
     /// The genesis is invalid.
-    pub fn at_genesis(genesis: &Genesis, branch: u32) -> Result<LightChain, GenesisError> {
+    pub fn at_genesis(genesis: &Genesis, branch: u32) -> Result<LightChain, Error> {
         let (head, _) = genesis.build()?;
         let network = Network { genesis: genesis.hash(), branch };
         Ok(LightChain::at(network, head.height, head.authorities))
@@ -112,14 +98,14 @@ impl LightChain {
         network: Network,
         id: &BlockId,
         change: &AuthoritySetChange,
-    ) -> Result<LightChain, LightError> {
+    ) -> Result<LightChain, Error> {
         let header = &change.certified.header;
         if header.genesis != network.genesis {
-            Err(LightError::OtherNetwork)
+            Err(Error::OtherNetwork)
         } else if header.id() != *id {
-            Err(LightError::NotTheAnchor)
+            Err(Error::NotTheAnchor)
         } else if !change.is_whole() {
-            Err(LightError::NextAuthorities)
+            Err(Error::NextAuthorities)
         } else {
             Ok(LightChain::at(network, header.height, change.authorities.clone()))
         }
@@ -144,18 +130,18 @@ impl LightChain {
     ///
     /// # Errors
     /// The reason why it is invalid. `OtherAuthorities` may mean that changes of the set are missing.
-    pub fn check(&self, certified: &CertifiedHeader) -> Result<(), LightError> {
+    pub fn check(&self, certified: &CertifiedHeader) -> Result<(), Error> {
         let CertifiedHeader { header, certificate } = certified;
         if header.genesis != self.network.genesis {
-            Err(LightError::OtherNetwork)
+            Err(Error::OtherNetwork)
         } else if header.height <= self.height {
-            Err(LightError::NotAfter { known: self.height })
+            Err(Error::NotAfter { known: self.height })
         } else if header.authorities != self.authorities.hash() {
-            Err(LightError::OtherAuthorities)
+            Err(Error::OtherAuthorities)
         } else if (certificate.height, certificate.value) != (header.height, header.id()) {
-            Err(LightError::OtherBlock)
+            Err(Error::OtherBlock)
         } else {
-            certificate.verify(&self.network, &self.authorities).map_err(LightError::Certificate)
+            certificate.verify(&self.network, &self.authorities)
         }
     }
 
@@ -163,10 +149,10 @@ impl LightChain {
     ///
     /// # Errors
     /// Those of [`check`](LightChain::check), and `NextAuthorities`. Then nothing is changed.
-    pub fn apply(&mut self, change: &AuthoritySetChange) -> Result<(), LightError> {
+    pub fn apply(&mut self, change: &AuthoritySetChange) -> Result<(), Error> {
         self.check(&change.certified)?;
         if !change.is_whole() {
-            return Err(LightError::NextAuthorities);
+            return Err(Error::NextAuthorities);
         }
         self.height = change.height();
         self.authorities = change.authorities.clone();
@@ -178,13 +164,8 @@ impl LightChain {
 ///
 /// # Errors
 /// `Proof`.
-pub fn check_value(
-    header: &Header,
-    key: &[u8],
-    value: Option<&[u8]>,
-    proof: &Proof,
-) -> Result<(), LightError> {
-    if proof.verify(&header.state_root, key, value) { Ok(()) } else { Err(LightError::Proof) }
+pub fn check_value(header: &Header, key: &[u8], value: Option<&[u8]>, proof: &Proof) -> Result<(), Error> {
+    if proof.verify(&header.state_root, key, value) { Ok(()) } else { Err(Error::Proof) }
 }
 
 #[cfg(test)]
@@ -276,12 +257,12 @@ mod tests {
         assert_eq!(light, stage.after_change());
         let anchor =
             |id: &Hash, change: &AuthoritySetChange| LightChain::at_header(stage.network, id, change);
-        assert_eq!(anchor(&Hash::ZERO, &stage.change), Err(LightError::NotTheAnchor));
+        assert_eq!(anchor(&Hash::ZERO, &stage.change), Err(Error::NotTheAnchor));
         let mut other = stage.change.clone();
         other.authorities = AuthoritySet::equal([key(7).account()]);
-        assert_eq!(anchor(&id, &other), Err(LightError::NextAuthorities));
+        assert_eq!(anchor(&id, &other), Err(Error::NextAuthorities));
         let elsewhere = Network { genesis: Hash::ZERO, branch: 0 };
-        assert_eq!(LightChain::at_header(elsewhere, &id, &stage.change), Err(LightError::OtherNetwork));
+        assert_eq!(LightChain::at_header(elsewhere, &id, &stage.change), Err(Error::OtherNetwork));
     }
 
     #[test]
@@ -290,43 +271,39 @@ mod tests {
         let recertified = |stage: &Fixture, header: &mut CertifiedHeader, signers: &[u16]| {
             header.certificate = certificate(&stage.network, &header.header, signers);
         };
-        let cases: [(&str, Corrupt, LightError); 9] = [
-            ("another network", |_, header| header.header.genesis = Hash::ZERO, LightError::OtherNetwork),
+        let cases: [(&str, Corrupt, Error); 9] = [
+            ("another network", |_, header| header.header.genesis = Hash::ZERO, Error::OtherNetwork),
             (
                 "an old header",
                 |stage, header| *header = stage.headers[1].clone(),
-                LightError::NotAfter { known: 3 },
+                Error::NotAfter { known: 3 },
             ),
             (
                 "the set before",
                 |stage, header| header.header.authorities = stage.headers[0].header.authorities,
-                LightError::OtherAuthorities,
+                Error::OtherAuthorities,
             ),
-            ("a changed header", |_, header| header.header.state_root = Hash::ZERO, LightError::OtherBlock),
+            ("a changed header", |_, header| header.header.state_root = Hash::ZERO, Error::OtherBlock),
             (
                 "the certificate of another height",
                 |stage, header| header.certificate = stage.headers[4].certificate.clone(),
-                LightError::OtherBlock,
+                Error::OtherBlock,
             ),
             (
                 "a forged signature",
                 |_, header| header.certificate.signatures[2].1.0[5] ^= 1,
-                LightError::Certificate(CertificateError::Signature),
+                Error::CertificateSignature,
             ),
             (
                 "a signature for another round",
                 |_, header| header.certificate.round += 1,
-                LightError::Certificate(CertificateError::Signature),
+                Error::CertificateSignature,
             ),
-            (
-                "too little power",
-                |_, header| header.certificate.signatures.truncate(2),
-                LightError::Certificate(CertificateError::NoQuorum),
-            ),
+            ("too little power", |_, header| header.certificate.signatures.truncate(2), Error::NoQuorum),
             (
                 "one counted twice",
                 |_, header| header.certificate.signatures[0] = header.certificate.signatures[2],
-                LightError::Certificate(CertificateError::Repeated),
+                Error::RepeatedSigner,
             ),
         ];
         let stage = stage();
@@ -338,7 +315,7 @@ mod tests {
         }
         let mut header = stage.headers[5].clone();
         recertified(&stage, &mut header, &FIRST);
-        let stranger = LightError::Certificate(CertificateError::Stranger);
+        let stranger = Error::UnknownSigner;
         assert_eq!(light.check(&header), Err(stranger), "signed by the set before");
     }
 
@@ -346,7 +323,7 @@ mod tests {
     fn a_header_of_another_branch_is_invalid() {
         let stage = stage();
         let other = LightChain::at_genesis(&stage.genesis, 1).expect("a preset");
-        let refused = LightError::Certificate(CertificateError::Signature);
+        let refused = Error::CertificateSignature;
         assert_eq!(other.check(&stage.headers[0]), Err(refused));
     }
 
@@ -356,7 +333,7 @@ mod tests {
         let mut light = stage.light();
         let mut header = stage.change.clone();
         header.authorities = AuthoritySet::equal([key(7).account()]);
-        assert_eq!(light.apply(&header), Err(LightError::NextAuthorities));
+        assert_eq!(light.apply(&header), Err(Error::NextAuthorities));
         assert_eq!(light, stage.light());
     }
 
@@ -379,13 +356,9 @@ mod tests {
             ("an altered proof", &there, Some(&value[..]), &altered),
             ("the proof of another key", &there, Some(&value[..]), &nothing),
         ] {
-            assert_eq!(check_value(header, key, value, proof), Err(LightError::Proof), "{name}");
+            assert_eq!(check_value(header, key, value, proof), Err(Error::Proof), "{name}");
         }
         let earlier = &stage.headers[1].header;
-        assert_eq!(
-            check_value(earlier, &there, Some(&value), &proof),
-            Err(LightError::Proof),
-            "another block"
-        );
+        assert_eq!(check_value(earlier, &there, Some(&value), &proof), Err(Error::Proof), "another block");
     }
 }

@@ -1,11 +1,12 @@
 //! A chain in memory, without consensus: tests, benchmarks and simulations build its blocks directly.
 
 use crate::{
+    Error,
     beacon::round_secret,
     block::{Block, Head},
     crypto::Hash,
-    execute::{BlockError, Draft, Outcome, Waiting, build, build_from, execute, next_head},
-    genesis::{Genesis, GenesisError},
+    execute::{Draft, Outcome, Waiting, build, build_from, execute, next_head},
+    genesis::Genesis,
     state::{MemoryState, tree::Tree},
     transaction::Transaction,
     vote::Network,
@@ -29,7 +30,7 @@ impl MemoryChain {
     ///
     /// # Errors
     /// The genesis is invalid.
-    pub fn new(genesis: &Genesis) -> Result<MemoryChain, GenesisError> {
+    pub fn new(genesis: &Genesis) -> Result<MemoryChain, Error> {
         let (head, changes) = genesis.build()?;
         let mut state = MemoryState::default();
         state.apply(&changes);
@@ -71,7 +72,7 @@ impl MemoryChain {
     ///
     /// # Errors
     /// The block is invalid; the chain is unchanged.
-    pub fn apply(&mut self, block: &Block) -> Result<Outcome, BlockError> {
+    pub fn apply(&mut self, block: &Block) -> Result<Outcome, Error> {
         let outcome = execute(&self.network, &self.head, &self.state, &self.tree, block)?;
         self.commit(block, &outcome);
         Ok(outcome)

@@ -11,9 +11,9 @@
 //! 6. Otherwise the signature is ed25519 or, from a wallet of the public network, sr25519.
 
 use crate::{
+    Error,
     call::Call,
     crypto::{AccountId, Domain, Hash, Keypair, Signature, WalletKey},
-    error::DecodeError,
     ethereum::{self, Message},
     extrinsic::{Extrinsic, Parts},
     ledger::accounts::{BURN_ACCOUNT, is_keyless},
@@ -67,7 +67,7 @@ impl Extrinsic {
     ///
     /// # Errors
     /// The first part of the extrinsic that is invalid.
-    pub fn decode(&self) -> Result<Body, DecodeError> {
+    pub fn decode(&self) -> Result<Body, Error> {
         let parts = Parts::read(&self.bytes)?;
         let body = Body {
             signer: parts.signer,
@@ -79,7 +79,7 @@ impl Extrinsic {
             call: parts.decode_call()?,
         };
         let is_paid = parts.call.len() as u64 / BYTES_PER_COST <= body.cost();
-        if is_paid { Ok(body) } else { Err(DecodeError::Padded) }
+        if is_paid { Ok(body) } else { Err(Error::PaddedCall) }
     }
 }
 
@@ -147,7 +147,7 @@ impl Transaction {
     ///
     /// # Errors
     /// Why the extrinsic cannot be a transaction.
-    pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, DecodeError> {
+    pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, Error> {
         Ok(Transaction { body: extrinsic.decode()?, proof: Proof::Extrinsic(Box::new(extrinsic)) })
     }
 

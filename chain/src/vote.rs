@@ -11,9 +11,9 @@
 //!    check it later.
 
 use crate::{
+    Error,
     authority::{AuthorityId, AuthoritySet},
     crypto::{Domain, Hash, Keypair, Signature},
-    error::errors,
     keys::DevKey,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -148,38 +148,28 @@ pub struct Certificate {
     pub signatures: Vec<(AuthorityId, Signature)>,
 }
 
-errors! {
-    /// Why a certificate is invalid.
-    CertificateError {
-        Repeated "the certificate counts an authority twice";
-        Stranger "a signer of the certificate is not an authority of its height";
-        Signature "a signature of the certificate is invalid";
-        NoQuorum "the signers of the certificate have two thirds of the power or less";
-    }
-}
-
 impl Certificate {
     /// Whether it proves that `authorities` decided its block on `network`.
     ///
     /// # Errors
     /// The reason why it does not.
-    pub fn verify(&self, network: &Network, authorities: &AuthoritySet) -> Result<(), CertificateError> {
+    pub fn verify(&self, network: &Network, authorities: &AuthoritySet) -> Result<(), Error> {
         let mut seen = BTreeSet::new();
         let mut power = 0u128;
         for (voter, _) in &self.signatures {
             if !seen.insert(voter) {
-                return Err(CertificateError::Repeated);
+                return Err(Error::RepeatedSigner);
             }
             match authorities.power(voter) {
-                0 => return Err(CertificateError::Stranger),
+                0 => return Err(Error::UnknownSigner),
                 own => power += u128::from(own),
             }
         }
         if !authorities.is_quorum(power) {
-            return Err(CertificateError::NoQuorum);
+            return Err(Error::NoQuorum);
         }
         let holds = self.votes().all(|vote| vote.verify(network));
-        if holds { Ok(()) } else { Err(CertificateError::Signature) }
+        if holds { Ok(()) } else { Err(Error::CertificateSignature) }
     }
 
     /// The precommits that it consists of.
@@ -237,9 +227,9 @@ fn encode(value: &impl BorshSerialize) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Certificate, CertificateError, Evidence, Network, Proposal, Vote, VoteKind};
+    use super::{Certificate, Evidence, Network, Proposal, Vote, VoteKind};
     use crate::{
-        AuthoritySet, Hash,
+        AuthoritySet, Error, Hash,
         testing::{account, key},
     };
 
@@ -271,27 +261,27 @@ mod tests {
         let table = [
             ("three of four", certificate(&FOUR[..3]), Ok(())),
             ("all", certificate(&FOUR), Ok(())),
-            ("nobody", certificate(&[]), Err(CertificateError::NoQuorum)),
-            ("half", certificate(&FOUR[..2]), Err(CertificateError::NoQuorum)),
-            ("twice", certificate(&["//Bob", "//Bob", "//Dave", "//Eve"]), Err(CertificateError::Repeated)),
-            ("a stranger", certificate(&["//Bob", "//Alice", "//Dave"]), Err(CertificateError::Stranger)),
-            ("forged", forged, Err(CertificateError::Signature)),
+            ("nobody", certificate(&[]), Err(Error::NoQuorum)),
+            ("half", certificate(&FOUR[..2]), Err(Error::NoQuorum)),
+            ("twice", certificate(&["//Bob", "//Bob", "//Dave", "//Eve"]), Err(Error::RepeatedSigner)),
+            ("a stranger", certificate(&["//Bob", "//Alice", "//Dave"]), Err(Error::UnknownSigner)),
+            ("forged", forged, Err(Error::CertificateSignature)),
             (
                 "of another round",
                 Certificate { round: 3, ..certificate(&FOUR) },
-                Err(CertificateError::Signature),
+                Err(Error::CertificateSignature),
             ),
             (
                 "of another block",
                 Certificate { value: Hash::ZERO, ..certificate(&FOUR) },
-                Err(CertificateError::Signature),
+                Err(Error::CertificateSignature),
             ),
         ];
         for (name, certificate, result) in table {
             assert_eq!(certificate.verify(&NETWORK, &set), result, "{name}");
         }
         for other in OTHERS {
-            assert_eq!(certificate(&FOUR).verify(&other, &set), Err(CertificateError::Signature));
+            assert_eq!(certificate(&FOUR).verify(&other, &set), Err(Error::CertificateSignature));
         }
     }
 

@@ -10,7 +10,7 @@
 //! 4. Messages may be lost, repeated and reordered. The replica repairs this itself.
 
 use crate::{
-    mempool::MempoolError,
+    Error,
     message::{Message, NodeId},
     tendermint::Step,
     timing::{Production, Time},
@@ -18,7 +18,7 @@ use crate::{
 use std::{fmt, sync::Arc};
 use taonet_chain::{
     AuthorityId, AuthoritySet, BlockId, CommittedBlock, Event, Hash, Head, Keypair, Network, Receipt,
-    Transaction, execute::BlockError, genesis::Timing,
+    Transaction, genesis::Timing,
 };
 
 /// The configuration of a replica.
@@ -88,12 +88,12 @@ pub enum Outgoing {
     /// The state was replaced by a snapshot with this head. The blocks up to it are not stored.
     Restored(Head),
     /// A submitted transaction was rejected. (For an accepted transaction, the output is a broadcast.)
-    Refused { transaction: Hash, reason: MempoolError },
+    Refused { transaction: Hash, reason: Error },
     /// A proposed block is invalid, and this node votes against it.
-    InvalidProposal { proposer: AuthorityId, reason: BlockError },
+    InvalidProposal { proposer: AuthorityId, reason: taonet_chain::Error },
     /// The authorities decided a block that is invalid at this node: this node's state or rules differ from theirs. The
     /// node must be stopped.
-    Halted { height: u64, reason: BlockError },
+    Halted { height: u64, reason: taonet_chain::Error },
     /// The verdict about the message that was just received.
     Acceptance { from: NodeId, verdict: Acceptance },
     /// A peer misbehaved in an earlier message, which already has its verdict.

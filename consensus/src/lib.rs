@@ -57,21 +57,18 @@ pub mod timing;
 
 pub use double_sign_guard::DoubleSignGuard;
 pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, Outgoing, Timer};
-pub use mempool::{Mempool, MempoolError};
+pub use mempool::Mempool;
 pub use message::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
-pub use replica::{
-    Replica,
-    control::{self, MiningError},
-};
+pub use replica::{Replica, control};
 pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
 pub use store::{LogEntry, MemoryStore, Store};
 pub use tendermint::{Agreement, Step};
 pub use timing::{Control, Production, Time};
 
 use std::fmt;
-use taonet_chain::Hash;
+use taonet_chain::{Code, Hash, InvalidTransaction};
 
-/// Why a message cannot be decoded, or a store cannot be opened.
+/// Why a message cannot be decoded, a store cannot be opened, the mempool rejects a transaction, or a node cannot mine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub enum Error {
@@ -86,6 +83,56 @@ pub enum Error {
     /// An entry of the log, counted from 0, does not belong to the height in progress or has an invalid signature. So
     /// the node does not know what it signed before.
     Log { height: u64, record: usize },
+    /// The transaction is invalid.
+    Invalid(InvalidTransaction),
+    /// The transaction is already waiting.
+    Known,
+    /// The account already has [`mempool::MAX_PER_ACCOUNT`] waiting transactions, or a transaction with this nonce and
+    /// nearly the same tip.
+    AccountFull,
+    /// The mempool is full, and no waiting transaction ranks lower.
+    MempoolFull,
+    /// The network is not a development network.
+    NotDevelopment,
+    /// The next height is allowed to start, or has started. Mining could create a second block at the same height.
+    InProgress,
+    /// The keys for mining have two thirds of the power or less.
+    NoQuorum,
+}
+
+impl Error {
+    /// The stable name, the code and the remedy that a client gets.
+    pub const fn details(&self) -> (&'static str, Code, &'static str) {
+        const fn cannot_mine(remedy: &str) -> (&str, Code, &str) {
+            ("CannotMine", Code::PolicyViolation, remedy)
+        }
+        match self {
+            Error::TooLong(_) | Error::Malformed | Error::TooMany => {
+                ("InvalidMessage", Code::InvalidArgument, "Run the same version as the other nodes.")
+            }
+            Error::StateRoot { .. } | Error::Log { .. } => {
+                ("Storage", Code::Internal, "Move the database away and sync again.")
+            }
+            Error::Invalid(reason) => (reason.name(), reason.code(), reason.remedy()),
+            Error::Known => ("Known", Code::AlreadyExists, "Wait for its block."),
+            Error::AccountFull => {
+                let remedy = "Wait until earlier transactions are in a block, or tip a tenth more.";
+                ("AccountFull", Code::LimitExceeded, remedy)
+            }
+            Error::MempoolFull => ("Full", Code::LimitExceeded, "Try again later, or tip more."),
+            Error::NotDevelopment => cannot_mine(
+                "Start a development network with `taonet up`. For the public network's limits with control of time, \
+                 write `network.preset = \"mainnet\"` in a file for `taonet up --setup`.",
+            ),
+            Error::InProgress => cannot_mine("Pause all nodes first, as `taonet dev` does."),
+            Error::NoQuorum => cannot_mine("Let authorities with development keys make blocks again."),
+        }
+    }
+
+    /// What to do about it.
+    pub const fn remedy(&self) -> &'static str {
+        self.details().2
+    }
 }
 
 impl fmt::Display for Error {
@@ -102,6 +149,19 @@ impl fmt::Display for Error {
                 "the log is damaged: entry {record} does not belong to height {height}, and the node must not vote \
                  without it; remove its data and let it catch up"
             ),
+            Error::Invalid(reason) => reason.fmt(f),
+            Error::Known => f.write_str("the transaction is already waiting for a block"),
+            Error::AccountFull => {
+                write!(
+                    f,
+                    "the account has {} waiting transactions, or one with this nonce",
+                    mempool::MAX_PER_ACCOUNT
+                )
+            }
+            Error::MempoolFull => f.write_str("the mempool is full of transactions with higher tips"),
+            Error::NotDevelopment => f.write_str("blocks are mined on development networks only"),
+            Error::InProgress => f.write_str("blocks are still made by agreement"),
+            Error::NoQuorum => f.write_str("the authorities with development keys have no quorum"),
         }
     }
 }

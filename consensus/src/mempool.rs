@@ -32,11 +32,11 @@
 
 mod queue;
 
+use crate::Error;
 use queue::{Entry, Next, Queue, Rank};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet, BinaryHeap},
-    fmt,
 };
 use taonet_chain::{
     AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, admit_verified,
@@ -71,59 +71,6 @@ const MAX_PROTECTED_BYTES: usize = 8 * 1024;
 
 /// For how many more blocks a transaction must be valid (rule 10), so that several proposers can take it.
 const MIN_LIFETIME: u64 = 6;
-
-/// Why the mempool rejects a transaction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MempoolError {
-    /// The transaction is invalid.
-    Invalid(InvalidTransaction),
-    /// The transaction is already waiting.
-    Known,
-    /// The account already has [`MAX_PER_ACCOUNT`] waiting transactions, or a transaction with this nonce and nearly
-    /// the same tip.
-    AccountFull,
-    /// The pool is full, and no waiting transaction ranks lower.
-    Full,
-}
-
-impl MempoolError {
-    /// A short stable name.
-    pub const fn name(&self) -> &'static str {
-        match self {
-            MempoolError::Invalid(reason) => reason.name(),
-            MempoolError::Known => "Known",
-            MempoolError::AccountFull => "AccountFull",
-            MempoolError::Full => "Full",
-        }
-    }
-
-    /// What to do about it.
-    pub const fn remedy(&self) -> &'static str {
-        match self {
-            MempoolError::Invalid(reason) => reason.remedy(),
-            MempoolError::Known => "Wait for its block.",
-            MempoolError::AccountFull => {
-                "Wait until earlier transactions are in a block, or tip a tenth more."
-            }
-            MempoolError::Full => "Try again later, or tip more.",
-        }
-    }
-}
-
-impl fmt::Display for MempoolError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            MempoolError::Invalid(reason) => reason.fmt(f),
-            MempoolError::Known => f.write_str("the transaction is already waiting for a block"),
-            MempoolError::AccountFull => {
-                write!(f, "the account has {MAX_PER_ACCOUNT} waiting transactions, or one with this nonce")
-            }
-            MempoolError::Full => f.write_str("the mempool is full of transactions with higher tips"),
-        }
-    }
-}
-
-impl std::error::Error for MempoolError {}
 
 /// Transactions that wait for a block.
 #[derive(Clone, Debug)]
@@ -203,7 +150,7 @@ impl Mempool {
         state: &dyn StateRead,
         height: u64,
         transaction: Transaction,
-    ) -> Result<Hash, MempoolError> {
+    ) -> Result<Hash, Error> {
         self.insert_with(state, height, transaction, &|_| false)
     }
 
@@ -214,20 +161,20 @@ impl Mempool {
         height: u64,
         transaction: Transaction,
         is_checked: &dyn Fn(&Hash) -> bool,
-    ) -> Result<Hash, MempoolError> {
+    ) -> Result<Hash, Error> {
         if transaction.size() > MAX_TRANSACTION_BYTES {
-            return Err(MempoolError::Invalid(InvalidTransaction::TooLarge));
+            return Err(Error::Invalid(InvalidTransaction::TooLarge));
         }
         let mut entry = Entry::new(transaction);
         if self.known.contains(&entry.id) {
-            return Err(MempoolError::Known);
+            return Err(Error::Known);
         }
-        check_body(state, height, &entry.transaction).map_err(MempoolError::Invalid)?;
+        check_body(state, height, &entry.transaction).map_err(Error::Invalid)?;
         self.check_gap(state, &entry)?;
         let (body, replaced) = (&entry.transaction.body, self.get(&entry.account(), entry.nonce()));
         let lasts = body.valid_until >= height.saturating_add(MIN_LIFETIME);
         if !lasts && replaced.is_some() {
-            return Err(MempoolError::AccountFull);
+            return Err(Error::AccountFull);
         }
         let is_freezing = lasts && freezes(state, &entry);
         self.check_account(state, &entry, is_freezing)?;
@@ -246,9 +193,9 @@ impl Mempool {
             self.check_room(state, &entry)?;
         }
         if !is_checked(&entry.id) && !entry.transaction.verify() {
-            return Err(MempoolError::Invalid(InvalidTransaction::BadSignature));
+            return Err(Error::Invalid(InvalidTransaction::BadSignature));
         }
-        check_execution(state, height, &entry.transaction.body).map_err(MempoolError::Invalid)?;
+        check_execution(state, height, &entry.transaction.body).map_err(Error::Invalid)?;
         let id = entry.id;
         let mut removed: Vec<_> =
             others.into_iter().filter_map(|nonce| self.remove(&entry.account(), nonce)).collect();
@@ -265,7 +212,7 @@ impl Mempool {
         for entry in removed.into_iter().filter(|entry| entry.id != id) {
             self.put(state, entry);
         }
-        Err(MempoolError::Full)
+        Err(Error::MempoolFull)
     }
 
     /// The transactions for the block at `height`, best first.
@@ -350,11 +297,11 @@ impl Mempool {
     }
 
     /// Refuses a free call after a nonce gap, unless its signer is a neuron (rule 6).
-    fn check_gap(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), MempoolError> {
+    fn check_gap(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), Error> {
         if entry.transaction.body.call.is_free() {
             let next = self.next_nonce(state, &entry.account());
             if entry.nonce() > next && neurons::registrations(state, &entry.account()).is_empty() {
-                return Err(MempoolError::Invalid(InvalidTransaction::NonceAhead(next)));
+                return Err(Error::Invalid(InvalidTransaction::NonceAhead(next)));
             }
         }
         Ok(())
@@ -362,12 +309,7 @@ impl Mempool {
 
     /// Whether the account may have this transaction waiting, and has the TAO for the fees of all its waiting
     /// transactions.
-    fn check_account(
-        &self,
-        state: &dyn StateRead,
-        entry: &Entry,
-        is_freezing: bool,
-    ) -> Result<(), MempoolError> {
+    fn check_account(&self, state: &dyn StateRead, entry: &Entry, is_freezing: bool) -> Result<(), Error> {
         let Some(queue) = self.accounts.get(&entry.account()) else { return Ok(()) };
         let has_place = match queue.entries.get(&entry.nonce()) {
             Some(replaced)
@@ -380,7 +322,7 @@ impl Mempool {
             None => queue.entries.len() < MAX_PER_ACCOUNT,
         };
         if !has_place {
-            return Err(MempoolError::AccountFull);
+            return Err(Error::AccountFull);
         }
         let (settings, balance) = (settings(state), accounts::balance(state, &entry.account()));
         let others = queue.entries.values().filter(|other| other.nonce() != entry.nonce());
@@ -388,13 +330,13 @@ impl Mempool {
             sum.saturating_add(fees::fee_in_tao(&settings, &entry.transaction.body))
         });
         if needed > balance {
-            return Err(MempoolError::Invalid(InvalidTransaction::CannotPayFee { needed, balance }));
+            return Err(Error::Invalid(InvalidTransaction::CannotPayFee { needed, balance }));
         }
         Ok(())
     }
 
     /// Checks that the pool has room, or can make room by removing transactions of an account that ranks lower.
-    fn check_room(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), MempoolError> {
+    fn check_room(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), Error> {
         let replaced = self.get(&entry.account(), entry.nonce());
         let count = self.len() + usize::from(replaced.is_none());
         let bytes = self.bytes + entry.size - replaced.map_or(0, |replaced| replaced.size);
@@ -406,7 +348,7 @@ impl Mempool {
         let others = waiting.filter(|other| other.nonce() != entry.nonce());
         let rank = Rank::of(accounts::nonce(state, &entry.account()), others.chain([entry]));
         let gives_way = |lowest: &Rank| rank.is_some_and(|rank| lowest.gives_way_to(&rank));
-        if self.ranks.first().is_some_and(gives_way) { Ok(()) } else { Err(MempoolError::Full) }
+        if self.ranks.first().is_some_and(gives_way) { Ok(()) } else { Err(Error::MempoolFull) }
     }
 
     /// Adds an entry and returns the one that it replaces.

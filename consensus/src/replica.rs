@@ -34,7 +34,7 @@ use messages::NextHeight;
 use restore::Restore;
 use std::collections::BTreeSet;
 use sync::ReceivedBlocks;
-use taonet_chain::{AuthorityId, BlockError, CertifiedHeader, Evidence, Head, Network, state::tree::Tree};
+use taonet_chain::{AuthorityId, CertifiedHeader, Evidence, Head, Network, state::tree::Tree};
 
 /// A node without a clock, a network or a disk of its own.
 #[derive(Debug)]
@@ -114,7 +114,7 @@ impl<S: Store> Replica<S> {
         if let Some((height, id)) = self.config.trust
             && self.chain.store.block(height).is_some_and(|stored| stored.block.id() != id)
         {
-            return out.push(Outgoing::Halted { height, reason: BlockError::NotTrusted });
+            return out.push(Outgoing::Halted { height, reason: taonet_chain::Error::NotTrusted });
         }
         if self.config.trust_empty && !self.guard.is_open() {
             self.log(LogEntry::Joined);

@@ -12,7 +12,6 @@ use crate::proto;
 use prost::Message;
 use std::{error::Error, fmt, io};
 use taonet_chain::{CallError, Code as Kind, InvalidTransaction};
-use taonet_consensus::MempoolError;
 use tokio_rustls::rustls;
 use tonic::{Code, Status};
 
@@ -63,6 +62,14 @@ impl ApiError {
         ApiError::new(Kind::InvalidArgument, "InvalidRequest", sentence, remedy)
     }
 
+    /// The first state cannot be built from a genesis.
+    pub fn invalid_genesis(error: taonet_chain::Error) -> ApiError {
+        match error {
+            taonet_chain::Error::Genesis { sentence, remedy, .. } => ApiError::invalid(sentence, remedy),
+            _ => ApiError::invalid(error, "Check the genesis file."),
+        }
+    }
+
     /// The requested thing does not exist.
     pub fn not_found(sentence: impl fmt::Display, remedy: &str) -> ApiError {
         ApiError::new(Kind::NotFound, "NotFound", sentence, remedy)
@@ -108,14 +115,13 @@ impl From<InvalidTransaction> for ApiError {
     }
 }
 
-impl From<MempoolError> for ApiError {
-    fn from(rejection: MempoolError) -> ApiError {
-        let code = match rejection {
-            MempoolError::Invalid(refusal) => return refusal.into(),
-            MempoolError::Known => Kind::AlreadyExists,
-            MempoolError::AccountFull | MempoolError::Full => Kind::LimitExceeded,
-        };
-        ApiError::new(code, rejection.name(), rejection, rejection.remedy())
+impl From<taonet_consensus::Error> for ApiError {
+    fn from(error: taonet_consensus::Error) -> ApiError {
+        let (name, code, remedy) = error.details();
+        match error {
+            taonet_consensus::Error::Invalid(refusal) => refusal.into(),
+            _ => ApiError::new(code, name, error, remedy),
+        }
     }
 }
 

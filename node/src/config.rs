@@ -294,12 +294,12 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, ConfigError> {
     let remedy = "copy the network's genesis file there, or correct its path in node.toml";
     // This does not use `files::read`, because the genesis of a fork can exceed that function's limit on the length.
     let text = fs::read_to_string(file).map_err(|error| unreadable(file, error, remedy))?;
-    Genesis::from_toml(&text).map_err(|error| {
-        let sentence = match error.field.as_str() {
-            "" => error.sentence,
-            field => format!("field `{field}`: {}", error.sentence),
-        };
-        ConfigError { line: error.line, ..ConfigError::new(file, sentence, error.remedy) }
+    Genesis::from_toml(&text).map_err(|error| match error {
+        taonet_chain::Error::Genesis { line, field, sentence, remedy } => {
+            let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };
+            ConfigError { line, ..ConfigError::new(file, sentence, remedy) }
+        }
+        _ => ConfigError::new(file, error, remedy),
     })
 }
 

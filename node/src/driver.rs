@@ -40,8 +40,7 @@ use taonet_chain::{
     violations,
 };
 use taonet_consensus::{
-    Acceptance, Committed, Config, Incoming, Lane, MempoolError, Message, MiningError, NodeId, Outgoing,
-    Production, Replica,
+    Acceptance, Committed, Config, Incoming, Lane, Message, NodeId, Outgoing, Production, Replica,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -66,7 +65,7 @@ const BATCH_DELAY: Duration = Duration::from_millis(25);
 /// A client request that only the driver can handle. The answer goes to `reply`.
 pub(crate) enum Request {
     /// Adds a transaction to the mempool.
-    Submit { transaction: Box<Transaction>, reply: oneshot::Sender<Result<(), MempoolError>> },
+    Submit { transaction: Box<Transaction>, reply: oneshot::Sender<Result<(), taonet_consensus::Error>> },
     /// The nonce of an account's next transaction, after those in the mempool.
     NextNonce { account: AccountId, reply: oneshot::Sender<u64> },
     /// The state of block production, after changing it if `change` is given.
@@ -80,7 +79,7 @@ pub(crate) enum Request {
         until: Until,
         validators: Vec<AccountId>,
         progress: mpsc::Sender<proto::Mined>,
-        reply: oneshot::Sender<Result<(), MiningError>>,
+        reply: oneshot::Sender<Result<(), taonet_consensus::Error>>,
     },
     /// The state tree after the last block; `None` before the first one.
     StateTree { reply: oneshot::Sender<Option<CertifiedTree>> },
@@ -190,7 +189,7 @@ enum Origin {
     Driver,
     /// The network, which forwards a gossip message only after the verdict.
     Network(Lane, Option<GossipId>),
-    Client(oneshot::Sender<Result<(), MempoolError>>),
+    Client(oneshot::Sender<Result<(), taonet_consensus::Error>>),
 }
 
 struct Driver {
@@ -459,7 +458,7 @@ impl Driver {
 mod tests {
     use super::*;
     use taonet_chain::{
-        DevOptions, Genesis, Violation,
+        DevOptions, Genesis,
         ledger::accounts,
         state::{Changes, MemoryState},
     };
@@ -476,7 +475,10 @@ mod tests {
         let lost: Changes = balances.take(1).map(|key| (key, None)).collect();
         state.apply(&lost);
         let error = check_invariants(&state, 7).expect_err("violated");
-        assert!(matches!(error, Error::Invariant { height: 7, violation: Violation::Issuance { .. } }));
+        assert!(matches!(
+            error,
+            Error::Invariant { height: 7, violation: taonet_chain::Error::Issuance { .. } }
+        ));
         assert!(error.to_string().starts_with("after block 7 an invariant does not hold: "), "{error}");
         assert_eq!(error.exit_code(), 74);
     }

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_chain::{Code, Hash, Violation, execute::BlockError};
+use taonet_chain::{Code, Hash};
 
 /// A call, a query or a command failed.
 pub const EXIT_FAILED: u8 = 1;
@@ -72,10 +72,10 @@ pub enum Error {
     System { doing: &'static str, source: io::Error },
     /// An invariant of the economy is violated after a block. Only checked on request.
     #[error("after block {height} an invariant does not hold: {violation}")]
-    Invariant { height: u64, violation: Violation },
+    Invariant { height: u64, violation: taonet_chain::Error },
     /// The authorities decided a block that is invalid here: this node's state or program differs from theirs.
     #[error("the authorities decided block {height}, but this node cannot execute it: {reason}")]
-    Halted { height: u64, reason: BlockError },
+    Halted { height: u64, reason: taonet_chain::Error },
     /// A bug, or a state that this program did not write.
     #[error("internal error: {0}")]
     Internal(String),
@@ -100,7 +100,7 @@ impl Error {
                 "stop all nodes of the network and keep their directories for a bug report; without \
                  --check-invariants a node goes on"
             }
-            Error::Halted { reason: BlockError::NotTrusted, .. } => {
+            Error::Halted { reason: taonet_chain::Error::NotTrusted, .. } => {
                 "check --trust; if it is right, a peer sent a false history: move the database away and sync from \
                  other peers"
             }

@@ -34,7 +34,7 @@ use taonet_chain::{
         params::{Settings, settings},
     },
 };
-use taonet_consensus::MempoolError;
+use taonet_consensus::Error;
 use tokio::sync::Semaphore;
 
 /// The maximum length of a message: twice the length of the longest transaction in hex digits.
@@ -135,19 +135,17 @@ impl Endpoint {
         let transaction = Box::new(decoded.map_err(|error| RpcError::params(error.to_string()))?);
         let hash = contracts::hash(&transaction).unwrap_or_default();
         let error = match self.context.ask(|reply| Request::Submit { transaction, reply }).await? {
-            Ok(()) | Err(MempoolError::Known) => return Ok(hex_text(&hash.0).into()),
+            Ok(()) | Err(Error::Known) => return Ok(hex_text(&hash.0).into()),
             Err(error) => error,
         };
         // Wallets recognize these errors by the wording that go-ethereum uses.
         let (words, remedy) = match error {
-            MempoolError::Invalid(InvalidTransaction::NonceUsed(_)) => ("nonce too low", error.remedy()),
-            MempoolError::Invalid(InvalidTransaction::CannotPayFee { .. }) => {
-                ("insufficient funds", error.remedy())
-            }
-            MempoolError::Invalid(InvalidTransaction::Call(CallError::TooMuchForABlock)) => {
+            Error::Invalid(InvalidTransaction::NonceUsed(_)) => ("nonce too low", error.remedy()),
+            Error::Invalid(InvalidTransaction::CannotPayFee { .. }) => ("insufficient funds", error.remedy()),
+            Error::Invalid(InvalidTransaction::Call(CallError::TooMuchForABlock)) => {
                 ("exceeds block gas limit", "Lower the gas limit.")
             }
-            MempoolError::AccountFull | MempoolError::Full => {
+            Error::AccountFull | Error::MempoolFull => {
                 ("transaction refused", "Wait for the next block, or raise the priority fee.")
             }
             _ => ("transaction refused", error.remedy()),

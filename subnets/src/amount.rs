@@ -10,13 +10,12 @@
 //! 5. Text shows whole units with nine decimals: `1.500000000`. JSON contains base units as an integer. Whole units as
 //!    text (`"1.5"`) can be read as well, because people write genesis files.
 
+use crate::Error;
 use std::fmt;
 use std::str::FromStr;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Deserializer, Serialize, de};
-
-use crate::ParseError;
 
 /// Base units in one whole TAO or one whole alpha (RAO per TAO).
 pub const RAO_PER_TAO: u64 = 1_000_000_000;
@@ -95,9 +94,9 @@ macro_rules! amount {
         }
 
         impl FromStr for $name {
-            type Err = ParseError;
+            type Err = Error;
 
-            fn from_str(text: &str) -> Result<Self, ParseError> {
+            fn from_str(text: &str) -> Result<Self, Error> {
                 parse_decimal(text).map(Self)
             }
         }
@@ -131,10 +130,10 @@ fn deserialize_units<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, 
     }
 }
 
-fn parse_decimal(text: &str) -> Result<u64, ParseError> {
+fn parse_decimal(text: &str) -> Result<u64, Error> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
-    let error = |text: &str| ParseError(text.into());
+    let error = |text: &str| Error::Parse(text.into());
     if !digits(whole) || !digits(fraction) || (whole.is_empty() && fraction.is_empty()) {
         return Err(error("not an amount; write digits with at most one decimal point, such as 1.5"));
     }
@@ -173,7 +172,7 @@ mod tests {
             ("18446744073.709551616", "too large"),
         ];
         for (text, error) in table {
-            assert!(text.parse::<Tao>().is_err_and(|found| found.0.contains(error)), "{text:?}");
+            assert!(text.parse::<Tao>().is_err_and(|found| found.to_string().contains(error)), "{text:?}");
         }
         assert_eq!("18446744073.709551615".parse(), Ok(Alpha::MAX));
         assert_eq!(".5".parse(), Ok(Tao::new(500_000_000)));

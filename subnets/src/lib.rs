@@ -36,21 +36,43 @@ pub mod registration;
 pub mod share_pool;
 pub mod yuma;
 
-/// Why a text is not a valid amount, policy, challenge or answer, and how to write one.
+/// Why a text is invalid, or a miner does not answer a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ParseError(String);
+pub enum Error {
+    /// A text is not a valid amount, policy, challenge or answer. The message says how to write one.
+    Parse(String),
+    /// The caller is not registered on the subnet.
+    NotRegistered,
+    /// The caller has no validator permit.
+    NoPermit,
+    /// The caller has reached its limit for this block.
+    TooManyRequests,
+}
 
-impl ParseError {
+impl Error {
     /// The error for a text that does not have this form.
-    pub fn expected(form: &str) -> ParseError {
-        ParseError(format!("expected {form}"))
+    pub fn expected(form: &str) -> Error {
+        Error::Parse(format!("expected {form}"))
     }
 }
 
-impl std::fmt::Display for ParseError {
+impl std::fmt::Display for Error {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.0)
+        match self {
+            Error::Parse(message) => f.write_str(message),
+            Error::NotRegistered => {
+                f.write_str("your hotkey is not registered on this subnet; register it first")
+            }
+            Error::NoPermit => f.write_str("your hotkey has no validator permit; it needs more stake"),
+            Error::TooManyRequests => {
+                write!(
+                    f,
+                    "at most {} requests per block; wait for the next block",
+                    neurons::MAX_REQUESTS_PER_BLOCK
+                )
+            }
+        }
     }
 }
 
-impl std::error::Error for ParseError {}
+impl std::error::Error for Error {}

@@ -22,7 +22,7 @@ pub mod task;
 pub mod tour;
 pub mod validator;
 
-pub use miner::{Caller, MAX_REQUESTS_PER_BLOCK, MinerRole, MinerView, RequestError};
+pub use miner::{Caller, MAX_REQUESTS_PER_BLOCK, MinerRole, MinerView};
 pub use policy::{MinerPolicy, Policy, TraderAction, TraderPolicy, WeightSource};
 pub use validator::{
     Neuron, PublishedWeights, Rating, Ratings, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,

@@ -13,9 +13,9 @@
 //! 5. An Ethereum transaction fits only if the block has enough execution gas left for the most that the transaction
 //!    could use.
 
-use super::{BlockError, MAX_EVIDENCE, Outcome, Replay, Waiting};
+use super::{MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
-    admit,
+    Error, admit,
     admit::InvalidTransaction,
     block::{BlockContext, Receipt},
     calls,
@@ -109,12 +109,12 @@ impl<'a> Run<'a> {
         all.into_iter().filter(|evidence| self.evidence(evidence)).take(MAX_EVIDENCE).collect()
     }
 
-    pub(super) fn all_evidence(&mut self, all: &[Evidence]) -> Result<(), BlockError> {
+    pub(super) fn all_evidence(&mut self, all: &[Evidence]) -> Result<(), Error> {
         if all.len() > MAX_EVIDENCE {
-            return Err(BlockError::TooMuch);
+            return Err(Error::BlockTooLarge);
         }
         match all.iter().position(|evidence| !self.evidence(evidence)) {
-            Some(index) => Err(BlockError::Evidence(index)),
+            Some(index) => Err(Error::Evidence(index)),
             None => Ok(()),
         }
     }
@@ -180,14 +180,13 @@ impl<'a> Run<'a> {
         all: &[Transaction],
         ids: &[Hash],
         is_checked: &dyn Fn(&Hash) -> bool,
-    ) -> Result<(), BlockError> {
+    ) -> Result<(), Error> {
         for (index, (transaction, id)) in all.iter().zip(ids).enumerate() {
             if !is_checked(id) && !transaction.verify() {
-                return Err(BlockError::Transaction(index, InvalidTransaction::BadSignature));
+                return Err(Error::Transaction(index, InvalidTransaction::BadSignature));
             }
-            let room = self.room.after(transaction).ok_or(BlockError::TooMuch)?;
-            self.transaction(transaction, *id, room)
-                .map_err(|error| BlockError::Transaction(index, error))?;
+            let room = self.room.after(transaction).ok_or(Error::BlockTooLarge)?;
+            self.transaction(transaction, *id, room).map_err(|error| Error::Transaction(index, error))?;
         }
         Ok(())
     }

@@ -13,12 +13,12 @@ use super::types::{
     enum_type,
 };
 use crate::{
+    Error::{self, NotText, Unavailable},
     call::{AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, Reveal, SubnetIdentity},
     crypto::{AccountId, Hash},
-    error::DecodeError::{self, NotText, Unavailable},
     params::ParamId,
 };
-use parity_scale_codec::{Compact, Decode, Error, Input};
+use parity_scale_codec::{Compact, Decode, Input};
 use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
 use taonet_subnets::amount::{Alpha, Tao};
@@ -29,7 +29,7 @@ type U64F64 = FixedU128;
 type MechId = u8;
 
 /// A decoded call, translated into a call of this network, or the reason why it cannot be translated.
-pub struct RuntimeCall(pub(super) Result<Call, DecodeError>);
+pub struct RuntimeCall(pub(super) Result<Call, Error>);
 
 /// Declares the pallets with their calls: number, name, arguments, and the call of this network.
 macro_rules! pallets {
@@ -39,13 +39,13 @@ macro_rules! pallets {
         )*}
     )*) => {
         #[allow(unreachable_code, unused_variables)]
-        fn read_call(input: &mut impl Input) -> Result<Call, DecodeError> {
+        fn read_call(input: &mut impl Input) -> Result<Call, Error> {
             Ok(match read::<[u8; 2]>(input)? {
                 $($([$index, $number] => {
                     $(let $field: $type = read(input)?;)*
                     $native
                 })*)*
-                _ => return Err(DecodeError::Call),
+                _ => return Err(Error::UndecodableCall),
             })
         }
 
@@ -79,9 +79,9 @@ macro_rules! pallets {
 }
 
 impl Decode for RuntimeCall {
-    fn decode<I: Input>(input: &mut I) -> Result<RuntimeCall, Error> {
+    fn decode<I: Input>(input: &mut I) -> Result<RuntimeCall, parity_scale_codec::Error> {
         match read_call(input) {
-            Err(DecodeError::Call) => Err("invalid call".into()),
+            Err(Error::UndecodableCall) => Err("invalid call".into()),
             call => Ok(RuntimeCall(call)),
         }
     }
@@ -89,8 +89,8 @@ impl Decode for RuntimeCall {
 
 /// Reads an argument. It is not inlined, which keeps the build short.
 #[inline(never)]
-fn read<T: Decode>(input: &mut impl Input) -> Result<T, DecodeError> {
-    T::decode(input).map_err(|_| DecodeError::Call)
+fn read<T: Decode>(input: &mut impl Input) -> Result<T, Error> {
+    T::decode(input).map_err(|_| Error::UndecodableCall)
 }
 
 pallets! {
@@ -222,7 +222,7 @@ pallets! {
         } => {
             let lengths = [uids_list.len(), values_list.len(), salts_list.len()];
             if lengths != [version_keys.len(); 3] {
-                return Err(DecodeError::UnequalLists);
+                return Err(Error::UnequalLists);
             }
             let rows = uids_list.into_iter().zip(values_list).zip(salts_list.into_iter().zip(version_keys));
             let reveal = |((uids, values), (salt, version_key))| Reveal { uids, values, salt, version_key };
@@ -237,7 +237,7 @@ pallets! {
         109 set_pending_childkey_cooldown { cooldown: u64 } => of_network(ParamId::pending_childkey_cooldown, cooldown);
         112 update_symbol { netuid: u16, symbol: Vec<u8> } => Call::UpdateSymbol { netuid, symbol: text(symbol)? };
         113 commit_timelocked_weights { netuid: u16, commit: Vec<u8>, reveal_round: u64, commit_reveal_version: u16 }
-            => return Err(DecodeError::Beacon);
+            => return Err(Error::PublicBeacon);
         114 set_coldkey_auto_stake_hotkey { netuid: u16, hotkey: AccountId }
             => Call::SetColdkeyAutoStakeHotkey { netuid, hotkey };
         115 commit_mechanism_weights { netuid: u16, mecid: u8, commit_hash: Hash }
@@ -247,7 +247,7 @@ pallets! {
         } => Call::RevealWeights { netuid, mechanism: mecid, reveal: Reveal { uids, values, salt, version_key } };
         118 commit_timelocked_mechanism_weights {
             netuid: u16, mecid: u8, commit: Vec<u8>, reveal_round: u64, commit_reveal_version: u16
-        } => return Err(DecodeError::Beacon);
+        } => return Err(Error::PublicBeacon);
         119 set_mechanism_weights { netuid: u16, mecid: u8, dests: Vec<u16>, weights: Vec<u16>, version_key: u64 }
             => Call::SetMechanismWeights { netuid, mechanism: mecid, uids: dests, values: weights, version_key };
         120 root_dissolve_network { netuid: u16 } => Call::DissolveNetwork { netuid };
@@ -438,14 +438,14 @@ fn account(MultiAddress::Id(account): MultiAddress) -> AccountId {
     account
 }
 
-fn text(bytes: Vec<u8>) -> Result<String, DecodeError> {
+fn text(bytes: Vec<u8>) -> Result<String, Error> {
     String::from_utf8(bytes).map_err(|_| NotText)
 }
 
 /// Translates `System.set_storage`. Only a subnet's moving price and its owner can be written, and only on development
 /// networks. The tests of the public network's tools write these values directly, because that network has no call for
 /// them.
-fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, DecodeError> {
+fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, Error> {
     let call = |(key, value): &(Vec<u8>, Vec<u8>)| {
         let (item, netuid) = key.strip_prefix(&SUBTENSOR_MODULE)?.split_first_chunk::<16>()?;
         let netuid = u16::from_le_bytes(netuid.try_into().ok()?);
@@ -486,15 +486,15 @@ fn signed(value: FixedU128) -> i128 {
     i128::try_from(value.bits).unwrap_or(i128::MAX)
 }
 
-fn batch(calls: Vec<RuntimeCall>, mode: BatchMode) -> Result<Call, DecodeError> {
-    let inner = |RuntimeCall(call)| Inner::new(call?).ok_or(DecodeError::Nested);
+fn batch(calls: Vec<RuntimeCall>, mode: BatchMode) -> Result<Call, Error> {
+    let inner = |RuntimeCall(call)| Inner::new(call?).ok_or(Error::NestedBatch);
     Ok(Call::Batch { calls: calls.into_iter().map(inner).collect::<Result<_, _>>()?, mode })
 }
 
 impl TryFrom<SubnetIdentityV3> for SubnetIdentity {
-    type Error = DecodeError;
+    type Error = Error;
 
-    fn try_from(identity: SubnetIdentityV3) -> Result<SubnetIdentity, DecodeError> {
+    fn try_from(identity: SubnetIdentityV3) -> Result<SubnetIdentity, Error> {
         Ok(SubnetIdentity {
             subnet_name: text(identity.subnet_name)?,
             github_repo: text(identity.github_repo)?,

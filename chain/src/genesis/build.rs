@@ -7,8 +7,9 @@
 //! 3. A started subnet emits from the first block on. Its moving price starts at the price of its pool.
 //! 4. A subnet with a history on another network starts from that history instead ([`super::history`]).
 
-use super::{Genesis, GenesisError, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing};
+use super::{Genesis, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing};
 use crate::{
+    Error,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
     block::Head,
     calls::{create_subnet, free_symbol},
@@ -38,7 +39,7 @@ impl Genesis {
     ///
     /// # Errors
     /// The first field with an invalid value.
-    pub fn build(&self) -> Result<(Head, Changes), GenesisError> {
+    pub fn build(&self) -> Result<(Head, Changes), Error> {
         let empty = MemoryState::default();
         let mut state = Overlay::new(&empty);
         self.check_id()?;
@@ -68,35 +69,35 @@ impl Genesis {
         Ok((Head { height, id, timestamp_ms, state_root, authorities }, changes))
     }
 
-    fn check_id(&self) -> Result<(), GenesisError> {
+    fn check_id(&self) -> Result<(), Error> {
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
         if !self.id.is_empty() && self.id.len() <= MAX_ID && self.id.bytes().all(is_allowed) {
             return Ok(());
         }
         let remedy = "Use 1 to 64 letters, digits, dots, dashes or underscores.";
-        Err(GenesisError::new("id", format!("invalid network name {:?}", self.id), remedy))
+        Err(Error::genesis("id", format!("invalid network name {:?}", self.id), remedy))
     }
 
-    fn check_timing(&self) -> Result<(), GenesisError> {
+    fn check_timing(&self) -> Result<(), Error> {
         let Timing { propose_ms, vote_ms, max_timeout_ms, .. } = self.timing;
         if propose_ms > 0 && vote_ms > 0 && max_timeout_ms >= propose_ms.max(vote_ms) {
             return Ok(());
         }
         let remedy = "Set propose_ms and vote_ms above 0, and max_timeout_ms to at least their maximum.";
-        Err(GenesisError::new("timing", "a timeout is zero or above the maximum", remedy))
+        Err(Error::genesis("timing", "a timeout is zero or above the maximum", remedy))
     }
 
-    fn listed_authorities(&self) -> Result<AuthoritySet, GenesisError> {
+    fn listed_authorities(&self) -> Result<AuthoritySet, Error> {
         let set = AuthoritySet::new(self.authorities.iter().map(|&authority| authority.into()));
         if set.is_empty() {
             let remedy = "List at least one authority.";
-            return Err(GenesisError::new("authorities", "without authorities there are no blocks", remedy));
+            return Err(Error::genesis("authorities", "without authorities there are no blocks", remedy));
         }
         if set.len() != self.authorities.len() {
             let sentence =
                 format!("an authority is repeated or has no power, or there are more than {MAX_AUTHORITIES}");
             let remedy = "List each account once, with a power above 0.";
-            return Err(GenesisError::new("authorities", sentence, remedy));
+            return Err(Error::genesis("authorities", sentence, remedy));
         }
         Ok(set)
     }
@@ -106,7 +107,7 @@ impl Genesis {
         &self,
         state: &mut Overlay<'_>,
         listed: &AuthoritySet,
-    ) -> Result<AuthoritySet, GenesisError> {
+    ) -> Result<AuthoritySet, Error> {
         if self.consensus == ConsensusMode::Stake {
             for authority in listed.iter() {
                 // This cannot fail, because the limit of candidates is higher than the limit of authorities.
@@ -118,23 +119,23 @@ impl Genesis {
                 format!("only {} authorities can be elected; {} are needed", few.found, few.needed);
             let remedy =
                 "Give them authority_min_stake under [root], or lower min_authorities under [params].";
-            GenesisError::new("authorities", sentence, remedy)
+            Error::genesis("authorities", sentence, remedy)
         })
     }
 
-    fn add_accounts(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
+    fn add_accounts(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         for (index, account) in self.accounts.iter().enumerate() {
             if !accounts::balance(state, &account.account).is_zero() {
                 let sentence = format!("the account {} is listed twice", account.account);
                 let remedy = "List it once, with the sum.";
-                return Err(GenesisError::new(format!("accounts[{index}]"), sentence, remedy));
+                return Err(Error::genesis(format!("accounts[{index}]"), sentence, remedy));
             }
             mint(state, &account.account, account.balance, &format!("accounts[{index}].balance"))?;
         }
         Ok(())
     }
 
-    fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
+    fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut network = NetworkParams::fresh();
         set_params("params", &self.params, |param, value| network.set(param.id, value))?;
         params::put_network(state, &network);
@@ -146,7 +147,7 @@ impl Genesis {
         Ok(())
     }
 
-    fn add_subnets(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
+    fn add_subnets(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut values = SubnetParams::ROOT;
         set_params("root.params", &self.root.params, |param, value| values.set(param.id, value))?;
         let root = Subnet {
@@ -165,7 +166,7 @@ impl Genesis {
         Ok(())
     }
 
-    fn add_root_stakes(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
+    fn add_root_stakes(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         if self.consensus == ConsensusMode::Stake {
             self.authorities.iter().for_each(|one| stakes::own(state, &one.account, &one.account));
         }
@@ -185,16 +186,16 @@ impl Genesis {
 
 impl GenesisSubnet {
     /// Adds the subnet to a genesis at `height`.
-    fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64) -> Result<(), GenesisError> {
+    fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64) -> Result<(), Error> {
         let has_index = Mechanism { netuid: self.netuid, number: 0 }.index().is_some();
         if self.netuid == ROOT || !has_index || subnets::exists(state, self.netuid) {
             let sentence = format!("the netuid {} is root's, used twice, or above 4095", self.netuid);
             let remedy = "Give each subnet its own number from 1 to 4095.";
-            return Err(GenesisError::new(format!("{field}.netuid"), sentence, remedy));
+            return Err(Error::genesis(format!("{field}.netuid"), sentence, remedy));
         }
         if self.tao.is_zero() || self.alpha.is_zero() {
             let remedy = "Give the pool TAO and alpha; their ratio is the price.";
-            return Err(GenesisError::new(format!("{field}.tao"), "an empty pool has no price", remedy));
+            return Err(Error::genesis(format!("{field}.tao"), "an empty pool has no price", remedy));
         }
         let mut values = params::new_subnet(state);
         set_params(&format!("{field}.params"), &self.params, |param, value| values.set(param.id, value))?;
@@ -243,15 +244,15 @@ impl GenesisSubnet {
         field: &str,
         max: u16,
         height: u64,
-    ) -> Result<(), GenesisError> {
+    ) -> Result<(), Error> {
         set_owner(state, field, &neuron.hotkey, &neuron.coldkey)?;
         if neurons::uid(state, self.netuid, &neuron.hotkey).is_some() {
             let sentence = format!("the hotkey {} is listed twice", neuron.hotkey);
-            return Err(GenesisError::new(field, sentence, "List each hotkey of a subnet once."));
+            return Err(Error::genesis(field, sentence, "List each hotkey of a subnet once."));
         }
         if neurons::count(state, self.netuid) >= usize::from(max) {
             let sentence = format!("the subnet has slots for only {max} neurons");
-            return Err(GenesisError::new(field, sentence, "Raise max_allowed_uids or list fewer."));
+            return Err(Error::genesis(field, sentence, "Raise max_allowed_uids or list fewer."));
         }
         let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);
         let uid = registration::append(state, self.netuid, &neuron.hotkey, registered_at);
@@ -264,7 +265,7 @@ impl GenesisSubnet {
 }
 
 /// Creates TAO in an account.
-fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Result<(), GenesisError> {
+fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Result<(), Error> {
     let sentence = if issuance::mint(state, amount) != amount {
         format!("the issuance would exceed {} TAO", Tao::new(MAX_SUPPLY))
     } else if accounts::deposit(state, to, amount).is_err() {
@@ -272,19 +273,19 @@ fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Re
     } else {
         return Ok(());
     };
-    Err(GenesisError::new(
+    Err(Error::genesis(
         field,
         sentence,
         "Choose at least the existential deposit, and stay within the maximum supply.",
     ))
 }
 
-fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<(), GenesisError> {
+fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<(), Error> {
     if stakes::owner(state, hotkey).is_some() {
         return Ok(());
     }
     let sentence = format!("no coldkey owns the hotkey {hotkey}");
-    Err(GenesisError::new(field, sentence, "List it among the neurons of a subnet, with its coldkey."))
+    Err(Error::genesis(field, sentence, "List it among the neurons of a subnet, with its coldkey."))
 }
 
 fn set_owner(
@@ -292,10 +293,10 @@ fn set_owner(
     field: &str,
     hotkey: &AccountId,
     coldkey: &AccountId,
-) -> Result<(), GenesisError> {
+) -> Result<(), Error> {
     if !stakes::is_new_or_owned(state, hotkey, coldkey) || accounts::is_subnet_account(hotkey) {
         let sentence = format!("the hotkey {hotkey} already belongs to another coldkey, or to a subnet");
-        return Err(GenesisError::new(field, sentence, "Name each hotkey with one coldkey."));
+        return Err(Error::genesis(field, sentence, "Name each hotkey with one coldkey."));
     }
     stakes::own(state, hotkey, coldkey);
     Ok(())
@@ -306,17 +307,17 @@ fn set_params(
     field: &str,
     texts: &ParamTexts,
     mut set: impl FnMut(&Param, i128) -> bool,
-) -> Result<(), GenesisError> {
+) -> Result<(), Error> {
     for (name, ParamText(text)) in texts {
         let field = format!("{field}.{name}");
         let Some(param) = Param::by_name(name) else {
             let remedy = "`taonet hparams list` shows the names.";
-            return Err(GenesisError::new(field, "there is no such parameter", remedy));
+            return Err(Error::genesis(field, "there is no such parameter", remedy));
         };
         let value = param.parse(text).filter(|value| param.who != Who::Constant && param.allows(*value));
         if !value.is_some_and(|value| set(param, value)) {
             let remedy = "Give a value in its range, and parameters of the network under [params].";
-            return Err(GenesisError::new(field, format!("invalid value {text}"), remedy));
+            return Err(Error::genesis(field, format!("invalid value {text}"), remedy));
         }
     }
     Ok(())
@@ -324,10 +325,6 @@ fn set_params(
 
 #[cfg(test)]
 mod tests {
-    use crate::genesis::{
-        DevOptions, Genesis, GenesisAccount, GenesisAuthority, MainnetOptions, NeuronHistory, ParamText,
-        SubnetHistory, Timing,
-    };
     use crate::{
         AccountId, Call,
         call::SubnetIdentity,
@@ -336,6 +333,13 @@ mod tests {
         query,
         testing::{account, chain, signed},
         violations,
+    };
+    use crate::{
+        Error,
+        genesis::{
+            DevOptions, Genesis, GenesisAccount, GenesisAuthority, MainnetOptions, NeuronHistory, ParamText,
+            SubnetHistory, Timing,
+        },
     };
     use taonet_subnets::amount::{Alpha, Tao};
 
@@ -532,8 +536,9 @@ mod tests {
             let mut genesis = dev();
             change(&mut genesis);
             let error = genesis.build().expect_err(field);
-            assert_eq!(error.field, field, "{error}");
-            assert!(error.remedy.ends_with('.') && !error.sentence.ends_with('.'), "{error}");
+            let Error::Genesis { field: found, sentence, remedy, .. } = &error else { panic!("{error}") };
+            assert_eq!(found, field, "{error}");
+            assert!(remedy.ends_with('.') && !sentence.ends_with('.'), "{error}");
         }
     }
 
@@ -549,7 +554,10 @@ mod tests {
         ];
         for (text, line) in table {
             let error = Genesis::from_toml(&text).expect_err("broken");
-            assert!(line.is_none() || error.line == line, "{error}");
+            assert!(
+                line.is_none() || matches!(error, Error::Genesis { line: at, .. } if at == line),
+                "{error}"
+            );
             assert!(error.to_string().starts_with("genesis"), "{error}");
         }
     }

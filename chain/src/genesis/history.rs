@@ -8,10 +8,11 @@
 //! 3. Only the first mechanism of a subnet is continued.
 
 use super::{
-    DevOptions, Genesis, GenesisAccount, GenesisError, GenesisNeuron, GenesisRootStake, GenesisSubnet,
-    ParamText, ParamTexts, presets,
+    DevOptions, Genesis, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisSubnet, ParamText,
+    ParamTexts, presets,
 };
 use crate::{
+    Error,
     call::SubnetIdentity,
     crypto::AccountId,
     keys::DEV_ACCOUNTS,
@@ -177,7 +178,7 @@ impl GenesisSubnet {
         state: &mut Overlay<'_>,
         history: &SubnetHistory,
         field: &str,
-    ) -> Result<(), GenesisError> {
+    ) -> Result<(), Error> {
         let netuid = self.netuid;
         let record = subnets::subnet(state, netuid).unwrap_or_default();
         let (registered_at, locked) = (history.registered_at, history.locked);
@@ -197,7 +198,7 @@ impl GenesisSubnet {
         if let Some(identity) = &history.identity {
             if !identity.is_valid() {
                 let remedy = "Shorten its texts: names to 256 bytes, others to 1,024.";
-                return Err(GenesisError::new(format!("{field}.history.identity"), "it is too long", remedy));
+                return Err(Error::genesis(format!("{field}.history.identity"), "it is too long", remedy));
             }
             identities::set_subnet_identity(state, netuid, identity);
         }
@@ -222,13 +223,13 @@ impl GenesisNeuron {
         uid: u16,
         history: &NeuronHistory,
         field: &str,
-    ) -> Result<(), GenesisError> {
+    ) -> Result<(), Error> {
         for (name, row) in [("weights", &history.weights), ("bonds", &history.bonds)] {
             let mut seen = BTreeSet::new();
             if let Some((twice, _)) = row.iter().find(|(uid, _)| !seen.insert(*uid)) {
                 let (field, sentence) =
                     (format!("{field}.history.{name}"), format!("UID {twice} is listed twice"));
-                return Err(GenesisError::new(field, sentence, "List each UID once."));
+                return Err(Error::genesis(field, sentence, "List each UID once."));
             }
         }
         let slot = Slot {

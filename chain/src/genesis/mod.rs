@@ -15,6 +15,7 @@ pub mod history;
 mod presets;
 
 use crate::{
+    Error,
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Domain, Hash},
     ledger::params::{Limits, decimal},
@@ -289,53 +290,19 @@ pub struct GenesisStake {
     pub alpha: Alpha,
 }
 
-/// Why a genesis is invalid.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct GenesisError {
-    /// The line of the file, from 1, if it is known.
-    pub line: Option<usize>,
-    /// The invalid field; empty for invalid TOML.
-    pub field: String,
-    /// The reason.
-    pub sentence: String,
-    /// What to do.
-    pub remedy: &'static str,
-}
-
-impl GenesisError {
-    fn new(field: impl Into<String>, sentence: impl Into<String>, remedy: &'static str) -> GenesisError {
-        GenesisError { line: None, field: field.into(), sentence: sentence.into(), remedy }
-    }
-}
-
-impl fmt::Display for GenesisError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("genesis")?;
-        if let Some(line) = self.line {
-            write!(f, " line {line}")?;
-        }
-        if !self.field.is_empty() {
-            write!(f, ", field `{}`", self.field)?;
-        }
-        write!(f, ": {}. {}", self.sentence, self.remedy)
-    }
-}
-
-impl std::error::Error for GenesisError {}
-
 impl Genesis {
     /// Reads a genesis file and checks it.
     ///
     /// # Errors
     /// The line of invalid TOML, or the first field with an invalid value.
-    pub fn from_toml(text: &str) -> Result<Genesis, GenesisError> {
+    pub fn from_toml(text: &str) -> Result<Genesis, Error> {
         let genesis: Genesis = toml::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start));
             let line = before.map(|before| before.matches('\n').count() + 1);
             let sentence = error.message().trim_end_matches('.').replace('\n', "; ");
             let remedy =
                 "Correct this line; `taonet up` writes a complete genesis.toml into its network's folder.";
-            GenesisError { line, ..GenesisError::new("", sentence, remedy) }
+            Error::Genesis { line, field: String::new(), sentence, remedy }
         })?;
         genesis.build()?;
         Ok(genesis)

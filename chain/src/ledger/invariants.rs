@@ -39,50 +39,15 @@ use super::{
     subnets::{self, CREATIONS, REMAINS, ROOT, SubnetState},
     tables,
 };
-use crate::{crypto::AccountId, error::errors, state::StateRead};
+use crate::{Error, crypto::AccountId, state::StateRead};
 use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, MAX_SUPPLY, Tao},
     share_pool::{EXCESS_TOLERANCE, SharePool},
 };
 
-errors! {
-    /// An invariant that does not hold.
-    Violation {
-        AboveCap { issued: Tao } "{issued} TAO exist, which is above the cap";
-        Issuance { issued: Tao, held: Tao } "{issued} TAO are issued, but accounts hold {held}";
-        Backing { netuid: u16, held: Tao, reserve: Tao }
-            "the account of subnet {netuid} holds {held} TAO, but its pool claims {reserve}";
-        AlphaOut { netuid: u16, owed: Alpha, alpha_out: Alpha }
-            "subnet {netuid} owes {owed} alpha, but only {alpha_out} is out";
-        Shares { netuid: u16, hotkey: AccountId, owned: Alpha, total: Alpha }
-            "stakers of {hotkey} on subnet {netuid} own {owned} alpha, but it has {total}";
-        Short { netuid: u16, hotkey: AccountId, owned: Alpha, total: Alpha }
-            "{hotkey} has {total} alpha on subnet {netuid}, but its stakers own only {owned}";
-        Root { tao: Tao, alpha_out: Alpha, staked: Alpha }
-            "root has {tao} TAO, {alpha_out} alpha out and {staked} staked";
-        Owner { hotkey: AccountId } "the owner of {hotkey} and the list of its owner's hotkeys disagree";
-        Dust { account: AccountId, held: Tao } "{account} holds {held} TAO, which is too little to exist";
-        Slot { netuid: u16, hotkey: AccountId }
-            "{hotkey} holds a slot of subnet {netuid} that the index does not know";
-        Index { indexed: usize, slots: usize } "the index of slots has {indexed} entries for {slots} slots";
-        Vectors { netuid: u16, slots: usize } "an epoch vector of subnet {netuid} does not have {slots} entries";
-        Link { netuid: u16, hotkey: AccountId }
-            "a link of {hotkey} on subnet {netuid} is not the same at its other end";
-        Lock { netuid: u16, coldkey: AccountId } "the index of locks on subnet {netuid} is wrong about {coldkey}";
-        Claimants { listed: u64, indexed: usize, entries: usize }
-            "{listed} claimants are listed, but {entries} have entries and {indexed} are indexed";
-        Authority { authority: AccountId }
-            "{authority} is a jailed authority, or its open term does not match the authority set";
-        Proposal { number: u32 } "proposal {number} does not agree with the agenda or with its voters";
-        Handover "the offer of governance is not consistent";
-        Leftover { table: &'static str, netuid: u16 }
-            "table {table} has entries of subnet {netuid}, which does not exist";
-    }
-}
-
 /// All violated invariants of `state`.
-pub fn violations(state: &dyn StateRead) -> Vec<Violation> {
+pub fn violations(state: &dyn StateRead) -> Vec<Error> {
     let mut found = issuance_violations(state);
     for (netuid, subnet) in subnets::states(state) {
         found.extend(backing_violation(state, netuid, &subnet));
@@ -104,32 +69,32 @@ pub fn violations(state: &dyn StateRead) -> Vec<Violation> {
     found
 }
 
-fn issuance_violations(state: &dyn StateRead) -> Vec<Violation> {
+fn issuance_violations(state: &dyn StateRead) -> Vec<Error> {
     let issued = issuance::issuance(state).total;
     let held = accounts::balances(state).iter().fold(Tao::ZERO, |sum, (_, held)| sum.saturating_add(*held));
-    let above = (issued.units() > MAX_SUPPLY).then_some(Violation::AboveCap { issued });
-    let differs = (issued != held).then_some(Violation::Issuance { issued, held });
+    let above = (issued.units() > MAX_SUPPLY).then_some(Error::AboveCap { issued });
+    let differs = (issued != held).then_some(Error::Issuance { issued, held });
     above.into_iter().chain(differs).collect()
 }
 
-fn backing_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Violation> {
+fn backing_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Error> {
     let held = accounts::balance(state, &accounts::subnet_account(netuid));
     let reserve = subnet.pool.tao;
-    (held < reserve).then_some(Violation::Backing { netuid, held, reserve })
+    (held < reserve).then_some(Error::Backing { netuid, held, reserve })
 }
 
-fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Violation> {
+fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Error> {
     let check = |(hotkey, pool): (AccountId, SharePool)| {
         let stakers = stakes::stakers(state, netuid, &hotkey);
         let owned = stakers.iter().fold(Alpha::ZERO, |sum, (_, stake)| sum.saturating_add(*stake));
         let (total, rounding) = (pool.value, pool.rounding(stakers.len()));
         if owned > total.saturating_add(rounding.min(EXCESS_TOLERANCE.saturating_add(Alpha::new(1)))) {
-            return Some(Violation::Shares { netuid, hotkey, owned, total });
+            return Some(Error::Shares { netuid, hotkey, owned, total });
         }
         // A hotkey without stakers can hold dividends, which its next staker gets.
         let is_short =
             !stakers.is_empty() && owned.saturating_add(rounding) < total.saturating_sub(pool.unowned());
-        is_short.then_some(Violation::Short { netuid, hotkey, owned, total })
+        is_short.then_some(Error::Short { netuid, hotkey, owned, total })
     };
     stakes::share_pools(state, netuid).into_iter().filter_map(check).collect()
 }
@@ -139,13 +104,13 @@ fn staked(state: &dyn StateRead, netuid: u16) -> Alpha {
     pools.iter().fold(Alpha::ZERO, |sum, (_, pool)| sum.saturating_add(pool.value))
 }
 
-fn root_violation(state: &dyn StateRead, root: &SubnetState) -> Option<Violation> {
+fn root_violation(state: &dyn StateRead, root: &SubnetState) -> Option<Error> {
     let (tao, alpha_out, staked) = (root.pool.tao, root.alpha_out, staked(state, ROOT));
     let holds = tao.units() == alpha_out.units() && staked <= alpha_out;
-    (!holds).then_some(Violation::Root { tao, alpha_out, staked })
+    (!holds).then_some(Error::Root { tao, alpha_out, staked })
 }
 
-fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Violation> {
+fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Error> {
     let parts = [
         staked(state, netuid),
         subnet.pending.for_epoch(),
@@ -155,18 +120,18 @@ fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> 
     ];
     let owed = parts.into_iter().fold(Alpha::ZERO, Alpha::saturating_add);
     let alpha_out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);
-    (owed > alpha_out).then_some(Violation::AlphaOut { netuid, owed, alpha_out })
+    (owed > alpha_out).then_some(Error::AlphaOut { netuid, owed, alpha_out })
 }
 
-fn authority_violations(state: &dyn StateRead) -> Vec<Violation> {
+fn authority_violations(state: &dyn StateRead) -> Vec<Error> {
     let set: BTreeSet<AccountId> = authorities::authorities(state).iter().map(|one| one.id).collect();
     let serving: BTreeSet<AccountId> = authorities::open_terms(state).into_iter().collect();
     let jailed = set.iter().filter(|id| authorities::jail_term(state, id).is_some());
     let wrong: BTreeSet<AccountId> = set.symmetric_difference(&serving).chain(jailed).copied().collect();
-    wrong.into_iter().map(|authority| Violation::Authority { authority }).collect()
+    wrong.into_iter().map(|authority| Error::Authority { authority }).collect()
 }
 
-fn governance_violations(state: &dyn StateRead) -> Vec<Violation> {
+fn governance_violations(state: &dyn StateRead) -> Vec<Error> {
     let (agenda, governance) = (proposals::agenda(state), governance(state));
     let stored = PROPOSALS.iter(state).map(|(number, _)| number);
     let numbers: BTreeSet<u32> = agenda.open.keys().chain(&agenda.ended).copied().chain(stored).collect();
@@ -185,38 +150,37 @@ fn governance_violations(state: &dyn StateRead) -> Vec<Violation> {
     };
     let is_wrong = governance.successor == Some(governance.account)
         || agenda.next_count.is_some() != (governance.successor == Some(HOLDERS));
-    let wrong =
-        numbers.into_iter().filter(|number| !agrees(number)).map(|number| Violation::Proposal { number });
-    wrong.chain(is_wrong.then_some(Violation::Handover)).collect()
+    let wrong = numbers.into_iter().filter(|number| !agrees(number)).map(|number| Error::Proposal { number });
+    wrong.chain(is_wrong.then_some(Error::Handover)).collect()
 }
 
-fn owner_violations(state: &dyn StateRead) -> Vec<Violation> {
+fn owner_violations(state: &dyn StateRead) -> Vec<Error> {
     let unlisted = OWNERS.iter(state).filter(|(hotkey, owner)| !OWNED.contains(state, &(*owner, *hotkey)));
     let unowned = OWNED.iter(state).filter(|((owner, hotkey), ())| OWNERS.get(state, hotkey) != Some(*owner));
     let hotkeys = unlisted.map(|(hotkey, _)| hotkey).chain(unowned.map(|((_, hotkey), ())| hotkey));
-    hotkeys.map(|hotkey| Violation::Owner { hotkey }).collect()
+    hotkeys.map(|hotkey| Error::Owner { hotkey }).collect()
 }
 
-fn dust(state: &dyn StateRead) -> Vec<Violation> {
+fn dust(state: &dyn StateRead) -> Vec<Error> {
     let balances = accounts::balances(state).into_iter();
     let below = balances.filter(|(_, held)| *held < EXISTENTIAL_DEPOSIT);
-    below.map(|(account, held)| Violation::Dust { account, held }).collect()
+    below.map(|(account, held)| Error::Dust { account, held }).collect()
 }
 
-fn slot_violations(state: &dyn StateRead) -> Vec<Violation> {
+fn slot_violations(state: &dyn StateRead) -> Vec<Error> {
     let (mut found, mut slots) = (Vec::new(), 0);
     for netuid in subnets::netuids(state) {
         let all = neurons::neurons(state, netuid);
         slots += all.len();
         let misplaced =
             (0..).zip(&all).filter(|(uid, neuron)| neurons::uid(state, netuid, &neuron.hotkey) != Some(*uid));
-        found.extend(misplaced.map(|(_, neuron)| Violation::Slot { netuid, hotkey: neuron.hotkey }));
+        found.extend(misplaced.map(|(_, neuron)| Error::Slot { netuid, hotkey: neuron.hotkey }));
         if !vectors_fit(state, netuid, all.len()) {
-            found.push(Violation::Vectors { netuid, slots: all.len() });
+            found.push(Error::Vectors { netuid, slots: all.len() });
         }
     }
     let indexed = UIDS.iter(state).count();
-    found.extend((indexed != slots).then_some(Violation::Index { indexed, slots }));
+    found.extend((indexed != slots).then_some(Error::Index { indexed, slots }));
     found
 }
 
@@ -237,7 +201,7 @@ fn vectors_fit(state: &dyn StateRead, netuid: u16, slots: usize) -> bool {
 }
 
 /// Links that parent and child store differently.
-fn link_violations(state: &dyn StateRead) -> Vec<Violation> {
+fn link_violations(state: &dyn StateRead) -> Vec<Error> {
     let mut found = Vec::new();
     for (near, far) in [(&CHILDREN, &PARENTS), (&PARENTS, &CHILDREN)] {
         for ((netuid, hotkey), links) in near.iter(state) {
@@ -245,13 +209,13 @@ fn link_violations(state: &dyn StateRead) -> Vec<Violation> {
                 let back = far.read(state, &(netuid, *other));
                 back.iter().filter(|(_, end)| *end == hotkey).eq([&(*part, hotkey)])
             };
-            found.extend((!links.iter().all(is_same)).then_some(Violation::Link { netuid, hotkey }));
+            found.extend((!links.iter().all(is_same)).then_some(Error::Link { netuid, hotkey }));
         }
     }
     found
 }
 
-fn lock_violations(state: &dyn StateRead) -> Vec<Violation> {
+fn lock_violations(state: &dyn StateRead) -> Vec<Error> {
     let netuids = subnets::netuids(state).into_iter();
     let held: BTreeSet<(u16, AccountId, AccountId)> = netuids
         .flat_map(|netuid| {
@@ -260,10 +224,10 @@ fn lock_violations(state: &dyn StateRead) -> Vec<Violation> {
         .collect();
     let indexed: BTreeSet<_> = LOCKERS.iter(state).map(|(key, ())| key).collect();
     let differing = held.symmetric_difference(&indexed);
-    differing.map(|(netuid, _, coldkey)| Violation::Lock { netuid: *netuid, coldkey: *coldkey }).collect()
+    differing.map(|(netuid, _, coldkey)| Error::Lock { netuid: *netuid, coldkey: *coldkey }).collect()
 }
 
-fn claimant_violation(state: &dyn StateRead) -> Option<Violation> {
+fn claimant_violation(state: &dyn StateRead) -> Option<Error> {
     let listed = claims::claimants(state);
     let indexed = CLAIMANT_INDICES
         .iter(state)
@@ -271,18 +235,18 @@ fn claimant_violation(state: &dyn StateRead) -> Option<Violation> {
     let (indexed, entries) = (indexed.count(), CLAIMANTS.iter(state).count());
     let holds =
         [indexed, entries, CLAIMANT_INDICES.iter(state).count()].map(|count| count as u64) == [listed; 3];
-    (!holds).then_some(Violation::Claimants { listed, indexed, entries })
+    (!holds).then_some(Error::Claimants { listed, indexed, entries })
 }
 
 /// Finds entries of subnets that do not exist, and reports one violation for each table and subnet.
-fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
+fn leftovers(state: &dyn StateRead) -> Vec<Error> {
     let existing: BTreeSet<u16> = subnets::netuids(state).into_iter().collect();
     let mut found = Vec::new();
     for table in tables() {
         let of: BTreeSet<u16> =
             state.scan(&[table.prefix]).filter_map(|(key, _)| (table.subnet)(&key)).collect();
         let gone = of.difference(&existing).filter(|netuid| !outlives(state, table.prefix, **netuid));
-        found.extend(gone.map(|&netuid| Violation::Leftover { table: table.name, netuid }));
+        found.extend(gone.map(|&netuid| Error::Leftover { table: table.name, netuid }));
     }
     found
 }
@@ -307,7 +271,7 @@ mod tests {
 
     const NETUID: u16 = 1;
 
-    fn check(name: &str, break_it: impl FnOnce(&mut Overlay<'_>), expected: &[Violation]) {
+    fn check(name: &str, break_it: impl FnOnce(&mut Overlay<'_>), expected: &[Error]) {
         let base = dev_state();
         let mut state = Overlay::new(&base);
         assert_eq!(violations(&state), [], "before: {name}");
@@ -319,15 +283,14 @@ mod tests {
     fn links_that_differ_at_their_ends() {
         let (parent, child) = (account("//parent"), account("//child"));
         let (lent, borrowed) = (vec![(1, child)], vec![(2, parent)]);
-        let at_parent = Violation::Link { netuid: NETUID, hotkey: parent };
-        let at_child = Violation::Link { netuid: NETUID, hotkey: child };
-        check("one end", |state| CHILDREN.put(state, &(NETUID, parent), &lent), &[at_parent]);
-        check("the other end", |state| PARENTS.put(state, &(NETUID, child), &borrowed), &[at_child]);
+        let at = |hotkey| Error::Link { netuid: NETUID, hotkey };
+        check("one end", |state| CHILDREN.put(state, &(NETUID, parent), &lent), &[at(parent)]);
+        check("the other end", |state| PARENTS.put(state, &(NETUID, child), &borrowed), &[at(child)]);
         let differ = |state: &mut Overlay<'_>| {
             CHILDREN.put(state, &(NETUID, parent), &lent);
             PARENTS.put(state, &(NETUID, child), &borrowed);
         };
-        check("two proportions", differ, &[at_parent, at_child]);
+        check("two proportions", differ, &[at(parent), at(child)]);
     }
 
     #[test]
@@ -340,13 +303,13 @@ mod tests {
             });
             locks::add(state, NETUID, &coldkey, &hotkey, Alpha::new(1_000), 1).expect("enough stake");
         };
-        let wrong = Violation::Lock { netuid: NETUID, coldkey };
-        check("without a lock", |state| LOCKERS.put(state, &(NETUID, hotkey, coldkey), &()), &[wrong]);
+        let wrong = [Error::Lock { netuid: NETUID, coldkey }];
+        check("without a lock", |state| LOCKERS.put(state, &(NETUID, hotkey, coldkey), &()), &wrong);
         let unlisted = |state: &mut Overlay<'_>| {
             lock(state);
             LOCKERS.remove(state, &(NETUID, hotkey, coldkey));
         };
-        check("without an entry", unlisted, &[wrong]);
+        check("without an entry", unlisted, &wrong);
         check("in step", lock, &[]);
     }
 }

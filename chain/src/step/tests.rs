@@ -4,7 +4,7 @@ mod reveal;
 
 use super::{MAX_CLAIM_ENTRIES, StepEvent, claim_automatically};
 use crate::{
-    AccountId, Call, DevOptions, Event, Genesis, GenesisError, Hash, RootClaimType, Transaction,
+    AccountId, Call, DevOptions, Error, Event, Genesis, Hash, RootClaimType, Transaction,
     calls::create_subnet,
     execute::replay,
     genesis::{
@@ -457,7 +457,7 @@ fn bought_alpha_left_circulation_under_the_first_rule() {
 }
 
 #[test]
-fn genesis_names_the_rules() -> Result<(), GenesisError> {
+fn genesis_names_the_rules() -> Result<(), Error> {
     let mut genesis = Genesis::dev(DevOptions::default());
     genesis.params.insert("share_rule".to_owned(), ParamText("flow".to_owned()));
     genesis.params.insert("injection_rule".to_owned(), ParamText("alpha_emission".to_owned()));
@@ -465,7 +465,8 @@ fn genesis_names_the_rules() -> Result<(), GenesisError> {
     let network = params::network(&MemoryChain::new(&read)?.state);
     assert_eq!((network.share_rule, network.injection_rule), (2, 2));
     genesis.params.insert("share_rule".to_owned(), ParamText("guess".to_owned()));
-    assert_eq!(Genesis::from_toml(&genesis.to_toml()).expect_err("no rule").field, "params.share_rule");
+    let read = Genesis::from_toml(&genesis.to_toml());
+    assert!(matches!(read, Err(Error::Genesis { field, .. }) if field == "params.share_rule"));
     Ok(())
 }
 

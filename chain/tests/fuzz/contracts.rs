@@ -8,11 +8,11 @@ use std::cell::Cell;
 use taonet_chain::{
     AccountId, BatchMode, BlockContext, Body, Call,
     CallError::{self, *},
-    DecodeError, Event, Genesis, Hash, Inner, InvalidTransaction, Keypair, Transaction, admit,
+    Event, Genesis, Hash, Inner, InvalidTransaction, Keypair, Transaction, admit,
     contracts::{self, Address, Environment, Execution, Message, TransactionType, wei},
     dispatch,
     ethereum::GAS_PER_COST,
-    execute::{self, BlockError},
+    execute,
     genesis::GenesisStake,
     ledger::{
         accounts,
@@ -116,7 +116,7 @@ fn the_example_of_eip_155_has_one_valid_signature() {
     assert_eq!(with("25", low).map(|one| (one.body.signer, one.verify())), Ok((sender.account(), true)));
     assert_eq!(
         (with("26", high), with("1b", low)),
-        (Err(DecodeError::EthereumSignature), Err(DecodeError::Rlp))
+        (Err(taonet_chain::Error::EthereumSignature), Err(taonet_chain::Error::Rlp))
     );
     assert_eq!(Address::from_hex("0x9d8a62f656a8d1615C1294fd71e9CFb3E4855A4F"), None);
 }
@@ -333,7 +333,10 @@ fn the_contracts_of_a_block_execute_for_a_quarter_of_its_slot() {
         // A proposer that pretends to have long slots; the settings are table 1.
         let (mut liar, long) = (chain.clone(), Settings { slot_ms: 12_000, ..settings(&chain.state) });
         liar.state.apply(&[(vec![1], borsh::to_vec(&long).ok())].into());
-        assert_eq!(chain.apply(&liar.produce(all).0).err(), (fitting < 12).then_some(BlockError::TooMuch));
+        assert_eq!(
+            chain.apply(&liar.produce(all).0).err(),
+            (fitting < 12).then_some(taonet_chain::Error::BlockTooLarge)
+        );
     }
 }
 

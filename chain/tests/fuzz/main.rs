@@ -293,7 +293,10 @@ fn an_accepted_genesis_makes_a_valid_chain() {
     fuzz(150, |random| {
         let text = damaged_text(random, &good, &WORDS);
         match Genesis::from_toml(&text) {
-            Err(error) => assert!(!error.sentence.is_empty() && !error.remedy.is_empty(), "{error:?}"),
+            Err(error) => {
+                let taonet_chain::Error::Genesis { sentence, remedy, .. } = &error else { panic!("{error}") };
+                assert!(!sentence.is_empty() && !remedy.is_empty(), "{error:?}");
+            }
             Ok(genesis) => {
                 read += 1;
                 assert_eq!(Genesis::from_toml(&genesis.to_toml()).as_ref(), Ok(&genesis), "{text}");

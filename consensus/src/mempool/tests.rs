@@ -82,7 +82,7 @@ fn waiting_transactions_of_a_thief_cannot_keep_out_a_freeze() {
         }
         assert!(pool.insert(&state, 1, forged.clone()).is_err() && pool.len() == MAX_PER_ACCOUNT);
         assert_eq!(pool.insert(&state, 1, freeze.clone()), Ok(freeze.id()));
-        assert_eq!(pool.insert(&state, 1, transfer(&genesis, 0, 0, 900)), Err(MempoolError::AccountFull));
+        assert_eq!(pool.insert(&state, 1, transfer(&genesis, 0, 0, 900)), Err(Error::AccountFull));
         assert_eq!(offered(&mut pool, &state, 1), std::slice::from_ref(&freeze));
     }
 }
@@ -246,7 +246,7 @@ fn invalid_transactions_are_refused() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     let good = transfer(&genesis, 0, 0, 100);
-    let refused = MempoolError::Invalid;
+    let refused = Error::Invalid;
     let mut forged = good.clone();
     forge(&mut forged);
     assert_eq!(pool.insert(&state, 1, forged), Err(refused(InvalidTransaction::BadSignature)));
@@ -254,10 +254,7 @@ fn invalid_transactions_are_refused() {
     let mut free = good.body.clone();
     free.call = Call::SetWeights { netuid: 999, uids: vec![0], values: vec![1], version_key: 0 };
     let mut free = Transaction::sign(&Keypair::from_uri("//Alice").expect("a constant"), free);
-    assert!(matches!(
-        pool.insert(&state, 1, free.clone()),
-        Err(MempoolError::Invalid(InvalidTransaction::Call(_)))
-    ));
+    assert!(matches!(pool.insert(&state, 1, free.clone()), Err(Error::Invalid(InvalidTransaction::Call(_)))));
     forge(&mut free);
     assert_eq!(pool.insert(&state, 1, free), Err(refused(InvalidTransaction::BadSignature)));
     // A forged signature does not cause a search of the signer's stakes either.
@@ -271,7 +268,7 @@ fn invalid_transactions_are_refused() {
         Err(refused(InvalidTransaction::NonceAhead(0)))
     );
     assert_eq!(pool.insert(&state, 1, good.clone()), Ok(good.id()));
-    assert_eq!(pool.insert(&state, 1, good), Err(MempoolError::Known));
+    assert_eq!(pool.insert(&state, 1, good), Err(Error::Known));
     assert_eq!((pool.len(), pool.bytes), (1, transfer(&genesis, 0, 0, 100).size()));
 }
 
@@ -294,7 +291,7 @@ fn transactions_per_account_are_limited() {
         pool.insert(&state, 1, transfer(&genesis, 0, nonce, 0)).expect("there is room");
     }
     let next = transfer(&genesis, 0, MAX_PER_ACCOUNT as u64, 1_000_000);
-    assert_eq!(pool.insert(&state, 1, next), Err(MempoolError::AccountFull));
+    assert_eq!(pool.insert(&state, 1, next), Err(Error::AccountFull));
     let signer = Keypair::from_uri("//Alice").expect("a constant").account();
     assert_eq!(pool.next_nonce(&state, &signer), MAX_PER_ACCOUNT as u64);
 }
@@ -339,7 +336,7 @@ fn a_full_pool_evicts_the_lowest_rank() {
             pool.insert(&state, 1, transfer(&genesis, account, nonce, tip * 100)).expect("there is room");
         }
         let newcomer = transfer(&genesis, account, nonce, tip * 100);
-        let expected = if leaves.is_some() { Ok(newcomer.id()) } else { Err(MempoolError::Full) };
+        let expected = if leaves.is_some() { Ok(newcomer.id()) } else { Err(Error::MempoolFull) };
         assert_eq!(pool.insert(&state, 1, newcomer), expected, "{rule}");
         for (account, nonce, tip) in waiting {
             let stays = pool.contains(&transfer(&genesis, account, nonce, tip * 100).id());
@@ -359,7 +356,7 @@ fn nobody_leaves_for_nothing() {
     // It ranks above the first transaction, but evicting that one does not free enough room.
     let long = long(&genesis, 4, 600);
     assert!(long.size() > 2 * small);
-    assert_eq!(pool.insert(&state, 1, long), Err(MempoolError::Full));
+    assert_eq!(pool.insert(&state, 1, long), Err(Error::MempoolFull));
     assert_eq!((pool.len(), pool.bytes), (4, 4 * small));
     assert!(pool.contains(&transfer(&genesis, 0, 0, 100).id()), "the first is still there");
 }
@@ -389,7 +386,7 @@ fn a_nonce_used_in_a_block_closes_a_gap() {
     }
     // The missing one came in a block without ever waiting here.
     pool.settle([&transfer(&genesis, 0, 0, 0)], 2);
-    assert_eq!(pool.insert(&state, 2, transfer(&genesis, 2, 0, 500)), Err(MempoolError::Full));
+    assert_eq!(pool.insert(&state, 2, transfer(&genesis, 2, 0, 500)), Err(Error::MempoolFull));
 }
 
 #[test]
@@ -426,7 +423,7 @@ fn the_balance_must_cover_all_waiting_tips() {
     pool.insert(&state, 1, transfer(&genesis, 0, 0, half)).expect("it can be paid");
     for (nonce, tip, is_backed) in [(1, half, false), (1, half - 1_000_000, true), (2, 1_000_000, false)] {
         let result = pool.insert(&state, 1, transfer(&genesis, 0, nonce, tip));
-        let refused = matches!(result, Err(MempoolError::Invalid(InvalidTransaction::CannotPayFee { .. })));
+        let refused = matches!(result, Err(Error::Invalid(InvalidTransaction::CannotPayFee { .. })));
         assert_eq!((result.is_ok(), refused), (is_backed, !is_backed), "{nonce}, {tip}: {result:?}");
     }
     // The second half can tip for another nonce once the first promise is gone.
@@ -467,7 +464,7 @@ fn only_free_calls_of_neurons_wait_for_a_missing_nonce() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     let free = |uri| signed(&genesis, uri, 1, Call::SetCommitment { netuid: 1, fields: Vec::new() });
-    let refusal = MempoolError::Invalid(InvalidTransaction::NonceAhead(0));
+    let refusal = Error::Invalid(InvalidTransaction::NonceAhead(0));
     assert_eq!(pool.insert(&state, 1, free("//nobody")), Err(refusal));
     pool.insert(&state, 1, free("//m1")).expect("gossip can change the order");
     pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).expect("it is good");
@@ -488,7 +485,7 @@ fn a_transaction_takes_as_much_room_as_it_needs_memory() {
     for transaction in [batch, resets] {
         assert!(transaction.size() < 3_000);
         assert!(crate::Message::Transaction(transaction.clone()).extra_memory() > 50_000);
-        assert_eq!(bounded(100, 50_000).insert(&state, 1, transaction.clone()), Err(MempoolError::Full));
+        assert_eq!(bounded(100, 50_000).insert(&state, 1, transaction.clone()), Err(Error::MempoolFull));
         bounded(100, 500_000).insert(&state, 1, transaction).expect("there is room");
     }
 }
@@ -539,7 +536,7 @@ proptest! {
             let newcomer = worth(&before, &entry.account(), Some(&entry));
             let least = before.accounts.keys().map(|account| (worth(&before, account, None), *account)).min();
             match pool.insert(&state, 1, entry.transaction.clone()) {
-                Err(MempoolError::Full) => {
+                Err(Error::MempoolFull) => {
                     let (least, of) = least.expect("it is full");
                     prop_assert!(newcomer <= least || of == entry.account(), "{newcomer:?} {least:?}");
                 }
@@ -620,7 +617,7 @@ fn neither_tips_nor_other_free_calls_keep_out_the_weights_of_a_validator() {
         full.insert(&state, 1, transfer(&genesis, account, 0, 900)).expect("it is good");
     }
     let first = full.insert(&state, 1, weights("//val-a", 0)).expect("a neuron has one place");
-    assert_eq!(full.insert(&state, 1, weights("//val-a", 1)), Err(MempoolError::Full));
+    assert_eq!(full.insert(&state, 1, weights("//val-a", 1)), Err(Error::MempoolFull));
     full.insert(&state, 1, transfer(&genesis, 2, 0, 9_000)).expect("a higher tip");
     assert!(full.contains(&first));
 }
@@ -659,7 +656,7 @@ fn tips_that_may_never_be_paid_hold_no_place_in_a_full_pool() {
         {
             pool.insert(&state, 1, transaction).expect("there is room, or a lower rank");
         }
-        assert_eq!(pool.insert(&state, 1, first), Err(MempoolError::Full));
+        assert_eq!(pool.insert(&state, 1, first), Err(Error::MempoolFull));
     }
 }
 
@@ -675,7 +672,7 @@ fn a_tip_holds_no_place_for_more_than_a_third_of_the_execution_gas() {
         pool.insert(&state, 1, sent(&genesis)).expect("it is good");
         assert_eq!(
             pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).err(),
-            stays.then_some(MempoolError::Full)
+            stays.then_some(Error::MempoolFull)
         );
     }
 }
@@ -757,7 +754,7 @@ fn in_safe_mode_a_tip_gets_a_rescuer_through_a_full_pool() {
         pool.insert(&chain.state, 2, signed(&genesis, uri, 0, freeze.clone())).expect("there is room");
     }
     let rescue = |tip| tipped(&genesis, "//Dave", freeze.clone(), tip, 50);
-    assert_eq!(pool.insert(&chain.state, 2, rescue(0)), Err(MempoolError::Full));
+    assert_eq!(pool.insert(&chain.state, 2, rescue(0)), Err(Error::MempoolFull));
     pool.insert(&chain.state, 2, rescue(1_000)).expect("it has the highest tip");
     assert_eq!(next_block(&mut chain, &mut pool)[0], rescue(1_000));
     assert!(swaps::announcement(&chain.state, &account("//Eve")).is_some_and(|frozen| frozen.disputed));

@@ -15,11 +15,7 @@ use std::{
 };
 use taonet_chain::{
     AuthorityId, Block, BlockId, Certificate, CommittedBlock, Draft, Evidence, Hash, Head, Outcome, Proposal,
-    Vote,
-    authority::MAX_AUTHORITIES,
-    beacon::round_secret,
-    execute::{self, BlockError},
-    ledger::params::settings,
+    Vote, authority::MAX_AUTHORITIES, beacon::round_secret, execute, ledger::params::settings,
 };
 
 /// The data of the height in progress, which is dropped when the height ends.
@@ -76,7 +72,7 @@ impl CurrentHeight {
 pub(super) struct Candidate {
     block: Block,
     /// `None` if the block has not been executed since the node started.
-    result: Option<Result<Outcome, BlockError>>,
+    result: Option<Result<Outcome, taonet_chain::Error>>,
     /// If the block is valid: the ids of its transactions that were not in the mempool.
     checked: BTreeSet<Hash>,
 }
@@ -231,20 +227,20 @@ impl<S: Store> Replica<S> {
     }
 
     /// Executes a block, unless the result is known, and keeps the result.
-    pub(super) fn execute(&mut self, id: BlockId, block: Block) -> Result<(), BlockError> {
+    pub(super) fn execute(&mut self, id: BlockId, block: Block) -> Result<(), taonet_chain::Error> {
         let known = self.current.blocks.remove(&id).and_then(|candidate| candidate.result);
         let result = known.unwrap_or_else(|| {
             self.executed = true;
             self.outcome_of(&block)
         });
-        let verdict = result.as_ref().map(drop).map_err(|reason| *reason);
+        let verdict = result.as_ref().map(drop).map_err(Clone::clone);
         let ids = result.iter().flat_map(|outcome| &outcome.receipts).map(|receipt| receipt.transaction);
         let checked = ids.filter(|id| !self.mempool.contains(id)).collect();
         self.current.blocks.insert(id, Candidate { block, result: Some(result), checked });
         verdict
     }
 
-    fn outcome_of(&self, block: &Block) -> Result<Outcome, BlockError> {
+    fn outcome_of(&self, block: &Block) -> Result<Outcome, taonet_chain::Error> {
         // The mempool has checked the signatures of its transactions already.
         let is_checked = |id: &Hash| self.mempool.contains(id);
         let Chain { network, store, head, tree } = &self.chain;
@@ -262,7 +258,7 @@ impl<S: Store> Replica<S> {
             return;
         };
         if self.config.trust.is_some_and(|(height, id)| height == self.height() && id != value) {
-            return self.halt(BlockError::NotTrusted);
+            return self.halt(taonet_chain::Error::NotTrusted);
         }
         // After a crash the block is known, but its outcome is not.
         let outcome = match result.unwrap_or_else(|| self.outcome_of(&block)) {
@@ -289,7 +285,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Reports that the authorities decided a block which is invalid at this node.
-    pub(super) fn halt(&mut self, reason: BlockError) {
+    pub(super) fn halt(&mut self, reason: taonet_chain::Error) {
         self.received = None;
         self.outgoing.push(Outgoing::Halted { height: self.height(), reason });
     }

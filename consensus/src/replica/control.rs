@@ -19,37 +19,14 @@
 
 use super::Replica;
 use crate::{
+    Error,
     interface::Outgoing,
     message::NodeId,
     store::Store,
     tendermint::{Input, Step},
     timing::{self, Control, Production, Time},
 };
-use std::fmt;
 use taonet_chain::{AccountId, Vote, VoteKind, keys::DevKey, ledger::params::settings};
-
-/// Why a node cannot mine.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MiningError {
-    /// The network is not a development network.
-    NotDevelopment,
-    /// The next height is allowed to start, or has started. Mining could create a second block at the same height.
-    InProgress,
-    /// The keys have two thirds of the power or less.
-    NoQuorum,
-}
-
-impl fmt::Display for MiningError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            MiningError::NotDevelopment => "blocks are mined on development networks only",
-            MiningError::InProgress => "blocks are still made by agreement",
-            MiningError::NoQuorum => "the authorities with development keys have no quorum",
-        })
-    }
-}
-
-impl std::error::Error for MiningError {}
 
 impl<S: Store> Replica<S> {
     /// The developer's settings.
@@ -109,7 +86,7 @@ impl<S: Store> Replica<S> {
 
     /// Mines one block (rule 3) in a step of its own. Call [`Replica::finish_mining`] after the last block of a series.
     /// On an error nothing has changed.
-    pub fn mine(&mut self, wall: Time, keys: &[DevKey], out: &mut Vec<Outgoing>) -> Result<(), MiningError> {
+    pub fn mine(&mut self, wall: Time, keys: &[DevKey], out: &mut Vec<Outgoing>) -> Result<(), Error> {
         self.check_mining(keys)?;
         self.advance_clock(wall);
         self.mining = true;
@@ -141,19 +118,19 @@ impl<S: Store> Replica<S> {
     }
 
     /// Checks whether blocks can be mined now.
-    pub fn check_mining(&self, keys: &[DevKey]) -> Result<(), MiningError> {
+    pub fn check_mining(&self, keys: &[DevKey]) -> Result<(), Error> {
         if !settings(&self.chain.store).dev {
-            return Err(MiningError::NotDevelopment);
+            return Err(Error::NotDevelopment);
         }
         let agreement = &self.current.agreement;
         let is_idle = agreement.step() == Step::Waiting && !self.has_messages() && self.received.is_none();
         if !is_idle || !self.is_held() {
-            return Err(MiningError::InProgress);
+            return Err(Error::InProgress);
         }
         let has_key = |id: &&AccountId| keys.iter().any(|key| key.account() == **id);
         let signers = agreement.authorities().iter().map(|authority| &authority.id).filter(has_key);
         let is_quorum = agreement.authorities().is_quorum(agreement.power_of(signers));
-        if is_quorum { Ok(()) } else { Err(MiningError::NoQuorum) }
+        if is_quorum { Ok(()) } else { Err(Error::NoQuorum) }
     }
 }
 

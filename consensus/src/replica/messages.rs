@@ -10,8 +10,8 @@
 
 use super::Replica;
 use crate::{
+    Error,
     interface::{Acceptance, Misbehavior, Outgoing},
-    mempool::MempoolError,
     message::{Message, NodeId, ProposedBlock},
     store::{LogEntry, Store},
     tendermint::has_consistent_polka,
@@ -57,10 +57,10 @@ impl<S: Store> Replica<S> {
         });
     }
 
-    fn add_to_mempool(&mut self, transaction: Transaction) -> Result<(), MempoolError> {
+    fn add_to_mempool(&mut self, transaction: Transaction) -> Result<(), Error> {
         // No block would take this transaction, so it could displace others with a tip that it never pays.
         if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.contradicts(&self.chain.head)) {
-            return Err(MempoolError::Invalid(InvalidTransaction::UnknownBlock));
+            return Err(Error::Invalid(InvalidTransaction::UnknownBlock));
         }
         let height = self.height();
         let is_checked = |id: &_| self.current.has_checked(id);
@@ -70,7 +70,7 @@ impl<S: Store> Replica<S> {
     fn on_transaction(&mut self, transaction: Transaction) -> Acceptance {
         match self.add_to_mempool(transaction) {
             Ok(()) => Acceptance::Accept,
-            Err(MempoolError::Invalid(
+            Err(Error::Invalid(
                 InvalidTransaction::BadSignature
                 | InvalidTransaction::WrongNetwork
                 | InvalidTransaction::TooLarge,

@@ -19,7 +19,7 @@ use crate::{
     timing::Time,
 };
 use std::collections::BTreeSet;
-use taonet_chain::{AuthoritySetChange, LightChain, LightError, state::tree::Tree};
+use taonet_chain::{AuthoritySetChange, LightChain, state::tree::Tree};
 
 /// The lowest average speed that a server must reach, in bytes per millisecond. Without this limit, a server that sends
 /// one chunk just before each timeout could delay this node for half an hour.
@@ -77,7 +77,7 @@ impl Restore {
             };
             match light.clone().apply(&self.manifest.change) {
                 Ok(()) => self.begin(&mut chain.store),
-                Err(LightError::OtherAuthorities) => {
+                Err(taonet_chain::Error::OtherAuthorities) => {
                     return Next::Request(Message::FetchAuthoritySetChanges(light.height()));
                 }
                 Err(_) => return Next::Reject,

@@ -202,8 +202,8 @@ fn a_ledger_is_read_once_per_height_and_must_be_sound() {
     assert_eq!(checks.check(0, &sound), Ok(()));
     assert_eq!(checks.check(0, &broken), Ok(()), "another node has shown height 0");
     let found = checks.check(1, &broken);
-    let issuance = |broken| matches!(broken, taonet_chain::Violation::Issuance { .. });
-    assert!(matches!(found, Err(Violation::Ledger { height: 1, broken }) if issuance(broken)), "{found:?}");
+    let issuance = |broken: &_| matches!(broken, taonet_chain::Error::Issuance { .. });
+    assert!(matches!(&found, Err(Violation::Ledger { height: 1, broken }) if issuance(broken)), "{found:?}");
 }
 
 /// Each node sees one copy of the twin only.

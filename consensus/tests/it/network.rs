@@ -3,7 +3,7 @@
 use crate::sim::{Link, Options, Random, Violation, World, byzantine::SyncForger, storm};
 use std::collections::BTreeSet;
 use taonet_chain::{Body, Call, Hash, Keypair, Transaction, ledger::accounts};
-use taonet_consensus::{DoubleSignGuard, MempoolError, Misbehavior, Replica, Step, Store};
+use taonet_consensus::{DoubleSignGuard, Error, Misbehavior, Replica, Step, Store};
 use taonet_subnets::amount::Tao;
 
 const SLOT_MS: u64 = 250;
@@ -182,11 +182,7 @@ fn transactions_travel_and_are_executed_everywhere() -> Result<(), Violation> {
     }
     let again = transfer(&world, &alice, 0, 5);
     world.submit(0, again)?;
-    assert!(
-        matches!(world.refused(0), [MempoolError::Invalid(_) | MempoolError::Known]),
-        "{:?}",
-        world.refused(0)
-    );
+    assert!(matches!(world.refused(0), [Error::Invalid(_) | Error::Known]), "{:?}", world.refused(0));
     world.set_links(Link::CALM);
     let goal = world.highest() + 12;
     assert!(world.run_to_height(goal, 20_000)?);

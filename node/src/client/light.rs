@@ -14,8 +14,8 @@
 use super::{Client, decoded, other_version};
 use crate::{api_error::ApiError, config::TrustedBlock, proto};
 use taonet_chain::{
-    AccountId, AuthoritySetChange, CertifiedHeader, Code, Genesis, Hash, Header, LightChain, LightError,
-    Network, ledger::accounts, light::check_value, state::tree::Proof,
+    AccountId, AuthoritySetChange, CertifiedHeader, Code, Error, Genesis, Hash, Header, LightChain, Network,
+    ledger::accounts, light::check_value, state::tree::Proof,
 };
 use taonet_subnets::amount::Tao;
 
@@ -23,12 +23,11 @@ use taonet_subnets::amount::Tao;
 /// send pages forever.
 const MAX_PAGES: usize = 10_000;
 
-impl From<LightError> for ApiError {
-    fn from(error: LightError) -> ApiError {
-        let sentence = format!("the node's answer cannot be verified: {error}");
-        let remedy = "Check that the genesis is this network's, then ask another node.";
-        ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
-    }
+/// The error for an answer of the node that fails a check of the light client.
+fn unverified(error: Error) -> ApiError {
+    let sentence = format!("the node's answer cannot be verified: {error}");
+    let remedy = "Check that the genesis is this network's, then ask another node.";
+    ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
 }
 
 /// The error `TakenBack`: either the network was reverted to a checkpoint after the trusted block, or the node is
@@ -64,8 +63,7 @@ pub struct LightClient {
 impl LightClient {
     /// Trusts a genesis, and expects that the network was never reverted to a checkpoint.
     pub fn at_genesis(client: Client, genesis: &Genesis) -> Result<LightClient, ApiError> {
-        let light = LightChain::at_genesis(genesis, 0)
-            .map_err(|error| ApiError::invalid(&error.sentence, error.remedy))?;
+        let light = LightChain::at_genesis(genesis, 0).map_err(ApiError::invalid_genesis)?;
         let network = light.network();
         Ok(LightClient { client, known: vec![light], network, trusted: None })
     }
@@ -100,10 +98,10 @@ impl LightClient {
         let proof: Proof = decoded(&answer.proof)?;
         self.switch_branch(answer.branch)?;
         if height.is_some_and(|height| height != certified.header.height) {
-            return Err(LightError::OtherBlock.into());
+            return Err(unverified(Error::OtherBlock));
         }
         self.verify_header(&certified).await?;
-        check_value(&certified.header, key, answer.value.as_deref(), &proof)?;
+        check_value(&certified.header, key, answer.value.as_deref(), &proof).map_err(unverified)?;
         Ok(VerifiedValue { header: certified.header, value: answer.value.clone() })
     }
 
@@ -131,28 +129,28 @@ impl LightClient {
             let from = match (&before, self.trusted) {
                 (Some(light), _) => match light.check(certified) {
                     // There may be a later change of authorities that is not known yet.
-                    Err(LightError::OtherAuthorities) if self.known.last() == Some(light) => light.height(),
+                    Err(Error::OtherAuthorities) if self.known.last() == Some(light) => light.height(),
                     checked => return checked.map_err(|error| self.header_error(error)),
                 },
                 (None, Some(trusted)) if self.known.is_empty() => trusted.height,
                 (None, _) => {
                     let known = self.known.first().map_or(0, LightChain::height);
-                    return Err(LightError::NotAfter { known }.into());
+                    return Err(unverified(Error::NotAfter { known }));
                 }
             };
             if !self.fetch_changes(from, height).await? {
                 break;
             }
         }
-        Err(LightError::OtherAuthorities.into())
+        Err(unverified(Error::OtherAuthorities))
     }
 
     /// Converts the error of a header's verification. On a branch other than 0, an invalid certificate is reported as a
     /// revert, because it may have been signed before the revert.
-    fn header_error(&self, error: LightError) -> ApiError {
-        match (error, self.network.branch) {
-            (LightError::Certificate(_), branch @ 1..) => reverted(branch),
-            (error, _) => error.into(),
+    fn header_error(&self, error: Error) -> ApiError {
+        match self.network.branch {
+            branch @ 1.. if error.is_of_certificate() => reverted(branch),
+            _ => unverified(error),
         }
     }
 

@@ -25,7 +25,7 @@ use taonet_chain::{
     roles::repeated_weights,
     state::StateRead,
 };
-use taonet_consensus::{Committed, Control, Incoming, Message, MiningError, NodeId, Outgoing, Step, Time};
+use taonet_consensus::{Committed, Control, Incoming, Message, NodeId, Outgoing, Step, Time};
 use taonet_subnets::amount::Tao;
 use tokio::sync::mpsc;
 
@@ -79,10 +79,10 @@ impl Driver {
         until: Until,
         validators: Vec<AccountId>,
         progress: mpsc::Sender<proto::Mined>,
-    ) -> Result<(), MiningError> {
+    ) -> Result<(), taonet_consensus::Error> {
         let mining = Mining::new(until, validators, progress, self.replica.store());
         let allowed = match self.mining {
-            Some(_) => Err(MiningError::InProgress),
+            Some(_) => Err(taonet_consensus::Error::InProgress),
             None => self.replica.check_mining(&mining.keys),
         };
         if allowed.is_ok() {

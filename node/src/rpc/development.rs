@@ -18,7 +18,7 @@ use crate::{
     store::{CheckpointInfo, MAX_CHECKPOINTS, Revert, View, is_valid_name},
 };
 use taonet_chain::{Code, ledger::subnets};
-use taonet_consensus::{MiningError, Production};
+use taonet_consensus::{Error, Production};
 use tokio::sync::mpsc;
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 
@@ -55,7 +55,7 @@ grpc_service! {
         let validators = validators.collect::<Result<_, _>>()?;
         let (progress, reports) = mpsc::channel(STREAM_BUFFER);
         let mine = |reply| Request::Mine { until, validators, progress, reply };
-        service.context.ask(mine).await?.map_err(cannot_mine)?;
+        service.context.ask(mine).await??;
         let answers: Answers<proto::Mined> = Box::pin(ReceiverStream::new(reports).map(move |mined| {
             let _permit = &permit;
             Ok(mined)
@@ -96,7 +96,12 @@ impl Service {
         }
         let network = self.context.genesis.id();
         let sentence = format!("time cannot be controlled on {network}: it is not a development network");
-        Err(ApiError::new(Code::PolicyViolation, "NotADevelopmentNetwork", sentence, USE_DEVELOPMENT))
+        Err(ApiError::new(
+            Code::PolicyViolation,
+            "NotADevelopmentNetwork",
+            sentence,
+            Error::NotDevelopment.remedy(),
+        ))
     }
 
     fn check_links(&self) -> Result<(), ApiError> {
@@ -120,11 +125,7 @@ impl Service {
         let height = status.head.height;
         let is_held =
             matches!(status.control.production, Production::Manual { horizon } if horizon <= height);
-        if is_held && status.started == height {
-            Ok(status)
-        } else {
-            Err(cannot_mine(MiningError::InProgress))
-        }
+        if is_held && status.started == height { Ok(status) } else { Err(Error::InProgress.into()) }
     }
 
     fn control(&self, status: &ControlStatus) -> proto::Control {
@@ -180,18 +181,6 @@ impl Service {
         }
         self.context.reverts.try_send(Revert { name, branch, offset_ms }).map_err(|_| ApiError::stopping())
     }
-}
-
-const USE_DEVELOPMENT: &str = "Start a development network with `taonet up`. For the public network's limits with \
-    control of time, write `network.preset = \"mainnet\"` in a file for `taonet up --setup`.";
-
-fn cannot_mine(reason: MiningError) -> ApiError {
-    let remedy = match reason {
-        MiningError::InProgress => "Pause all nodes first, as `taonet dev` does.",
-        MiningError::NotDevelopment => USE_DEVELOPMENT,
-        MiningError::NoQuorum => "Let authorities with development keys make blocks again.",
-    };
-    ApiError::new(Code::PolicyViolation, "CannotMine", reason, remedy)
 }
 
 fn has_epochs(view: &View<'_>, netuid: u16) -> bool {

@@ -30,7 +30,7 @@ use subnets::{
     SubnetHyperparamsV2, SubnetInfo, SubnetInfov2, SubnetState,
 };
 use taonet_chain::{
-    AccountId, BlockContext, DecodeError, Extrinsic, extrinsic,
+    AccountId, BlockContext, Extrinsic, extrinsic,
     extrinsic::{SPEC_VERSION, TRANSACTION_VERSION, types::FixedU128},
     fees,
     ledger::{accounts, params, stakes as stake, subnets as ledger},
@@ -208,7 +208,7 @@ fn runtime_version() -> RuntimeVersion {
 
 /// The fee of an extrinsic in the next block, without its tip. The signature is not checked.
 fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchInfo, ApiError> {
-    let invalid = |error: DecodeError| ApiError::invalid(error, "Build the extrinsic anew.");
+    let invalid = |error: taonet_chain::Error| ApiError::invalid(error, "Build the extrinsic anew.");
     let settings = params::settings(at.state);
     let birth = extrinsic::era(&bytes).map_err(invalid)?.map_or(0, |era| era.birth(at.height));
     // Any hash works for the era's birth block, because only the signature depends on it.

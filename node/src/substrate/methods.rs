@@ -15,7 +15,6 @@ use taonet_chain::{
     extrinsic::{self, SPEC_VERSION, TRANSACTION_VERSION},
     ledger::accounts,
 };
-use taonet_consensus::MempoolError;
 
 /// All methods. SDK 10 refuses to sign if `account_nextIndex` is not among them.
 const METHODS: [&str; 40] = [
@@ -243,7 +242,7 @@ impl Endpoint {
 
     /// The transaction of an extrinsic that was signed at or shortly before the last block.
     async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
-        let invalid = |error: taonet_chain::DecodeError| {
+        let invalid = |error: taonet_chain::Error| {
             let remedy = "Look at the calls in the metadata of this network.";
             RpcError::refused(&ApiError::invalid(error, remedy))
         };
@@ -269,7 +268,7 @@ impl Endpoint {
     async fn add(&self, transaction: &Transaction) -> Answer<()> {
         let submitted = Box::new(transaction.clone());
         match self.context.ask(|reply| Request::Submit { transaction: submitted, reply }).await? {
-            Ok(()) | Err(MempoolError::Known) => Ok(()),
+            Ok(()) | Err(taonet_consensus::Error::Known) => Ok(()),
             Err(error) if self.is_executed(transaction).await? => {
                 tracing::debug!("an executed extrinsic was sent again: {error}");
                 Ok(())

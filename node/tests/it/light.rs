@@ -2,13 +2,12 @@
 
 use crate::{Fixture, account, balance, key, transfer};
 use taonet_chain::{
-    Authority, Call, Certificate, CertifiedHeader, DevOptions, Genesis, Hash, LightError, Network, Vote,
+    Authority, Call, Certificate, CertifiedHeader, Code, DevOptions, Error, Genesis, Hash, Network, Vote,
     VoteKind,
     ledger::accounts::{balance_key, balance_of_value},
     state::tree::Proof,
-    vote::CertificateError,
 };
-use taonet_node::{Client, client::LightClient, config::TrustedBlock, proto};
+use taonet_node::{ApiError, Client, client::LightClient, config::TrustedBlock, proto};
 use taonet_subnets::amount::Tao;
 
 const NETWORK: &str = "light-client";
@@ -29,6 +28,12 @@ async fn change_authorities(client: &Client, power: u64) {
 async fn pay(client: &Client) {
     let submitted = client.signer(key("//Bob")).submit(transfer(5)).await.expect("taken");
     client.wait_for_transaction(&submitted.id, submitted.wait_until).await.expect("executed");
+}
+
+fn unverified(error: &Error) -> ApiError {
+    let sentence = format!("the node's answer cannot be verified: {error}");
+    let remedy = "Check that the genesis is this network's, then ask another node.";
+    ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -61,7 +66,7 @@ async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities(
     let wrong = TrustedBlock { height: before.height, id: Hash([9; 32]) };
     let mut wrong = LightClient::at_block(client.clone(), genesis().hash(), wrong);
     let refused = wrong.balance(&account("//Bob")).await.expect_err("another chain");
-    assert_eq!(refused, LightError::NotTheAnchor.into());
+    assert_eq!(refused, unverified(&Error::NotTheAnchor));
     let missing = light.value(b"key", Some(1_000_000)).await.expect_err("the future");
     assert_eq!(missing.name, "NotFound");
     node.stop().await.expect("stopped");
@@ -100,29 +105,25 @@ async fn every_false_answer_is_refused_with_its_reason() {
     let honest = client.prove(&asked, None).await.expect("an answer");
     assert!(balance_of_value(honest.value.as_deref()).is_some_and(|balance| !balance.is_zero()));
     type Corrupt = fn(&mut Answer, &CertifiedHeader);
-    let cases: [(&str, Corrupt, LightError); 9] = [
-        ("an altered value", |answer, _| answer.value = Some(vec![1; 8]), LightError::Proof),
-        ("a denied value", |answer, _| answer.value = None, LightError::Proof),
-        ("an altered proof", |answer, _| answer.proof.siblings[3].0[0] ^= 1, LightError::Proof),
+    let cases: [(&str, Corrupt, Error); 9] = [
+        ("an altered value", |answer, _| answer.value = Some(vec![1; 8]), Error::Proof),
+        ("a denied value", |answer, _| answer.value = None, Error::Proof),
+        ("an altered proof", |answer, _| answer.proof.siblings[3].0[0] ^= 1, Error::Proof),
         (
             "an altered proof and the root to go with it",
             |answer, _| answer.certified.header.state_root = Hash([1; 32]),
-            LightError::OtherBlock,
+            Error::OtherBlock,
         ),
-        (
-            "no certificate",
-            |answer, _| answer.certified.certificate.signatures.clear(),
-            LightError::Certificate(CertificateError::NoQuorum),
-        ),
+        ("no certificate", |answer, _| answer.certified.certificate.signatures.clear(), Error::NoQuorum),
         (
             "a forged signature",
             |answer, _| answer.certified.certificate.signatures[0].1.0[0] ^= 1,
-            LightError::Certificate(CertificateError::Signature),
+            Error::CertificateSignature,
         ),
         (
             "a header of another branch",
             |answer, _| certify(&mut answer.certified, 1),
-            LightError::Certificate(CertificateError::Signature),
+            Error::CertificateSignature,
         ),
         (
             "a header of the old set",
@@ -130,7 +131,7 @@ async fn every_false_answer_is_refused_with_its_reason() {
                 answer.certified.header.authorities = first.header.authorities;
                 certify(&mut answer.certified, 0);
             },
-            LightError::OtherAuthorities,
+            Error::OtherAuthorities,
         ),
         (
             "a header of another network",
@@ -138,7 +139,7 @@ async fn every_false_answer_is_refused_with_its_reason() {
                 answer.certified.header.genesis = Hash::ZERO;
                 certify(&mut answer.certified, 0);
             },
-            LightError::OtherNetwork,
+            Error::OtherNetwork,
         ),
     ];
     let mut light = LightClient::at_genesis(client.clone(), &genesis()).expect("a genesis");
@@ -157,10 +158,10 @@ async fn every_false_answer_is_refused_with_its_reason() {
             branch: 0,
         };
         let refused = light.verify(&asked, None, &spoiled).await.expect_err(name);
-        assert_eq!(refused, expected.into(), "{name}");
+        assert_eq!(refused, unverified(&expected), "{name}");
     }
     let elsewhen = light.verify(&asked, Some(honest.height + 1), &honest).await.expect_err("not asked for");
-    assert_eq!(elsewhen, LightError::OtherBlock.into());
+    assert_eq!(elsewhen, unverified(&Error::OtherBlock));
     let nonsense = proto::ProvenValue { header: vec![1, 2, 3], ..honest.clone() };
     assert_eq!(light.verify(&asked, None, &nonsense).await.expect_err("not a header").name, "OtherVersion");
     light.verify(&asked, None, &honest).await.expect("the truth");

@@ -22,7 +22,7 @@ pub mod subnets;
 mod tests;
 
 use super::task::{Miner, Score, SplitMix64, Task, Validator, Verdict};
-use crate::ParseError;
+use crate::Error;
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, json};
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
@@ -144,12 +144,12 @@ impl Belief {
 }
 
 impl TryFrom<BTreeMap<String, Number>> for Belief {
-    type Error = ParseError;
+    type Error = Error;
 
-    fn try_from(numbers: BTreeMap<String, Number>) -> Result<Belief, ParseError> {
+    fn try_from(numbers: BTreeMap<String, Number>) -> Result<Belief, Error> {
         let weights: Option<Vec<_>> =
             numbers.iter().map(|(guess, number)| Some((guess.as_str(), billionths(number)?))).collect();
-        weights.map(Belief::new).ok_or_else(|| ParseError::expected("shares from 0 to 10^10"))
+        weights.map(Belief::new).ok_or_else(|| Error::expected("shares from 0 to 10^10"))
     }
 }
 
@@ -177,10 +177,10 @@ impl Task for Beliefs {
         json!(questions).to_string()
     }
 
-    fn read_challenge(json: &str) -> Result<Vec<Question>, ParseError> {
+    fn read_challenge(json: &str) -> Result<Vec<Question>, Error> {
         let questions = serde_json::from_str(json).ok().filter(|all: &Vec<_>| all.len() <= MAX_QUESTIONS);
         questions.ok_or_else(|| {
-            ParseError::expected(r#"a JSON array of at most 64 questions {"input":"...","options":[...]}"#)
+            Error::expected(r#"a JSON array of at most 64 questions {"input":"...","options":[...]}"#)
         })
     }
 
@@ -188,10 +188,10 @@ impl Task for Beliefs {
         json!(beliefs).to_string()
     }
 
-    fn read_answer(json: &str) -> Result<Vec<Belief>, ParseError> {
+    fn read_answer(json: &str) -> Result<Vec<Belief>, Error> {
         let beliefs = serde_json::from_str(json).ok().filter(|all: &Vec<_>| all.len() <= MAX_QUESTIONS);
         beliefs.ok_or_else(|| {
-            ParseError::expected(r#"a JSON array of at most 64 beliefs such as {"head":97,"life":3}"#)
+            Error::expected(r#"a JSON array of at most 64 beliefs such as {"head":97,"life":3}"#)
         })
     }
 }
@@ -236,7 +236,7 @@ struct Judge {
 }
 
 impl Judge {
-    fn new(test_set: Vec<Example>, baseline: &Model, questions: usize) -> Result<Judge, ParseError> {
+    fn new(test_set: Vec<Example>, baseline: &Model, questions: usize) -> Result<Judge, Error> {
         let with_loss = |example: Example| {
             let loss = baseline.answer(&example.question).loss(&example.truth);
             (example, loss)
@@ -245,7 +245,7 @@ impl Judge {
         let total: u64 = test_set.iter().map(|(_, loss)| loss).sum();
         let mean_loss = total
             .checked_div(test_set.len() as u64)
-            .ok_or_else(|| ParseError::expected("at least one question"))?;
+            .ok_or_else(|| Error::expected("at least one question"))?;
         Ok(Judge { test_set, mean_loss: mean_loss.max(1), asked: vec![0; questions] })
     }
 

@@ -9,7 +9,8 @@
 //!    address again at once if the address is missing.
 
 use super::Uid;
-use std::{collections::BTreeMap, fmt, net::SocketAddr};
+use crate::Error;
+use std::{collections::BTreeMap, net::SocketAddr};
 
 /// Blocks between two attempts to publish an address.
 const SERVE_INTERVAL: u64 = 10;
@@ -37,33 +38,6 @@ pub struct Caller {
     /// Whether the caller holds a validator permit.
     pub permit: bool,
 }
-
-/// Why a miner does not answer a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RequestError {
-    /// The caller is not registered on the subnet.
-    NotRegistered,
-    /// The caller has no validator permit.
-    NoPermit,
-    /// The caller has reached its limit for this block.
-    TooMany,
-}
-
-impl fmt::Display for RequestError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            RequestError::NotRegistered => {
-                f.write_str("your hotkey is not registered on this subnet; register it first")
-            }
-            RequestError::NoPermit => f.write_str("your hotkey has no validator permit; it needs more stake"),
-            RequestError::TooMany => {
-                write!(f, "at most {MAX_REQUESTS_PER_BLOCK} requests per block; wait for the next block")
-            }
-        }
-    }
-}
-
-impl std::error::Error for RequestError {}
 
 /// The decisions of a miner. The answers come from its [`task::Miner`](super::task::Miner).
 #[derive(Clone, Debug)]
@@ -98,14 +72,14 @@ impl MinerRole {
     }
 
     /// Decides whether to answer a request, and counts it. `None` is a caller without a UID.
-    pub fn admit(&mut self, caller: Option<Caller>) -> Result<(), RequestError> {
-        let caller = caller.ok_or(RequestError::NotRegistered)?;
+    pub fn admit(&mut self, caller: Option<Caller>) -> Result<(), Error> {
+        let caller = caller.ok_or(Error::NotRegistered)?;
         if !caller.permit {
-            return Err(RequestError::NoPermit);
+            return Err(Error::NoPermit);
         }
         let requests = self.requests.entry(caller.uid).or_default();
         if *requests == MAX_REQUESTS_PER_BLOCK {
-            return Err(RequestError::TooMany);
+            return Err(Error::TooManyRequests);
         }
         *requests += 1;
         Ok(())
@@ -148,8 +122,8 @@ mod tests {
     fn only_neurons_with_a_permit_are_answered() {
         let mut role = MinerRole::new(here());
         let caller = |permit| Some(Caller { uid: 1, permit });
-        assert_eq!(role.admit(None), Err(RequestError::NotRegistered));
-        assert_eq!(role.admit(caller(false)), Err(RequestError::NoPermit));
+        assert_eq!(role.admit(None), Err(Error::NotRegistered));
+        assert_eq!(role.admit(caller(false)), Err(Error::NoPermit));
         assert_eq!(role.admit(caller(true)), Ok(()));
     }
 
@@ -162,12 +136,12 @@ mod tests {
         for _ in 0..MAX_REQUESTS_PER_BLOCK {
             assert_eq!(role.admit(caller(1)), Ok(()));
         }
-        assert_eq!(role.admit(caller(1)), Err(RequestError::TooMany));
+        assert_eq!(role.admit(caller(1)), Err(Error::TooManyRequests));
         assert_eq!(role.admit(caller(2)), Ok(()), "each caller has its own limit");
         role.committed(&block(5));
         assert_eq!(
             role.admit(caller(1)),
-            Err(RequestError::TooMany),
+            Err(Error::TooManyRequests),
             "the same block does not reset the limit"
         );
         role.committed(&block(6));

@@ -29,7 +29,7 @@
 use std::{collections::BTreeSet, fmt, ops::Range, str::FromStr};
 
 use super::Hotkey;
-use crate::{ParseError, amount::Tao};
+use crate::{Error, amount::Tao};
 
 /// The maximum length of a method's name.
 const MAX_METHOD: usize = 64;
@@ -232,12 +232,12 @@ impl TraderPolicy {
     }
 }
 
-fn unknown(part: &str, known: &str) -> ParseError {
-    ParseError(format!("unknown policy `{part}`; use {known}"))
+fn unknown(part: &str, known: &str) -> Error {
+    Error::Parse(format!("unknown policy `{part}`; use {known}"))
 }
 
-fn invalid(part: &str, example: &str) -> ParseError {
-    ParseError(format!("invalid policy `{part}`; write it like `{example}`"))
+fn invalid(part: &str, example: &str) -> Error {
+    Error::Parse(format!("invalid policy `{part}`; write it like `{example}`"))
 }
 
 /// A part of a policy: `late:1` has the name `late` and the value `1`.
@@ -262,13 +262,13 @@ impl Part<'_> {
         field: &mut T,
         value: Option<T>,
         example: &str,
-    ) -> Result<(), ParseError> {
+    ) -> Result<(), Error> {
         let unset = T::default();
         let value = value.filter(|value| *value != unset);
         let value = value.ok_or_else(|| invalid(self.text, example))?;
         if *field != unset {
             let error = format!("`{}` repeats or contradicts an earlier part; remove one of them", self.text);
-            return Err(ParseError(error));
+            return Err(Error::Parse(error));
         }
         *field = value;
         Ok(())
@@ -278,7 +278,7 @@ impl Part<'_> {
         self.value?.parse().ok()
     }
 
-    fn set_offline(&self, field: &mut Option<Blocks>) -> Result<(), ParseError> {
+    fn set_offline(&self, field: &mut Option<Blocks>) -> Result<(), Error> {
         let blocks = self.value.map_or(Some(0..u64::MAX), read_range);
         self.set(field, blocks.map(Some), "offline:100..200")
     }
@@ -301,9 +301,9 @@ const SOURCES: [(&str, WeightSource<String>); 4] = [
 ];
 
 impl FromStr for Policy<String> {
-    type Err = ParseError;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<Policy<String>, ParseError> {
+    fn from_str(text: &str) -> Result<Policy<String>, Error> {
         const KNOWN: &str = "honest, noisy, copier, cabal:NAME,NAME, self, lazy:TEMPOS, late:EPOCHS, \
             withhold:PERCENT, pays:ROUNDS, offline:FROM..UNTIL";
         let (mut policy, mut report) = (Policy::default(), None);
@@ -357,9 +357,9 @@ impl fmt::Display for Policy<String> {
 }
 
 impl FromStr for MinerPolicy {
-    type Err = ParseError;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<MinerPolicy, ParseError> {
+    fn from_str(text: &str) -> Result<MinerPolicy, Error> {
         const KNOWN: &str = "the name of a method, drift:BLOCK=METHOD, slow:MS, skips:N, price:TAO, \
             customers:METHOD, offline:FROM..UNTIL";
         let mut policy = MinerPolicy::default();
@@ -420,9 +420,9 @@ impl fmt::Display for MinerPolicy {
 }
 
 impl FromStr for TraderPolicy {
-    type Err = ParseError;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<TraderPolicy, ParseError> {
+    fn from_str(text: &str) -> Result<TraderPolicy, Error> {
         let read = || {
             let (tao, when) = text.trim().strip_prefix("whale:")?.split_once('@')?;
             let rao = tao.trim().parse::<Tao>().ok()?.units();

@@ -14,7 +14,7 @@ use super::{
     task::{Miner, Order, Task, Validator, Verdict},
     tour::{Judge, Method, Tour},
 };
-use crate::ParseError;
+use crate::Error;
 use std::{collections::BTreeMap, marker::PhantomData};
 
 /// Stands for any task, with challenges and answers as JSON strings.
@@ -30,7 +30,7 @@ impl Task for Json {
         challenge.clone()
     }
 
-    fn read_challenge(json: &str) -> Result<String, ParseError> {
+    fn read_challenge(json: &str) -> Result<String, Error> {
         Ok(json.to_owned())
     }
 
@@ -38,7 +38,7 @@ impl Task for Json {
         answer.clone()
     }
 
-    fn read_answer(json: &str) -> Result<String, ParseError> {
+    fn read_answer(json: &str) -> Result<String, Error> {
         Ok(json.to_owned())
     }
 }
@@ -52,9 +52,9 @@ pub trait AnyJudge: Validator<Json> + Send {
 /// A miner of any task.
 pub trait AnyMiner: Send {
     /// [`Miner::orders`] for a challenge in JSON.
-    fn orders(&self, challenge: &str) -> Result<Vec<Order>, ParseError>;
+    fn orders(&self, challenge: &str) -> Result<Vec<Order>, Error>;
     /// [`Miner::forward_with`] for a challenge in JSON.
-    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, ParseError>;
+    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, Error>;
     /// A copy with the same state.
     fn copy(&self) -> Box<dyn AnyMiner>;
 }
@@ -75,7 +75,7 @@ impl<T: Task, V: Validator<T>> Validator<Json> for Typed<T, V> {
             Err(error) => (None, Some(error)),
         };
         let (answers, errors): (Vec<_>, Vec<_>) = answers.iter().map(read).unzip();
-        let explained = |(verdict, error): (Verdict, Option<ParseError>)| match error {
+        let explained = |(verdict, error): (Verdict, Option<Error>)| match error {
             Some(error) => Verdict::new(verdict.score, format!("invalid answer: {error}")),
             None => verdict,
         };
@@ -90,11 +90,11 @@ impl<T: Task + 'static, V: Validator<T> + Clone + Send + 'static> AnyJudge for T
 }
 
 impl<T: Task + 'static, M: Miner<T> + Clone + Send + 'static> AnyMiner for Typed<T, M> {
-    fn orders(&self, challenge: &str) -> Result<Vec<Order>, ParseError> {
+    fn orders(&self, challenge: &str) -> Result<Vec<Order>, Error> {
         Ok(self.0.orders(&T::read_challenge(challenge)?))
     }
 
-    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, ParseError> {
+    fn answer(&mut self, challenge: &str, bought: &[Option<String>]) -> Result<String, Error> {
         Ok(T::write_answer(&self.0.forward_with(&T::read_challenge(challenge)?, bought)))
     }
 

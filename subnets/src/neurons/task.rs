@@ -46,7 +46,7 @@
 //! assert_eq!(scores, [65_535, 0, 0]);
 //! ```
 
-use crate::ParseError;
+use crate::Error;
 use serde::{Serialize, de::DeserializeOwned};
 use std::fmt;
 
@@ -106,11 +106,11 @@ pub trait Task {
     /// The challenge as one JSON value.
     fn write_challenge(challenge: &Self::Challenge) -> String;
     /// Reads a challenge.
-    fn read_challenge(json: &str) -> Result<Self::Challenge, ParseError>;
+    fn read_challenge(json: &str) -> Result<Self::Challenge, Error>;
     /// The answer as one JSON value.
     fn write_answer(answer: &Self::Answer) -> String;
     /// Reads an answer. Whether it is correct is decided by [`Validator::score`].
-    fn read_answer(json: &str) -> Result<Self::Answer, ParseError>;
+    fn read_answer(json: &str) -> Result<Self::Answer, Error>;
 }
 
 /// A [`Task`] whose challenges and answers have the JSON form of serde.
@@ -137,19 +137,19 @@ impl<T: SerdeTask> Task for T {
         serde_json::to_string(challenge).unwrap_or_default()
     }
 
-    fn read_challenge(json: &str) -> Result<T::Challenge, ParseError> {
+    fn read_challenge(json: &str) -> Result<T::Challenge, Error> {
         serde_json::from_str(json)
             .ok()
             .filter(T::is_valid)
-            .ok_or_else(|| ParseError::expected("a valid challenge of this task"))
+            .ok_or_else(|| Error::expected("a valid challenge of this task"))
     }
 
     fn write_answer(answer: &T::Answer) -> String {
         serde_json::to_string(answer).unwrap_or_default()
     }
 
-    fn read_answer(json: &str) -> Result<T::Answer, ParseError> {
-        serde_json::from_str(json).map_err(|_| ParseError::expected("an answer of this task"))
+    fn read_answer(json: &str) -> Result<T::Answer, Error> {
+        serde_json::from_str(json).map_err(|_| Error::expected("an answer of this task"))
     }
 }
 

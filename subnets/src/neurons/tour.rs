@@ -27,7 +27,7 @@
 mod tests;
 
 use super::task::{Miner, Score, SplitMix64, Task, Validator, Verdict};
-use crate::ParseError;
+use crate::Error;
 use serde_json::json;
 use std::cmp::{Ordering, Reverse};
 
@@ -60,9 +60,9 @@ impl Task for Tour {
         json!(pairs).to_string()
     }
 
-    fn read_challenge(json: &str) -> Result<Challenge, ParseError> {
+    fn read_challenge(json: &str) -> Result<Challenge, Error> {
         let pairs: Vec<[u16; 2]> =
-            serde_json::from_str(json).map_err(|_| ParseError::expected("a JSON array of pairs [x,y]"))?;
+            serde_json::from_str(json).map_err(|_| Error::expected("a JSON array of pairs [x,y]"))?;
         Challenge::new(pairs.into_iter().map(|[x, y]| Point { x, y }).collect())
     }
 
@@ -71,9 +71,9 @@ impl Task for Tour {
         json!(answer).to_string()
     }
 
-    fn read_answer(json: &str) -> Result<Answer, ParseError> {
+    fn read_answer(json: &str) -> Result<Answer, Error> {
         let answer = serde_json::from_str(json).ok().filter(|answer: &Answer| answer.len() <= MAX_POINTS);
-        answer.ok_or_else(|| ParseError::expected("a JSON array of at most 256 integers from 0 to 65535"))
+        answer.ok_or_else(|| Error::expected("a JSON array of at most 256 integers from 0 to 65535"))
     }
 }
 
@@ -109,11 +109,9 @@ pub struct Challenge {
 
 impl Challenge {
     /// A challenge with these points. Fails if there are too few or too many.
-    pub fn new(points: Vec<Point>) -> Result<Challenge, ParseError> {
+    pub fn new(points: Vec<Point>) -> Result<Challenge, Error> {
         let is_valid = (MIN_POINTS..=MAX_POINTS).contains(&points.len());
-        is_valid
-            .then_some(Challenge { points })
-            .ok_or_else(|| ParseError::expected("between 4 and 256 points"))
+        is_valid.then_some(Challenge { points }).ok_or_else(|| Error::expected("between 4 and 256 points"))
     }
 
     /// Derives a challenge with `count` points from `seed`. The count is clamped to the valid range.

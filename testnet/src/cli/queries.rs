@@ -498,7 +498,7 @@ async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
         Some(file) => (load_genesis(file).map_err(|error| ApiError::invalid(&error, &error.remedy))?, "file"),
         None => {
             let genesis = Genesis::from_toml(&client.genesis().await?.toml);
-            (genesis.map_err(|error| ApiError::invalid(&error.sentence, error.remedy))?, "node")
+            (genesis.map_err(ApiError::invalid_genesis)?, "node")
         }
     };
     let (mut light, trusted) = match wanted.trust {

@@ -25,8 +25,7 @@ use std::{
     path::Path,
 };
 use taonet_chain::{
-    AccountId, Genesis, Keypair, Sr25519Keypair, crypto::KeyError, genesis::GenesisAccount,
-    keys::DEV_ACCOUNTS,
+    AccountId, Genesis, Keypair, Sr25519Keypair, genesis::GenesisAccount, keys::DEV_ACCOUNTS,
 };
 use taonet_simulator::harness::Setup;
 
@@ -37,7 +36,7 @@ pub(super) const PORT: u16 = 9944;
 const LOCALHOST: &str = "127.0.0.1";
 
 /// The account of a URI, and its secret key as wallets store it.
-fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), KeyError> {
+fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), taonet_chain::Error> {
     if of_sdk {
         return Sr25519Keypair::from_uri(uri).map(|key| (key.account(), key.secret().to_vec()));
     }
@@ -45,7 +44,7 @@ fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), KeyError> {
 }
 
 /// The ed25519 account of a URI, which is the account that `taonet` uses.
-pub(super) fn account(uri: &str) -> Result<AccountId, KeyError> {
+pub(super) fn account(uri: &str) -> Result<AccountId, taonet_chain::Error> {
     Ok(key(uri, false)?.0)
 }
 
@@ -110,7 +109,7 @@ pub(super) fn add_to(
     genesis: &mut Genesis,
     neurons: &[NeuronRecord],
     in_scenario: bool,
-) -> Result<(), KeyError> {
+) -> Result<(), taonet_chain::Error> {
     for uri in DEV_ACCOUNTS.into_iter().filter(|_| !in_scenario) {
         copy_balance(genesis, account(uri)?, key(uri, true)?.0);
     }

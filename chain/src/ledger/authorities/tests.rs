@@ -1,10 +1,9 @@
 //! Authorities on whole blocks, in stake mode and in authority mode: eras, elections, random histories, and jail.
 
 use crate::{
-    AccountId, Authority, AuthoritySet, Block, Call, CallError, ConsensusMode, DevOptions, Draft, Event,
-    Evidence, Genesis, Hash, Outcome, Proposal, Vote, VoteKind,
+    AccountId, Authority, AuthoritySet, Block, Call, CallError, ConsensusMode, DevOptions, Draft, Error,
+    Event, Evidence, Genesis, Hash, Outcome, Proposal, Vote, VoteKind,
     event::{AuthorityJailed, JailCause},
-    execute::BlockError,
     genesis::ParamText,
     ledger::{
         accounts,
@@ -123,10 +122,16 @@ fn a_network_can_start_in_stake_mode() {
 fn a_genesis_in_stake_mode_needs_candidates_with_stake() {
     let mut poor = genesis(STAKE, &[("min_authorities", 4)]);
     poor.root.stakes.pop();
-    assert_eq!(poor.build().expect_err("three candidates").field, "authorities");
+    assert!(
+        matches!(poor.build(), Err(Error::Genesis { field, .. }) if field == "authorities"),
+        "three candidates"
+    );
     let mut nobody = genesis(STAKE, &[]);
     nobody.root.stakes.clear();
-    assert_eq!(nobody.build().expect_err("no candidate").field, "authorities");
+    assert!(
+        matches!(nobody.build(), Err(Error::Genesis { field, .. }) if field == "authorities"),
+        "no candidate"
+    );
 }
 
 #[test]
@@ -742,5 +747,5 @@ fn everybody_checks_evidence() {
     let Evidence::Votes(_, vote) = &mut block.evidence[0] else { panic!("two votes") };
     vote.round = 1;
     block.header.evidence_root = crate::block::evidence_root(&block.evidence);
-    assert_eq!(chain.apply(&block).err(), Some(BlockError::Evidence(0)));
+    assert_eq!(chain.apply(&block).err(), Some(Error::Evidence(0)));
 }

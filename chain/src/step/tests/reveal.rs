@@ -1,7 +1,7 @@
 //! Timelocked weights, new owners, and dividends of parents and children.
 
 use crate::{
-    AccountId, Call, Event, Hash, Transaction,
+    AccountId, Call, Error, Event, Hash, Transaction,
     beacon::{round_key, seal},
     calls::COMMIT_REVEAL_VERSION,
     genesis::{DEV_NETUID, DEV_VALIDATORS},
@@ -239,7 +239,7 @@ fn other_nodes_get_the_same_result_and_reject_a_false_secret() {
     let (block, _) = chain.build(chain.draft(Vec::new()));
     let mut wrong = block.clone();
     wrong.header.beacon[0] ^= 1;
-    assert_eq!(chain.apply(&wrong).err(), Some(crate::BlockError::Beacon));
+    assert_eq!(chain.apply(&wrong).err(), Some(Error::BlockBeacon));
     let outcome = chain.apply(&block).expect("the same again");
     assert_eq!(revealed(&outcome.events), [account("//val-b")]);
 }

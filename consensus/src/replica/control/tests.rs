@@ -82,7 +82,7 @@ impl SingleNode {
         }
     }
 
-    fn mine(&mut self) -> Result<(), MiningError> {
+    fn mine(&mut self) -> Result<(), Error> {
         self.out.clear();
         self.replica.mine(self.wall, &dev_keys(&self.keys), &mut self.out)
     }
@@ -256,7 +256,7 @@ fn mining_crosses_elections_as_long_as_its_keys_are_a_quorum() {
     }
     solo.mine_to(4 * ERA);
     assert!(solo.replica.chain.head.authorities.power(&ferdie) > 0);
-    assert_eq!(solo.mine(), Err(MiningError::NoQuorum));
+    assert_eq!(solo.mine(), Err(Error::NoQuorum));
     solo.keys.push("//Ferdie".into());
     assert_eq!(solo.mine(), Ok(()));
 }
@@ -287,13 +287,13 @@ fn mining_twice_from_the_same_state_gives_the_same_blocks() {
 #[test]
 fn mining_needs_paused_block_production() {
     let mut solo = SingleNode::new(4);
-    assert_eq!(solo.mine(), Err(MiningError::InProgress), "heights start by themselves");
+    assert_eq!(solo.mine(), Err(Error::InProgress), "heights start by themselves");
     solo.step(Incoming::Produce(Production::Manual { horizon: 1 }));
-    assert_eq!(solo.mine(), Err(MiningError::InProgress), "height 1 may start");
+    assert_eq!(solo.mine(), Err(Error::InProgress), "height 1 may start");
     solo.hold();
     let all = std::mem::take(&mut solo.keys);
     solo.keys = all[..2].to_vec();
-    assert_eq!(solo.mine(), Err(MiningError::NoQuorum), "half is not a quorum");
+    assert_eq!(solo.mine(), Err(Error::NoQuorum), "half is not a quorum");
     solo.keys = all;
     assert_eq!(solo.mine(), Ok(()));
     let mut genesis = Genesis::dev(DevOptions::default());
@@ -301,7 +301,7 @@ fn mining_needs_paused_block_production() {
     let mut other = SingleNode::of(genesis);
     other.hold();
     assert_eq!(other.replica.control(), Control::default(), "commands are ignored");
-    assert_eq!(other.mine(), Err(MiningError::NotDevelopment));
+    assert_eq!(other.mine(), Err(Error::NotDevelopment));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Agreement on one height: starts, proposals, votes, evidence, and crashes in between.
 
 use super::*;
-use taonet_chain::{Proof, Signature, execute::BlockError};
+use taonet_chain::{Proof, Signature};
 
 #[test]
 fn a_single_authority_decides_in_one_step() {
@@ -192,14 +192,14 @@ fn a_block_from_the_future_is_prevoted_nil() {
 #[test]
 fn an_invalid_block_is_prevoted_nil_and_reported() {
     type Corrupt = fn(&mut Block);
-    let wrong: [(&str, Corrupt, BlockError); 4] = [
-        ("before its slot", |block| block.header.timestamp_ms = 1, BlockError::TooEarly),
-        ("another state", |block| block.header.state_root = Hash::ZERO, BlockError::Result),
-        ("another parent", |block| block.header.parent = Hash::ZERO, BlockError::NotNext),
+    let wrong: [(&str, Corrupt, taonet_chain::Error); 4] = [
+        ("before its slot", |block| block.header.timestamp_ms = 1, taonet_chain::Error::BlockTooEarly),
+        ("another state", |block| block.header.state_root = Hash::ZERO, taonet_chain::Error::BlockResult),
+        ("another parent", |block| block.header.parent = Hash::ZERO, taonet_chain::Error::NotNext),
         (
             "somebody else's",
             |block| block.header.proposer = Keypair::from_seed([9; 32]).account(),
-            BlockError::Proposer,
+            taonet_chain::Error::Proposer,
         ),
     ];
     for (name, spoil, expected) in wrong {

@@ -6,7 +6,7 @@ use crate::{
     replica::sync::{missing_votes, status_of},
     tendermint::Input,
 };
-use taonet_chain::{Signature, execute::BlockError};
+use taonet_chain::Signature;
 
 #[test]
 fn a_peer_of_another_network_is_rejected() {
@@ -249,10 +249,14 @@ fn every_wrong_response_is_penalized_and_another_peer_is_asked() {
 }
 
 /// Blocks that the authorities did decide, although they break a rule of this node.
-const DISPUTED: [(&str, Corrupt, BlockError); 3] = [
-    ("another beacon", |_, blocks| blocks[1].block.header.beacon = [9; 32], BlockError::Beacon),
-    ("another parent", |_, blocks| blocks[1].block.header.parent = Hash::ZERO, BlockError::NotNext),
-    ("another result", |_, blocks| blocks[1].block.header.state_root = Hash::ZERO, BlockError::Result),
+const DISPUTED: [(&str, Corrupt, taonet_chain::Error); 3] = [
+    ("another beacon", |_, blocks| blocks[1].block.header.beacon = [9; 32], taonet_chain::Error::BlockBeacon),
+    ("another parent", |_, blocks| blocks[1].block.header.parent = Hash::ZERO, taonet_chain::Error::NotNext),
+    (
+        "another result",
+        |_, blocks| blocks[1].block.header.state_root = Hash::ZERO,
+        taonet_chain::Error::BlockResult,
+    ),
 ];
 
 #[test]
@@ -266,7 +270,7 @@ fn a_decided_block_that_cannot_be_executed_here_halts_the_node_and_nobody_is_bla
         assert_eq!(node.receive(1, Message::Blocks(disputed)), Acceptance::Accept, "{name}");
         let out = work(&mut node);
         let halted = out.iter().find_map(|outgoing| match outgoing {
-            Outgoing::Halted { height, reason } => Some((*height, *reason)),
+            Outgoing::Halted { height, reason } => Some((*height, reason.clone())),
             _ => None,
         });
         assert_eq!(halted, Some((2, expected)), "{name}");
@@ -278,7 +282,8 @@ fn a_decided_block_that_cannot_be_executed_here_halts_the_node_and_nobody_is_bla
 fn certified_blocks_that_miss_the_trusted_block_halt_the_node() {
     let (chain, blocks) = changing_chain();
     let halts = |out: &[Outgoing]| {
-        out.iter().any(|one| matches!(one, Outgoing::Halted { height: 2, reason: BlockError::NotTrusted }))
+        out.iter()
+            .any(|one| matches!(one, Outgoing::Halted { height: 2, reason: taonet_chain::Error::NotTrusted }))
     };
     for (id, is_false) in [(blocks[1].block.id(), false), (Hash::ZERO, true)] {
         let mut node = behind(7);

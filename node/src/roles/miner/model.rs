@@ -13,12 +13,9 @@ use axum::{body::Body, http};
 use futures::{StreamExt, stream};
 use serde_json::{Value, json};
 use std::time::Duration;
-use taonet_subnets::{
-    ParseError,
-    neurons::{
-        beliefs::{Belief, Beliefs, GAP, Question, subnets::BuiltIn, words},
-        task::Task,
-    },
+use taonet_subnets::neurons::{
+    beliefs::{Belief, Beliefs, GAP, Question, subnets::BuiltIn, words},
+    task::Task,
 };
 use tokio::time::Instant;
 
@@ -43,15 +40,21 @@ pub(crate) struct Endpoint {
 
 impl Endpoint {
     /// Reads a challenge, and checks the length of its questions.
-    pub(super) fn read(challenge: &str) -> Result<Vec<Question>, ParseError> {
+    pub(super) fn read(challenge: &str) -> Result<Vec<Question>, taonet_subnets::Error> {
         let questions = Beliefs::read_challenge(challenge)?;
         let are_short =
             questions.iter().all(|one| one.input.len() + one.options.join(", ").len() <= MAX_QUESTION_BYTES);
-        are_short.then_some(questions).ok_or_else(|| ParseError::expected("questions of at most 2000 bytes"))
+        are_short
+            .then_some(questions)
+            .ok_or_else(|| taonet_subnets::Error::expected("questions of at most 2000 bytes"))
     }
 
     /// Answers as many questions of a challenge as `time` allows.
-    pub(crate) async fn answer(&self, challenge: &str, time: Duration) -> Result<String, ParseError> {
+    pub(crate) async fn answer(
+        &self,
+        challenge: &str,
+        time: Duration,
+    ) -> Result<String, taonet_subnets::Error> {
         let (questions, deadline) = (Endpoint::read(challenge)?, Instant::now() + time);
         let ask = async |(at, question)| (at, self.ask(question, deadline).await);
         let mut replies =

@@ -50,7 +50,7 @@ use taonet_chain::{
 use taonet_subnets::{
     amount::Tao,
     neurons::{
-        Caller, MinerPolicy, MinerRole, PublishedWeights, RequestError,
+        Caller, MinerPolicy, MinerRole, PublishedWeights,
         beliefs::Beliefs,
         registry::{AnyMiner, AnyTask},
         task::Task,
@@ -377,13 +377,15 @@ impl From<AuthError> for ErrorReply {
     }
 }
 
-impl From<RequestError> for ErrorReply {
-    fn from(refusal: RequestError) -> ErrorReply {
-        let (status, name) = match refusal {
-            RequestError::NotRegistered => (StatusCode::FORBIDDEN, "not_registered"),
-            RequestError::NoPermit => (StatusCode::FORBIDDEN, "no_permit"),
-            RequestError::TooMany => (StatusCode::TOO_MANY_REQUESTS, "too_many_requests"),
+impl From<taonet_subnets::Error> for ErrorReply {
+    fn from(error: taonet_subnets::Error) -> ErrorReply {
+        use taonet_subnets::Error;
+        let (status, name) = match error {
+            Error::Parse(_) => return bad_question(error),
+            Error::NotRegistered => (StatusCode::FORBIDDEN, "not_registered"),
+            Error::NoPermit => (StatusCode::FORBIDDEN, "no_permit"),
+            Error::TooManyRequests => (StatusCode::TOO_MANY_REQUESTS, "too_many_requests"),
         };
-        ErrorReply::new(status, name, refusal)
+        ErrorReply::new(status, name, error)
     }
 }

@@ -13,7 +13,7 @@
 
 use super::{Belief, Beliefs, Example, GAP, Judge, MAX_QUESTIONS, Model, Question, WHOLE, words};
 use crate::{
-    ParseError,
+    Error,
     neurons::{
         registry::{AnyTask, TaskRegistry},
         task::{Miner, Order, SplitMix64, Task},
@@ -100,7 +100,7 @@ impl AnyTask {
     ///
     /// # Errors
     /// The questions are invalid.
-    pub fn of_subnet(name: &str, questions: Option<&str>) -> Result<AnyTask, ParseError> {
+    pub fn of_subnet(name: &str, questions: Option<&str>) -> Result<AnyTask, Error> {
         match BuiltIn::named(name) {
             Some(subnet) => subnet.task(questions),
             None => questions.map_or_else(|| Ok(AnyTask::tour()), custom),
@@ -133,7 +133,7 @@ impl BuiltIn {
     }
 
     /// Checks that the built-in methods can read an input.
-    pub fn check(&self, input: &str) -> Result<(), ParseError> {
+    pub fn check(&self, input: &str) -> Result<(), Error> {
         let fits = |input, file: &str| measurements(input, file.split([' ', '\n']).nth(1)?.len());
         let read = match self.data {
             Data::Sentences => return Ok(()),
@@ -141,14 +141,12 @@ impl BuiltIn {
             Data::Pairs => input.split_once(' ').and_then(|(see, hear)| fits(see, SEE).and(fits(hear, HEAR))),
         };
         read.map(drop).ok_or_else(|| {
-            ParseError::expected(
-                "one hex digit for each measurement: 64 for see, 104 for hear, 30 for health",
-            )
+            Error::expected("one hex digit for each measurement: 64 for see, 104 for hear, 30 for health")
         })
     }
 
     /// The task with all its methods. `questions` replaces the test set, and has the format of the subnet's data file.
-    fn task(&self, questions: Option<&str>) -> Result<AnyTask, ParseError> {
+    fn task(&self, questions: Option<&str>) -> Result<AnyTask, Error> {
         let (models, public) = (self.models(), self.test_set());
         let leaked = leaked(&public, models[0].clone());
         let test_set = questions.map_or(Ok(public), |questions| self.read(questions))?;
@@ -186,7 +184,7 @@ impl BuiltIn {
         }
     }
 
-    fn read(&self, questions: &str) -> Result<Vec<Example>, ParseError> {
+    fn read(&self, questions: &str) -> Result<Vec<Example>, Error> {
         if let Data::Sentences = self.data {
             // The seed is derived from the questions, because miners that knew it could recognize the wrong options.
             let seed = questions.bytes().fold(0, |seed, byte| SplitMix64(seed ^ u64::from(byte)).next());
@@ -198,13 +196,13 @@ impl BuiltIn {
         let are_known = examples.iter().all(|example| options.contains(&example.truth));
         are_known
             .then_some(examples)
-            .ok_or_else(|| ParseError::expected("only labels that the subnet's data file has"))
+            .ok_or_else(|| Error::expected("only labels that the subnet's data file has"))
     }
 }
 
 /// The task of a subnet that is not built in and has its own questions. Each line of `questions` is the right answer, a
 /// space, and the input. The baseline knows only how frequent each answer is. The task has no methods.
-fn custom(questions: &str) -> Result<AnyTask, ParseError> {
+fn custom(questions: &str) -> Result<AnyTask, Error> {
     let test_set = examples(questions, &[])?;
     let prior = Belief::new(test_set.iter().map(|example| (example.truth.as_str(), 1)));
     let judge = Judge::new(test_set, &Model::new(move |_| prior.clone()), TEXT_QUESTIONS)?;
@@ -212,20 +210,20 @@ fn custom(questions: &str) -> Result<AnyTask, ParseError> {
 }
 
 /// The lines that are not empty.
-fn lines(text: &str) -> Result<impl Iterator<Item = &str>, ParseError> {
+fn lines(text: &str) -> Result<impl Iterator<Item = &str>, Error> {
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).filter(|line| !line.is_empty());
     let are_short = lines.clone().all(|line| line.len() <= MAX_LINE_BYTES);
-    are_short.then_some(lines).ok_or_else(|| ParseError::expected("lines of at most 900 bytes"))
+    are_short.then_some(lines).ok_or_else(|| Error::expected("lines of at most 900 bytes"))
 }
 
-fn examples(text: &str, options: &[String]) -> Result<Vec<Example>, ParseError> {
+fn examples(text: &str, options: &[String]) -> Result<Vec<Example>, Error> {
     let example = |line: &str| {
         let (truth, input) = line.split_once([' ', '\t'])?;
         let question = Question { input: input.trim().to_owned(), options: options.to_vec() };
         Some(Example { question, truth: truth.to_owned() })
     };
     let examples: Option<_> = lines(text)?.map(example).collect();
-    examples.ok_or_else(|| ParseError::expected("the right answer, a space and the input in each line"))
+    examples.ok_or_else(|| Error::expected("the right answer, a space and the input in each line"))
 }
 
 fn labels(file: &str) -> Vec<String> {

@@ -20,7 +20,7 @@ use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
-    AccountId, BlockContext, Call, Event, Genesis, Hash, MainnetOptions, RootClaimType, Violation,
+    AccountId, BlockContext, Call, Error, Event, Genesis, Hash, MainnetOptions, RootClaimType,
     conformance::{Write, record_epoch, write},
     dispatch,
     ledger::{
@@ -188,12 +188,10 @@ impl History {
 
     /// Whether a violation is expected in a run. Direct writes cause some. Also, the public network gives no shares for
     /// a deposit into an empty share pool that still has a denominator, so stakes may sum to less than the pool.
-    fn is_expected(&self, violation: &Violation) -> bool {
+    fn is_expected(&self, violation: &Error) -> bool {
         match violation {
-            Violation::Backing { netuid, .. } | Violation::AlphaOut { netuid, .. } => {
-                self.unbacked.contains(netuid)
-            }
-            Violation::Short { .. } => true,
+            Error::Backing { netuid, .. } | Error::AlphaOut { netuid, .. } => self.unbacked.contains(netuid),
+            Error::Short { .. } => true,
             _ => false,
         }
     }

@@ -7,7 +7,7 @@
 
 use std::cell::RefCell;
 use taonet_chain::{
-    Block, BlockError, Event, Network, Receipt,
+    Block, Event, Network, Receipt,
     ledger::epochs::{self, Earnings},
     replay,
     state::{Overlay, StateRead},
@@ -75,7 +75,7 @@ pub enum ExplainError {
     NoMechanism(u16, usize),
     /// The block cannot be executed on the state before it.
     #[error("block {0} cannot be executed on the state before it: {1}")]
-    Block(u64, BlockError),
+    Block(u64, taonet_chain::Error),
     /// The receipts differ.
     #[error("executing block {0} gives receipts that differ from the chain's")]
     Receipts(u64),

@@ -42,12 +42,8 @@
 //! ```
 
 use crate::{explain::ExplainError, sim::Violation as ClusterViolation};
-use taonet_chain::{CallError, GenesisError, Receipt, Violation};
-use taonet_consensus::MempoolError;
-use taonet_subnets::{
-    ParseError,
-    neurons::task::{Miner, Score, SerdeTask, Validator, Verdict},
-};
+use taonet_chain::{CallError, Receipt};
+use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict};
 
 mod cluster;
 pub mod keys;
@@ -81,10 +77,10 @@ pub enum HarnessError {
     Unknown { name: String, known: String },
     /// A text is not a policy.
     #[error(transparent)]
-    Policy(#[from] ParseError),
+    Policy(#[from] taonet_subnets::Error),
     /// The questions of a subnet cannot be read.
     #[error("invalid questions: {0}")]
-    Questions(#[source] ParseError),
+    Questions(#[source] taonet_subnets::Error),
     /// A neuron has a shell command, which a simulated network cannot run.
     #[error("{0} runs a command, which needs a network of processes; give it a policy instead")]
     Program(String),
@@ -96,10 +92,10 @@ pub enum HarnessError {
     Authorities(u16),
     /// The genesis that follows from the description is invalid.
     #[error(transparent)]
-    Genesis(#[from] GenesisError),
+    Genesis(#[from] taonet_chain::Error),
     /// The mempool refused a transaction.
     #[error("the transaction of {who} was refused: {reason}. {}", reason.remedy())]
-    Refused { who: String, reason: MempoolError },
+    Refused { who: String, reason: taonet_consensus::Error },
     /// A call was executed and failed. The sender still pays the fee.
     #[error("the call of {who} failed in block {height}: {}: {} {}", error.name(), error.sentence(), error.remedy())]
     Failed { who: String, height: u64, error: CallError, receipt: Receipt },
@@ -127,7 +123,7 @@ pub enum HarnessError {
     ForeignCheckpoint(String),
     /// An invariant of the ledger does not hold. This is a bug of the chain.
     #[error("after block {0} {1}")]
-    Broken(u64, Violation),
+    Broken(u64, taonet_chain::Error),
     /// A subnet no longer exists.
     #[error("the subnet {0} is dissolved; look at it in an earlier block")]
     Dissolved(String),

@@ -30,7 +30,6 @@ use taonet_chain::{
     roles::payments::customer_key,
 };
 use taonet_subnets::{
-    ParseError,
     amount::{Alpha, Tao},
     neurons::{MinerPolicy, Policy, TraderPolicy, beliefs::subnets::BuiltIn, registry::AnyTask},
 };
@@ -366,7 +365,7 @@ impl MinerSetup {
     ///
     /// # Errors
     /// The text is not a policy.
-    pub fn policy(mut self, policy: &str) -> Result<MinerSetup, ParseError> {
+    pub fn policy(mut self, policy: &str) -> Result<MinerSetup, taonet_subnets::Error> {
         self.policy = policy.parse()?;
         Ok(self)
     }

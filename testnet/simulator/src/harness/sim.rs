@@ -20,9 +20,8 @@ use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 use taonet_chain::{
     AccountId, Call, Event, Hash, Keypair, genesis::ParamText, memory::MemoryChain, query, state::MemoryState,
 };
-use taonet_consensus::{Mempool, MempoolError, Time};
+use taonet_consensus::{Mempool, Time};
 use taonet_subnets::{
-    ParseError,
     amount::{Alpha, Tao},
     neurons::registry::AnyTask,
 };
@@ -319,7 +318,7 @@ impl SimState {
         }
     }
 
-    fn send(&mut self, key: &Keypair, call: Call, tip: Tao) -> Result<Hash, MempoolError> {
+    fn send(&mut self, key: &Keypair, call: Call, tip: Tao) -> Result<Hash, taonet_consensus::Error> {
         let MemoryChain { head, state, .. } = &self.chain;
         let nonce = self.mempool.next_nonce(state, &key.account());
         let transaction = keys::sign(self.chain.genesis(), head.height, key, call, nonce, tip);
@@ -443,7 +442,7 @@ impl Builder {
         Sim::new(self.setup()?, &tasks)
     }
 
-    fn policy<P: FromStr<Err = ParseError>>(&mut self, policy: &str) -> Option<P> {
+    fn policy<P: FromStr<Err = taonet_subnets::Error>>(&mut self, policy: &str) -> Option<P> {
         policy.parse().map_err(|error| self.fail(HarnessError::Policy(error))).ok()
     }
 

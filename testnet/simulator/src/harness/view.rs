@@ -130,7 +130,7 @@ impl<'a> View<'a> {
     /// The first invariant that does not hold.
     pub fn check_invariants(&self) -> Result<(), HarnessError> {
         let broken = violations(self.state);
-        broken.first().map_or(Ok(()), |broken| Err(HarnessError::Broken(self.height, *broken)))
+        broken.into_iter().next().map_or(Ok(()), |broken| Err(HarnessError::Broken(self.height, broken)))
     }
 }
 

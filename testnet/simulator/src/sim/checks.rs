@@ -13,8 +13,8 @@ use std::{
 };
 use taonet_chain::{
     AccountId, AuthoritySet, Block, BlockId, Certificate, CommittedBlock, Evidence, Hash, Head, Network,
-    Proposal, Transaction, Vote, VoteKind, beacon::round_secret, block::list_root, execute::BlockError,
-    genesis::Timing, state::StateRead, violations,
+    Proposal, Transaction, Vote, VoteKind, beacon::round_secret, block::list_root, genesis::Timing,
+    state::StateRead, violations,
 };
 use taonet_consensus::{Message, Misbehavior};
 
@@ -39,9 +39,9 @@ pub enum Violation {
     /// A node sent a signature before its log was synced.
     NotDurable { node: usize },
     /// A node cannot execute a block that was decided.
-    Halted { node: usize, height: u64, reason: BlockError },
+    Halted { node: usize, height: u64, reason: taonet_chain::Error },
     /// A block broke an invariant of the ledger.
-    Ledger { height: u64, broken: taonet_chain::Violation },
+    Ledger { height: u64, broken: taonet_chain::Error },
     /// A node could not start from its store after a crash.
     Open { node: usize },
     /// The network made no progress although a quorum was connected.
@@ -337,6 +337,9 @@ impl Conservation {
             return Ok(());
         }
         self.due = height + 1;
-        violations(state).first().map_or(Ok(()), |broken| Err(Violation::Ledger { height, broken: *broken }))
+        violations(state)
+            .into_iter()
+            .next()
+            .map_or(Ok(()), |broken| Err(Violation::Ledger { height, broken }))
     }
 }

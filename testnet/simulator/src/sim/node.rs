@@ -23,8 +23,8 @@ use taonet_chain::{
     state::{Changes, StateRead, chunks::Entry},
 };
 use taonet_consensus::{
-    Chunk, Committed, Control, LogEntry, MemoryStore, MempoolError, Misbehavior, Replica, Snapshot,
-    SnapshotManifest, Store, Time, store::HISTORY,
+    Chunk, Committed, Control, LogEntry, MemoryStore, Misbehavior, Replica, Snapshot, SnapshotManifest,
+    Store, Time, store::HISTORY,
 };
 
 /// The number of gossip messages that a node remembers. This is enough for a few heights.
@@ -149,7 +149,7 @@ pub(super) struct Node {
     /// Whether the node runs with the key of another node.
     pub(super) is_twin: bool,
     /// Why the node refused transactions of its clients, oldest first.
-    pub(super) refused: Vec<MempoolError>,
+    pub(super) refused: Vec<taonet_consensus::Error>,
     /// The node's misbehavior, as reported by honest peers.
     pub(super) misbehavior: BTreeSet<Misbehavior>,
     /// The last block that the node committed.

@@ -24,8 +24,8 @@ use taonet_chain::{
     AccountId, Head, Header, Keypair, Network, Transaction, genesis::Genesis, state::StateRead,
 };
 use taonet_consensus::{
-    Acceptance, Committed, Config, Incoming, MemoryStore, MempoolError, Message, Misbehavior, Outgoing,
-    Replica, Store, Time, Timer,
+    Acceptance, Committed, Config, Incoming, MemoryStore, Message, Misbehavior, Outgoing, Replica, Store,
+    Time, Timer,
 };
 
 /// Something that happens to a node.
@@ -305,7 +305,7 @@ impl World {
     }
 
     /// Why a node refused transactions of its clients, oldest first.
-    pub fn refused(&self, node: usize) -> &[MempoolError] {
+    pub fn refused(&self, node: usize) -> &[taonet_consensus::Error] {
         &self.nodes[node].refused
     }
 
