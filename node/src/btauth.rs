@@ -8,7 +8,7 @@
 //!    request.
 //! 3. The proof travels in six `X-Bittensor-…` headers ([`header`]). An absent scheme means `sr25519`, with which the
 //!    official SDK signs. taonet signs with `ed25519`, always names that scheme, and accepts both schemes.
-//! 4. The receiver makes its checks in a fixed order, and each failure has its own [`AuthError`]; see
+//! 4. The receiver makes its checks in a fixed order, and each failure has its own [`ErrorReply`]; see
 //!    [`Verifier::verify`].
 //!
 //! ```
@@ -26,6 +26,12 @@
 //! assert!(verifier.verify(&request, header, now).is_err(), "the same request again is a replay");
 //! ```
 
+use axum::{
+    Json,
+    http::StatusCode,
+    response::{IntoResponse, Response},
+};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -117,52 +123,28 @@ pub const MAX_AGE_NS: u64 = 10_000_000_000;
 /// How far ahead the sender's clock may be: two seconds.
 pub const MAX_AHEAD_NS: u64 = 2_000_000_000;
 
-/// Why a request is not authenticated, in the order of the checks.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AuthError {
-    /// A header is missing.
-    #[error("the header {0} is missing; sign the request with btauth/1")]
-    Missing(&'static str),
-    /// A header is malformed.
-    #[error("the header {0} is not well formed; it must be {1}")]
-    Malformed(&'static str, &'static str),
-    /// The request names no receiver.
-    #[error("the request is not bound to a receiver; sign it for my hotkey in X-Bittensor-Receiver")]
-    Unbound,
-    /// The request is for another receiver.
-    #[error("the request is for {0}, not for me; read my hotkey from the metagraph again")]
-    OtherReceiver(AccountId),
-    /// The request is too old.
-    #[error("the nonce is {0} ms old, more than 10 s; sign each request freshly and check the clock")]
-    Stale(u64),
-    /// The nonce is in the future.
-    #[error("the nonce is {0} ms ahead, more than 2 s; check the clock")]
-    Early(u64),
-    /// The signature is invalid.
-    #[error("the signature does not match; sign exactly the method, target and body that are sent")]
-    Signature,
-    /// The sender used this nonce before, or it is older than the remembered ones.
-    #[error("this request was received before, or may have been; sign each retry with a fresh nonce")]
-    Replayed,
-    /// Too many requests are remembered.
-    #[error("too many requests in the last seconds; try again shortly")]
-    Overloaded,
+/// Why a miner does not answer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ErrorReply {
+    /// The HTTP status: 401 if the sender is not authenticated, 403 if it may not ask, other 4xx for a bad question.
+    #[serde(skip)]
+    pub status: StatusCode,
+    /// A stable name for programs.
+    #[serde(rename = "error")]
+    pub name: String,
+    /// What is wrong, and what to do about it.
+    pub message: String,
 }
 
-impl AuthError {
-    /// A stable name for programs.
-    pub fn name(&self) -> &'static str {
-        match self {
-            AuthError::Missing(_) => "missing_header",
-            AuthError::Malformed(..) => "malformed_header",
-            AuthError::Unbound => "unbound_request",
-            AuthError::OtherReceiver(_) => "other_receiver",
-            AuthError::Stale(_) => "stale_nonce",
-            AuthError::Early(_) => "early_nonce",
-            AuthError::Signature => "bad_signature",
-            AuthError::Replayed => "replayed_request",
-            AuthError::Overloaded => "overloaded",
-        }
+impl ErrorReply {
+    pub(crate) fn new(status: StatusCode, name: &str, message: impl ToString) -> ErrorReply {
+        ErrorReply { status, name: name.into(), message: message.to_string() }
+    }
+}
+
+impl IntoResponse for ErrorReply {
+    fn into_response(self) -> Response {
+        (self.status, Json(self)).into_response()
     }
 }
 
@@ -203,7 +185,7 @@ impl Verifier {
         request: &Request<'_>,
         header: impl Fn(&'static str) -> Option<&'h str>,
         now: u64,
-    ) -> Result<AccountId, AuthError> {
+    ) -> Result<AccountId, ErrorReply> {
         self.verify_of(request, header, now, |_| true)
     }
 
@@ -216,7 +198,7 @@ impl Verifier {
         header: impl Fn(&'static str) -> Option<&'h str>,
         now: u64,
         known: impl FnOnce(&AccountId) -> bool,
-    ) -> Result<AccountId, AuthError> {
+    ) -> Result<AccountId, ErrorReply> {
         let proof = Proof::read(header)?;
         self.check_receiver(proof.receiver)?;
         check_age(proof.nonce, now)?;
@@ -227,22 +209,51 @@ impl Verifier {
         Ok(proof.sender)
     }
 
-    fn check_receiver(&self, receiver: Option<AccountId>) -> Result<(), AuthError> {
+    fn check_receiver(&self, receiver: Option<AccountId>) -> Result<(), ErrorReply> {
         match receiver {
             Some(receiver) if receiver == self.me => Ok(()),
-            Some(receiver) => Err(AuthError::OtherReceiver(receiver)),
+            Some(receiver) => {
+                let message = format!(
+                    "the request is for {receiver}, not for me; read my hotkey from the metagraph again"
+                );
+                Err(unauthorized("other_receiver", message))
+            }
             None if self.accepts_unbound => Ok(()),
-            None => Err(AuthError::Unbound),
+            None => {
+                let message =
+                    "the request is not bound to a receiver; sign it for my hotkey in X-Bittensor-Receiver";
+                Err(unauthorized("unbound_request", message))
+            }
         }
     }
 }
 
-fn check_age(nonce: u64, now: u64) -> Result<(), AuthError> {
+fn unauthorized(name: &str, message: impl ToString) -> ErrorReply {
+    ErrorReply::new(StatusCode::UNAUTHORIZED, name, message)
+}
+
+fn missing(header: &str) -> ErrorReply {
+    unauthorized("missing_header", format!("the header {header} is missing; sign the request with btauth/1"))
+}
+
+fn malformed(header: &str, form: &str) -> ErrorReply {
+    unauthorized("malformed_header", format!("the header {header} is not well formed; it must be {form}"))
+}
+
+fn check_age(nonce: u64, now: u64) -> Result<(), ErrorReply> {
     let (age, ahead) = (now.saturating_sub(nonce), nonce.saturating_sub(now));
     if age > MAX_AGE_NS {
-        Err(AuthError::Stale(age / 1_000_000))
+        let ms = age / 1_000_000;
+        let message = format!(
+            "the nonce is {ms} ms old, more than 10 s; sign each request freshly and check the clock"
+        );
+        Err(unauthorized("stale_nonce", message))
     } else if ahead > MAX_AHEAD_NS {
-        Err(AuthError::Early(ahead / 1_000_000))
+        let ms = ahead / 1_000_000;
+        Err(unauthorized(
+            "early_nonce",
+            format!("the nonce is {ms} ms ahead, more than 2 s; check the clock"),
+        ))
     } else {
         Ok(())
     }
@@ -258,10 +269,10 @@ struct Proof {
 }
 
 impl Proof {
-    fn read<'h>(header: impl Fn(&'static str) -> Option<&'h str>) -> Result<Proof, AuthError> {
-        let present = |name| header(name).ok_or(AuthError::Missing(name));
+    fn read<'h>(header: impl Fn(&'static str) -> Option<&'h str>) -> Result<Proof, ErrorReply> {
+        let present = |name| header(name).ok_or_else(|| missing(name));
         if present(header::VERSION)? != VERSION {
-            return Err(AuthError::Malformed(header::VERSION, "1"));
+            return Err(malformed(header::VERSION, "1"));
         }
         Ok(Proof {
             sender: account(header::HOTKEY, present(header::HOTKEY)?)?,
@@ -270,34 +281,37 @@ impl Proof {
             scheme: match header(header::CRYPTO) {
                 Some(ED25519) => ED25519,
                 Some(SR25519) | None => SR25519,
-                Some(_) => return Err(AuthError::Malformed(header::CRYPTO, "ed25519 or sr25519")),
+                Some(_) => return Err(malformed(header::CRYPTO, "ed25519 or sr25519")),
             },
             receiver: header(header::RECEIVER).map(|text| account(header::RECEIVER, text)).transpose()?,
         })
     }
 
-    fn check_signature(&self, request: &Request<'_>) -> Result<(), AuthError> {
+    fn check_signature(&self, request: &Request<'_>) -> Result<(), ErrorReply> {
         let payload = request.payload(self.scheme, self.sender, self.receiver, self.nonce);
         let verify = if self.scheme == ED25519 { AccountId::verify_raw } else { AccountId::verify_sr25519 };
-        verify(&self.sender, payload.as_bytes(), &self.signature).then_some(()).ok_or(AuthError::Signature)
+        let message = "the signature does not match; sign exactly the method, target and body that are sent";
+        verify(&self.sender, payload.as_bytes(), &self.signature)
+            .then_some(())
+            .ok_or_else(|| unauthorized("bad_signature", message))
     }
 }
 
-fn account(name: &'static str, text: &str) -> Result<AccountId, AuthError> {
-    text.parse().map_err(|_| AuthError::Malformed(name, "an SS58 address with prefix 42"))
+fn account(name: &'static str, text: &str) -> Result<AccountId, ErrorReply> {
+    text.parse().map_err(|_| malformed(name, "an SS58 address with prefix 42"))
 }
 
 /// Parses a nonce, which must have the form that is signed: digits without leading zeros.
-fn nonce(text: &str) -> Result<u64, AuthError> {
-    let form = AuthError::Malformed(header::NONCE, "nanoseconds since the Unix epoch in decimal digits");
-    text.parse().ok().filter(|nonce: &u64| nonce.to_string() == text).ok_or(form)
+fn nonce(text: &str) -> Result<u64, ErrorReply> {
+    let form = || malformed(header::NONCE, "nanoseconds since the Unix epoch in decimal digits");
+    text.parse().ok().filter(|nonce: &u64| nonce.to_string() == text).ok_or_else(form)
 }
 
-fn signature(text: &str) -> Result<Signature, AuthError> {
-    let form = AuthError::Malformed(header::SIGNATURE, "0x and 128 hex digits");
+fn signature(text: &str) -> Result<Signature, ErrorReply> {
+    let form = || malformed(header::SIGNATURE, "0x and 128 hex digits");
     let mut bytes = [0; 64];
-    let digits = text.strip_prefix("0x").ok_or(form.clone())?;
-    hex::decode_to_slice(digits, &mut bytes).map_err(|_| form)?;
+    let digits = text.strip_prefix("0x").ok_or_else(form)?;
+    hex::decode_to_slice(digits, &mut bytes).map_err(|_| form())?;
     Ok(Signature(bytes))
 }
 
@@ -327,18 +341,21 @@ struct ReplayMemory {
 
 impl ReplayMemory {
     /// Remembers a request. Forgets the requests older than `oldest`, because the check of the age refuses them anyway.
-    fn remember(&mut self, nonce: u64, sender: AccountId, oldest: u64) -> Result<(), AuthError> {
+    fn remember(&mut self, nonce: u64, sender: AccountId, oldest: u64) -> Result<(), ErrorReply> {
         self.forget(oldest);
         let now = oldest.saturating_add(MAX_AGE_NS);
         if self.known_from > now.saturating_add(MAX_REFUSAL_NS) {
             self.known_from = now;
         }
         if nonce < self.known_from || self.seen.contains(&(nonce, sender)) {
-            return Err(AuthError::Replayed);
+            let message =
+                "this request was received before, or may have been; sign each retry with a fresh nonce";
+            return Err(unauthorized("replayed_request", message));
         }
         let of_sender = self.counts.get(&sender).copied().unwrap_or(0);
         if self.seen.len() >= MAX_REMEMBERED || of_sender >= MAX_PER_SENDER {
-            return Err(AuthError::Overloaded);
+            let message = "too many requests in the last seconds; try again shortly";
+            return Err(ErrorReply::new(StatusCode::SERVICE_UNAVAILABLE, "overloaded", message));
         }
         self.seen.insert((nonce, sender));
         self.counts.insert(sender, of_sender + 1);

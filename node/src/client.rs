@@ -18,9 +18,9 @@ pub use light::{LightClient, VerifiedValue};
 pub use signer::{Signer, Submitted, VALIDITY_BLOCKS};
 
 use crate::{
+    Error,
     api_error::{ApiError, Paid, connect_error},
     config::NodeFile,
-    error::ConfigError,
     links,
     proto::{
         self, GetBlockRequest, GetTransactionRequest, Production, chain_client::ChainClient,
@@ -460,7 +460,7 @@ impl Access {
 impl NodeFile {
     /// The address of the API and the credentials for it, for programs that can read the node's directory. The
     /// certificate must be valid for that address.
-    pub fn api_access(&self, dir: &Path) -> Result<(String, Access), ConfigError> {
+    pub fn api_access(&self, dir: &Path) -> Result<(String, Access), Error> {
         let scheme = if self.rpc.tls.is_some() { "https" } else { "http" };
         let ca = self.rpc.tls.as_ref().map(|tls| dir.join(&tls.certificate));
         let access = Access { token: self.token(dir)?, ca, insecure: self.rpc.insecure };

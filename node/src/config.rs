@@ -36,11 +36,11 @@
 
 mod credentials;
 
-pub use crate::error::ConfigError;
 pub(crate) use credentials::{ApiCredentials, take_never_signed};
 pub use credentials::{NEVER_SIGNED, create_never_signed, load_key, load_signing_key, save_key};
 
 use crate::{
+    Error,
     store::{DEFAULT_FREE_MIB, DEFAULT_HISTORY, History},
     telemetry::DEFAULT_LOG,
 };
@@ -246,7 +246,7 @@ pub struct Config {
 
 impl Config {
     /// Reads `dir/node.toml` and the files that it names.
-    pub fn load(dir: &Path) -> Result<Config, ConfigError> {
+    pub fn load(dir: &Path) -> Result<Config, Error> {
         let settings = NodeFile::load(&dir.join(FILE_NAME))?;
         let genesis = load_genesis(&dir.join(&settings.genesis))?;
         let key = load_key(&dir.join(&settings.key))?;
@@ -267,15 +267,16 @@ impl Config {
 
 impl NodeFile {
     /// Reads a settings file.
-    pub fn load(file: &Path) -> Result<NodeFile, ConfigError> {
+    pub fn load(file: &Path) -> Result<NodeFile, Error> {
         let text = read(file, "write one; `taonet node --help` shows an example")?;
-        toml::from_str(&text).map_err(|error| ConfigError {
+        toml::from_str(&text).map_err(|error| {
             // Lines count from 1.
-            line: error
+            let line = error
                 .span()
-                .map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1),
-            ..ConfigError::new(
+                .map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1);
+            Error::config_at(
                 file,
+                line,
                 error.message(),
                 "correct the line; `taonet node --help` lists all fields",
             )
@@ -290,30 +291,30 @@ impl NodeFile {
 }
 
 /// Reads a genesis file.
-pub fn load_genesis(file: &Path) -> Result<Genesis, ConfigError> {
+pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
     let remedy = "copy the network's genesis file there, or correct its path in node.toml";
     // This does not use `files::read`, because the genesis of a fork can exceed that function's limit on the length.
     let text = fs::read_to_string(file).map_err(|error| unreadable(file, error, remedy))?;
     Genesis::from_toml(&text).map_err(|error| match error {
         taonet_chain::Error::Genesis { line, field, sentence, remedy } => {
             let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };
-            ConfigError { line, ..ConfigError::new(file, sentence, remedy) }
+            Error::config_at(file, line, sentence, remedy)
         }
-        _ => ConfigError::new(file, error, remedy),
+        _ => Error::config(file, error, remedy),
     })
 }
 
-fn read(file: &Path, if_missing: &str) -> Result<String, ConfigError> {
+fn read(file: &Path, if_missing: &str) -> Result<String, Error> {
     crate::files::read(file).map_err(|error| unreadable(file, error, if_missing))
 }
 
-fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> ConfigError {
+fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {
     match error.kind() {
-        io::ErrorKind::NotFound => ConfigError::new(file, "there is no such file", if_missing),
+        io::ErrorKind::NotFound => Error::config(file, "there is no such file", if_missing),
         io::ErrorKind::InvalidData => {
-            ConfigError::new(file, error, "name a plain text file that is not encrypted")
+            Error::config(file, error, "name a plain text file that is not encrypted")
         }
-        _ => ConfigError::new(file, error, "make it readable for this user"),
+        _ => Error::config(file, error, "make it readable for this user"),
     }
 }
 
@@ -351,9 +352,8 @@ mod tests {
     fn a_typing_error_is_named_with_file_line_and_remedy() {
         let (_dir, file) = written("name = \"n0\"\n\n[rpc]\nadress = \"127.0.0.1:1\"\n");
         let error = NodeFile::load(&file).expect_err("unknown field");
-        assert_eq!(error.line, Some(4));
         assert!(error.to_string().contains("node.toml, line 4: unknown field `adress`"), "{error}");
-        assert!(!error.remedy.is_empty());
+        assert!(!error.remedy().is_empty());
     }
 
     #[test]
@@ -365,10 +365,10 @@ mod tests {
             Config { dir: dir.path().into(), settings, genesis, key: Keypair::from_seed([7; 32]) }
         };
         let starts = |rpc: &str| load(rpc).api_credentials().map(drop);
-        assert_eq!(starts("substrate = \"127.0.0.1:9944\"\n"), Ok(()));
-        assert_eq!(starts("substrate = \"0.0.0.0:9944\"\ninsecure = true\n"), Ok(()));
+        starts("substrate = \"127.0.0.1:9944\"\n").expect("allowed");
+        starts("substrate = \"0.0.0.0:9944\"\ninsecure = true\n").expect("allowed");
         let refused = starts("substrate = \"0.0.0.0:9944\"\n").expect_err("open to everybody");
-        assert!(refused.sentence.starts_with("the Substrate endpoint would be unencrypted"), "{refused}");
+        assert!(refused.to_string().contains(": the Substrate endpoint would be unencrypted"), "{refused}");
     }
 
     #[test]
@@ -385,7 +385,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a folder");
         let error = Config::load(dir.path()).expect_err("nothing there");
         assert!(error.to_string().ends_with("node.toml: there is no such file"), "{error}");
-        assert!(error.remedy.contains("taonet node --help"));
+        assert!(error.remedy().contains("taonet node --help"));
     }
 
     #[test]
@@ -407,7 +407,7 @@ mod tests {
         save_key(&file, &Keypair::from_seed([7; 32])).expect("written");
         fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).expect("allowed");
         let error = load_key(&file).expect_err("readable by the group");
-        assert!(error.remedy.starts_with("run `chmod 600"), "{}", error.remedy);
+        assert!(error.remedy().starts_with("run `chmod 600"), "{}", error.remedy());
     }
 
     #[test]
@@ -436,7 +436,10 @@ mod tests {
                     fs::write(&file, settings.to_toml()).expect("written");
                     assert_eq!(NodeFile::load(&file).ok(), Some(settings), "{text}");
                 }
-                Err(error) => assert!(!error.sentence.is_empty() && !error.remedy.is_empty(), "{text}"),
+                Err(error) => assert!(
+                    matches!(error, Error::Config { sentence, remedy, .. } if !sentence.is_empty() && !remedy.is_empty()),
+                    "{text}"
+                ),
             }
         });
     }

@@ -20,7 +20,7 @@ mod mining;
 pub(crate) use mining::ControlStatus;
 
 use crate::{
-    error::{Error, StoreError},
+    error::Error,
     proto::{self, mine_request::Until},
     store::RocksStore,
     telemetry::{Metrics, Progress},
@@ -117,7 +117,7 @@ pub(crate) fn spawn(parts: Parts) -> Result<oneshot::Receiver<Result<(), Error>>
     let (ending, ended) = oneshot::channel();
     let body = move || {
         let run = AssertUnwindSafe(|| runtime.block_on(run(parts)));
-        let result = panic::catch_unwind(run).unwrap_or_else(|reason| Err(panic_error(&*reason)));
+        let result = panic::catch_unwind(run).unwrap_or_else(|reason| Err(panic_error(reason)));
         if let Err(error) = &result {
             tracing::error!("{error}; what to try: {}", error.remedy());
         }
@@ -130,10 +130,11 @@ pub(crate) fn spawn(parts: Parts) -> Result<oneshot::Receiver<Result<(), Error>>
 }
 
 /// Converts the payload of a panic, which is a store error or a message, into an error.
-fn panic_error(reason: &(dyn Any + Send)) -> Error {
-    if let Some(error) = reason.downcast_ref::<StoreError>() {
-        return Error::Store(error.clone());
-    }
+fn panic_error(reason: Box<dyn Any + Send>) -> Error {
+    let reason = match reason.downcast::<Error>() {
+        Ok(error) => return *error,
+        Err(reason) => reason,
+    };
     let text = reason.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| reason.downcast_ref::<&str>().copied());
     Error::Internal(text.unwrap_or("a panic without a message").to_owned())
@@ -146,7 +147,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
     let mut clock = Clock::new();
     let dir = store.dir().to_owned();
     let replica = Replica::open(parts.replica, store, clock.now(), &mut out)
-        .map_err(|error| StoreError::Corrupt { dir, detail: error.to_string() })?;
+        .map_err(|error| Error::Corrupt { dir, detail: error.to_string() })?;
     let mut driver = Driver {
         replica,
         clock,
@@ -485,9 +486,8 @@ mod tests {
 
     #[test]
     fn the_error_of_a_failed_store_survives_unwinding() {
-        let error = StoreError::Io { dir: "db".into(), detail: "gone".into() };
-        let thrown = error.clone();
-        let caught = panic::catch_unwind(|| -> () { crate::store::fatal(thrown) }).expect_err("unwinds");
-        assert!(matches!(panic_error(&*caught), Error::Store(found) if found == error));
+        let error = || Error::storage("db".as_ref(), "gone");
+        let caught = panic::catch_unwind(|| -> () { crate::store::fatal(error()) }).expect_err("unwinds");
+        assert_eq!(panic_error(caught).to_string(), error().to_string());
     }
 }

@@ -52,12 +52,33 @@ pub fn wrap(start: &str, indent: usize, text: &str) -> String {
 #[derive(Debug, thiserror::Error)]
 #[allow(missing_docs)]
 pub enum Error {
-    /// The files in the node's directory are missing or wrong.
-    #[error(transparent)]
-    Config(#[from] ConfigError),
-    /// The database failed.
-    #[error(transparent)]
-    Store(#[from] StoreError),
+    /// A file in the directory of a node is missing or wrong. Lines count from 1.
+    #[error("{}{}: {sentence}", file.display(), line.map(|line| format!(", line {line}")).unwrap_or_default())]
+    Config { file: PathBuf, line: Option<usize>, sentence: String, remedy: String },
+    /// The directory holds the blocks of another network.
+    #[error(
+        "{} belongs to another network: its genesis is {}, this node's is {}",
+        dir.display(), found.short(), expected.short()
+    )]
+    OtherNetwork { dir: PathBuf, found: Hash, expected: Hash },
+    /// Another version of the program wrote the directory, with another layout.
+    #[error("{} has database format {found}; this program writes format {expected}", dir.display())]
+    OtherFormat { dir: PathBuf, found: u32, expected: u32 },
+    /// Another process has opened the database.
+    #[error("another node is running from {}", dir.display())]
+    InUse { dir: PathBuf },
+    /// The files of the database are damaged, or this program did not write them.
+    #[error("the database in {} is corrupt: {detail}", dir.display())]
+    Corrupt { dir: PathBuf, detail: String },
+    /// The disk is too full for the next block.
+    #[error(
+        "only {free_mib} MiB are free on the disk of {}; the node keeps {needed_mib} MiB free for blocks",
+        dir.display()
+    )]
+    NoSpace { dir: PathBuf, free_mib: u64, needed_mib: u64 },
+    /// The operating system refused an operation of the database.
+    #[error("cannot use the database in {}: {detail}", dir.display())]
+    Storage { dir: PathBuf, detail: String },
     /// The address of a node, the token or the certificates are unusable.
     #[error("{0}")]
     Access(ApiError),
@@ -82,12 +103,46 @@ pub enum Error {
 }
 
 impl Error {
+    pub(crate) fn config(file: &Path, sentence: impl ToString, remedy: impl Into<String>) -> Error {
+        Error::config_at(file, None, sentence, remedy)
+    }
+
+    pub(crate) fn config_at(
+        file: &Path,
+        line: Option<usize>,
+        sentence: impl ToString,
+        remedy: impl Into<String>,
+    ) -> Error {
+        Error::Config { file: file.into(), line, sentence: sentence.to_string(), remedy: remedy.into() }
+    }
+
+    pub(crate) fn storage(dir: &Path, error: impl ToString) -> Error {
+        Error::Storage { dir: dir.into(), detail: error.to_string() }
+    }
+
     /// What to try.
     pub fn remedy(&self) -> String {
         let remedy = match self {
-            Error::Config(error) => return error.remedy.clone(),
-            Error::Store(error) => return error.remedy(),
-            Error::Access(error) => return error.remedy.clone(),
+            Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
+            Error::OtherNetwork { .. } => {
+                "start the node with the genesis that made this directory, or give it an empty directory"
+            }
+            Error::OtherFormat { .. } => {
+                "use the program version that wrote it, or move the directory away and sync again"
+            }
+            Error::InUse { .. } => "stop that node, or start this one from another directory",
+            Error::Corrupt { dir, .. } => {
+                return format!(
+                    "move {} away and start the node again: it syncs the blocks from its peers",
+                    dir.display()
+                );
+            }
+            Error::NoSpace { .. } => {
+                "free some disk space and start the node again: it continues after its last block"
+            }
+            Error::Storage { .. } => {
+                "check that the directory exists, is writable and is on a healthy disk, then start again"
+            }
             Error::Listen { .. } => {
                 "stop the process that uses the address, or choose another one ([rpc] address in node.toml, --listen \
                  or --scores); port 0 takes a free port"
@@ -116,110 +171,43 @@ impl Error {
     /// The exit code of a process that ends with this error.
     pub fn exit_code(&self) -> u8 {
         match self {
-            Error::Config(_) | Error::Access(_) => EXIT_CONFIG,
-            Error::Store(error) => error.exit_code(),
-            Error::Listen { .. } | Error::Peers(taonet_p2p::Error::PortTaken { .. }) => EXIT_IN_USE,
-            Error::Peers(_) => EXIT_CONFIG,
+            Error::Listen { .. }
+            | Error::InUse { .. }
+            | Error::Peers(taonet_p2p::Error::PortTaken { .. }) => EXIT_IN_USE,
+            Error::Config { .. } | Error::OtherNetwork { .. } | Error::Access(_) | Error::Peers(_) => {
+                EXIT_CONFIG
+            }
             Error::System { .. } => EXIT_FAILED,
-            Error::Invariant { .. } | Error::Halted { .. } | Error::Internal(_) => EXIT_STORAGE,
+            Error::OtherFormat { .. }
+            | Error::Corrupt { .. }
+            | Error::NoSpace { .. }
+            | Error::Storage { .. }
+            | Error::Invariant { .. }
+            | Error::Halted { .. }
+            | Error::Internal(_) => EXIT_STORAGE,
         }
     }
 }
 
-/// A file in the directory of a node is missing or wrong.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}{}: {sentence}", file.display(), line.map(|line| format!(", line {line}")).unwrap_or_default())]
-pub struct ConfigError {
-    /// The file.
-    pub file: PathBuf,
-    /// The line, from 1, if the error has one.
-    pub line: Option<usize>,
-    /// What is wrong.
-    pub sentence: String,
-    /// What to try.
-    pub remedy: String,
-}
-
-impl ConfigError {
-    pub(crate) fn new(file: &Path, sentence: impl ToString, remedy: impl Into<String>) -> ConfigError {
-        ConfigError { file: file.into(), line: None, sentence: sentence.to_string(), remedy: remedy.into() }
-    }
-}
-
-/// Why a database cannot be opened or used any more.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[allow(missing_docs)]
-pub enum StoreError {
-    /// The directory holds the blocks of another network.
-    #[error(
-        "{} belongs to another network: its genesis is {}, this node's is {}",
-        dir.display(), found.short(), expected.short()
-    )]
-    OtherNetwork { dir: PathBuf, found: Hash, expected: Hash },
-    /// Another version of the program wrote the directory, with another layout.
-    #[error("{} has database format {found}; this program writes format {expected}", dir.display())]
-    OtherFormat { dir: PathBuf, found: u32, expected: u32 },
-    /// Another process has opened the database.
-    #[error("another node is running from {}", dir.display())]
-    InUse { dir: PathBuf },
-    /// The files are damaged, or this program did not write them.
-    #[error("the database in {} is corrupt: {detail}", dir.display())]
-    Corrupt { dir: PathBuf, detail: String },
-    /// The disk is too full for the next block.
-    #[error(
-        "only {free_mib} MiB are free on the disk of {}; the node keeps {needed_mib} MiB free for blocks",
-        dir.display()
-    )]
-    NoSpace { dir: PathBuf, free_mib: u64, needed_mib: u64 },
-    /// The operating system refused an operation.
-    #[error("cannot use the database in {}: {detail}", dir.display())]
-    Io { dir: PathBuf, detail: String },
-}
-
-impl StoreError {
-    pub(crate) fn io(dir: &Path, error: impl ToString) -> StoreError {
-        StoreError::Io { dir: dir.into(), detail: error.to_string() }
-    }
-
-    /// What to try.
-    pub fn remedy(&self) -> String {
-        let remedy = match self {
-            StoreError::OtherNetwork { .. } => {
-                "start the node with the genesis that made this directory, or give it an empty directory"
-            }
-            StoreError::OtherFormat { .. } => {
-                "use the program version that wrote it, or move the directory away and sync again"
-            }
-            StoreError::InUse { .. } => "stop that node, or start this one from another directory",
-            StoreError::Corrupt { dir, .. } => {
-                return format!(
-                    "move {} away and start the node again: it syncs the blocks from its peers",
-                    dir.display()
-                );
-            }
-            StoreError::NoSpace { .. } => {
-                "free some disk space and start the node again: it continues after its last block"
-            }
-            StoreError::Io { .. } => {
-                "check that the directory exists, is writable and is on a healthy disk, then start again"
-            }
+impl From<Error> for ApiError {
+    fn from(error: Error) -> ApiError {
+        let name = match error {
+            Error::Access(error) => return error,
+            Error::Config { .. } => return ApiError::invalid(&error, &error.remedy()),
+            Error::OtherNetwork { .. }
+            | Error::OtherFormat { .. }
+            | Error::InUse { .. }
+            | Error::Corrupt { .. }
+            | Error::NoSpace { .. }
+            | Error::Storage { .. } => "Storage",
+            Error::Listen { .. }
+            | Error::Peers(_)
+            | Error::System { .. }
+            | Error::Invariant { .. }
+            | Error::Halted { .. }
+            | Error::Internal(_) => "Internal",
         };
-        remedy.into()
-    }
-
-    /// The exit code of a process that ends with this error.
-    pub fn exit_code(&self) -> u8 {
-        match self {
-            StoreError::OtherNetwork { .. } => EXIT_CONFIG,
-            StoreError::InUse { .. } => EXIT_IN_USE,
-            _ => EXIT_STORAGE,
-        }
-    }
-}
-
-impl From<StoreError> for ApiError {
-    fn from(error: StoreError) -> ApiError {
-        ApiError::new(Code::Internal, "Storage", &error, &error.remedy())
+        ApiError::new(Code::Internal, name, &error, &error.remedy())
     }
 }
 

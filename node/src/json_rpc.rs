@@ -1,6 +1,6 @@
 //! The messages of JSON-RPC: requests with their parameters, responses, errors and notifications.
 
-use crate::{api_error::ApiError, error::StoreError};
+use crate::{Error, api_error::ApiError};
 use serde_json::{Value, json};
 use taonet_chain::Hash;
 use tokio_tungstenite::tungstenite::Bytes;
@@ -66,8 +66,8 @@ impl From<ApiError> for RpcError {
     }
 }
 
-impl From<StoreError> for RpcError {
-    fn from(error: StoreError) -> RpcError {
+impl From<Error> for RpcError {
+    fn from(error: Error) -> RpcError {
         ApiError::from(error).into()
     }
 }

@@ -17,8 +17,8 @@
 //! 2. Only development networks have link faults. On any other network, a node refuses to start if the file exists.
 
 use crate::{
+    Error,
     api_error::{ApiError, quoted},
-    error::ConfigError,
     files, proto,
 };
 use serde::{Deserialize, Serialize};
@@ -63,19 +63,19 @@ enum StatusText {
 }
 
 /// Reads the link faults from a node's directory. Without the file there are none.
-pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, ConfigError> {
+pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
     let file = dir.join(LINKS_FILE);
     let text = match files::read(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(NodeFaults::default()),
-        text => text.map_err(|error| ConfigError::new(&file, error, "make it readable for this user"))?,
+        text => text.map_err(|error| Error::config(&file, error, "make it readable for this user"))?,
     };
     if !genesis.is_dev() {
         let sentence = "link faults exist on development networks only";
         let remedy = "remove the file, or mark the network dev in its genesis";
-        return Err(ConfigError::new(&file, sentence, remedy));
+        return Err(Error::config(&file, sentence, remedy));
     }
     let invalid = |error: &dyn ToString| {
-        ConfigError::new(
+        Error::config(
             &file,
             error.to_string(),
             "correct the file, or remove it: then there are no link faults",
@@ -200,7 +200,7 @@ mod tests {
         for text in table {
             fs::write(dir.path().join(LINKS_FILE), &text).unwrap();
             let error = load(dir.path(), &dev()).expect_err(&text);
-            assert!(error.to_string().contains(LINKS_FILE) && !error.remedy.is_empty(), "{error}");
+            assert!(error.to_string().contains(LINKS_FILE) && !error.remedy().is_empty(), "{error}");
         }
     }
 

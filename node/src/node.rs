@@ -6,7 +6,7 @@ use crate::{
     config::{ApiCredentials, Config, FILE_NAME, NEVER_SIGNED, TrustedBlock, take_never_signed},
     connections::listen,
     driver::{self, MAX_WAITING_REQUESTS},
-    error::{ConfigError, Error},
+    error::Error,
     ethereum, links,
     rpc::{self, Context, Guard, History, StateReader},
     store::{Checkpoints, Reader, Revert, RocksStore},
@@ -115,7 +115,7 @@ async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, 
     let reader = store.reader();
     let is_new = take_never_signed(&config.dir).map_err(|error| {
         let remedy = "make the node's directory writable for this user";
-        ConfigError::new(&config.dir.join(NEVER_SIGNED), error, remedy)
+        Error::config(&config.dir.join(NEVER_SIGNED), error, remedy)
     })?;
     let replica = ReplicaConfig {
         network,
@@ -193,7 +193,7 @@ async fn join_peers(
         let addresses: Result<Vec<Address>, taonet_p2p::Error> =
             texts.iter().map(|text| text.parse()).collect();
         addresses.map_err(|error| {
-            ConfigError::new(&config.dir.join(FILE_NAME), error, "correct the address under [p2p]")
+            Error::config(&config.dir.join(FILE_NAME), error, "correct the address under [p2p]")
         })
     };
     let settings = taonet_p2p::Config {

@@ -12,7 +12,7 @@
 //!    not limit their total size.
 //! 4. Outgoing connections are not limited here: they lead to configured peers.
 
-use crate::{config::*, transport::origin};
+use crate::{Error, config::*, transport::origin};
 use libp2p::{
     Multiaddr, PeerId,
     core::{ConnectedPoint, Endpoint, transport::PortUse},
@@ -40,19 +40,6 @@ pub(crate) struct Admission {
     incoming: HashMap<ConnectionId, (PeerId, Option<IpAddr>)>,
     /// Connections to be closed.
     displaced: VecDeque<(PeerId, ConnectionId)>,
-}
-
-/// Why a connection is refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-enum Full {
-    #[error("too many connections of this peer")]
-    Peer,
-    #[error("too many connections")]
-    Connections,
-    #[error("too many connections from this address")]
-    Address,
-    #[error("this process uses too much memory")]
-    Memory,
 }
 
 impl Admission {
@@ -86,12 +73,12 @@ impl Admission {
     }
 
     /// Accepts or refuses a connection. Another connection may be closed to make room for it.
-    fn admit(&mut self, peer: &PeerId, address: Option<IpAddr>) -> Result<(), Full> {
+    fn admit(&mut self, peer: &PeerId, address: Option<IpAddr>) -> Result<(), Error> {
         let full = self.check(peer, address);
-        if full != Err(Full::Connections) {
+        if full != Err(Error::TooManyConnections) {
             return full;
         }
-        let (newest, peer) = self.replaceable(address).ok_or(Full::Connections)?;
+        let (newest, peer) = self.replaceable(address).ok_or(Error::TooManyConnections)?;
         self.incoming.remove(&newest);
         self.displaced.push_back((peer, newest));
         Ok(())
@@ -111,11 +98,11 @@ impl Admission {
             .max_by_key(|(connection, _)| *connection)
     }
 
-    fn check(&self, peer: &PeerId, address: Option<IpAddr>) -> Result<(), Full> {
+    fn check(&self, peer: &PeerId, address: Option<IpAddr>) -> Result<(), Error> {
         let all = || self.incoming.values();
         let others = || all().filter(|(peer, _)| !self.authorities.contains(peer));
         if all().filter(|(other, _)| other == peer).count() >= CONNECTIONS_PER_PEER {
-            return Err(Full::Peer);
+            return Err(Error::TooManyOfPeer);
         }
         if self.authorities.contains(peer) {
             return Ok(());
@@ -123,11 +110,11 @@ impl Admission {
         let is_remote = address.is_none_or(|address| !address.is_loopback());
         let of_address = others().filter(|(_, other)| *other == address).count();
         if is_remote && of_address >= self.max_connections.div_ceil(PART_PER_ADDRESS) {
-            Err(Full::Address)
+            Err(Error::TooManyOfAddress)
         } else if uses_more_than(self.memory_bytes) {
-            Err(Full::Memory)
+            Err(Error::TooMuchMemory)
         } else if others().count() >= self.max_connections {
-            Err(Full::Connections)
+            Err(Error::TooManyConnections)
         } else {
             Ok(())
         }
@@ -204,7 +191,7 @@ mod tests {
     }
 
     /// Adds connections of new peers. Returns the first refused one and the reason.
-    fn connect(admission: &mut Admission, count: usize, address: Option<IpAddr>) -> Option<(usize, Full)> {
+    fn connect(admission: &mut Admission, count: usize, address: Option<IpAddr>) -> Option<(usize, Error)> {
         (0..count).find_map(|at| {
             let peer = PeerId::random();
             let refused = admission.check(&peer, address).err();
@@ -216,10 +203,10 @@ mod tests {
     #[test]
     fn connections_per_address_are_limited() {
         let mut admission = admission(8);
-        assert_eq!(connect(&mut admission, 9, ip(1)), Some((8 / PART_PER_ADDRESS, Full::Address)));
+        assert_eq!(connect(&mut admission, 9, ip(1)), Some((8 / PART_PER_ADDRESS, Error::TooManyOfAddress)));
         assert_eq!(connect(&mut admission, 1, ip(2)), None);
         let loopback = Some(IpAddr::from([127, 0, 0, 1]));
-        assert_eq!(connect(&mut self::admission(8), 9, loopback), Some((8, Full::Connections)));
+        assert_eq!(connect(&mut self::admission(8), 9, loopback), Some((8, Error::TooManyConnections)));
     }
 
     #[test]
@@ -239,7 +226,11 @@ mod tests {
         let newest = |at| Some(ConnectionId::new_unchecked(at));
         assert_eq!(connect(&mut admission, 4, 3), (Ok(()), newest(3)));
         assert_eq!(connect(&mut admission, 5, 4), (Ok(()), newest(1)));
-        assert_eq!(connect(&mut admission, 6, 5), (Err(Full::Connections), None), "now all have the same");
+        assert_eq!(
+            connect(&mut admission, 6, 5),
+            (Err(Error::TooManyConnections), None),
+            "now all have the same"
+        );
     }
 
     #[test]
@@ -247,7 +238,7 @@ mod tests {
         let (mut admission, authority) = (admission(8), PeerId::random());
         admission.memory_bytes = 0;
         admission.authorities = [authority].into();
-        assert_eq!(admission.check(&PeerId::random(), ip(1)), Err(Full::Memory));
+        assert_eq!(admission.check(&PeerId::random(), ip(1)), Err(Error::TooMuchMemory));
         assert_eq!(admission.check(&authority, ip(1)), Ok(()));
     }
 
@@ -269,14 +260,14 @@ mod tests {
     fn authorities_get_in_when_all_places_are_taken() {
         let (mut admission, authority) = (admission(2), PeerId::random());
         admission.authorities = [authority].into();
-        assert_eq!(connect(&mut admission, 2, ip(1)), Some((1, Full::Address)));
-        assert_eq!(admission.check(&PeerId::random(), ip(2)), Err(Full::Connections));
+        assert_eq!(connect(&mut admission, 2, ip(1)), Some((1, Error::TooManyOfAddress)));
+        assert_eq!(admission.check(&PeerId::random(), ip(2)), Err(Error::TooManyConnections));
         assert_eq!(admission.check(&authority, ip(1)), Ok(()));
         for at in 0..CONNECTIONS_PER_PEER {
             admission.incoming.insert(ConnectionId::new_unchecked(100 + at), (authority, ip(3)));
         }
-        assert_eq!(admission.check(&authority, ip(1)), Err(Full::Peer));
+        assert_eq!(admission.check(&authority, ip(1)), Err(Error::TooManyOfPeer));
         admission.authorities = HashSet::new();
-        assert_eq!(admission.check(&authority, ip(4)), Err(Full::Peer));
+        assert_eq!(admission.check(&authority, ip(4)), Err(Error::TooManyOfPeer));
     }
 }

@@ -7,7 +7,7 @@
 //!    before the content is read, and memory grows with the received bytes, not with the claimed length.
 //! 3. Bytes that cannot be decoded are errors of kind `InvalidData`: the sender is at fault, not the connection. libp2p
 //!    reports a malformed response, but not a malformed request. So for a malformed request the codec reports success,
-//!    and passes on [`Malformed`] in place of the request.
+//!    and passes on the error in place of the request.
 //! 4. Every protocol and topic name contains the genesis hash and the branch, so that nodes of different networks have
 //!    no protocol in common.
 
@@ -161,10 +161,6 @@ pub(crate) enum Response {
     Missing,
 }
 
-/// A request that cannot be decoded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Malformed;
-
 /// The frames of the direct protocol.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Frames {
@@ -215,7 +211,7 @@ impl Frames {
 
 impl request_response::Codec for Frames {
     type Protocol = StreamProtocol;
-    type Request = Result<Request, Malformed>;
+    type Request = io::Result<Request>;
     type Response = Response;
 
     async fn read_request<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Self::Request>
@@ -223,7 +219,7 @@ impl request_response::Codec for Frames {
         T: AsyncRead + Unpin + Send,
     {
         match self.read(io).await {
-            Err(error) if error.kind() == io::ErrorKind::InvalidData => Ok(Err(Malformed)),
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => Ok(Err(error)),
             result => result.map(Ok),
         }
     }
@@ -241,7 +237,7 @@ impl request_response::Codec for Frames {
         io: &mut T,
         request: Self::Request,
     ) -> io::Result<()> {
-        self.write(io, request.map_err(|Malformed| invalid("malformed requests are not sent"))?).await
+        self.write(io, request?).await
     }
 
     async fn write_response<T>(&mut self, _: &StreamProtocol, io: &mut T, answer: Response) -> io::Result<()>

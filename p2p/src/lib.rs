@@ -52,8 +52,8 @@ pub use network::{Config, Network, spawn};
 pub use queue::{Event, Events, GossipId};
 pub use swarm_loop::Command;
 
-/// Why a network cannot start, or an address is invalid.
-#[derive(Debug, thiserror::Error)]
+/// Why a network cannot start, an address is invalid, or a connection is refused.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs)]
 pub enum Error {
     /// Another process listens on the address.
@@ -74,6 +74,14 @@ pub enum Error {
     /// The libp2p protocols cannot be set up.
     #[error("the network cannot be set up: {0}")]
     Setup(String),
+    #[error("too many connections of this peer")]
+    TooManyOfPeer,
+    #[error("too many connections")]
+    TooManyConnections,
+    #[error("too many connections from this address")]
+    TooManyOfAddress,
+    #[error("this process uses too much memory")]
+    TooMuchMemory,
 }
 
 #[cfg(test)]

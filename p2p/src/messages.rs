@@ -12,7 +12,7 @@
 
 use crate::{
     Event, GossipId,
-    codec::{self, Announcement, Malformed, Payload, Request, Response},
+    codec::{self, Announcement, Payload, Request, Response},
     config::{BODY_CACHE_BYTES, FETCHES, FETCHES_PER_PEER, MISSING_BODY_COST},
     metrics::{DropReason, Violation},
     swarm_loop::{Pending, SwarmLoop},
@@ -183,10 +183,7 @@ impl SwarmLoop {
         self.add_violation(peer, violation);
     }
 
-    pub(crate) fn on_direct_event(
-        &mut self,
-        event: request_response::Event<Result<Request, Malformed>, Response>,
-    ) {
+    pub(crate) fn on_direct_event(&mut self, event: request_response::Event<io::Result<Request>, Response>) {
         use request_response::{Event, Message};
         match event {
             Event::Message {
@@ -197,7 +194,7 @@ impl SwarmLoop {
                 // This fails if the peer disconnected or did not wait.
                 let _ = self.swarm.behaviour_mut().direct.send_response(channel, response);
             }
-            Event::Message { peer, message: Message::Request { request: Err(Malformed), .. }, .. } => {
+            Event::Message { peer, message: Message::Request { request: Err(_), .. }, .. } => {
                 self.add_violation(peer, Violation::BadBytes);
             }
             Event::Message { peer, message: Message::Response { request_id, response }, .. } => {

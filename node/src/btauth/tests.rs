@@ -64,11 +64,20 @@ fn bob() -> AccountId {
 fn verdict(
     nonce: u64,
     spoil: impl FnOnce(&mut BTreeMap<&'static str, String>),
-) -> Result<AccountId, AuthError> {
+) -> Result<AccountId, ErrorReply> {
     let request = Request { method: "post", target: "/forward?x=1", body: b"body" };
     let mut headers = request.sign(&alice(), Some(bob()), nonce).into_iter().collect();
     spoil(&mut headers);
     Verifier::new(bob()).verify(&request, |name| headers.get(name).map(String::as_str), NOW)
+}
+
+/// Replaces an error by its name.
+fn named<T>(result: Result<T, ErrorReply>) -> Result<T, String> {
+    result.map_err(|reply| reply.name)
+}
+
+fn says<T>(result: &Result<T, ErrorReply>, text: &str) -> bool {
+    result.as_ref().is_err_and(|reply| reply.message.contains(text))
 }
 
 #[test]
@@ -81,8 +90,8 @@ fn a_fresh_request_is_accepted() {
 #[test]
 fn headers_must_be_there_and_well_formed() {
     for name in [header::VERSION, header::HOTKEY, header::NONCE, header::SIGNATURE] {
-        let missing = verdict(NOW, |headers| drop(headers.remove(name)));
-        assert_eq!(missing, Err(AuthError::Missing(name)));
+        let refused = verdict(NOW, |headers| drop(headers.remove(name)));
+        assert_eq!(refused, Err(missing(name)));
     }
     let table = [
         (header::VERSION, "2"),
@@ -99,7 +108,9 @@ fn headers_must_be_there_and_well_formed() {
     for (name, value) in table {
         let wrong = verdict(NOW, |headers| drop(headers.insert(name, value.into())));
         assert!(
-            matches!(&wrong, Err(AuthError::Malformed(at, _)) if *at == name),
+            wrong
+                .as_ref()
+                .is_err_and(|reply| reply.name == "malformed_header" && reply.message.contains(name)),
             "{name}: {value}: {wrong:?}"
         );
     }
@@ -108,18 +119,21 @@ fn headers_must_be_there_and_well_formed() {
 #[test]
 fn a_request_for_another_receiver_is_refused() {
     let unbound = verdict(NOW, |headers| drop(headers.remove(header::RECEIVER)));
-    assert_eq!(unbound, Err(AuthError::Unbound));
+    assert_eq!(named(unbound), Err("unbound_request".into()));
     let other = alice().account();
     let misdirected = verdict(NOW, |headers| drop(headers.insert(header::RECEIVER, other.to_string())));
-    assert_eq!(misdirected, Err(AuthError::OtherReceiver(other)));
+    assert!(says(&misdirected, &format!("is for {other},")));
+    assert_eq!(named(misdirected), Err("other_receiver".into()));
 }
 
 #[test]
 fn the_nonce_must_be_recent() {
     let old = verdict(NOW - MAX_AGE_NS - 1, |_| ());
-    assert_eq!(old, Err(AuthError::Stale(10_000)));
+    assert!(says(&old, "is 10000 ms old"));
+    assert_eq!(named(old), Err("stale_nonce".into()));
     let early = verdict(NOW + MAX_AHEAD_NS + 1, |_| ());
-    assert_eq!(early, Err(AuthError::Early(2_000)));
+    assert!(says(&early, "is 2000 ms ahead"));
+    assert_eq!(named(early), Err("early_nonce".into()));
 }
 
 /// The signature of SDK 11.3 with its sr25519 key of `//Alice`.
@@ -135,9 +149,9 @@ fn requests_of_the_official_sdk_are_accepted() {
         headers.remove(header::CRYPTO);
     };
     assert_eq!(verdict(NOW, of_sdk), Ok(sdk));
-    assert_eq!(verdict(NOW + 1, of_sdk), Err(AuthError::Signature));
+    assert_eq!(named(verdict(NOW + 1, of_sdk)), Err("bad_signature".into()));
     let undeclared = verdict(NOW, |headers| drop(headers.remove(header::CRYPTO)));
-    assert_eq!(undeclared, Err(AuthError::Signature), "an absent scheme means sr25519");
+    assert_eq!(named(undeclared), Err("bad_signature".into()), "an absent scheme means sr25519");
 }
 
 #[test]
@@ -149,15 +163,15 @@ fn every_signed_part_matters() {
     let none = BTreeMap::new();
     let table = [
         ("nothing changed", good, &none, Ok(alice().account())),
-        ("method", Request { method: "PUT", ..good }, &none, Err(AuthError::Signature)),
-        ("target", Request { target: "/forward?", ..good }, &none, Err(AuthError::Signature)),
-        ("body", Request { body: b"Body", ..good }, &none, Err(AuthError::Signature)),
-        ("sender", good, &other_sender, Err(AuthError::Signature)),
-        ("nonce", good, &other_nonce, Err(AuthError::Signature)),
+        ("method", Request { method: "PUT", ..good }, &none, Err("bad_signature".into())),
+        ("target", Request { target: "/forward?", ..good }, &none, Err("bad_signature".into())),
+        ("body", Request { body: b"Body", ..good }, &none, Err("bad_signature".into())),
+        ("sender", good, &other_sender, Err("bad_signature".into())),
+        ("nonce", good, &other_nonce, Err("bad_signature".into())),
     ];
     for (what, request, changed, expected) in table {
         let header = |name: &'static str| changed.get(name).or(headers.get(name)).map(String::as_str);
-        assert_eq!(Verifier::new(bob()).verify(&request, header, NOW), expected, "{what}");
+        assert_eq!(named(Verifier::new(bob()).verify(&request, header, NOW)), expected, "{what}");
     }
 }
 
@@ -169,10 +183,10 @@ fn only_authenticated_requests_are_remembered() {
     let mut verifier = Verifier::new(bob());
 
     let forged = Request { body: b"other", ..request };
-    assert_eq!(verifier.verify(&forged, header, NOW), Err(AuthError::Signature));
+    assert_eq!(named(verifier.verify(&forged, header, NOW)), Err("bad_signature".into()));
     assert_eq!(verifier.verify(&request, header, NOW), Ok(alice().account()), "the forgery left no trace");
-    assert_eq!(verifier.verify(&request, header, NOW + 1), Err(AuthError::Replayed));
-    assert_eq!(verifier.verify(&request, header, NOW + MAX_AGE_NS + 1), Err(AuthError::Stale(10_000)));
+    assert_eq!(named(verifier.verify(&request, header, NOW + 1)), Err("replayed_request".into()));
+    assert_eq!(named(verifier.verify(&request, header, NOW + MAX_AGE_NS + 1)), Err("stale_nonce".into()));
 }
 
 #[test]
@@ -183,7 +197,7 @@ fn a_receiver_that_starts_again_refuses_what_it_may_have_accepted() {
         let header = |name: &'static str| headers.get(name).map(String::as_str);
         Verifier::new(bob()).starting_at(NOW).verify(&request, header, NOW + 1)
     };
-    assert_eq!(verdict(NOW - 1), Err(AuthError::Replayed));
+    assert_eq!(named(verdict(NOW - 1)), Err("replayed_request".into()));
     assert_eq!(verdict(NOW), Ok(alice().account()));
 }
 
@@ -196,7 +210,7 @@ fn a_receiver_whose_clock_was_set_back_answers_soon() {
         let header = |name: &'static str| headers.get(name).map(String::as_str);
         verifier.verify(&request, header, nonce + 1)
     };
-    assert_eq!(verdict(NOW), Err(AuthError::Replayed), "it may have been received before");
+    assert_eq!(named(verdict(NOW)), Err("replayed_request".into()), "it may have been received before");
     assert_eq!(verdict(NOW + 1), Ok(alice().account()));
 }
 
@@ -242,12 +256,16 @@ fn fill(memory: &mut ReplayMemory, number: usize, first: u64) {
 fn one_sender_cannot_fill_the_memory() {
     let mut memory = ReplayMemory::default();
     fill(&mut memory, 1, 0);
-    assert_eq!(memory.remember(9_999_999, sender(1), 0), Err(AuthError::Overloaded));
+    assert_eq!(named(memory.remember(9_999_999, sender(1), 0)), Err("overloaded".into()));
     assert_eq!(memory.remember(9_999_999, sender(2), 0), Ok(()));
     let replay = memory.remember(5, sender(1), 0);
-    assert_eq!(replay, Err(AuthError::Replayed), "a replay is still called by its name");
+    assert_eq!(named(replay), Err("replayed_request".into()), "a replay is still called by its name");
     assert_eq!(memory.remember(9_999_999, sender(1), 1), Ok(()), "room comes with age");
-    assert_eq!(memory.remember(1, sender(1), 1), Err(AuthError::Replayed), "the oldest fresh nonce is kept");
+    assert_eq!(
+        named(memory.remember(1, sender(1), 1)),
+        Err("replayed_request".into()),
+        "the oldest fresh nonce is kept"
+    );
     assert_eq!(memory.remember(2, sender(3), 2), Ok(()), "another sender, another request");
 }
 
@@ -256,7 +274,7 @@ fn forgotten_requests_are_refused_after_the_clock_was_set_back() {
     let mut memory = ReplayMemory::default();
     assert_eq!(memory.remember(1_000, sender(1), 900), Ok(()));
     assert_eq!(memory.remember(5_000, sender(1), 4_900), Ok(()));
-    assert_eq!(memory.remember(1_000, sender(1), 900), Err(AuthError::Replayed));
+    assert_eq!(named(memory.remember(1_000, sender(1), 900)), Err("replayed_request".into()));
     assert_eq!(memory.remember(1_001, sender(1), 900), Ok(()), "this one was never received");
 }
 
@@ -266,7 +284,7 @@ fn the_memory_is_bounded_and_forgets_by_age() {
     for number in 0..MAX_REMEMBERED / MAX_PER_SENDER {
         fill(&mut memory, number, 1_000);
     }
-    assert_eq!(memory.remember(1_000, sender(200), 0), Err(AuthError::Overloaded));
+    assert_eq!(named(memory.remember(1_000, sender(200), 0)), Err("overloaded".into()));
     assert_eq!(memory.remember(9_000, sender(200), 9_000), Ok(()));
     assert_eq!((memory.seen.len(), memory.counts.len()), (1, 1));
 }

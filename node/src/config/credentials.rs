@@ -9,7 +9,8 @@
 //! 3. If the power fails after the file is removed and before the log is written, the new node observes first. That is
 //!    safe.
 
-use super::{Config, ConfigError, FILE_NAME, NodeFile, TlsSettings, read};
+use super::{Config, FILE_NAME, NodeFile, TlsSettings, read};
+use crate::Error;
 use std::{
     fs::{self, File},
     io::{self, Write},
@@ -35,30 +36,29 @@ const PROTOCOLS: [&[u8]; 2] = [b"h2", b"http/1.1"];
 pub const NEVER_SIGNED: &str = "never-signed";
 
 /// Reads a secret seed of 64 hex digits from a file that only its owner can read.
-pub fn load_key(file: &Path) -> Result<Keypair, ConfigError> {
+pub fn load_key(file: &Path) -> Result<Keypair, Error> {
     match load_signing_key(file)? {
         SigningKey::Ed25519(key) => Ok(*key),
         SigningKey::Sr25519(_) => {
             let sentence =
                 "this is an sr25519 key of the official SDK, with which taonet signs only transactions";
-            Err(ConfigError::new(file, sentence, "name another key; `taonet wallet create` makes one"))
+            Err(Error::config(file, sentence, "name another key; `taonet wallet create` makes one"))
         }
     }
 }
 
 /// Like [`load_key`], but also reads the key files of the official SDK's wallets, unless they are encrypted.
-pub fn load_signing_key(file: &Path) -> Result<SigningKey, ConfigError> {
+pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
     let text = read_secret(file, "write 64 hex digits of a secret seed there, mode 0600")?;
     if text.starts_with('{') {
         return key_of_wallet(&text).ok_or_else(|| {
             let remedy = "name the file `coldkey` of a wallet, or one in its folder `hotkeys`";
-            ConfigError::new(file, "this file has no `privateKey` that fits its `publicKey`", remedy)
+            Error::config(file, "this file has no `privateKey` that fits its `publicKey`", remedy)
         });
     }
     let mut seed = [0; 32];
-    hex::decode_to_slice(text.trim(), &mut seed).map_err(|_| ConfigError {
-        line: Some(1),
-        ..ConfigError::new(file, "not a secret seed", "write exactly 64 hex digits into it")
+    hex::decode_to_slice(text.trim(), &mut seed).map_err(|_| {
+        Error::config_at(file, Some(1), "not a secret seed", "write exactly 64 hex digits into it")
     })?;
     Ok(Keypair::from_seed(seed).into())
 }
@@ -78,11 +78,11 @@ pub fn save_key(file: &Path, key: &Keypair) -> io::Result<()> {
     file.write_all(format!("{}\n", hex::encode(key.seed())).as_bytes())
 }
 
-fn read_secret(file: &Path, if_missing: &str) -> Result<String, ConfigError> {
+fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {
     let mode = fs::metadata(file).map_or(0, |metadata| metadata.permissions().mode() & 0o777);
     if mode & 0o077 != 0 {
         let sentence = format!("others can read this secret: its mode is {mode:04o}");
-        return Err(ConfigError::new(file, sentence, format!("run `chmod 600 {}`", file.display())));
+        return Err(Error::config(file, sentence, format!("run `chmod 600 {}`", file.display())));
     }
     read(file, if_missing)
 }
@@ -114,7 +114,7 @@ pub(crate) struct ApiCredentials {
 
 impl Config {
     /// Reads the files under `[rpc]`, and refuses an unencrypted address beyond loopback (rule 1 of [`super`]).
-    pub(crate) fn api_credentials(&self) -> Result<ApiCredentials, ConfigError> {
+    pub(crate) fn api_credentials(&self) -> Result<ApiCredentials, Error> {
         let rpc = &self.settings.rpc;
         let api = rpc.tls.is_none().then_some(("API", rpc.address));
         let substrate = rpc.substrate.map(|address| ("Substrate endpoint", address));
@@ -123,7 +123,7 @@ impl Config {
             let sentence = format!("the {name} would be unencrypted on {address}, beyond this computer");
             let remedy = "set a certificate with tls under [rpc] (for the API only), or listen on 127.0.0.1 behind an \
                           SSH tunnel or a TLS proxy, or allow it with insecure = true";
-            return Err(ConfigError::new(&self.dir.join(FILE_NAME), sentence, remedy));
+            return Err(Error::config(&self.dir.join(FILE_NAME), sentence, remedy));
         }
         let tls = rpc.tls.as_ref().map(|tls| acceptor(&self.dir, tls)).transpose()?;
         Ok(ApiCredentials { token: self.settings.token(&self.dir)?, tls })
@@ -131,7 +131,7 @@ impl Config {
 }
 
 impl NodeFile {
-    pub(crate) fn token(&self, dir: &Path) -> Result<Option<String>, ConfigError> {
+    pub(crate) fn token(&self, dir: &Path) -> Result<Option<String>, Error> {
         let Some(file) = &self.rpc.token else { return Ok(None) };
         let file = dir.join(file);
         let token = read_secret(&file, "write a token there, such as 32 random hex digits, mode 0600")?;
@@ -140,26 +140,25 @@ impl NodeFile {
             return Ok(Some(token));
         }
         let sentence = format!("the token is shorter than {SHORTEST_TOKEN} characters");
-        let error = ConfigError::new(&file, sentence, "write a longer one, of random characters");
-        Err(ConfigError { line: Some(1), ..error })
+        Err(Error::config_at(&file, Some(1), sentence, "write a longer one, of random characters"))
     }
 }
 
-fn acceptor(dir: &Path, settings: &TlsSettings) -> Result<TlsAcceptor, ConfigError> {
+fn acceptor(dir: &Path, settings: &TlsSettings) -> Result<TlsAcceptor, Error> {
     let (certificate, key) = (dir.join(&settings.certificate), dir.join(&settings.key));
     let text = read(&certificate, "write the node's certificate there, as PEM")?;
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or_else(|| {
         let remedy = "write PEM there: -----BEGIN CERTIFICATE----- ...";
-        ConfigError::new(&certificate, "no certificate found", remedy)
+        Error::config(&certificate, "no certificate found", remedy)
     })?;
     let text = read_secret(&key, "write the key of the node's certificate there, as PEM, mode 0600")?;
     let secret = PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| {
-        ConfigError::new(&key, "no private key found", "write PEM there: -----BEGIN PRIVATE KEY----- ...")
+        Error::config(&key, "no private key found", "write PEM there: -----BEGIN PRIVATE KEY----- ...")
     })?;
     let config = ServerConfig::builder().with_no_client_auth().with_single_cert(chain, secret);
     let mut config = config.map_err(|error| {
-        ConfigError::new(&key, error, "set a certificate under [rpc] tls and the key that belongs to it")
+        Error::config(&key, error, "set a certificate under [rpc] tls and the key that belongs to it")
     })?;
     config.alpn_protocols = PROTOCOLS.map(<[u8]>::to_vec).to_vec();
     Ok(TlsAcceptor::from(Arc::new(config)))

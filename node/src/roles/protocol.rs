@@ -14,7 +14,10 @@
 //! protocol.
 
 use super::chain::Neuron;
-use crate::connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect};
+use crate::{
+    btauth::ErrorReply,
+    connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect},
+};
 use axum::{
     Json,
     body::{Body, Bytes, to_bytes},
@@ -194,31 +197,6 @@ pub(super) fn encode_header(value: &impl Serialize) -> String {
 
 pub(super) fn read_header<T: DeserializeOwned>(headers: &HeaderMap, name: &str) -> Option<T> {
     serde_json::from_slice(&BASE64_STANDARD.decode(headers.get(name)?).ok()?).ok()
-}
-
-/// Why a miner does not answer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct ErrorReply {
-    /// The HTTP status: 401 if the sender is not authenticated, 403 if it may not ask, other 4xx for a bad question.
-    #[serde(skip)]
-    status: StatusCode,
-    /// A stable name for programs.
-    #[serde(rename = "error")]
-    pub(super) name: String,
-    /// What is wrong, and what to do about it.
-    pub(super) message: String,
-}
-
-impl ErrorReply {
-    pub(super) fn new(status: StatusCode, name: &str, message: impl ToString) -> ErrorReply {
-        ErrorReply { status, name: name.into(), message: message.to_string() }
-    }
-}
-
-impl IntoResponse for ErrorReply {
-    fn into_response(self) -> Response {
-        (self.status, Json(self)).into_response()
-    }
 }
 
 /// A request, and where its response goes.

@@ -16,7 +16,7 @@ use super::{
     open::{lock, open_files, remove, with_suffix},
     reader::View,
 };
-use crate::error::StoreError;
+use crate::Error;
 use borsh::{BorshDeserialize, BorshSerialize};
 use rocksdb::{WriteBatch, checkpoint::Checkpoint};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
@@ -93,31 +93,31 @@ impl Checkpoints {
     }
 
     /// Saves the current database as a checkpoint. It replaces one with the same name.
-    pub(crate) fn make(&self, view: &View<'_>, info: &CheckpointInfo) -> Result<(), StoreError> {
+    pub(crate) fn make(&self, view: &View<'_>, info: &CheckpointInfo) -> Result<(), Error> {
         let dir = self.0.join(&info.name);
         let unfinished = self.0.join(format!(".{}", info.name));
         remove(&unfinished)?;
-        fs::create_dir_all(&unfinished).map_err(|error| StoreError::io(&unfinished, error))?;
+        fs::create_dir_all(&unfinished).map_err(|error| Error::storage(&unfinished, error))?;
         let database = view.database();
         Checkpoint::new(&database.db)
             .and_then(|checkpoint| checkpoint.create_checkpoint(unfinished.join("db")))
             .map_err(|error| classify(&unfinished, &error))?;
         fs::write(unfinished.join("about"), encode(info))
-            .map_err(|error| StoreError::io(&unfinished, error))?;
+            .map_err(|error| Error::storage(&unfinished, error))?;
         // An exchange keeps one complete checkpoint under the name, also if the node crashes.
         let flags = if dir.exists() { RenameFlags::EXCHANGE } else { RenameFlags::empty() };
-        renameat_with(CWD, &unfinished, CWD, &dir, flags).map_err(|error| StoreError::io(&dir, error))?;
+        renameat_with(CWD, &unfinished, CWD, &dir, flags).map_err(|error| Error::storage(&dir, error))?;
         remove(&unfinished)
     }
 
     /// Checks that the database of a checkpoint opens. This is done on a copy, because opening writes.
-    pub(crate) fn check(&self, name: &str) -> Result<(), StoreError> {
+    pub(crate) fn check(&self, name: &str) -> Result<(), Error> {
         let copied = self.0.join(format!(".{name}"));
         remove(&copied)?;
         let dir = self.0.join(name).join("db");
         let opened = copy(&dir, &copied)
             .and_then(|()| File::open(&copied))
-            .map_err(|error| StoreError::io(&dir, error))
+            .map_err(|error| Error::storage(&dir, error))
             // No other process uses the copy, so any file serves as the lock.
             .and_then(|lock| open_files(&copied, false, Arc::new(lock)).map(drop));
         remove(&copied)?;
@@ -125,17 +125,17 @@ impl Checkpoints {
     }
 
     /// Replaces the closed database `db` by that of a checkpoint. Returns the mempool of the checkpoint.
-    pub(crate) fn restore(&self, db: &Path, revert: &Revert) -> Result<Vec<Transaction>, StoreError> {
+    pub(crate) fn restore(&self, db: &Path, revert: &Revert) -> Result<Vec<Transaction>, Error> {
         let lock = Arc::new(lock(db)?);
         let info = self
             .read(&revert.name)
-            .ok_or_else(|| StoreError::io(&self.0.join(&revert.name), "there is no such checkpoint"))?;
+            .ok_or_else(|| Error::storage(&self.0.join(&revert.name), "there is no such checkpoint"))?;
         let fresh = with_suffix(db, ".new");
         remove(&fresh)?;
-        copy(&self.0.join(&revert.name).join("db"), &fresh).map_err(|error| StoreError::io(&fresh, error))?;
+        copy(&self.0.join(&revert.name).join("db"), &fresh).map_err(|error| Error::storage(&fresh, error))?;
         begin_branch(&open_files(&fresh, false, lock)?, revert)?;
         renameat_with(CWD, &fresh, CWD, db, RenameFlags::EXCHANGE)
-            .map_err(|error| StoreError::io(db, error))?;
+            .map_err(|error| Error::storage(db, error))?;
         remove(&fresh)?;
         Ok(info.transactions)
     }
@@ -143,7 +143,7 @@ impl Checkpoints {
 
 /// Puts a database on a new branch and removes the votes from its log (rule 2). The node then starts no height before a
 /// developer's command.
-fn begin_branch(database: &Database, revert: &Revert) -> Result<(), StoreError> {
+fn begin_branch(database: &Database, revert: &Revert) -> Result<(), Error> {
     let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
     let mut batch = WriteBatch::default();
     let column = database.column(Column::Meta)?;

@@ -21,7 +21,7 @@
 //! 2. A value that does not decode is corruption, reported with its column.
 //! 3. The entries of deleted blocks stay in `heights` and `index` until a compaction drops them. Readers ignore them.
 
-use crate::error::StoreError;
+use crate::Error;
 use borsh::{BorshDeserialize, BorshSerialize};
 use rocksdb::{ColumnFamily, DB, ErrorKind, IteratorMode, PrefixRange, ReadOptions, WriteBatch};
 use std::{
@@ -157,12 +157,12 @@ pub(super) struct Database {
 }
 
 impl Database {
-    pub(super) fn column(&self, column: Column) -> Result<&ColumnFamily, StoreError> {
+    pub(super) fn column(&self, column: Column) -> Result<&ColumnFamily, Error> {
         self.db.cf_handle(column.name()).ok_or_else(|| self.corrupt(column, "the column family is missing"))
     }
 
     /// All entries of a column in ascending order of their keys.
-    pub(super) fn entries<T: BorshDeserialize>(&self, column: Column) -> Result<Vec<T>, StoreError> {
+    pub(super) fn entries<T: BorshDeserialize>(&self, column: Column) -> Result<Vec<T>, Error> {
         let iterator = self.db.iterator_cf(self.column(column)?, IteratorMode::Start);
         iterator
             .map(|entry| {
@@ -176,77 +176,68 @@ impl Database {
     pub(super) fn blocks(
         &self,
         heights: Range<u64>,
-    ) -> Result<impl Iterator<Item = Result<CommittedBlock, StoreError>>, StoreError> {
+    ) -> Result<impl Iterator<Item = Result<CommittedBlock, Error>>, Error> {
         let mut options = ReadOptions::default();
         options.set_iterate_range(heights.start.to_be_bytes()..heights.end.to_be_bytes());
         let entries = self.db.iterator_cf_opt(self.column(Column::Blocks)?, options, IteratorMode::Start);
         Ok(entries.map(|entry| self.decode(Column::Blocks, &entry.map_err(|error| self.failed(&error))?.1)))
     }
 
-    pub(super) fn get<T: BorshDeserialize>(
-        &self,
-        column: Column,
-        key: &[u8],
-    ) -> Result<Option<T>, StoreError> {
+    pub(super) fn get<T: BorshDeserialize>(&self, column: Column, key: &[u8]) -> Result<Option<T>, Error> {
         let value = self.db.get_pinned_cf(self.column(column)?, key).map_err(|error| self.failed(&error))?;
         value.map(|bytes| self.decode(column, &bytes)).transpose()
     }
 
     /// Writes one value.
-    pub(super) fn put(
-        &self,
-        column: Column,
-        key: &[u8],
-        value: &impl BorshSerialize,
-    ) -> Result<(), StoreError> {
+    pub(super) fn put(&self, column: Column, key: &[u8], value: &impl BorshSerialize) -> Result<(), Error> {
         self.db.put_cf(self.column(column)?, key, encode(value)).map_err(|error| self.failed(&error))
     }
 
     /// Writes a batch atomically.
-    pub(super) fn write(&self, batch: WriteBatch) -> Result<(), StoreError> {
+    pub(super) fn write(&self, batch: WriteBatch) -> Result<(), Error> {
         self.db.write(batch).map_err(|error| self.failed(&error))
     }
 
     /// An error if less than `needed_mib` is free on the disk.
-    pub(super) fn require_space(&self, needed_mib: u64) -> Result<(), StoreError> {
+    pub(super) fn require_space(&self, needed_mib: u64) -> Result<(), Error> {
         let dir = &self.dir;
-        let disk = rustix::fs::statvfs(dir).map_err(|error| StoreError::io(dir, error))?;
+        let disk = rustix::fs::statvfs(dir).map_err(|error| Error::storage(dir, error))?;
         let free_mib = disk.f_bavail.saturating_mul(disk.f_frsize) >> 20;
         if free_mib >= needed_mib {
             return Ok(());
         }
-        Err(StoreError::NoSpace { dir: dir.clone(), free_mib, needed_mib })
+        Err(Error::NoSpace { dir: dir.clone(), free_mib, needed_mib })
     }
 
     /// Everything written so far survives a loss of power once this returns.
-    pub(super) fn sync(&self) -> Result<(), StoreError> {
+    pub(super) fn sync(&self) -> Result<(), Error> {
         self.db.flush_wal(true).map_err(|error| self.failed(&error))
     }
 
-    pub(super) fn decode<T: BorshDeserialize>(&self, column: Column, bytes: &[u8]) -> Result<T, StoreError> {
+    pub(super) fn decode<T: BorshDeserialize>(&self, column: Column, bytes: &[u8]) -> Result<T, Error> {
         T::try_from_slice(bytes).map_err(|error| self.corrupt(column, &error.to_string()))
     }
 
-    pub(super) fn corrupt(&self, column: Column, detail: &str) -> StoreError {
+    pub(super) fn corrupt(&self, column: Column, detail: &str) -> Error {
         let detail = format!("column {}: {detail}", column.name());
-        StoreError::Corrupt { dir: self.dir.clone(), detail }
+        Error::Corrupt { dir: self.dir.clone(), detail }
     }
 
-    pub(super) fn failed(&self, error: &rocksdb::Error) -> StoreError {
+    pub(super) fn failed(&self, error: &rocksdb::Error) -> Error {
         classify(&self.dir, error)
     }
 }
 
 /// Converts a RocksDB error into corruption or an error of the operating system.
-pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> StoreError {
+pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
     let detail = error.to_string();
     let missing_file = detail.contains("No such file or directory");
     match error.kind() {
         ErrorKind::Corruption | ErrorKind::InvalidArgument | ErrorKind::NotFound => {
-            StoreError::Corrupt { dir: dir.into(), detail }
+            Error::Corrupt { dir: dir.into(), detail }
         }
-        _ if missing_file => StoreError::Corrupt { dir: dir.into(), detail },
-        _ => StoreError::Io { dir: dir.into(), detail },
+        _ if missing_file => Error::Corrupt { dir: dir.into(), detail },
+        _ => Error::Storage { dir: dir.into(), detail },
     }
 }
 

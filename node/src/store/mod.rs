@@ -31,7 +31,7 @@ pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, Revert
 pub use columns::{Location, Results};
 pub use reader::{Entry, Reader, View};
 
-use crate::error::StoreError;
+use crate::Error;
 use cache::TableCache;
 use columns::{Column, Database, encode, meta, within};
 use rocksdb::{Direction, IteratorMode, WriteBatch};
@@ -76,7 +76,7 @@ pub enum History {
 }
 
 /// Unwinds to the start of the driver's thread, without a panic message.
-pub(crate) fn fatal(reason: StoreError) -> ! {
+pub(crate) fn fatal(reason: Error) -> ! {
     panic::resume_unwind(Box::new(reason))
 }
 
@@ -113,7 +113,7 @@ struct Group {
 
 impl RocksStore {
     /// Opens the database in `dir`, or creates it from `genesis`.
-    pub fn open(dir: &Path, genesis: &Genesis, history: History) -> Result<RocksStore, StoreError> {
+    pub fn open(dir: &Path, genesis: &Genesis, history: History) -> Result<RocksStore, Error> {
         let database = open::open(dir, genesis)?;
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
@@ -157,13 +157,13 @@ impl RocksStore {
     }
 
     /// Sets the free space that the disk must have, in MiB. Fails if it has less.
-    pub fn keep_free(&mut self, mib: u64) -> Result<(), StoreError> {
+    pub fn keep_free(&mut self, mib: u64) -> Result<(), Error> {
         self.free_mib = mib;
         self.require_space()
     }
 
     /// The number of the current branch. It is 0 at first, and grows with each revert to a checkpoint.
-    pub fn branch(&self) -> Result<u32, StoreError> {
+    pub fn branch(&self) -> Result<u32, Error> {
         Ok(self.database.get(Column::Meta, meta::BRANCH)?.unwrap_or_default())
     }
 
@@ -183,7 +183,7 @@ impl RocksStore {
         committed: &CommittedBlock,
         outcome: &Outcome,
         log: &[LogEntry],
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), Error> {
         let head = next_head(&committed.block, outcome);
         // This list is sorted by key, so it has the same encoding as the map `Changes`.
         let undo: Vec<_> = outcome.changes.keys().map(|key| (key, self.get_ref(key))).collect();
@@ -212,7 +212,7 @@ impl RocksStore {
         Ok(())
     }
 
-    fn write(&self, Group { blocks, mut batch, state, control }: Group) -> Result<(), StoreError> {
+    fn write(&self, Group { blocks, mut batch, state, control }: Group) -> Result<(), Error> {
         self.prune(&mut batch, blocks)?;
         let column = self.database.column(Column::State)?;
         for (key, value) in state {
@@ -230,7 +230,7 @@ impl RocksStore {
     }
 
     /// Replaces the log of the finished height.
-    fn replace_log(&self, batch: &mut WriteBatch, log: &[LogEntry]) -> Result<(), StoreError> {
+    fn replace_log(&self, batch: &mut WriteBatch, log: &[LogEntry]) -> Result<(), Error> {
         let column = self.database.column(Column::Log)?;
         for sequence in 0..self.next {
             batch.delete_cf(column, sequence.to_be_bytes());
@@ -246,7 +246,7 @@ impl RocksStore {
         batch: &mut WriteBatch,
         committed: &CommittedBlock,
         outcome: &Outcome,
-    ) -> Result<(), StoreError> {
+    ) -> Result<(), Error> {
         let height = committed.block.header.height;
         let key = height.to_be_bytes();
         // The pair has the encoding of `Results`.
@@ -275,7 +275,7 @@ impl RocksStore {
     }
 
     /// Deletes the blocks and undo records that the last `count` blocks have made too old.
-    fn prune(&self, batch: &mut WriteBatch, count: u64) -> Result<(), StoreError> {
+    fn prune(&self, batch: &mut WriteBatch, count: u64) -> Result<(), Error> {
         let History::Blocks(kept) = self.history else { return Ok(()) };
         let too_old = |age: u64| {
             let end = self.head.height.saturating_add(1).saturating_sub(age);
@@ -300,7 +300,7 @@ impl RocksStore {
         Ok(())
     }
 
-    fn require_space(&self) -> Result<(), StoreError> {
+    fn require_space(&self) -> Result<(), Error> {
         self.database.require_space(self.free_mib)
     }
 

@@ -14,7 +14,7 @@
 //! 6. Only functions that exist in RocksDB 7.8 are called, because the Linux distribution's library is used.
 
 use super::columns::{Column, Database, FORMAT, Pruned, classify, encode, meta};
-use crate::error::StoreError;
+use crate::Error;
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, CompactionDecision, DB,
     DBCompressionType, DBRecoveryMode, DataBlockIndexType, LogLevel, Options, WriteBatch,
@@ -50,7 +50,7 @@ const HISTORY_BLOCK_BYTES: usize = 32 << 10;
 const OPEN_FILES: i32 = 256;
 
 /// Opens the database in `dir`, or creates it from `genesis`.
-pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, StoreError> {
+pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, Error> {
     let lock = Arc::new(lock(dir)?);
     if !dir.exists() {
         create(dir, genesis, &lock)?;
@@ -63,26 +63,26 @@ pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, StoreError
     Ok(database)
 }
 
-pub(super) fn lock(dir: &Path) -> Result<File, StoreError> {
-    let io = |error: io::Error| StoreError::io(dir, format!("it cannot be locked: {error}"));
+pub(super) fn lock(dir: &Path) -> Result<File, Error> {
+    let io = |error: io::Error| Error::storage(dir, format!("it cannot be locked: {error}"));
     // Mode 0600, because every user who can read the file could lock it.
     let mut file = File::options();
     file.write(true).create(true).truncate(true).mode(0o600);
     let file = file.open(with_suffix(dir, ".lock")).map_err(io)?;
     match file.try_lock() {
         Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => Err(StoreError::InUse { dir: dir.into() }),
+        Err(TryLockError::WouldBlock) => Err(Error::InUse { dir: dir.into() }),
         Err(TryLockError::Error(error)) => Err(io(error)),
     }
 }
 
-fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), StoreError> {
+fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), Error> {
     let unfinished = with_suffix(dir, ".new");
-    let io = |error: io::Error| StoreError::io(dir, error);
+    let io = |error: io::Error| Error::storage(dir, error);
     remove(&unfinished)?;
     fs::create_dir_all(&unfinished).map_err(io)?;
     let (head, state) =
-        genesis.build().map_err(|error| StoreError::io(dir, format!("block 0 cannot be built: {error}")))?;
+        genesis.build().map_err(|error| Error::storage(dir, format!("block 0 cannot be built: {error}")))?;
     write_block_zero(&open_files(&unfinished, true, Arc::clone(lock))?, genesis.hash(), &head, &state)?;
     fs::rename(&unfinished, dir).map_err(io)?;
     let parent = dir.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -91,22 +91,17 @@ fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), StoreEr
 
 /// Checks that RocksDB's own log exists. RocksDB accepts a missing log, and would silently lose the last blocks and
 /// votes.
-fn require_log(dir: &Path) -> Result<(), StoreError> {
-    let io = |error: io::Error| StoreError::io(dir, error);
+fn require_log(dir: &Path) -> Result<(), Error> {
+    let io = |error: io::Error| Error::storage(dir, error);
     for entry in fs::read_dir(dir).map_err(io)? {
         if entry.map_err(io)?.path().extension().is_some_and(|extension| extension == "log") {
             return Ok(());
         }
     }
-    Err(StoreError::Corrupt { dir: dir.into(), detail: "its write-ahead log is missing".into() })
+    Err(Error::Corrupt { dir: dir.into(), detail: "its write-ahead log is missing".into() })
 }
 
-fn write_block_zero(
-    database: &Database,
-    genesis: Hash,
-    head: &Head,
-    state: &Changes,
-) -> Result<(), StoreError> {
+fn write_block_zero(database: &Database, genesis: Hash, head: &Head, state: &Changes) -> Result<(), Error> {
     let mut batch = WriteBatch::default();
     let column = database.column(Column::State)?;
     for (key, value) in state {
@@ -123,21 +118,21 @@ fn write_block_zero(
     database.sync()
 }
 
-fn check_identity(database: &Database, expected: &Hash) -> Result<(), StoreError> {
+fn check_identity(database: &Database, expected: &Hash) -> Result<(), Error> {
     let (dir, expected) = (database.dir.clone(), *expected);
     match database.get(Column::Meta, meta::FORMAT)? {
         Some(FORMAT) => {}
-        Some(found) => return Err(StoreError::OtherFormat { dir, found, expected: FORMAT }),
+        Some(found) => return Err(Error::OtherFormat { dir, found, expected: FORMAT }),
         None => return Err(database.corrupt(Column::Meta, "the format is missing")),
     }
     match database.get(Column::Meta, meta::GENESIS)? {
         Some(found) if found == expected => Ok(()),
-        Some(found) => Err(StoreError::OtherNetwork { dir, found, expected }),
+        Some(found) => Err(Error::OtherNetwork { dir, found, expected }),
         None => Err(database.corrupt(Column::Meta, "the genesis is missing")),
     }
 }
 
-pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<File>) -> Result<Database, StoreError> {
+pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<File>) -> Result<Database, Error> {
     let (cache, pruned) = (Cache::new_lru_cache(CACHE_BYTES), Arc::default());
     let columns = Column::all()
         .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &pruned)));
@@ -228,9 +223,9 @@ pub(super) fn with_suffix(dir: &Path, suffix: &str) -> PathBuf {
 }
 
 /// Removes a directory, if it exists.
-pub(super) fn remove(dir: &Path) -> Result<(), StoreError> {
+pub(super) fn remove(dir: &Path) -> Result<(), Error> {
     match fs::remove_dir_all(dir) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(StoreError::io(dir, error)),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(Error::storage(dir, error)),
         _ => Ok(()),
     }
 }

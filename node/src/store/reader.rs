@@ -7,7 +7,7 @@
 //!    never causes a wrong answer.
 
 use super::columns::{Column, Database, Location, Pruned, Results, meta, within};
-use crate::error::StoreError;
+use crate::Error;
 use borsh::BorshDeserialize;
 use rocksdb::{Direction, IteratorMode, Snapshot};
 use std::{cell::RefCell, sync::Arc};
@@ -17,7 +17,7 @@ use taonet_chain::{
 };
 
 /// An entry of the state, key and value.
-pub type Entry = Result<(Vec<u8>, Vec<u8>), StoreError>;
+pub type Entry = Result<(Vec<u8>, Vec<u8>), Error>;
 
 /// Opens snapshots of a database that a [`RocksStore`](super::RocksStore) writes.
 #[derive(Clone)]
@@ -31,7 +31,7 @@ impl Reader {
     }
 
     /// Runs `read` on a snapshot. Fails if any part of it could not be read.
-    pub fn read<T, E: From<StoreError>>(&self, read: impl FnOnce(&View<'_>) -> Result<T, E>) -> Result<T, E> {
+    pub fn read<T, E: From<Error>>(&self, read: impl FnOnce(&View<'_>) -> Result<T, E>) -> Result<T, E> {
         let view = View {
             database: &self.database,
             snapshot: self.database.db.snapshot(),
@@ -49,7 +49,7 @@ impl Reader {
 pub struct View<'a> {
     database: &'a Database,
     snapshot: Snapshot<'a>,
-    failure: RefCell<Option<StoreError>>,
+    failure: RefCell<Option<Error>>,
 }
 
 impl View<'_> {
@@ -58,48 +58,44 @@ impl View<'_> {
     }
 
     /// The last block.
-    pub fn head(&self) -> Result<Head, StoreError> {
+    pub fn head(&self) -> Result<Head, Error> {
         let head = self.value(Column::Meta, meta::HEAD)?;
         head.ok_or_else(|| self.database.corrupt(Column::Meta, "the last block is missing"))
     }
 
     /// The block at a height; `None` for the genesis, and for blocks that are not stored yet or any more.
-    pub fn block(&self, height: u64) -> Result<Option<CommittedBlock>, StoreError> {
+    pub fn block(&self, height: u64) -> Result<Option<CommittedBlock>, Error> {
         self.value(Column::Blocks, &height.to_be_bytes())
     }
 
     /// The results of the block at a height.
-    pub fn results(&self, height: u64) -> Result<Option<Results>, StoreError> {
+    pub fn results(&self, height: u64) -> Result<Option<Results>, Error> {
         self.value(Column::Results, &height.to_be_bytes())
     }
 
     /// The height of the block with an id.
-    pub fn height_of(&self, id: &Hash) -> Result<Option<u64>, StoreError> {
+    pub fn height_of(&self, id: &Hash) -> Result<Option<u64>, Error> {
         let pruned = self.pruned()?;
         Ok(self.value(Column::Heights, &id.0)?.filter(|height| !pruned.contains(*height)))
     }
 
     /// The location of a transaction.
-    pub fn location_of(&self, transaction: &Hash) -> Result<Option<Location>, StoreError> {
+    pub fn location_of(&self, transaction: &Hash) -> Result<Option<Location>, Error> {
         let pruned = self.pruned()?;
         Ok(self.value::<Location>(Column::Index, &transaction.0)?.filter(|at| !pruned.contains(at.height)))
     }
 
-    fn pruned(&self) -> Result<Pruned, StoreError> {
+    fn pruned(&self) -> Result<Pruned, Error> {
         Ok(self.value(Column::Meta, meta::PRUNED)?.unwrap_or_default())
     }
 
     /// The changes that undo the block at a height; `None` if they are no longer kept.
-    pub fn undo(&self, height: u64) -> Result<Option<Changes>, StoreError> {
+    pub fn undo(&self, height: u64) -> Result<Option<Changes>, Error> {
         self.value(Column::Undo, &height.to_be_bytes())
     }
 
     /// At most `limit` changes of authorities from a height on. Block 1 counts as such a change.
-    pub fn authority_set_changes(
-        &self,
-        from: u64,
-        limit: usize,
-    ) -> Result<Vec<AuthoritySetChange>, StoreError> {
+    pub fn authority_set_changes(&self, from: u64, limit: usize) -> Result<Vec<AuthoritySetChange>, Error> {
         let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&from.to_be_bytes(), Direction::Forward);
         let entries = self.snapshot.iterator_cf(set_changes, mode).take(limit);
@@ -111,7 +107,7 @@ impl View<'_> {
     }
 
     /// The last change of authorities up to a height.
-    pub fn last_authority_set_change(&self, height: u64) -> Result<Option<AuthoritySetChange>, StoreError> {
+    pub fn last_authority_set_change(&self, height: u64) -> Result<Option<AuthoritySetChange>, Error> {
         let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&height.to_be_bytes(), Direction::Reverse);
         let Some(entry) = self.snapshot.iterator_cf(set_changes, mode).next() else { return Ok(None) };
@@ -120,11 +116,7 @@ impl View<'_> {
     }
 
     /// The entries of the state with a prefix, from a key on, in ascending order of their keys.
-    pub fn entries_from(
-        &self,
-        prefix: &[u8],
-        key: &[u8],
-    ) -> Result<impl Iterator<Item = Entry> + '_, StoreError> {
+    pub fn entries_from(&self, prefix: &[u8], key: &[u8]) -> Result<impl Iterator<Item = Entry> + '_, Error> {
         let state = self.database.column(Column::State)?;
         let entries =
             self.snapshot.iterator_cf_opt(state, within(prefix), IteratorMode::From(key, Direction::Forward));
@@ -134,17 +126,17 @@ impl View<'_> {
         }))
     }
 
-    fn value<T: BorshDeserialize>(&self, column: Column, key: &[u8]) -> Result<Option<T>, StoreError> {
+    fn value<T: BorshDeserialize>(&self, column: Column, key: &[u8]) -> Result<Option<T>, Error> {
         let bytes = self.bytes(column, key)?;
         bytes.map(|bytes| self.database.decode(column, &bytes)).transpose()
     }
 
-    fn bytes(&self, column: Column, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
+    fn bytes(&self, column: Column, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         let handle = self.database.column(column)?;
         self.snapshot.get_cf(handle, key).map_err(|error| self.database.failed(&error))
     }
 
-    fn keep(&self, error: StoreError) {
+    fn keep(&self, error: Error) {
         self.failure.borrow_mut().get_or_insert(error);
     }
 }

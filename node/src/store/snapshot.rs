@@ -17,7 +17,7 @@ use super::{
     RocksStore,
     columns::{Column, Database, encode, meta},
 };
-use crate::error::StoreError;
+use crate::Error;
 use rocksdb::{Direction, IteratorMode, Snapshot as View, WriteBatch, WriteOptions};
 use std::{
     sync::{
@@ -42,7 +42,7 @@ const END: [u8; 64] = [u8::MAX; 64];
 const BATCH_BYTES: usize = 1 << 20;
 
 impl RocksStore {
-    pub(super) fn try_snapshot(&self) -> Result<Option<Snapshot>, StoreError> {
+    pub(super) fn try_snapshot(&self) -> Result<Option<Snapshot>, Error> {
         let Some(manifest) = self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)? else {
             return Ok(None);
         };
@@ -62,7 +62,7 @@ impl RocksStore {
         &'a self,
         index: u16,
         from: &[u8],
-    ) -> Result<impl Iterator<Item = Result<StateEntry, StoreError>> + use<'a>, StoreError> {
+    ) -> Result<impl Iterator<Item = Result<StateEntry, Error>> + use<'a>, Error> {
         let prefix = index.to_be_bytes();
         let column = self.database.column(Column::Snapshot)?;
         let from = key_in(index, from);
@@ -77,7 +77,7 @@ impl RocksStore {
     }
 
     /// Deletes the snapshot, and begins another one if there is a manifest.
-    pub(super) fn reset_snapshot(&self, manifest: Option<&SnapshotManifest>) -> Result<(), StoreError> {
+    pub(super) fn reset_snapshot(&self, manifest: Option<&SnapshotManifest>) -> Result<(), Error> {
         let mut batch = WriteBatch::default();
         let column = self.database.column(Column::Meta)?;
         match manifest {
@@ -88,7 +88,7 @@ impl RocksStore {
         self.database.write(batch)
     }
 
-    pub(super) fn try_put_chunk(&self, chunk: &Chunk) -> Result<(), StoreError> {
+    pub(super) fn try_put_chunk(&self, chunk: &Chunk) -> Result<(), Error> {
         let column = self.database.column(Column::Snapshot)?;
         let mut batch = WriteBatch::default();
         batch.put_cf(column, chunk.index.to_be_bytes(), []);
@@ -103,7 +103,7 @@ impl RocksStore {
         &self,
         set_changes: &[AuthoritySetChange],
         log: &[LogEntry],
-    ) -> Result<Option<Head>, StoreError> {
+    ) -> Result<Option<Head>, Error> {
         let Some(manifest) = self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)? else {
             return Ok(None);
         };
@@ -154,7 +154,7 @@ impl StateCopy {
         free_mib: u64,
         manifest: SnapshotManifest,
         differences: Changes,
-    ) -> Result<StateCopy, StoreError> {
+    ) -> Result<StateCopy, Error> {
         let stopped = Arc::new(AtomicBool::new(false));
         let (started, is_started) = mpsc::sync_channel(1);
         let job = CopyJob { database: Arc::clone(database), free_mib, stopped: Arc::clone(&stopped) };
@@ -168,7 +168,7 @@ impl StateCopy {
         };
         let thread = thread::Builder::new().name("snapshot".into()).spawn(body);
         let thread = thread
-            .map_err(|error| StoreError::io(&database.dir, format!("cannot start a thread: {error}")))?;
+            .map_err(|error| Error::storage(&database.dir, format!("cannot start a thread: {error}")))?;
         // This fails only if the thread has already ended.
         let _ = is_started.recv();
         Ok(StateCopy { stopped, thread: Some(thread) })
@@ -201,12 +201,7 @@ struct CopyJob {
 }
 
 impl CopyJob {
-    fn run(
-        &self,
-        state: &View<'_>,
-        manifest: &SnapshotManifest,
-        differences: &Changes,
-    ) -> Result<(), StoreError> {
+    fn run(&self, state: &View<'_>, manifest: &SnapshotManifest, differences: &Changes) -> Result<(), Error> {
         let database = &*self.database;
         let column = database.column(Column::Snapshot)?;
         self.require_room()?;
@@ -238,7 +233,7 @@ impl CopyJob {
 
     /// Requires room for a whole copy, and for the blocks that are committed meanwhile. A copy must not use up the
     /// minimum of free disk space, because the node stops below that minimum.
-    fn require_room(&self) -> Result<(), StoreError> {
+    fn require_room(&self) -> Result<(), Error> {
         let database = &*self.database;
         let size = database
             .db
@@ -258,7 +253,7 @@ impl CopyJob {
     }
 
     /// Writes a batch without RocksDB's own log (rule 3).
-    fn write(&self, batch: WriteBatch) -> Result<(), StoreError> {
+    fn write(&self, batch: WriteBatch) -> Result<(), Error> {
         self.database.require_space(self.free_mib)?;
         let mut options = WriteOptions::default();
         options.disable_wal(true);

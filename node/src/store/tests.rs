@@ -40,7 +40,7 @@ impl Fixture {
         self.open_with(History::Archive).expect("a store")
     }
 
-    fn open_with(&self, history: History) -> Result<RocksStore, StoreError> {
+    fn open_with(&self, history: History) -> Result<RocksStore, Error> {
         RocksStore::open(&self.database(), &genesis("store-test"), history)
     }
 
@@ -169,11 +169,11 @@ fn old_blocks_and_undo_records_are_deleted_except_in_an_archive() {
             let results = view.results(block.block.header.height)?.is_some();
             let found =
                 (view.height_of(&block.block.id())?.is_some(), view.location_of(&transaction)?.is_some());
-            Ok::<_, StoreError>((results, found.0, found.1))
+            Ok::<_, Error>((results, found.0, found.1))
         })
     };
-    assert_eq!(known(&blocks[1]), Ok((false, false, false)));
-    assert_eq!(known(&blocks[2]), Ok((true, true, true)));
+    assert_eq!(known(&blocks[1]).expect("read"), (false, false, false));
+    assert_eq!(known(&blocks[2]).expect("read"), (true, true, true));
     drop(store);
 
     let mut fixture = Fixture::new();
@@ -195,17 +195,14 @@ fn grouped_blocks_are_pruned_as_a_range_and_read_in_order() {
     for (height, CommittedBlock { block, .. }) in (1..).zip(&blocks) {
         let kept = store.reader().read(|view| {
             let (results, id) = (view.results(height)?.is_some(), view.height_of(&block.id())?.is_some());
-            Ok::<_, StoreError>([results, id, view.location_of(&block.transactions[0].id())?.is_some()])
+            Ok::<_, Error>([results, id, view.location_of(&block.transactions[0].id())?.is_some()])
         });
-        assert_eq!(kept, Ok([height > pruned; 3]), "block {height}");
+        assert_eq!(kept.expect("read"), [height > pruned; 3], "block {height}");
         assert_eq!(store.undo(height).is_some(), height > last - RANGE_BLOCKS, "block {height}");
     }
     let index = store.database.column(Column::Index).expect("a column");
     store.database.db.compact_range_cf(index, None::<&[u8]>, None::<&[u8]>);
-    assert_eq!(
-        store.database.entries::<Location>(Column::Index).map(|all| all.len() as u64),
-        Ok(last - pruned)
-    );
+    assert_eq!(store.database.entries::<Location>(Column::Index).expect("read").len() as u64, last - pruned);
 }
 
 #[test]
@@ -273,14 +270,14 @@ fn a_reader_sees_one_block_while_others_are_committed() {
         fixture.commit(&mut store, &[]);
         let transaction = first.block.transactions[0].id();
         let location = view.location_of(&transaction)?;
-        Ok::<_, StoreError>((
+        Ok::<_, Error>((
             view.head()?.height,
             location,
             view.results(1)?.map(|results| results.receipts.len()),
         ))
     });
-    assert_eq!(seen, Ok((1, Some(Location { height: 1, position: 0 }), Some(1))));
-    assert_eq!(reader.read(|view| Ok::<_, StoreError>(view.head()?.height)), Ok(2));
+    assert_eq!(seen.expect("read"), (1, Some(Location { height: 1, position: 0 }), Some(1)));
+    assert_eq!(reader.read(|view| Ok::<_, Error>(view.head()?.height)).expect("read"), 2);
 }
 
 #[test]
@@ -289,7 +286,7 @@ fn another_networks_directory_is_refused() {
     drop(fixture.open());
     let error =
         RocksStore::open(&fixture.database(), &genesis("other"), History::Archive).err().expect("refused");
-    let StoreError::OtherNetwork { found, expected, .. } = &error else { panic!("{error}") };
+    let Error::OtherNetwork { found, expected, .. } = &error else { panic!("{error}") };
     assert_eq!((*found, *expected), (genesis("store-test").hash(), genesis("other").hash()));
     assert_eq!(error.exit_code(), 78);
     fixture.assert_same(&fixture.open());
@@ -304,7 +301,7 @@ fn another_format_is_refused() {
     store.database.write(batch).expect("written");
     drop(store);
     let error = fixture.open_with(History::Archive).err().expect("refused");
-    assert!(matches!(error, StoreError::OtherFormat { found, .. } if found == FORMAT + 1), "{error}");
+    assert!(matches!(error, Error::OtherFormat { found, .. } if found == FORMAT + 1), "{error}");
     assert_eq!(error.exit_code(), 74);
 }
 
@@ -329,7 +326,7 @@ fn a_log_that_is_lost_after_a_kill_is_noticed() {
     damage(killed.path(), ".log", |path| fs::remove_file(path).expect("removed"));
     let error = RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).err();
     let error = error.expect("refused");
-    assert!(matches!(error, StoreError::Corrupt { .. }), "{error}");
+    assert!(matches!(error, Error::Corrupt { .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
 }
 
@@ -387,7 +384,7 @@ fn damaged_files_are_noticed_when_opening() {
         damage(&fixture.database(), part, how);
         let error =
             fixture.open_with(History::Archive).err().unwrap_or_else(|| panic!("{name}: not noticed"));
-        assert!(matches!(error, StoreError::Corrupt { .. }), "{name}: {error}");
+        assert!(matches!(error, Error::Corrupt { .. }), "{name}: {error}");
         assert_eq!(error.exit_code(), 74);
         assert!(error.remedy().contains("sync"), "{}", error.remedy());
     }
@@ -399,16 +396,16 @@ fn damaged_tables_are_noticed_when_read_and_never_give_wrong_answers() {
     damage(&fixture.database(), ".sst", scramble);
     let store = match fixture.open_with(History::Archive) {
         Ok(store) => store,
-        Err(error) => return assert!(matches!(error, StoreError::Corrupt { .. }), "{error}"),
+        Err(error) => return assert!(matches!(error, Error::Corrupt { .. }), "{error}"),
     };
     let read = store.reader().read(|view| {
         let _entries = view.scan(&[]).count();
-        Ok::<_, StoreError>(())
+        Ok::<_, Error>(())
     });
-    assert!(matches!(read, Err(StoreError::Corrupt { .. })), "{read:?}");
+    assert!(matches!(read, Err(Error::Corrupt { .. })), "{read:?}");
     let unwound =
         panic::catch_unwind(panic::AssertUnwindSafe(|| store.scan(&[]).count())).expect_err("fatal");
-    assert!(matches!(unwound.downcast_ref(), Some(StoreError::Corrupt { .. })));
+    assert!(matches!(unwound.downcast_ref(), Some(Error::Corrupt { .. })));
 }
 
 #[test]
@@ -416,9 +413,9 @@ fn an_unknown_hash_is_not_found() {
     let fixture = Fixture::new();
     let reader = fixture.open().reader();
     let missing = reader.read(|view| {
-        Ok::<_, StoreError>((view.height_of(&Hash::ZERO)?, view.location_of(&Hash::ZERO)?, view.block(7)?))
+        Ok::<_, Error>((view.height_of(&Hash::ZERO)?, view.location_of(&Hash::ZERO)?, view.block(7)?))
     });
-    assert_eq!(missing, Ok((None, None, None)));
+    assert_eq!(missing.expect("read"), (None, None, None));
 }
 
 /// A store with some blocks, and the manifest of the state two blocks before its head.
@@ -682,14 +679,14 @@ fn a_full_disk_is_noticed_before_anything_is_committed() {
     let mut store = fixture.open();
     fixture.commit(&mut store, &[LogEntry::Start]);
     let error = store.keep_free(u64::MAX).expect_err("no disk is that large");
-    assert!(matches!(error, StoreError::NoSpace { needed_mib: u64::MAX, .. }), "{error}");
+    assert!(matches!(error, Error::NoSpace { needed_mib: u64::MAX, .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
     assert!(error.remedy().contains("free some disk space"), "{}", error.remedy());
 
     let before = fixture.chain.clone();
     let commit = panic::AssertUnwindSafe(|| fixture.commit(&mut store, &[]));
     let unwound = panic::catch_unwind(commit).expect_err("refused");
-    assert_eq!(unwound.downcast_ref(), Some(&error));
+    assert!(matches!(unwound.downcast_ref(), Some(Error::NoSpace { needed_mib: u64::MAX, .. })));
     drop(store);
 
     fixture.chain = before;

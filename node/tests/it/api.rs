@@ -498,7 +498,7 @@ async fn a_token_that_others_can_read_or_guess_is_refused() {
         ("short", 0o600, "the token is shorter than 16 characters"),
     ] {
         match spawn(with_token(&fixture, token, mode)).await.err() {
-            Some(Error::Config(error)) => assert_eq!(error.sentence, sentence),
+            Some(Error::Config { sentence: found, .. }) => assert_eq!(found, sentence),
             other => panic!("{other:?}"),
         }
     }
@@ -510,8 +510,8 @@ async fn an_unencrypted_address_beyond_loopback_needs_permission() {
     let mut config = fixture.config();
     config.settings.rpc.address = ([0, 0, 0, 0], 0).into();
     match spawn(config.clone()).await.err() {
-        Some(Error::Config(error)) => {
-            assert!(error.remedy.contains("insecure = true") && error.remedy.contains("tls"), "{error}");
+        Some(Error::Config { remedy, .. }) => {
+            assert!(remedy.contains("insecure = true") && remedy.contains("tls"), "{remedy}");
         }
         other => panic!("{other:?}"),
     }
@@ -600,8 +600,8 @@ async fn plain_http_and_tls_do_not_mix() {
 async fn a_certificate_needs_its_key_and_then_replaces_the_permission() {
     let fixture = Fixture::new("weak-tls");
     let refused = async |config: Config, sentence: &str| match spawn(config).await.err() {
-        Some(Error::Config(error)) => {
-            assert!(error.sentence.contains(sentence) && !error.remedy.is_empty(), "{error}");
+        Some(Error::Config { sentence: found, remedy, .. }) => {
+            assert!(found.contains(sentence) && !remedy.is_empty(), "{found}");
         }
         other => panic!("{other:?}"),
     };

@@ -3,7 +3,7 @@
 use crate::{Fixture, balance, key, status, transfer, write_genesis};
 use std::{fs, path::Path, time::Duration};
 use taonet_chain::{DevOptions, Genesis, Keypair};
-use taonet_node::{Config, Error, Handle, NodeFile, config, error::StoreError, spawn};
+use taonet_node::{Config, Error, Handle, NodeFile, config, spawn};
 use taonet_subnets::amount::RAO_PER_TAO;
 use tempfile::TempDir;
 use tokio::time::timeout;
@@ -50,7 +50,7 @@ async fn two_nodes_cannot_share_a_directory() {
     let fixture = Fixture::new("shared");
     let node = fixture.start().await;
     let error = fixture.refused().await;
-    assert!(matches!(error, Error::Store(StoreError::InUse { .. })), "{error}");
+    assert!(matches!(error, Error::InUse { .. }), "{error}");
     assert_eq!(error.exit_code(), 75);
     node.client().expect("a client").wait_for_height(1).await.expect("the first goes on");
     node.stop().await.expect("stopped");
@@ -81,7 +81,7 @@ async fn a_node_with_a_damaged_log_says_so_and_does_not_start() {
     node.stop().await.expect("stopped");
     scramble_logs(&fixture.folder.path().join("db"));
     let error = fixture.refused().await;
-    assert!(matches!(error, Error::Store(StoreError::Corrupt { .. })), "{error}");
+    assert!(matches!(error, Error::Corrupt { .. }), "{error}");
     assert!(error.to_string().contains("is corrupt"), "{error}");
     assert!(error.remedy().contains("it syncs the blocks from its peers"), "{}", error.remedy());
     assert_eq!(error.exit_code(), 74);
@@ -105,7 +105,7 @@ async fn a_node_on_a_full_disk_says_so_and_does_not_start() {
     let mut config = fixture.config();
     config.settings.storage.free_mib = u64::MAX;
     let error = spawn(config).await.err().expect("no disk has so much");
-    assert!(matches!(error, Error::Store(StoreError::NoSpace { .. })), "{error}");
+    assert!(matches!(error, Error::NoSpace { .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
     fixture.start().await.stop().await.expect("there is room for the default");
 }
@@ -120,7 +120,7 @@ async fn another_networks_genesis_is_refused_and_the_right_one_goes_on() {
 
     write_genesis(fixture.folder.path(), "yours");
     let error = fixture.refused().await;
-    assert!(matches!(&error, Error::Store(StoreError::OtherNetwork { .. })), "{error}");
+    assert!(matches!(&error, Error::OtherNetwork { .. }), "{error}");
     assert_eq!(error.exit_code(), 78);
 
     write_genesis(fixture.folder.path(), "mine");
@@ -137,7 +137,7 @@ async fn a_corrupt_database_is_refused() {
     node.stop().await.expect("stopped");
     fs::write(fixture.folder.path().join("db/CURRENT"), "garbage").expect("written");
     let error = fixture.refused().await;
-    assert!(matches!(&error, Error::Store(StoreError::Corrupt { .. })), "{error}");
+    assert!(matches!(&error, Error::Corrupt { .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
     assert!(error.remedy().contains("sync"), "{}", error.remedy());
 }
@@ -157,7 +157,7 @@ fn a_missing_or_wrong_genesis_is_named() {
     ];
     for (name, text) in table {
         fs::write(&file, text).expect("written");
-        let error = Error::from(Config::load(fixture.folder.path()).expect_err(name));
+        let error = Config::load(fixture.folder.path()).expect_err(name);
         assert_eq!(error.exit_code(), 78, "{name}");
         assert!(error.to_string().contains("genesis.toml") && !error.remedy().is_empty(), "{name}: {error}");
     }
@@ -185,7 +185,7 @@ async fn a_database_with_damaged_tables_does_not_start_a_node() {
         }
     }
     let error = fixture.refused().await;
-    assert!(matches!(&error, Error::Store(StoreError::Corrupt { .. })), "{error}");
+    assert!(matches!(&error, Error::Corrupt { .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
 }
 

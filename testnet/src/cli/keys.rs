@@ -8,10 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
-use taonet_node::{
-    ApiError,
-    config::{self, ConfigError},
-};
+use taonet_node::{ApiError, config};
 
 /// The environment variable that gives a neuron's program the path of its key file.
 const NEURON_KEY: &str = "TAONET_KEY_FILE";
@@ -94,8 +91,8 @@ pub(super) fn read(file: &Path) -> Result<Keypair, ApiError> {
     config::load_key(file).map_err(bad_file)
 }
 
-pub(super) fn bad_file(error: ConfigError) -> ApiError {
-    ApiError::new(Code::InvalidArgument, "BadKeyFile", &error, &error.remedy)
+pub(super) fn bad_file(error: taonet_node::Error) -> ApiError {
+    ApiError::new(Code::InvalidArgument, "BadKeyFile", &error, &error.remedy())
 }
 
 pub(super) fn is_name(text: &str) -> bool {

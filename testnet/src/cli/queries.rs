@@ -495,7 +495,7 @@ async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
     };
     let client = session.client.clone();
     let (genesis, source) = match &wanted.genesis {
-        Some(file) => (load_genesis(file).map_err(|error| ApiError::invalid(&error, &error.remedy))?, "file"),
+        Some(file) => (load_genesis(file)?, "file"),
         None => {
             let genesis = Genesis::from_toml(&client.genesis().await?.toml);
             (genesis.map_err(ApiError::invalid_genesis)?, "node")

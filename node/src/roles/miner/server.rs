@@ -19,14 +19,14 @@ use super::{
         chain::{Chain, Neuron, Subnet},
         customer::Customer,
         protocol::{
-            ErrorReply, FORWARD, HttpRequest, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question, RECEIPT,
-            Receipt, Reply, encode_header, protect, read_header,
+            FORWARD, HttpRequest, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question, RECEIPT, Receipt, Reply,
+            encode_header, protect, read_header,
         },
     },
     model::Endpoint,
 };
 use crate::{
-    btauth::{AuthError, Request, Verifier, header, now_ns},
+    btauth::{ErrorReply, Request, Verifier, header, now_ns},
     connections::locked,
 };
 use axum::{
@@ -365,16 +365,6 @@ fn busy(what: &str) -> ErrorReply {
 fn broken(what: impl ToString) -> ErrorReply {
     tracing::error!("the miner cannot answer: {}", what.to_string());
     ErrorReply::new(StatusCode::INTERNAL_SERVER_ERROR, "broken", "this miner has a bug; its log says more")
-}
-
-impl From<AuthError> for ErrorReply {
-    fn from(error: AuthError) -> ErrorReply {
-        let status = match error {
-            AuthError::Overloaded => StatusCode::SERVICE_UNAVAILABLE,
-            _ => StatusCode::UNAUTHORIZED,
-        };
-        ErrorReply::new(status, error.name(), error)
-    }
 }
 
 impl From<taonet_subnets::Error> for ErrorReply {
