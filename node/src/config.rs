@@ -436,10 +436,10 @@ mod tests {
                     fs::write(&file, settings.to_toml()).expect("written");
                     assert_eq!(NodeFile::load(&file).ok(), Some(settings), "{text}");
                 }
-                Err(error) => assert!(
-                    matches!(error, Error::Config { sentence, remedy, .. } if !sentence.is_empty() && !remedy.is_empty()),
-                    "{text}"
-                ),
+                Err(error) => {
+                    let Error::Config { sentence, remedy, .. } = error else { panic!("{error}") };
+                    assert!(!sentence.is_empty() && !remedy.is_empty(), "{text}");
+                }
             }
         });
     }

@@ -20,11 +20,14 @@ use taonet_node::{
     proto,
     roles::{MinerScore, read_scores},
 };
-use taonet_simulator::explain::{
-    self, BlockTrace, ExplainError, Record,
-    epoch::{Epoch, Neuron, epoch},
-    price::Order,
-    removal, screen, stake,
+use taonet_simulator::{
+    HarnessError,
+    explain::{
+        self, BlockTrace, Record,
+        epoch::{Epoch, Neuron, epoch},
+        price::Order,
+        removal, screen, stake,
+    },
 };
 use taonet_subnets::amount::Tao;
 
@@ -276,7 +279,7 @@ impl Node<'_> {
         let explained = epoch(&trace, &before, netuid, mechanism, &names::all(self.global));
         before.finish()?;
         let explained = explained.map_err(|error| match error {
-            ExplainError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism for the first one."),
+            HarnessError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism for the first one."),
             _ => disagreement(error),
         })?;
         Ok((subnet, explained))

@@ -19,11 +19,9 @@ use std::{
 use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global};
 use taonet_simulator::{
+    HarnessError,
     harness::Setup,
-    scenario::{
-        ScenarioError,
-        read::{named_setup, network_tables, read_setup, with_network},
-    },
+    scenario::read::{named_setup, network_tables, read_setup, with_network},
 };
 
 /// A short timeout is enough, because a node on this computer accepts a connection immediately or not at all.
@@ -133,7 +131,7 @@ pub(super) struct Source {
 }
 
 impl Source {
-    pub(super) fn invalid(&self, error: &ScenarioError) -> CliError {
+    pub(super) fn invalid(&self, error: &HarnessError) -> CliError {
         let hint = "Correct this line of the file and run it again.";
         CliError::usage(format!("{}: {error}", self.name), hint)
     }

@@ -23,12 +23,15 @@ use std::{
     process::ExitCode,
     time::Instant,
 };
-use taonet_simulator::scenario::{
-    BackendKind, Checked, LIBRARY, Report, ScenarioError, broken, bundled,
-    file::nearest,
-    read::{of_change, read},
-    report::{Case, Page, csv, html, index, junit},
-    run::{CheckResult, distinct},
+use taonet_simulator::{
+    HarnessError,
+    scenario::{
+        BackendKind, Checked, LIBRARY, Report, broken, bundled,
+        file::nearest,
+        read::{of_change, read},
+        report::{Case, Page, csv, html, index, junit},
+        run::{CheckResult, distinct},
+    },
 };
 
 #[derive(Debug, Subcommand)]
@@ -115,7 +118,7 @@ fn new(name: &str, like: &str, output: Output) -> Outcome {
     let unknown = || CliError::new(format!("no bundled scenario `{like}`"), "See `taonet scenario list`.");
     let text = bundled(like).ok_or_else(unknown)?;
     let text = text.replacen(&format!("name = \"{like}\""), &format!("name = \"{name}\""), 1);
-    read(&text).map_err(|error| CliError::new(error.sentence, "Choose another name."))?;
+    read(&text).map_err(|error| CliError::new(error.in_file().2, "Choose another name."))?;
     let file = PathBuf::from(format!("{name}.toml"));
     let written = fs::OpenOptions::new().write(true).create_new(true).open(&file);
     written.and_then(|mut file| file.write_all(text.as_bytes())).map_err(|error| {
@@ -127,13 +130,12 @@ fn new(name: &str, like: &str, output: Output) -> Outcome {
 
 fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
     let sources = sources(which)?;
-    let errors: Vec<(&Source, ScenarioError)> =
-        sources.iter().filter_map(|source| Some((source, check_one(&source.text, on).err()?))).collect();
-    let value = |(source, error): &(&Source, ScenarioError)| {
-        let ScenarioError { line, column, sentence, .. } = error;
-        json!({ "file": source.name, "line": line, "column": column, "sentence": sentence })
-    };
-    let values: Vec<Value> = errors.iter().map(value).collect();
+    let refused = |source: &Source| Some((source.name.clone(), check_one(&source.text, on).err()?.in_file()));
+    let errors: Vec<_> = sources.iter().filter_map(refused).collect();
+    let mut values = Vec::<Value>::new();
+    for (file, (line, column, sentence)) in &errors {
+        values.push(json!({ "file": file, "line": line, "column": column, "sentence": sentence }));
+    }
     let subnets = sources.iter().flat_map(|source| read(&source.text)).flat_map(|checked| {
         let changed = broken(&checked).and_then(Result::ok);
         [checked].into_iter().chain(changed).flat_map(|one| one.scenario.subnets)
@@ -145,8 +147,8 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
     }
     commands.iter().for_each(|command| output.note(format!("a run would execute {command:?}")));
     output.result(&json!({ "checked": sources.len(), "refused": values, "commands": commands }), || {
-        let line = |(source, error): &(&Source, ScenarioError)| {
-            format!("{}:{}:{}: {}\n", source.name, error.line, error.column, error.sentence)
+        let line = |(file, (line, column, sentence)): &(_, (_, _, _))| {
+            format!("{file}:{line}:{column}: {sentence}\n")
         };
         match (errors.len(), sources.len()) {
             (0, 1) => "1 scenario is valid".to_owned(),
@@ -159,7 +161,7 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
 
 /// Checks that a scenario can run on its backend, both as it is written and with the change that its `fails_if` table
 /// describes.
-fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), ScenarioError> {
+fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), HarnessError> {
     let check = |mut checked: Checked| {
         checked.scenario.on = on.unwrap_or(checked.scenario.on);
         backend::check(&checked)
@@ -494,7 +496,10 @@ mod tests {
         check_one(VALID).expect("it is valid");
         let slow = VALID.replace("authorities = 1", "link = { latency_ms = 100000 }");
         let error = check_one(&format!("on = \"processes\"\n{slow}")).expect_err("the link is too slow");
-        assert!(error.line == 5 && error.sentence.contains("latency and jitter together"), "{error}");
+        assert!(
+            matches!(error.in_file(), (5, _, sentence) if sentence.contains("latency and jitter together")),
+            "{error}"
+        );
         let subnet = "[[subnet]]\nname = \"tour\"\nminers = [{ name = \"m\", policy = \"oropt\" }]\n";
         let error = check_one(&(VALID.to_owned() + subnet)).expect_err("no such method").to_string();
         assert_eq!(error, "line 13, column 34: there is no method `oropt`; did you mean `or-opt`?");
@@ -502,7 +507,7 @@ mod tests {
         let text =
             VALID.replace("\"seed\"\nto = 9", "\"subnet.0.miners.0.policy\"\nto = \"oropt\"") + &change;
         let error = check_one(&text).expect_err("no such method after the change");
-        assert_eq!((error.line, error.column), (9, 6), "{error}");
+        assert!(matches!(error.in_file(), (9, 6, _)), "{error}");
     }
 
     #[test]

@@ -26,7 +26,8 @@ use taonet_chain::ConsensusMode;
 use taonet_simulator::{
     lab,
     sim::{
-        storm::{Failed, HOUR_MS, Report, Storm},
+        Violation,
+        storm::{HOUR_MS, Report, Storm},
         trace::COLUMNS,
     },
 };
@@ -198,12 +199,14 @@ fn print_trace(trace: &[impl Display]) {
     let _ = trace.iter().try_for_each(|line| writeln!(out, "{line}"));
 }
 
-fn error(failed: &Failed, output: Output) -> CliError {
+fn error(violation: &Violation, output: Output) -> CliError {
+    let Violation::Storm { seed, nodes, failure, trace, command } = violation else {
+        return CliError::new(violation, "This is a bug: report it.");
+    };
     if !output.json {
-        print_trace(&failed.trace);
+        print_trace(trace);
     }
-    let Storm { seed, nodes, .. } = &failed.storm;
-    CliError::new(format!("seed {seed}, {nodes} nodes: {}", failed.failure), &failed.command())
+    CliError::new(format!("seed {seed}, {nodes} nodes: {failure}"), command)
 }
 
 pub(super) fn print(report: &Report, seconds: f64, output: Output) {
@@ -246,9 +249,9 @@ fn run_all(
     storms: &[Storm],
     threads: Option<usize>,
     progress: &(dyn Fn(&Report) + Sync),
-) -> Result<Report, Box<Failed>> {
+) -> Result<Report, Violation> {
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    let (next, sum) = (AtomicUsize::new(0), Mutex::new((Report::default(), None::<Box<Failed>>)));
+    let (next, sum) = (AtomicUsize::new(0), Mutex::new((Report::default(), None::<(u64, Violation)>)));
     // Takes storms in order, until none is left or one has failed.
     let work = || {
         while let Some(storm) = storms.get(next.fetch_add(1, Relaxed)) {
@@ -262,8 +265,8 @@ fn run_all(
                 }
                 Err(failed) => {
                     next.store(storms.len(), Relaxed);
-                    if first_failed.as_ref().is_none_or(|first| failed.storm.seed < first.storm.seed) {
-                        *first_failed = Some(failed);
+                    if first_failed.as_ref().is_none_or(|(seed, _)| storm.seed < *seed) {
+                        *first_failed = Some((storm.seed, failed));
                     }
                 }
             }
@@ -275,7 +278,7 @@ fn run_all(
         }
     });
     let (total, first_failed) = sum.into_inner().unwrap_or_else(PoisonError::into_inner);
-    first_failed.map_or(Ok(total), Err)
+    first_failed.map_or(Ok(total), |(_, failed)| Err(failed))
 }
 
 /// One of several equal parts of a command's work.

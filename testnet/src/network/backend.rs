@@ -36,7 +36,7 @@ use taonet_simulator::{
         keys::{self, KeyName},
     },
     scenario::{
-        self, Backend, Checked, ScenarioError,
+        self, Backend, Checked,
         file::{Action, BackendKind, Scenario},
         read::{check_backend, check_links},
     },
@@ -68,7 +68,7 @@ const LOG_BYTES: usize = 1 << 20;
 ///
 /// # Errors
 /// The first part of the scenario that the backend cannot run.
-pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
+pub fn check(checked: &Checked) -> Result<(), HarnessError> {
     if checked.scenario.on == BackendKind::Processes {
         check_links(checked, |link| {
             link_of(link).check().map_err(|error| format!("{error}, where nodes are processes"))

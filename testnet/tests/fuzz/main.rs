@@ -11,7 +11,10 @@ use engine::{Random, damaged_text, fuzz};
 use serde_json::Value;
 use std::{fs, path::Path};
 use taonet_conformance::{Report, econ, yuma};
-use taonet_simulator::scenario::{LIBRARY, broken, expr, read, read_setup};
+use taonet_simulator::{
+    HarnessError,
+    scenario::{LIBRARY, broken, expr, read, read_setup},
+};
 
 /// Tokens of TOML, and of the expressions and policies that the files contain.
 const WORDS: [&str; 14] = [
@@ -44,8 +47,9 @@ fn fuzzed_scenarios_are_read_or_refused_with_their_place() {
             Ok(checked) => broken(&checked).and_then(Result::err),
         };
         if let Some(error) = error {
-            assert!(!error.sentence.is_empty(), "{text}");
-            assert!((1..=text.lines().count() + 1).contains(&error.line) && error.column > 0, "{text}");
+            let HarnessError::Scenario { line, column, sentence } = error else { panic!("{error}") };
+            assert!(!sentence.is_empty(), "{text}");
+            assert!((1..=text.lines().count() + 1).contains(&line) && column > 0, "{text}");
         }
     });
 }
@@ -58,7 +62,7 @@ fn fuzzed_assertions_are_read_or_refused_within_the_text() {
     fuzz(2_000, |random| {
         let text = damaged_text(random, &good, &words);
         if let Err(error) = expr::parse(&text) {
-            assert!(error.at <= text.len() && !error.to_string().is_empty(), "{text}");
+            assert!(error.in_assertion() <= text.len() && !error.to_string().is_empty(), "{text}");
         }
     });
 }
@@ -70,7 +74,7 @@ fn fuzzed_setups_are_read_or_refused_and_so_is_what_they_describe() {
     fuzz(400, |random| {
         let text = damaged_text(random, &good, &WORDS);
         match read_setup(&text) {
-            Err(error) => assert!(!error.sentence.is_empty(), "{text}"),
+            Err(error) => assert!(!error.in_file().2.is_empty(), "{text}"),
             Ok(setup) => drop(setup.genesis().expect(&text)),
         }
     });

@@ -484,7 +484,7 @@ fn the_book_has_every_key_of_the_network_file() {
     let others = ["", "[network]", "[network.link]", "[[account]]", "[[account]]\n[[account.trades]]"];
     for table in subnet.into_iter().chain(others) {
         // The error of an unknown key lists the known ones.
-        let error = read(&format!("{table}\nzzz = 1")).expect_err(table).sentence;
+        let error = read(&format!("{table}\nzzz = 1")).expect_err(table).in_file().2;
         for key in error.split_once("expected").expect(&error).1.split('`').skip(1).step_by(2) {
             assert!(page.contains(&format!("`{key}`")), "{table}: {key}");
         }

@@ -8,7 +8,8 @@
 //! 3. Root dividends that the block claims automatically were set aside earlier, so they are not part of the emission.
 //!    The explanation lists them because the block step claims them along with the emission.
 
-use super::{BlockTrace, ExplainError, Names, long_decimal, short, trace::adds_up, wide_decimal};
+use super::{BlockTrace, Names, long_decimal, short, trace::adds_up, wide_decimal};
+use crate::HarnessError;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -156,7 +157,7 @@ pub struct SetAside {
 ///
 /// # Errors
 /// The parts do not add up.
-pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, ExplainError> {
+pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, HarnessError> {
     let mut emission = Emission { block: trace.block, entries_checked: trace.entries, ..Emission::default() };
     let mut subnets = BTreeMap::new();
     let (mut candidates, mut rules) = (Vec::new(), (ShareRule::default(), InjectionRule::default()));
@@ -215,7 +216,7 @@ pub struct Halving {
 ///
 /// # Errors
 /// The parts of an emission do not add up.
-pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, ExplainError> {
+pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, HarnessError> {
     let block = BlockContext { number: height.saturating_add(1), author: None, parent_hash: Hash::ZERO };
     let step = |mut copy: Overlay<'_>| {
         let issued = issuance(&copy).total.units();
@@ -288,7 +289,7 @@ fn price_of(moving_price: I96F32) -> f64 {
     long_decimal(moving_price.convert::<U64F64>())
 }
 
-fn check(emission: &Emission) -> Result<(), ExplainError> {
+fn check(emission: &Emission) -> Result<(), HarnessError> {
     let Emission { block, minted, tao_in, spent, refused, destroyed, .. } = *emission;
     adds_up(format!("the TAO of block {block}"), &[tao_in, spent, refused, destroyed], minted)?;
     emission.subnets.iter().try_for_each(|subnet| {

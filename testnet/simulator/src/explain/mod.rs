@@ -5,7 +5,7 @@
 //! 1. An explanation does not reimplement the chain's rules. The chain's own code executes a block again on the state
 //!    before it, and reports each step ([`trace()`]). Epochs also run again, and report their intermediate results.
 //! 2. All results are compared with what the chain has: receipts, events, and every state entry that the block changed.
-//!    If a result differs, the caller gets an [`ExplainError`] instead of an explanation.
+//!    If a result differs, the caller gets an error instead of an explanation.
 //! 3. The parts of an amount add up to that amount exactly. The remainder of rounding has its own line.
 //! 4. In the data, amounts are integers in base units, and ratios are floating-point numbers.
 //!
@@ -22,7 +22,7 @@ pub mod stake;
 pub mod story;
 pub mod trace;
 
-pub use trace::{BlockTrace, ExplainError, Record, trace};
+pub use trace::{BlockTrace, Record, trace};
 
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -110,12 +110,13 @@ fn long_decimal(value: U64F64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::{
-        BlockTrace, ExplainError, Names, Record,
+        BlockTrace, Names, Record,
         emission::{Emission, emission},
         epoch::{Epoch, epoch},
         price::{Order, price},
         screen, trace,
     };
+    use crate::HarnessError;
     use taonet_chain::{
         AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
         conformance::{Write, write},
@@ -231,7 +232,7 @@ mod tests {
                     epochs += 1;
                     balances_agree(seen, &explained);
                 }
-                Err(error) => assert_eq!(error, ExplainError::NoEpoch(DEV_NETUID, trace.block)),
+                Err(error) => assert_eq!(error, HarnessError::NoEpochInBlock(DEV_NETUID, trace.block)),
             }
         });
         assert_eq!(epochs, 3);
@@ -390,15 +391,15 @@ mod tests {
         let (before, after, record) = (&seen.before, &seen.chain.state, &seen.record);
         let mut fewer = record.clone();
         fewer.events.pop();
-        assert_eq!(again(before, after, &fewer), ExplainError::Events(20));
+        assert_eq!(again(before, after, &fewer), HarnessError::OtherEvents(20));
         let mut lighter = record.clone();
         lighter.receipts.clear();
-        assert_eq!(again(before, after, &lighter), ExplainError::Receipts(20));
-        assert!(matches!(again(before, before, record), ExplainError::State { block: 20, .. }));
+        assert_eq!(again(before, after, &lighter), HarnessError::OtherReceipts(20));
+        assert!(matches!(again(before, before, record), HarnessError::OtherState { block: 20, .. }));
         let mut trace = seen.trace();
         trace.epochs[0].emission += 1_000;
         let explained = epoch(&trace, before, DEV_NETUID, 0, &Names::dev());
-        assert!(matches!(explained, Err(ExplainError::Epoch { .. })), "{explained:?}");
+        assert!(matches!(explained, Err(HarnessError::OtherPayout { .. })), "{explained:?}");
     }
 
     fn account(uri: &str) -> AccountId {
@@ -445,7 +446,7 @@ mod tests {
         let trace = seen.trace();
         let of = |mechanism| epoch(&trace, &seen.before, DEV_NETUID, mechanism, &Names::dev());
         let (first, second) = (of(0).expect("an epoch ran"), of(1).expect("it has two"));
-        assert_eq!(of(2), Err(ExplainError::NoMechanism(DEV_NETUID, 2)));
+        assert_eq!(of(2), Err(HarnessError::NoMechanism(DEV_NETUID, 2)));
         balances_agree(&seen, &first);
         assert_eq!((&first.payments, &first.sums), (&second.payments, &second.sums));
         assert_eq!(first.mechanisms.iter().sum::<u64>(), first.pending.total() - first.pending.owner);

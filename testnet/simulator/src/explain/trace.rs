@@ -5,6 +5,7 @@
 //! 2. Every state entry that the block changes must have the value that the chain has after the block.
 //! 3. The input of each epoch is kept, so that the epoch can run again with a trace.
 
+use crate::HarnessError;
 use std::cell::RefCell;
 use taonet_chain::{
     Block, Event, Network, Receipt,
@@ -65,37 +66,6 @@ pub struct BlockTrace {
     pub receipts: usize,
 }
 
-/// Why there is no explanation. All variants but the first two mean that this program and the chain disagree.
-#[allow(missing_docs)]
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ExplainError {
-    #[error("no epoch of subnet {0} ran in block {1}")]
-    NoEpoch(u16, u64),
-    #[error("subnet {0} has no mechanism {1}")]
-    NoMechanism(u16, usize),
-    /// The block cannot be executed on the state before it.
-    #[error("block {0} cannot be executed on the state before it: {1}")]
-    Block(u64, taonet_chain::Error),
-    /// The receipts differ.
-    #[error("executing block {0} gives receipts that differ from the chain's")]
-    Receipts(u64),
-    /// The events differ.
-    #[error("executing block {0} gives events that differ from the chain's")]
-    Events(u64),
-    /// A state entry differs.
-    #[error(
-        "executing block {block} gives another value than the chain has under the key {}",
-        hex::encode(key)
-    )]
-    State { block: u64, key: Vec<u8> },
-    /// Running an epoch again gives another result. `uid` is the first neuron that differs.
-    #[error("running the epoch of subnet {netuid} again pays UID {uid} another amount than the chain did")]
-    Epoch { netuid: u16, uid: usize },
-    /// The parts of an amount do not add up.
-    #[error("{what}: the parts are {parts}, the whole is {whole}")]
-    Sum { what: String, parts: u128, whole: u128 },
-}
-
 /// Executes a block on the state `before`, and compares the result with `record` and with the state `after`.
 ///
 /// # Errors
@@ -105,7 +75,7 @@ pub fn trace(
     before: &dyn StateRead,
     after: &dyn StateRead,
     record: &Record,
-) -> Result<BlockTrace, ExplainError> {
+) -> Result<BlockTrace, HarnessError> {
     let block = record.block.header.height;
     let (mut step_events, ran) = (Vec::new(), RefCell::new(Vec::new()));
     let run_epoch = |state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha| {
@@ -118,16 +88,16 @@ pub fn trace(
         earnings
     };
     let replayed = replay(network, before, &record.block, &run_epoch, &mut step_events)
-        .map_err(|error| ExplainError::Block(block, error))?;
+        .map_err(|error| HarnessError::CannotExecute(block, error))?;
     if replayed.receipts != record.receipts {
-        return Err(ExplainError::Receipts(block));
+        return Err(HarnessError::OtherReceipts(block));
     }
     if replayed.events != record.events {
-        return Err(ExplainError::Events(block));
+        return Err(HarnessError::OtherEvents(block));
     }
     for (key, value) in &replayed.changes {
         if after.get(key) != *value {
-            return Err(ExplainError::State { block, key: key.clone() });
+            return Err(HarnessError::OtherState { block, key: key.clone() });
         }
     }
     Ok(BlockTrace {
@@ -141,7 +111,7 @@ pub fn trace(
 }
 
 /// Checks that the parts of an amount add up.
-pub(super) fn adds_up(what: String, parts: &[u64], whole: u64) -> Result<(), ExplainError> {
+pub(super) fn adds_up(what: String, parts: &[u64], whole: u64) -> Result<(), HarnessError> {
     let (parts, whole) = (parts.iter().map(|part| u128::from(*part)).sum(), whole.into());
-    if parts == whole { Ok(()) } else { Err(ExplainError::Sum { what, parts, whole }) }
+    if parts == whole { Ok(()) } else { Err(HarnessError::Sum { what, parts, whole }) }
 }

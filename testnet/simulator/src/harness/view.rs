@@ -327,7 +327,7 @@ impl View<'_> {
     pub fn epoch(&self, subnet: &str, block: &Record, before: &dyn StateRead) -> Result<Epoch, HarnessError> {
         let network = Network { genesis: self.directory.id, branch: 0 };
         let trace = explain::trace(&network, before, self.state, block)?;
-        Ok(epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)?)
+        epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)
     }
 }
 

@@ -15,6 +15,7 @@
 //!
 //! Numbers are floating-point. To check the invariants of the ledger exactly, use the fact `supply_conserved()`.
 
+use crate::HarnessError;
 use std::{fmt, mem::discriminant};
 
 /// The largest length of an assertion, in bytes.
@@ -93,21 +94,9 @@ pub enum Value {
     Truth(bool),
 }
 
-/// An error in an assertion.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{sentence}")]
-pub struct ExprError {
-    /// The first byte of the error in the text.
-    pub at: usize,
-    /// The problem and a remedy.
-    pub sentence: String,
-}
-
-impl ExprError {
-    /// An error at a byte of the text.
-    pub fn new(at: usize, sentence: impl Into<String>) -> ExprError {
-        ExprError { at, sentence: sentence.into() }
-    }
+/// An error at a byte of an assertion's text.
+pub(super) fn error_at(at: usize, sentence: impl Into<String>) -> HarnessError {
+    HarnessError::Expr { at, sentence: sentence.into() }
 }
 
 impl Expr {
@@ -124,7 +113,10 @@ impl Expr {
     ///
     /// # Errors
     /// The first error of `check`.
-    pub fn each_call(&self, check: &mut dyn FnMut(&Call) -> Result<(), ExprError>) -> Result<(), ExprError> {
+    pub fn each_call(
+        &self,
+        check: &mut dyn FnMut(&Call) -> Result<(), HarnessError>,
+    ) -> Result<(), HarnessError> {
         match self {
             Expr::Literal(_) => Ok(()),
             Expr::Call(call) => {
@@ -151,35 +143,30 @@ impl Expr {
     ///
     /// # Errors
     /// If the value is not a boolean, a fact has no value, or an operator cannot combine its operands.
-    pub fn check(&self, facts: &dyn Facts) -> Result<Evaluation, ExprError> {
+    pub fn check(&self, facts: &dyn Facts) -> Result<Evaluation, HarnessError> {
         let mut seen = Vec::new();
         match self.value(facts, &mut seen)? {
             Value::Truth(holds) => Ok(Evaluation { holds, facts: seen }),
-            other => Err(ExprError::new(
-                self.at(),
-                format!("expected true or false, got {other}: add a comparison"),
-            )),
+            other => {
+                Err(error_at(self.at(), format!("expected true or false, got {other}: add a comparison")))
+            }
         }
     }
 
-    fn value(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) -> Result<Value, ExprError> {
+    fn value(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) -> Result<Value, HarnessError> {
         match self {
             Expr::Literal(value) => Ok(value.clone()),
             Expr::Call(call) => call.value(facts, seen),
             Expr::Unary { operator, of, at } => match (operator, of.value(facts, seen)?) {
                 (Unary::Not, Value::Truth(truth)) => Ok(Value::Truth(!truth)),
                 (Unary::Minus, Value::Number(number)) => Ok(Value::Number(-number)),
-                (Unary::Not, other) => {
-                    Err(ExprError::new(*at, format!("`!` expects true or false, got {other}")))
-                }
-                (Unary::Minus, other) => {
-                    Err(ExprError::new(*at, format!("`-` expects a number, got {other}")))
-                }
+                (Unary::Not, other) => Err(error_at(*at, format!("`!` expects true or false, got {other}"))),
+                (Unary::Minus, other) => Err(error_at(*at, format!("`-` expects a number, got {other}"))),
             },
             Expr::Binary { operator, sides, at } => {
                 let [left, right] = &**sides;
                 let (left, right) = (left.value(facts, seen)?, right.value(facts, seen)?);
-                operator.apply(&left, &right).map_err(|sentence| ExprError::new(*at, sentence))
+                operator.apply(&left, &right).map_err(|sentence| error_at(*at, sentence))
             }
         }
     }
@@ -220,14 +207,13 @@ pub struct Evaluation {
 }
 
 impl Call {
-    fn value(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) -> Result<Value, ExprError> {
+    fn value(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) -> Result<Value, HarnessError> {
         let arguments: Vec<Value> =
             self.arguments.iter().map(|argument| argument.value(facts, seen)).collect::<Result<_, _>>()?;
         if let Some(value) = function(&self.name, &arguments) {
             return Ok(value);
         }
-        let value =
-            facts.fact(&self.name, &arguments).map_err(|sentence| ExprError::new(self.at, sentence))?;
+        let value = facts.fact(&self.name, &arguments).map_err(|sentence| error_at(self.at, sentence))?;
         let written: Vec<String> = arguments.iter().map(Value::to_string).collect();
         let entry = (format!("{}({})", self.name, written.join(", ")), value.clone());
         if !seen.contains(&entry) {
@@ -277,10 +263,10 @@ impl Binary {
 ///
 /// # Errors
 /// The first syntax error.
-pub fn parse(text: &str) -> Result<Expr, ExprError> {
+pub fn parse(text: &str) -> Result<Expr, HarnessError> {
     if text.len() > MAX_LENGTH {
         let sentence = format!("an assertion has at most {MAX_LENGTH} characters: split it");
-        return Err(ExprError::new(MAX_LENGTH, sentence));
+        return Err(error_at(MAX_LENGTH, sentence));
     }
     let mut parser = Parser { tokens: tokens(text)?, next: 0, end: text.len(), depth: 0 };
     let expr = parser.level(0)?;
@@ -288,7 +274,7 @@ pub fn parse(text: &str) -> Result<Expr, ExprError> {
 }
 
 /// The tokens of a text, each with its first byte: numbers, quoted strings, names and symbols.
-fn tokens(text: &str) -> Result<Vec<(usize, &str)>, ExprError> {
+fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
     let in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '.' || letter == '_';
     let (mut found, mut at) = (Vec::new(), 0);
     while let Some(first) = text[at..].chars().next() {
@@ -299,7 +285,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, ExprError> {
                 at += blank.len_utf8();
                 continue;
             }
-            '\'' | '"' => rest[1..].find(first).ok_or_else(|| ExprError::new(at, "unclosed quote"))? + 2,
+            '\'' | '"' => rest[1..].find(first).ok_or_else(|| error_at(at, "unclosed quote"))? + 2,
             letter if in_word(letter) => rest.find(|letter| !in_word(letter)).unwrap_or(rest.len()),
             _ => signs.into_iter().find(|sign| rest.starts_with(sign)).map(str::len).ok_or_else(|| {
                 let hint = match first {
@@ -307,7 +293,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, ExprError> {
                     '&' | '|' => ": write it twice",
                     _ => "",
                 };
-                ExprError::new(at, format!("unexpected `{first}`{hint}"))
+                error_at(at, format!("unexpected `{first}`{hint}"))
             })?,
         };
         found.push((at, &rest[..length]));
@@ -345,8 +331,8 @@ impl<'t> Parser<'t> {
         self.tokens.get(self.next).map_or(self.end, |(at, _)| *at)
     }
 
-    fn error(&self, sentence: impl Into<String>) -> ExprError {
-        ExprError::new(self.at(), sentence)
+    fn error(&self, sentence: impl Into<String>) -> HarnessError {
+        error_at(self.at(), sentence)
     }
 
     fn take(&mut self, wanted: &str) -> bool {
@@ -355,7 +341,7 @@ impl<'t> Parser<'t> {
         is_next
     }
 
-    fn level(&mut self, level: usize) -> Result<Expr, ExprError> {
+    fn level(&mut self, level: usize) -> Result<Expr, HarnessError> {
         if level == COMPARISONS && self.peek() == Some("!") {
             return self.unary(Unary::Not, |parser| parser.level(COMPARISONS));
         }
@@ -378,22 +364,22 @@ impl<'t> Parser<'t> {
         among.contains(operator).then_some(*operator)
     }
 
-    fn signed(&mut self) -> Result<Expr, ExprError> {
+    fn signed(&mut self) -> Result<Expr, HarnessError> {
         if self.peek() == Some("-") { self.unary(Unary::Minus, Parser::signed) } else { self.atom() }
     }
 
     fn unary(
         &mut self,
         operator: Unary,
-        operand: impl FnOnce(&mut Self) -> Result<Expr, ExprError>,
-    ) -> Result<Expr, ExprError> {
+        operand: impl FnOnce(&mut Self) -> Result<Expr, HarnessError>,
+    ) -> Result<Expr, HarnessError> {
         let at = self.at();
         self.next += 1;
         let of = Box::new(self.deeper(operand)?);
         Ok(Expr::Unary { operator, of, at })
     }
 
-    fn atom(&mut self) -> Result<Expr, ExprError> {
+    fn atom(&mut self) -> Result<Expr, HarnessError> {
         let at = self.at();
         let Some(token) = self.peek() else {
             return Err(self.error("unexpected end: expected a number, a quoted name or a fact"));
@@ -403,7 +389,7 @@ impl<'t> Parser<'t> {
             b'0'..=b'9' | b'.' => {
                 let digits = token.replace('_', "");
                 let number = digits.parse();
-                Value::Number(number.map_err(|_| ExprError::new(at, format!("invalid number `{digits}`")))?)
+                Value::Number(number.map_err(|_| error_at(at, format!("invalid number `{digits}`")))?)
             }
             b'\'' | b'"' => Value::Text(token[1..token.len() - 1].to_owned()),
             _ if token == "true" || token == "false" => Value::Truth(token == "true"),
@@ -412,15 +398,15 @@ impl<'t> Parser<'t> {
                 let inner = self.deeper(|parser| parser.level(0))?;
                 return if self.take(")") { Ok(inner) } else { Err(self.error(CLOSE)) };
             }
-            _ => return Err(ExprError::new(at, "expected a number, a quoted name or a fact")),
+            _ => return Err(error_at(at, "expected a number, a quoted name or a fact")),
         }))
     }
 
-    fn call(&mut self, at: usize, name: &str) -> Result<Expr, ExprError> {
+    fn call(&mut self, at: usize, name: &str) -> Result<Expr, HarnessError> {
         if !self.take("(") {
             let sentence =
                 format!("`{name}` is a fact: write `{name}(…)`, or quote the name of a participant");
-            return Err(ExprError::new(at, sentence));
+            return Err(error_at(at, sentence));
         }
         let mut arguments = Vec::new();
         while !self.take(")") {
@@ -434,8 +420,8 @@ impl<'t> Parser<'t> {
 
     fn deeper(
         &mut self,
-        inner: impl FnOnce(&mut Self) -> Result<Expr, ExprError>,
-    ) -> Result<Expr, ExprError> {
+        inner: impl FnOnce(&mut Self) -> Result<Expr, HarnessError>,
+    ) -> Result<Expr, HarnessError> {
         if self.depth >= MAX_DEPTH {
             return Err(self.error(format!("more than {MAX_DEPTH} levels of nesting")));
         }
@@ -469,7 +455,7 @@ mod tests {
 
     fn holds(text: &str) -> Result<bool, String> {
         let checked = parse(text).and_then(|expr| expr.check(&FixedFacts));
-        checked.map(|account| account.holds).map_err(|error| format!("{}: {error}", error.at))
+        checked.map(|account| account.holds).map_err(|error| format!("{}: {error}", error.in_assertion()))
     }
 
     #[test]

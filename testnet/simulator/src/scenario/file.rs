@@ -31,6 +31,7 @@
 
 use super::expr::Expr;
 use crate::{
+    HarnessError,
     harness::{AccountSetup, Preset, Setup, SubnetSetup, as_text},
     sim::Link,
 };
@@ -418,24 +419,12 @@ pub struct Checked {
     pub text: String,
 }
 
-/// An error in a scenario file.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("line {line}, column {column}: {sentence}")]
-pub struct ScenarioError {
-    /// The line, from 1.
-    pub line: usize,
-    /// The column, from 1, in characters.
-    pub column: usize,
-    /// The problem and a remedy.
-    pub sentence: String,
-}
-
-impl ScenarioError {
+impl HarnessError {
     /// An error at the byte offset `at` of the file's text.
-    pub(super) fn at(text: &str, at: usize, sentence: impl Into<String>) -> ScenarioError {
+    pub(super) fn at(text: &str, at: usize, sentence: impl Into<String>) -> HarnessError {
         let head = text.get(..at).unwrap_or(text);
         let line_start = head.rfind('\n').map_or(0, |newline| newline + 1);
-        ScenarioError {
+        HarnessError::Scenario {
             line: head.matches('\n').count() + 1,
             column: head[line_start..].chars().count() + 1,
             sentence: sentence.into(),
@@ -443,8 +432,8 @@ impl ScenarioError {
     }
 
     /// An error at the value with this path.
-    pub(super) fn at_value(text: &str, path: &str, sentence: impl Into<String>) -> ScenarioError {
-        ScenarioError::at(text, position(text, path).1, sentence)
+    pub(super) fn at_value(text: &str, path: &str, sentence: impl Into<String>) -> HarnessError {
+        HarnessError::at(text, position(text, path).1, sentence)
     }
 }
 

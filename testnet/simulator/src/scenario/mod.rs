@@ -14,7 +14,7 @@ pub mod report;
 pub mod run;
 
 pub use backend::{Backend, SimBackend};
-pub use file::{BackendKind, Checked, Scenario, ScenarioError};
+pub use file::{BackendKind, Checked, Scenario};
 pub use read::{broken, read, read_setup};
 pub use run::{Report, run, start};
 
@@ -146,11 +146,12 @@ about = "Then both work alike."
         ];
         for (from, to) in table {
             let error = read(&GOOD.replace(from, to)).expect_err(to);
-            assert!(error.sentence.contains("does not exist in this file"), "{error}");
-            assert_eq!((error.line, error.column), (37, 8), "{error}");
+            let (line, column, sentence) = error.in_file();
+            assert!(sentence.contains("does not exist in this file"), "{error}");
+            assert_eq!((line, column), (37, 8), "{error}");
         }
         let error = read(&GOOD.replace("to = \"two-opt\"", "to = []")).expect_err("a list is not a policy");
-        assert_eq!((error.line, error.column), (38, 6), "{error}");
+        assert!(matches!(error.in_file(), (38, 6, _)), "{error}");
         let once =
             GOOD.replace("miners.1.policy\"", "miners.1.policy\" # goes").replace("to = \"two-opt\"\n", "");
         read(&once).expect("what is removed need not be there once more");
@@ -325,7 +326,7 @@ do = { crash = "n0" }
     fn error(on: BackendKind, text: &str) -> Option<(usize, String)> {
         let mut checked = read(text).expect("a scenario");
         checked.scenario.on = on;
-        check_backend(&checked).err().map(|error| (error.line, error.sentence))
+        check_backend(&checked).err().map(|error| error.in_file()).map(|(line, _, sentence)| (line, sentence))
     }
 
     #[test]

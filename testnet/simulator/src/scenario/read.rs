@@ -14,11 +14,11 @@
 
 use super::{
     backend::{CallBuilder, NO_NETWORK},
-    expr::{self, Call, Expr, ExprError, FUNCTIONS},
+    expr::{self, Call, Expr, FUNCTIONS},
     facts::{Fact, Kind},
     file::{
-        Action, Assertion, BackendKind, Change, Checked, Names, NetworkFile, SCHEMA, Scenario, ScenarioError,
-        Until, When, known, nearest, position,
+        Action, Assertion, BackendKind, Change, Checked, Names, NetworkFile, SCHEMA, Scenario, Until, When,
+        known, nearest, position,
     },
 };
 use crate::{
@@ -51,22 +51,23 @@ const PLOTS: &str = "miners earnings weights alpha_price validators bonds paymen
 
 /// Takes an error that arose after the `fails_if` change was applied, and reports it at the `fails_if` entry of the
 /// original `text`. The author never sees the changed text, so a position in that text would not help.
-pub fn of_change(text: &str, error: &ScenarioError) -> ScenarioError {
-    let sentence = format!("this change makes the scenario invalid: {}", error.sentence);
-    ScenarioError::at_value(text, "fails_if.to", sentence)
+pub fn of_change(text: &str, error: &HarnessError) -> HarnessError {
+    let (_, _, sentence) = error.in_file();
+    let sentence = format!("this change makes the scenario invalid: {sentence}");
+    HarnessError::at_value(text, "fails_if.to", sentence)
 }
 
 /// Reads a scenario.
 ///
 /// # Errors
 /// The first error in the scenario, or in the change that must make it fail.
-pub fn read(text: &str) -> Result<Checked, ScenarioError> {
+pub fn read(text: &str) -> Result<Checked, HarnessError> {
     let checked = read_unchanged(text)?;
     broken(&checked).transpose()?;
     Ok(checked)
 }
 
-fn read_unchanged(text: &str) -> Result<Checked, ScenarioError> {
+fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
     let mut scenario: Scenario = parse(text)?;
     if scenario.setup().has_programs() && !parse::<Table>(text)?.contains_key("on") {
         scenario.on = BackendKind::Processes;
@@ -81,18 +82,18 @@ fn read_unchanged(text: &str) -> Result<Checked, ScenarioError> {
 ///
 /// # Errors
 /// The first error in the file.
-pub fn read_setup(text: &str) -> Result<Setup, ScenarioError> {
+pub fn read_setup(text: &str) -> Result<Setup, HarnessError> {
     let file = network_file(text)?;
     if file.network.link != Link::default() {
         let sentence = "only a scenario sets links; on a running network, use `taonet net link`";
-        return Err(ScenarioError::at_value(text, "network.link", sentence));
+        return Err(HarnessError::at_value(text, "network.link", sentence));
     }
     let setup = file.setup();
     located(text, check_methods(&setup, OR_COMMAND).and_then(|()| check_nodes(&setup, "")))?;
     Ok(setup)
 }
 
-fn network_file(text: &str) -> Result<NetworkFile, ScenarioError> {
+fn network_file(text: &str) -> Result<NetworkFile, HarnessError> {
     if parse::<Table>(text)?.contains_key("schema") {
         return Ok(read_unchanged(text)?.scenario.network_file());
     }
@@ -113,7 +114,7 @@ pub fn named_setup(text: &str) -> Option<String> {
 ///
 /// # Errors
 /// The first error in the file.
-pub fn network_tables(text: &str) -> Result<String, ScenarioError> {
+pub fn network_tables(text: &str) -> Result<String, HarnessError> {
     network_file(text)?;
     let mut tables: Table = parse(text)?;
     tables.retain(|key, value| NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty));
@@ -125,11 +126,11 @@ pub fn network_tables(text: &str) -> Result<String, ScenarioError> {
 ///
 /// # Errors
 /// The scenario also describes a network itself.
-pub fn with_network(text: &str, tables: &str) -> Result<String, ScenarioError> {
+pub fn with_network(text: &str, tables: &str) -> Result<String, HarnessError> {
     let own: Table = parse(text)?;
     if let Some(key) = NETWORK_TABLES.into_iter().find(|key| own.contains_key(*key)) {
         let sentence = format!("`setup` names the network; move `{key}` into that file");
-        return Err(ScenarioError::at_value(text, key, sentence));
+        return Err(HarnessError::at_value(text, key, sentence));
     }
     let (before, after) = text.split_at(position(text, "setup").0);
     Ok(format!("{before}# {after}\n{tables}"))
@@ -140,11 +141,11 @@ pub fn with_network(text: &str, tables: &str) -> Result<String, ScenarioError> {
 ///
 /// # Errors
 /// The path of the change does not exist, or the changed scenario is invalid.
-pub fn broken(checked: &Checked) -> Option<Result<Checked, ScenarioError>> {
+pub fn broken(checked: &Checked) -> Option<Result<Checked, HarnessError>> {
     let change = checked.scenario.fails_if.as_ref()?;
     let unknown_path = || {
         let sentence = format!("the path `{}` does not exist in this file", change.path);
-        ScenarioError::at_value(&checked.text, "fails_if.path", sentence)
+        HarnessError::at_value(&checked.text, "fails_if.path", sentence)
     };
     let read = |text: String| read_unchanged(&text).map_err(|error| of_change(&checked.text, &error));
     Some(changed(&checked.text, change).ok_or_else(unknown_path).and_then(read))
@@ -177,10 +178,10 @@ fn changed(text: &str, change: &Change) -> Option<String> {
     toml::to_string(&root).ok()
 }
 
-fn parse<T: DeserializeOwned>(text: &str) -> Result<T, ScenarioError> {
+fn parse<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
     toml::from_str(text).map_err(|error| {
         let span = error.span().unwrap_or(0..0);
-        ScenarioError::at(text, span.start, with_nearest(error.message()))
+        HarnessError::at(text, span.start, with_nearest(error.message()))
     })
 }
 
@@ -215,7 +216,7 @@ fn invalid<T>(path: impl Into<String>, sentence: impl Into<String>) -> Valid<T> 
 }
 
 /// Converts the place of an error to a line and a column of `text`.
-fn located<T>(text: &str, result: Valid<T>) -> Result<T, ScenarioError> {
+fn located<T>(text: &str, result: Valid<T>) -> Result<T, HarnessError> {
     result.map_err(|Invalid(at, sentence)| {
         let byte = match at {
             At::Value(path) => position(text, &path).1,
@@ -224,7 +225,7 @@ fn located<T>(text: &str, result: Valid<T>) -> Result<T, ScenarioError> {
             At::Byte(path, byte) => position(text, &path).1 + 1 + byte,
             At::Name(name) => text.rfind(&format!("\"{name}\"")).unwrap_or(0),
         };
-        ScenarioError::at(text, byte, sentence)
+        HarnessError::at(text, byte, sentence)
     })
 }
 
@@ -255,7 +256,9 @@ fn check_names(scenario: &Scenario, setup: &Setup) -> Valid<Vec<Expr>> {
             expression.each_call(&mut |call| names.check_call(call))?;
             Ok(expression)
         });
-        checked.map_err(|error| Invalid(At::Byte(format!("assert.{index}.expr"), error.at), error.sentence))
+        checked.map_err(|error| {
+            Invalid(At::Byte(format!("assert.{index}.expr"), error.in_assertion()), error.to_string())
+        })
     };
     scenario.assertions.iter().enumerate().map(expression).collect()
 }
@@ -281,11 +284,11 @@ impl Names<'_> {
     }
 
     /// Checks the name of a fact and the names among its arguments.
-    fn check_call(&self, call: &Call) -> Result<(), ExprError> {
+    fn check_call(&self, call: &Call) -> Result<(), HarnessError> {
         if FUNCTIONS.contains(&call.name.as_str()) {
             return Ok(());
         }
-        let error = |sentence| ExprError::new(call.at, sentence);
+        let error = |sentence| expr::error_at(call.at, sentence);
         known("fact", &call.name, Fact::names()).map_err(error)?;
         let Some(fact) = Fact::by_name(&call.name) else { return Ok(()) };
         let kinds = fact.arguments(call.arguments.len()).ok_or_else(|| error(format!("usage: {fact}")))?;
@@ -485,7 +488,7 @@ fn check_set_param(action: &Action, path: &str) -> Valid {
 ///
 /// # Errors
 /// The error names the first part that the backend cannot run, and a backend that could.
-pub fn check_backend(checked: &Checked) -> Result<(), ScenarioError> {
+pub fn check_backend(checked: &Checked) -> Result<(), HarnessError> {
     let (scenario, setup) = (&checked.scenario, checked.scenario.setup());
     let valid = match scenario.on {
         BackendKind::Sim => check_no_faults(scenario).and_then(|()| check_no_programs(&setup)),
@@ -520,7 +523,7 @@ fn check_no_programs(setup: &Setup) -> Valid {
 ///
 /// # Errors
 /// The first link that `check` rejects, with its place in the file.
-pub fn check_links(checked: &Checked, check: fn(&Link) -> Result<(), String>) -> Result<(), ScenarioError> {
+pub fn check_links(checked: &Checked, check: fn(&Link) -> Result<(), String>) -> Result<(), HarnessError> {
     let at = |path: &str, link| located(&checked.text, check(link).or_else(|error| invalid(path, error)));
     at("network.link", &checked.scenario.network.link)?;
     checked.scenario.actions.iter().enumerate().try_for_each(|(index, scheduled)| match &scheduled.action {

@@ -258,7 +258,11 @@ fn check_one(
 ) -> Result<bool, HarnessError> {
     let view = backend.view()?;
     let evaluation = expression.check(&Current { backend, view }).map_err(|error| {
-        HarnessError::Backend(format!("`{}`, at character {}: {error}", result.expr, error.at + 1))
+        HarnessError::Backend(format!(
+            "`{}`, at character {}: {error}",
+            result.expr,
+            error.in_assertion() + 1
+        ))
     })?;
     result.held = evaluation.holds;
     result.asked += 1;

@@ -7,6 +7,7 @@
 //!
 //! [`super::storm`] checks liveness, because only a storm knows when the faults have ended.
 
+use super::trace::COLUMNS;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -51,6 +52,8 @@ pub enum Violation {
     Slow { height: u64, from: u32, to: u32, latest: u32 },
     /// Replaying a node's log gives a different state than the node has.
     Replay { node: usize },
+    /// A storm ended with this failure. The trace has the last events, one line each; the command repeats the storm.
+    Storm { seed: u64, nodes: u16, failure: Box<Violation>, trace: Vec<String>, command: String },
 }
 
 impl fmt::Display for Violation {
@@ -88,6 +91,11 @@ impl fmt::Display for Violation {
                  instead of round {latest} or earlier"
             ),
             Violation::Replay { node } => write!(f, "replaying the log of node {node} gives another state"),
+            Violation::Storm { seed, nodes, failure, trace, command } => {
+                writeln!(f, "seed {seed}, {nodes} nodes: {failure}\n{COLUMNS}")?;
+                trace.iter().try_for_each(|line| writeln!(f, "{line}"))?;
+                write!(f, "repeat it with: {command}")
+            }
         }
     }
 }

@@ -13,10 +13,13 @@ use super::{
     ChildDividends, EarnedBy, Epoch, Ignored, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned, Weight,
     no_vote,
 };
-use crate::explain::{
-    Names, amount, decimal, percent, ratio,
-    trace::{BlockTrace, EpochRun, ExplainError, adds_up},
-    wide_decimal,
+use crate::{
+    HarnessError,
+    explain::{
+        Names, amount, decimal, percent, ratio,
+        trace::{BlockTrace, EpochRun, adds_up},
+        wide_decimal,
+    },
 };
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -48,10 +51,10 @@ pub fn epoch(
     netuid: u16,
     mechanism: usize,
     names: &Names,
-) -> Result<Epoch, ExplainError> {
+) -> Result<Epoch, HarnessError> {
     let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
-    let ran = ran.ok_or(ExplainError::NoEpoch(netuid, trace.block))?;
-    let ballots = ran.ballots.get(mechanism).ok_or(ExplainError::NoMechanism(netuid, mechanism))?;
+    let ran = ran.ok_or(HarnessError::NoEpochInBlock(netuid, trace.block))?;
+    let ballots = ran.ballots.get(mechanism).ok_or(HarnessError::NoMechanism(netuid, mechanism))?;
     let Combined { parts: mechanisms, incentive, .. } = run_again(ran)?;
     let mut steps = Steps::default();
     let output = yuma::epoch_traced(&ran.subnet, ballots, ran.block, at(&mechanisms, mechanism), &mut steps);
@@ -94,7 +97,7 @@ pub fn epoch(
 }
 
 /// Runs an epoch on its recorded input, and compares the result with what the chain paid.
-fn run_again(ran: &EpochRun) -> Result<Combined, ExplainError> {
+fn run_again(ran: &EpochRun) -> Result<Combined, HarnessError> {
     let split = ran.split.as_deref();
     let combined = mechanisms::epochs(&ran.subnet, &ran.ballots, split, ran.block, ran.emission);
     let paid = combined.total.server_emission.iter().zip(&combined.total.validator_emission);
@@ -102,7 +105,7 @@ fn run_again(ran: &EpochRun) -> Result<Combined, ExplainError> {
         (server, validator) != (earned.incentive.units(), earned.dividend)
     });
     match differs {
-        Some(uid) => Err(ExplainError::Epoch { netuid: ran.netuid, uid }),
+        Some(uid) => Err(HarnessError::OtherPayout { netuid: ran.netuid, uid }),
         None => Ok(combined),
     }
 }
@@ -254,7 +257,7 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
 
 /// Finds what nobody earned, and what was left by rounding. `idle` is the alpha of mechanisms in which no miner earned
 /// anything.
-fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), ExplainError> {
+fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), HarnessError> {
     epoch.unearned = unearned(epoch, idle);
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
     let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;

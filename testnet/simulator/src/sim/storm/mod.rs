@@ -16,7 +16,6 @@ mod run;
 
 use super::{byzantine, checks::Violation, random::Random, trace, world::World};
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use taonet_chain::{
     Authority, Body, Call, ConsensusMode, Keypair, Transaction,
     genesis::{DEV_NETUID, DEV_VALIDATORS, Timing},
@@ -52,6 +51,15 @@ impl Storm {
         let duration_ms = hours.saturating_mul(HOUR_MS);
         let (timing, consensus) = (Timing::MAINNET, ConsensusMode::Authority);
         Storm { seed, nodes, duration_ms, timing, consensus, trace: trace::LINES }
+    }
+
+    /// The command that repeats the storm.
+    fn command(&self) -> String {
+        let Storm { seed, nodes, duration_ms, consensus, .. } = self;
+        let hours = duration_ms / HOUR_MS;
+        let length = if hours == 0 { " --short".to_owned() } else { format!(" --hours {hours}") };
+        let mode = if *consensus == ConsensusMode::Stake { " --consensus stake" } else { "" };
+        format!("taonet sim replay --seed {seed} --nodes {nodes}{length}{mode}")
     }
 
     /// Returns this storm with authorities that are elected by stake.
@@ -148,40 +156,6 @@ impl Report {
         self.digest ^= other.digest;
     }
 }
-
-/// A storm that failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Failed {
-    /// The storm.
-    pub storm: Storm,
-    /// The reason.
-    pub failure: Violation,
-    /// The last events, one line each.
-    pub trace: Vec<String>,
-}
-
-impl Failed {
-    /// The command that repeats the storm.
-    pub fn command(&self) -> String {
-        let Storm { seed, nodes, duration_ms, consensus, .. } = &self.storm;
-        let hours = duration_ms / HOUR_MS;
-        let length = if hours == 0 { " --short".to_owned() } else { format!(" --hours {hours}") };
-        let mode = if *consensus == ConsensusMode::Stake { " --consensus stake" } else { "" };
-        format!("taonet sim replay --seed {seed} --nodes {nodes}{length}{mode}")
-    }
-}
-
-impl fmt::Display for Failed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Storm { seed, nodes, .. } = &self.storm;
-        writeln!(f, "seed {seed}, {nodes} nodes: {}", self.failure)?;
-        writeln!(f, "{}", trace::COLUMNS)?;
-        self.trace.iter().try_for_each(|line| writeln!(f, "{line}"))?;
-        write!(f, "repeat it with: {}", self.command())
-    }
-}
-
-impl std::error::Error for Failed {}
 
 /// A node's clock is wrong by at most `max_drift_ms` divided by this number.
 const SKEW_PART: Time = 10;

@@ -12,7 +12,7 @@
 //! once. The limit counts proposers instead of rounds, because locked nodes may accept only the proposal of the node
 //! with the latest lock.
 
-use super::{Failed, Load, Plan, Report, Storm, replace_authorities, submit};
+use super::{Load, Plan, Report, Storm, replace_authorities, submit};
 use crate::sim::{
     START_MS,
     checks::Violation,
@@ -49,7 +49,7 @@ impl Storm {
     ///
     /// # Errors
     /// The first violation, with the trace of the events that led to it.
-    pub fn run(&self) -> Result<Report, Box<Failed>> {
+    pub fn run(&self) -> Result<Report, Violation> {
         self.run_with_trace().map(|(report, _)| report)
     }
 
@@ -57,8 +57,14 @@ impl Storm {
     ///
     /// # Errors
     /// The first violation, with the trace of the events that led to it.
-    pub fn run_with_trace(&self) -> Result<(Report, Vec<String>), Box<Failed>> {
-        let failed = |failure, trace| Box::new(Failed { storm: self.clone(), failure, trace });
+    pub fn run_with_trace(&self) -> Result<(Report, Vec<String>), Violation> {
+        let failed = |failure, trace| Violation::Storm {
+            seed: self.seed,
+            nodes: self.nodes,
+            failure: Box::new(failure),
+            trace,
+            command: self.command(),
+        };
         let mut run = Run::new(self).map_err(|failure| failed(failure, Vec::new()))?;
         let result = run.run();
         let trace = run.world.trace().map(ToString::to_string).collect();
