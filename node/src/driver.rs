@@ -20,7 +20,7 @@ mod mining;
 pub(crate) use mining::ControlStatus;
 
 use crate::{
-    error::{Error, StoreError},
+    error::Error,
     proto::{self, mine_request::Until},
     store::RocksStore,
     telemetry::{Metrics, Progress},
@@ -40,8 +40,7 @@ use taonet_chain::{
     violations,
 };
 use taonet_consensus::{
-    Acceptance, Committed, Config, Incoming, Lane, MempoolError, Message, MiningError, NodeId, Outgoing,
-    Production, Replica,
+    Acceptance, Committed, Config, Incoming, Lane, Message, NodeId, Outgoing, Production, Replica,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -66,7 +65,7 @@ const BATCH_DELAY: Duration = Duration::from_millis(25);
 /// A client request that only the driver can handle. The answer goes to `reply`.
 pub(crate) enum Request {
     /// Adds a transaction to the mempool.
-    Submit { transaction: Box<Transaction>, reply: oneshot::Sender<Result<(), MempoolError>> },
+    Submit { transaction: Box<Transaction>, reply: oneshot::Sender<Result<(), taonet_consensus::Error>> },
     /// The nonce of an account's next transaction, after those in the mempool.
     NextNonce { account: AccountId, reply: oneshot::Sender<u64> },
     /// The state of block production, after changing it if `change` is given.
@@ -80,7 +79,7 @@ pub(crate) enum Request {
         until: Until,
         validators: Vec<AccountId>,
         progress: mpsc::Sender<proto::Mined>,
-        reply: oneshot::Sender<Result<(), MiningError>>,
+        reply: oneshot::Sender<Result<(), taonet_consensus::Error>>,
     },
     /// The state tree after the last block; `None` before the first one.
     StateTree { reply: oneshot::Sender<Option<CertifiedTree>> },
@@ -118,7 +117,7 @@ pub(crate) fn spawn(parts: Parts) -> Result<oneshot::Receiver<Result<(), Error>>
     let (ending, ended) = oneshot::channel();
     let body = move || {
         let run = AssertUnwindSafe(|| runtime.block_on(run(parts)));
-        let result = panic::catch_unwind(run).unwrap_or_else(|reason| Err(panic_error(&*reason)));
+        let result = panic::catch_unwind(run).unwrap_or_else(|reason| Err(panic_error(reason)));
         if let Err(error) = &result {
             tracing::error!("{error}; what to try: {}", error.remedy());
         }
@@ -131,10 +130,11 @@ pub(crate) fn spawn(parts: Parts) -> Result<oneshot::Receiver<Result<(), Error>>
 }
 
 /// Converts the payload of a panic, which is a store error or a message, into an error.
-fn panic_error(reason: &(dyn Any + Send)) -> Error {
-    if let Some(error) = reason.downcast_ref::<StoreError>() {
-        return Error::Store(error.clone());
-    }
+fn panic_error(reason: Box<dyn Any + Send>) -> Error {
+    let reason = match reason.downcast::<Error>() {
+        Ok(error) => return *error,
+        Err(reason) => reason,
+    };
     let text = reason.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| reason.downcast_ref::<&str>().copied());
     Error::Internal(text.unwrap_or("a panic without a message").to_owned())
@@ -147,7 +147,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
     let mut clock = Clock::new();
     let dir = store.dir().to_owned();
     let replica = Replica::open(parts.replica, store, clock.now(), &mut out)
-        .map_err(|error| StoreError::Corrupt { dir, detail: error.to_string() })?;
+        .map_err(|error| Error::Corrupt { dir, detail: error.to_string() })?;
     let mut driver = Driver {
         replica,
         clock,
@@ -190,7 +190,7 @@ enum Origin {
     Driver,
     /// The network, which forwards a gossip message only after the verdict.
     Network(Lane, Option<GossipId>),
-    Client(oneshot::Sender<Result<(), MempoolError>>),
+    Client(oneshot::Sender<Result<(), taonet_consensus::Error>>),
 }
 
 struct Driver {
@@ -459,7 +459,7 @@ impl Driver {
 mod tests {
     use super::*;
     use taonet_chain::{
-        DevOptions, Genesis, Violation,
+        DevOptions, Genesis,
         ledger::accounts,
         state::{Changes, MemoryState},
     };
@@ -476,16 +476,18 @@ mod tests {
         let lost: Changes = balances.take(1).map(|key| (key, None)).collect();
         state.apply(&lost);
         let error = check_invariants(&state, 7).expect_err("violated");
-        assert!(matches!(error, Error::Invariant { height: 7, violation: Violation::Issuance { .. } }));
+        assert!(matches!(
+            error,
+            Error::Invariant { height: 7, violation: taonet_chain::Error::Issuance { .. } }
+        ));
         assert!(error.to_string().starts_with("after block 7 an invariant does not hold: "), "{error}");
         assert_eq!(error.exit_code(), 74);
     }
 
     #[test]
     fn the_error_of_a_failed_store_survives_unwinding() {
-        let error = StoreError::Io { dir: "db".into(), detail: "gone".into() };
-        let thrown = error.clone();
-        let caught = panic::catch_unwind(|| -> () { crate::store::fatal(thrown) }).expect_err("unwinds");
-        assert!(matches!(panic_error(&*caught), Error::Store(found) if found == error));
+        let error = || Error::storage("db".as_ref(), "gone");
+        let caught = panic::catch_unwind(|| -> () { crate::store::fatal(error()) }).expect_err("unwinds");
+        assert_eq!(panic_error(caught).to_string(), error().to_string());
     }
 }

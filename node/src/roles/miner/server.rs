@@ -19,14 +19,14 @@ use super::{
         chain::{Chain, Neuron, Subnet},
         customer::Customer,
         protocol::{
-            ErrorReply, FORWARD, HttpRequest, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question, RECEIPT,
-            Receipt, Reply, encode_header, protect, read_header,
+            FORWARD, HttpRequest, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question, RECEIPT, Receipt, Reply,
+            encode_header, protect, read_header,
         },
     },
     model::Endpoint,
 };
 use crate::{
-    btauth::{AuthError, Request, Verifier, header, now_ns},
+    btauth::{ErrorReply, Request, Verifier, header, now_ns},
     connections::locked,
 };
 use axum::{
@@ -50,7 +50,7 @@ use taonet_chain::{
 use taonet_subnets::{
     amount::Tao,
     neurons::{
-        Caller, MinerPolicy, MinerRole, PublishedWeights, RequestError,
+        Caller, MinerPolicy, MinerRole, PublishedWeights,
         beliefs::Beliefs,
         registry::{AnyMiner, AnyTask},
         task::Task,
@@ -367,23 +367,15 @@ fn broken(what: impl ToString) -> ErrorReply {
     ErrorReply::new(StatusCode::INTERNAL_SERVER_ERROR, "broken", "this miner has a bug; its log says more")
 }
 
-impl From<AuthError> for ErrorReply {
-    fn from(error: AuthError) -> ErrorReply {
-        let status = match error {
-            AuthError::Overloaded => StatusCode::SERVICE_UNAVAILABLE,
-            _ => StatusCode::UNAUTHORIZED,
+impl From<taonet_subnets::Error> for ErrorReply {
+    fn from(error: taonet_subnets::Error) -> ErrorReply {
+        use taonet_subnets::Error;
+        let (status, name) = match error {
+            Error::Parse(_) => return bad_question(error),
+            Error::NotRegistered => (StatusCode::FORBIDDEN, "not_registered"),
+            Error::NoPermit => (StatusCode::FORBIDDEN, "no_permit"),
+            Error::TooManyRequests => (StatusCode::TOO_MANY_REQUESTS, "too_many_requests"),
         };
-        ErrorReply::new(status, error.name(), error)
-    }
-}
-
-impl From<RequestError> for ErrorReply {
-    fn from(refusal: RequestError) -> ErrorReply {
-        let (status, name) = match refusal {
-            RequestError::NotRegistered => (StatusCode::FORBIDDEN, "not_registered"),
-            RequestError::NoPermit => (StatusCode::FORBIDDEN, "no_permit"),
-            RequestError::TooMany => (StatusCode::TOO_MANY_REQUESTS, "too_many_requests"),
-        };
-        ErrorReply::new(status, name, refusal)
+        ErrorReply::new(status, name, error)
     }
 }

@@ -30,7 +30,6 @@ use taonet_chain::{
     roles::payments::customer_key,
 };
 use taonet_subnets::{
-    ParseError,
     amount::{Alpha, Tao},
     neurons::{MinerPolicy, Policy, TraderPolicy, beliefs::subnets::BuiltIn, registry::AnyTask},
 };
@@ -377,7 +376,7 @@ impl MinerSpec {
     ///
     /// # Errors
     /// The text is not a policy.
-    pub fn policy(mut self, policy: &str) -> Result<MinerSpec, ParseError> {
+    pub fn policy(mut self, policy: &str) -> Result<MinerSpec, taonet_subnets::Error> {
         self.policy = policy.parse()?;
         Ok(self)
     }

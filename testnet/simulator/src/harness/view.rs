@@ -130,7 +130,7 @@ impl<'a> View<'a> {
     /// The first invariant that does not hold.
     pub fn check_invariants(&self) -> Result<(), HarnessError> {
         let broken = violations(self.state);
-        broken.first().map_or(Ok(()), |broken| Err(HarnessError::Broken(self.height, *broken)))
+        broken.into_iter().next().map_or(Ok(()), |broken| Err(HarnessError::Broken(self.height, broken)))
     }
 }
 
@@ -327,7 +327,7 @@ impl View<'_> {
     pub fn epoch(&self, subnet: &str, block: &Record, before: &dyn StateRead) -> Result<Epoch, HarnessError> {
         let network = Network { genesis: self.directory.id, branch: 0 };
         let trace = explain::trace(&network, before, self.state, block)?;
-        Ok(epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)?)
+        epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)
     }
 }
 

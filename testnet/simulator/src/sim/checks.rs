@@ -7,14 +7,15 @@
 //!
 //! [`super::storm`] checks liveness, because only a storm knows when the faults have ended.
 
+use super::trace::COLUMNS;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
 };
 use taonet_chain::{
     AccountId, AuthoritySet, Block, BlockId, Certificate, CommittedBlock, Evidence, Hash, Head, Network,
-    Proposal, Transaction, Vote, VoteKind, beacon::round_secret, block::list_root, execute::BlockError,
-    genesis::Timing, state::StateRead, violations,
+    Proposal, Transaction, Vote, VoteKind, beacon::round_secret, block::list_root, genesis::Timing,
+    state::StateRead, violations,
 };
 use taonet_consensus::{Message, Misbehavior};
 
@@ -39,9 +40,9 @@ pub enum Violation {
     /// A node sent a signature before its log was synced.
     NotDurable { node: usize },
     /// A node cannot execute a block that was decided.
-    Halted { node: usize, height: u64, reason: BlockError },
+    Halted { node: usize, height: u64, reason: taonet_chain::Error },
     /// A block broke an invariant of the ledger.
-    Ledger { height: u64, broken: taonet_chain::Violation },
+    Ledger { height: u64, broken: taonet_chain::Error },
     /// A node could not start from its store after a crash.
     Open { node: usize },
     /// The network made no progress although a quorum was connected.
@@ -51,6 +52,8 @@ pub enum Violation {
     Slow { height: u64, from: u32, to: u32, latest: u32 },
     /// Replaying a node's log gives a different state than the node has.
     Replay { node: usize },
+    /// A storm ended with this failure. The trace has the last events, one line each; the command repeats the storm.
+    Storm { seed: u64, nodes: u16, failure: Box<Violation>, trace: Vec<String>, command: String },
 }
 
 impl fmt::Display for Violation {
@@ -88,6 +91,11 @@ impl fmt::Display for Violation {
                  instead of round {latest} or earlier"
             ),
             Violation::Replay { node } => write!(f, "replaying the log of node {node} gives another state"),
+            Violation::Storm { seed, nodes, failure, trace, command } => {
+                writeln!(f, "seed {seed}, {nodes} nodes: {failure}\n{COLUMNS}")?;
+                trace.iter().try_for_each(|line| writeln!(f, "{line}"))?;
+                write!(f, "repeat it with: {command}")
+            }
         }
     }
 }
@@ -337,6 +345,9 @@ impl Conservation {
             return Ok(());
         }
         self.due = height + 1;
-        violations(state).first().map_or(Ok(()), |broken| Err(Violation::Ledger { height, broken: *broken }))
+        violations(state)
+            .into_iter()
+            .next()
+            .map_or(Ok(()), |broken| Err(Violation::Ledger { height, broken }))
     }
 }
