@@ -1,4 +1,5 @@
-//! Measures the time to build a block and to execute it, including its state root. The state is in memory.
+//! Measures how long it takes to build a block and to execute a block. Both times include computing the state root. The
+//! state is in memory.
 
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use std::hint::black_box;
@@ -12,7 +13,7 @@ fn dev() -> MemoryChain {
     MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds")
 }
 
-/// Signed transfers of the dev accounts among each other, in the order of their nonces.
+/// Returns `count` signed transfers between the dev accounts, ordered by nonce.
 fn transfers(chain: &MemoryChain, count: u64) -> Vec<Transaction> {
     let keys: Vec<Keypair> = DEV_ACCOUNTS.iter().map(|uri| Keypair::from_uri(uri).expect("a URI")).collect();
     let accounts = keys.len() as u64;

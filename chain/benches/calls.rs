@@ -1,7 +1,8 @@
-//! Measures the time per unit of cost of every call, and of the contracts that are slowest for their gas. Each call
-//! runs on a worst-case state in memory. A unit of cost should take at most a microsecond.
+//! Measures how long every call takes per unit of its declared cost. Also measures the contracts that take the most
+//! time per unit of gas. Each call runs on a worst-case state in memory. A unit of cost should take at most a
+//! microsecond.
 
-// The crate must not use a clock, but its benchmark needs one.
+// Clippy forbids clocks in this crate, but a benchmark needs a clock.
 #![allow(clippy::disallowed_types)]
 
 #[path = "../tests/fuzz/wallet.rs"]
@@ -19,7 +20,7 @@ use taonet_chain::{
 };
 use world::{NOW, block, crowded, execute, prepared, rows};
 
-/// For how long each call is repeated.
+/// Each call is repeated until this much time has passed.
 const TIMEOUT: Duration = Duration::from_millis(100);
 
 fn main() {

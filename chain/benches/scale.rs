@@ -1,6 +1,8 @@
-//! Measures the time to build a block of the largest network, including its state root. That network has 1,028 subnets
-//! of 256 neurons, and its state is in memory. A number on the command line sets another count of subnets. Each time is
-//! also shown as a multiple of the time to check a signature or to copy the state.
+//! Measures how long it takes to build a block, including its state root, on a very large network. The network has
+//! 1,028 subnets with 256 neurons each, and its state is in memory. To change the number of subnets, pass a number on
+//! the command line.
+//!
+//! Each result is also shown relative to a baseline: the time of one signature check, or of one copy of the state.
 
 /// Measures run times and counts CPU instructions.
 #[path = "../../subnets/benches/measure/mod.rs"]
@@ -18,14 +20,14 @@ use taonet_chain::{
 use taonet_subnets::amount::Tao;
 use world::World;
 
-/// The fewest epochs per block with which 1,028 subnets of tempo 360 all get their turn.
+/// With a tempo of 360, each of the 1,028 subnets needs one epoch every 360 blocks. That requires 3 epochs per block.
 const EPOCHS_PER_BLOCK: u8 = 3;
 
 fn block(chain: &MemoryChain) {
     black_box(chain.build(chain.draft(Vec::new())));
 }
 
-/// A block in which an account with dividends on all subnets adds root stake.
+/// Runs a block in which an account adds root stake. The account has root dividends on all subnets.
 fn root_stake_change(chain: &MemoryChain) {
     let block = BlockContext { number: chain.head.height + 1, author: None, parent_hash: chain.head.id };
     let mut state = Overlay::new(&chain.state);
@@ -57,11 +59,12 @@ fn main() {
     let name = format!("state root of {} entries at start", chain.state.len());
     let (root, copy) = (|| Tree::of(&chain.state).root(), || chain.state.clone());
     measure::row(&name, root, copy, |ratio| format!("{ratio:.1} copies of the state"));
-    // All subnets date from the genesis, so from block 360 on every block runs the maximum number of epochs.
+    // All subnets were created at genesis, so their first epochs are all due in block 360. From then on, every block
+    // runs the maximum number of epochs.
     grow(&mut chain, 359);
     row("three epochs", &chain, block);
     grow(&mut chain, 709);
-    // Each block draws five coldkeys, and claims their root dividends on all subnets.
+    // Each block picks five coldkeys at random, and claims their root dividends on all subnets.
     row("root claims", &chain, block);
     row("root claims and a new root stake", &chain, root_stake_change);
 }

@@ -2,13 +2,13 @@
 //!
 //! Rules:
 //! 1. Size, network, range of valid heights, nonce, signature and fee are checked here and nowhere else.
-//! 2. The mempool can hold transactions whose nonce is up to [`MAX_NONCE_AHEAD`] ahead; a block executes only the
-//!    transaction with the next nonce.
-//! 3. A call without a fee must pass its own checks as well, so that failing calls cannot fill blocks. Every call of a
-//!    coldkey with an announced swap must pass them too, so that a thief cannot empty the coldkey with the fees of
-//!    failing calls.
-//! 4. A transaction that would not even fit into an empty block is rejected. It would wait in the mempool without ever
-//!    paying a fee.
+//! 2. The mempool accepts a nonce that is up to [`MAX_NONCE_AHEAD`] above the signer's next nonce. A block executes
+//!    only the transaction with the next nonce.
+//! 3. A call without a fee is admitted only if it would succeed. Otherwise anybody could fill blocks with failing calls
+//!    for free. The same check applies to every call of a coldkey that has announced a coldkey swap. Such a key may be
+//!    stolen, and the thief could otherwise drain its balance through the fees of failing calls.
+//! 4. A transaction that would not even fit into an empty block is rejected. Otherwise it would occupy the mempool
+//!    without ever paying a fee.
 
 use crate::{
     block::{BlockContext, Head},
@@ -23,7 +23,7 @@ use crate::{
 };
 use taonet_subnets::amount::Tao;
 
-/// How far ahead of its signer's next nonce a transaction can wait.
+/// How far the nonce of a transaction in the mempool may be above its signer's next nonce.
 pub const MAX_NONCE_AHEAD: u64 = 64;
 
 errors! {
@@ -55,13 +55,13 @@ impl InvalidTransaction {
             Self::NotYetValid(_) => {
                 ("NotYetValid", Code::TooEarly, "Send it again when the chain has reached that height.")
             }
-            Self::Expired(_) => ("Expired", Code::Expired, "Sign it again with a later window."),
+            Self::Expired(_) => ("Expired", Code::Expired, "Sign it again with a later expiry height."),
             Self::BadSignature => {
                 let remedy = "Sign with the key of the account named as signer.";
                 ("BadSignature", Code::InvalidArgument, remedy)
             }
             Self::UnknownBlock => {
-                let remedy = "Sign it again; a client that was connected before a revert must connect again.";
+                let remedy = "Sign it again. If the network was reverted to a checkpoint, reconnect first.";
                 ("UnknownBlock", Code::InvalidArgument, remedy)
             }
             Self::NonceUsed(_) => ("NonceUsed", Code::InvalidArgument, ASK_NONCE),
@@ -87,7 +87,8 @@ impl InvalidTransaction {
     }
 }
 
-/// Checks whether the mempool may accept `transaction`. The next block has `height` and is built on `state`.
+/// Checks whether the mempool may accept `transaction`. `height` is the height of the next block, and `state` is the
+/// state before that block.
 ///
 /// # Errors
 /// The first check that fails.
@@ -105,7 +106,7 @@ pub fn admit(
     admit_verified(state, height, transaction)
 }
 
-/// [`admit`] for a transaction whose size and signature were checked before.
+/// Like [`admit`], but assumes that the size and the signature have already been checked.
 ///
 /// # Errors
 /// The first check that fails.
@@ -118,7 +119,7 @@ pub fn admit_verified(
     check_execution(state, height, &transaction.body)
 }
 
-/// The checks of [`admit_verified`] that are cheap enough to precede the check of the signature.
+/// Runs only the cheap checks of [`admit_verified`]. Callers can run them before they verify the signature.
 ///
 /// # Errors
 /// The first check that fails.
@@ -127,15 +128,15 @@ pub fn check_body(
     height: u64,
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
-    // The state does not have the hash of the head yet. So if the extrinsic is signed for the head, that hash is
-    // checked only when the next block executes the extrinsic.
+    // An extrinsic's signature covers the hash of a recent block, its birth block. The state does not contain the hash
+    // of the head yet. So if the birth block is the head, this check is left to block execution.
     if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
         check_birth(state, height, transaction)?;
     }
     check(state, height, &transaction.body, MAX_NONCE_AHEAD).map(drop)
 }
 
-/// Checks that the block for which an extrinsic is signed is in this chain, unless the extrinsic never expires.
+/// Checks that the birth block of an extrinsic is part of this chain. Extrinsics that never expire are exempt.
 pub(crate) fn check_birth(
     state: &dyn StateRead,
     height: u64,
@@ -153,15 +154,15 @@ pub(crate) fn check_birth(
 }
 
 impl Extrinsic {
-    /// Whether the extrinsic is signed for a block after `head`, or for a different block at the height of `head`. The
-    /// state knows only the hashes of earlier blocks, so a mempool needs this check too.
+    /// Whether the extrinsic's birth block is above `head`, or is a different block at the height of `head`. A mempool
+    /// needs this check in addition to [`admit`], which knows only the hashes of the blocks before `head`.
     pub fn contradicts(&self, head: &Head) -> bool {
         self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
     }
 }
 
-/// Makes the cheap checks of a body, and returns the fee. The nonce may be up to `max_ahead` above the signer's next
-/// nonce.
+/// Runs the cheap checks on a transaction's body, and returns the fee. The nonce may be up to `max_ahead` above the
+/// signer's next nonce.
 pub(crate) fn check(
     state: &dyn StateRead,
     height: u64,
@@ -173,7 +174,8 @@ pub(crate) fn check(
         return Err(InvalidTransaction::WrongNetwork);
     }
     if let Call::Ethereum { message } = &body.call {
-        // The wallet does not sign the tip, so the tip must match the signed gas price.
+        // An Ethereum signature does not cover `body.tip`. So the only valid tip is the one that follows from the
+        // signed gas price.
         if body.tip != message.tip(&settings.limits) {
             return Err(InvalidTransaction::BadSignature);
         }
@@ -206,9 +208,13 @@ pub(crate) fn check(
     Ok(needed)
 }
 
-/// The expensive checks of [`admit_verified`], which run after the check of the signature. If the signer's balance
-/// cannot pay the fee, the stake from which the call takes alpha must be able to pay it. A call that may enter a block
-/// only if it succeeds (rule 3) is executed as a trial, provided that it has the signer's next nonce.
+/// Runs the expensive checks of [`admit_verified`]. Callers should verify the signature first.
+///
+/// Some calls, such as unstaking, can pay their fee out of the signer's stake. If the signer's balance is too low, this
+/// function checks that the stake can pay instead.
+///
+/// If the call must succeed to be admitted (rule 3), this function also dry-runs it. The dry run is skipped unless the
+/// transaction has the signer's next nonce.
 ///
 /// # Errors
 /// The first check that fails.

@@ -3,11 +3,14 @@
 //! Rules:
 //! 1. An authority set is a list of accounts with powers; the hash of the set depends on their order.
 //! 2. A quorum is *more than two thirds* of all power; a blocking minority is *more than one third*.
-//! 3. With equal powers the proposer of a round is `(height + round) mod n`. With unequal powers, `hash(chain, height,
-//!    round) mod total` selects the proposer, so the chance of each authority is proportional to its power.
-//! 4. A set is chosen in one of two modes ([`ConsensusMode`]). Consensus sees only the powers.
+//! 3. With equal powers, the proposer of a round is the authority at index `(height + round) mod n`. With unequal
+//!    powers, `hash(genesis, height, round) mod total_power` selects the proposer. Each authority is then selected with
+//!    a probability proportional to its power.
+//! 4. A set is chosen in one of two modes ([`ConsensusMode`]). The consensus algorithm uses only the resulting set, and
+//!    does not depend on the mode.
 //!
-//! Deviation: CometBFT keeps a priority queue between rounds. Rule 3 needs no such state.
+//! Deviation: CometBFT selects proposers by priorities that it carries over from round to round. Rule 3 needs no such
+//! state.
 
 use crate::crypto::{AccountId, Domain, Hash};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -76,7 +79,8 @@ pub struct AuthoritySet {
 }
 
 impl AuthoritySet {
-    /// A set from a list. Entries without power, repeated accounts and entries beyond [`MAX_AUTHORITIES`] are left out.
+    /// Builds a set from a list. Skips entries with zero power and repeated accounts, and keeps at most
+    /// [`MAX_AUTHORITIES`] entries.
     pub fn new(list: impl IntoIterator<Item = Authority>) -> AuthoritySet {
         let mut set = AuthoritySet::default();
         for authority in list {
@@ -103,7 +107,7 @@ impl AuthoritySet {
         self.list.len()
     }
 
-    /// Whether there are no authorities; such a set decides nothing.
+    /// Whether there are no authorities; an empty set can never reach a quorum.
     pub fn is_empty(&self) -> bool {
         self.list.is_empty()
     }
@@ -133,7 +137,7 @@ impl AuthoritySet {
         power * 3 > self.total()
     }
 
-    /// The proposer of `round` at `height` on the network `genesis`; `None` only for the empty set.
+    /// The proposer of `round` at `height` on the network with this genesis hash; `None` only for the empty set.
     pub fn proposer(&self, genesis: &Hash, height: u64, round: u32) -> Option<AuthorityId> {
         let first = self.list.first()?;
         let equal = self.list.iter().all(|authority| authority.power == first.power);
@@ -154,7 +158,7 @@ impl AuthoritySet {
         None
     }
 
-    /// The hash of the set, which headers contain for light clients.
+    /// The hash of the set. Headers contain this hash so that light clients can verify the set.
     pub fn hash(&self) -> Hash {
         Hash::of_value(Domain::AUTHORITIES, self)
     }
@@ -173,7 +177,7 @@ mod tests {
 
     #[test]
     fn quorums_and_blocking_minorities() {
-        // Members, the smallest quorum, the smallest blocking minority.
+        // Columns: the number of members, the smallest quorum, the smallest blocking minority.
         for (members, quorum, blocking) in
             [(1, 1, 1), (2, 2, 1), (3, 3, 2), (4, 3, 2), (6, 5, 3), (7, 5, 3), (10, 7, 4)]
         {

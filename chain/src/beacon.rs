@@ -1,24 +1,24 @@
-//! The beacon provides timelock encryption: bytes that are *sealed* (encrypted) to a round cannot be opened before the
-//! block of that round (yuma.md section 10.4).
+//! The beacon provides timelock encryption (yuma.md section 10.4). To *seal* bytes to a round means to encrypt them
+//! with the public key of that round. They can be *opened* (decrypted) once the chain reaches the round.
 //!
 //! The public network seals weights to rounds of an external beacon. Here the chain is its own beacon, so that
 //! timelocked weights work offline.
 //!
 //! Rules:
-//! 1. A round is a height. The header of that height contains the round's secret ([`round_secret`]). The round's public
-//!    key is the X25519 key of that secret, which everybody can compute in advance.
-//! 2. Sealed bytes consist of a one-time public key and the ciphertext. The cipher is ChaCha20-Poly1305, and its key is
-//!    a hash of the secret that the one-time key shares with the round's key. Each cipher key is used once, so the
-//!    nonce is zero.
+//! 1. Each block height is one beacon round. The header at that height contains the round's secret ([`round_secret`]),
+//!    which is an X25519 private key. Everybody can compute the matching public key in advance ([`round_key`]).
+//! 2. Sealed bytes consist of a one-time public key and the ciphertext. The cipher is ChaCha20-Poly1305. Its key is a
+//!    hash of the Diffie-Hellman secret between the one-time key and the round's key. Each cipher key is used once, so
+//!    the nonce is zero.
 //!
-//! Deviation: the secrets follow from the genesis, which is public. So anybody can open a seal early; this beacon
-//! reproduces the timing of the public network, not its secrecy.
+//! Deviation: the round secrets are derived from the genesis hash, which is public. So anybody can decrypt sealed bytes
+//! early. This beacon reproduces when the public network reveals weights, but it does not keep them secret.
 
 use crate::crypto::{Domain, Hash};
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, aead::Aead};
 use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};
 
-/// The bytes that a seal adds: a public key and a tag.
+/// The number of bytes that sealing adds to a payload: the one-time public key and the authentication tag.
 pub const SEAL_BYTES: usize = 32 + 16;
 
 /// The secret of the round of `height`. It is derived from public data, so that a network needs no external service.
@@ -26,7 +26,7 @@ pub fn round_secret(genesis: &Hash, height: u64) -> [u8; 32] {
     Hash::of_value(Domain::SEED, &("beacon", genesis, height)).0
 }
 
-/// The public key of a round, to which [`seal`] seals.
+/// The public key of a round. Pass it to [`seal`].
 pub fn round_key(genesis: &Hash, round: u64) -> [u8; 32] {
     x25519(round_secret(genesis, round), X25519_BASEPOINT_BYTES)
 }
@@ -63,7 +63,7 @@ pub enum Opened {
     Bytes(Vec<u8>),
 }
 
-/// The beacon of this network in the block at a height.
+/// The beacon of this network, as seen by the block at `height`.
 #[derive(Clone, Copy, Debug)]
 pub struct LocalBeacon {
     /// The genesis hash of the network.
@@ -84,7 +84,8 @@ impl LocalBeacon {
     }
 }
 
-/// The cipher of a seal. Its key depends on the round's key through the shared secret.
+/// Derives the cipher from the one-time public key and the Diffie-Hellman secret. The round's key needs no separate
+/// argument, because `shared` depends on it.
 fn cipher(public: &[u8; 32], shared: &[u8; 32]) -> ChaCha20Poly1305 {
     ChaCha20Poly1305::new(&Hash::of_value(Domain::SEAL, &(public, shared)).0.into())
 }

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A header contains the roots of the state and the receipts *after* its block has been executed. So a vote for a
 //!    block is a vote for its result.
-//! 2. The hash of a header is the id of its block. It covers neither the round nor the certificate, so a block keeps
-//!    its id when it is proposed again in a later round.
+//! 2. The id of a block is the hash of its header. The header contains neither the consensus round nor the certificate.
+//!    So a block keeps its id when it is proposed again in a later round.
 //! 3. Every transaction of a block has one receipt, in the same order. The header commits to the receipts together with
 //!    the events of their transactions.
 
@@ -26,7 +26,8 @@ pub struct Header {
     pub genesis: Hash,
     /// The number of the block. The genesis is block 0, unless the network is a fork of another network.
     pub height: u64,
-    /// When it was proposed, in milliseconds since the Unix epoch; at least one slot after its parent.
+    /// When the block was proposed, in milliseconds since the Unix epoch. It is at least one slot after the parent's
+    /// timestamp.
     pub timestamp_ms: u64,
     /// The authority that built it.
     pub proposer: AuthorityId,
@@ -44,7 +45,7 @@ pub struct Header {
     pub authorities: Hash,
     /// The hash of the authority set of the next height.
     pub next_authorities: Hash,
-    /// The secret of the beacon round of this height, which decrypts the weights that were sealed to this round
+    /// The secret of the timelock beacon for this height. It decrypts the weights that were encrypted for this height
     /// ([`crate::beacon`]).
     pub beacon: [u8; 32],
 }
@@ -96,7 +97,7 @@ pub struct CommittedBlock {
     pub certificate: Certificate,
 }
 
-/// The head of the chain: all that is needed to build or check the next block, besides the state.
+/// The head of the chain. Together with the state, it is enough to build or check the next block.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Head {
     /// The height of the newest block.
@@ -111,12 +112,12 @@ pub struct Head {
     pub authorities: AuthoritySet,
 }
 
-/// The data of a block that the block step and the calls can read.
+/// The data of the current block that calls and the per-block logic ([`crate::step`]) can read.
 #[derive(Clone, Copy, Debug)]
 pub struct BlockContext {
     /// The number of the block.
     pub number: u64,
-    /// The authority that built it and gets the fees; `None` where fees are burned.
+    /// The authority that built the block and gets its fees. If this is `None`, the fees are burned.
     pub author: Option<AccountId>,
     /// The id of the previous block: the only source of randomness.
     pub parent_hash: Hash,
@@ -127,13 +128,14 @@ pub struct BlockContext {
 pub struct Receipt {
     /// The hash of the transaction.
     pub transaction: Hash,
-    /// Whether the call succeeded. A call that failed has changed nothing besides fee and nonce.
+    /// Whether the call succeeded. If it failed, the transaction only paid its fee and used up its nonce.
     pub result: Result<(), CallError>,
     /// What the signer paid to the block's author, tip included.
     pub fee: Tao,
     /// The index of its first event among the events of the block.
     pub first_event: u32,
-    /// The number of its events. A failed call has at most one event, which reports a fee in alpha or the used gas.
+    /// The number of its events. A failed call has at most one event, which reports either a fee paid in alpha or the
+    /// gas used.
     pub event_count: u32,
 }
 

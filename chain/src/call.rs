@@ -1,8 +1,8 @@
 //! Calls: everything that an account can request.
 //!
 //! Rules:
-//! 1. One entry of the table defines the constants of a call: its number, the public network's name, its fields, its
-//!    cost, and its flags. The module [`calls`](crate::calls) executes the calls.
+//! 1. Each row of the `calls!` table below defines one call: its number, its name on the public network, its fields,
+//!    its cost, and its flags. The module [`calls`](crate::calls) executes the calls.
 //! 2. The number of a call never changes, because signed and stored transactions contain it.
 //! 3. A unit of cost is about a microsecond of work. Fees and the limits of blocks are based on this unit. Some calls
 //!    cost more for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
@@ -21,15 +21,15 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// A flag of a call.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Flag {
-    /// The call has no fee. Instead it must pass its own checks before it may enter a block.
+    /// The call has no fee. To prevent spam, it can enter a block only if it succeeds.
     Free,
     /// The call exists on development networks only.
     Development,
     /// A coldkey can make the call even after it has announced a swap.
     DuringSwap,
-    /// Anybody can make the call in safe mode.
+    /// Anybody can make the call in safe mode, an emergency state that pauses the calls that move value.
     Safe,
-    /// The call uses a right of governance. Governance can make the call in safe mode.
+    /// The call is administrative. In safe mode, only governance (the sudo account) can make it.
     Governing,
 }
 
@@ -48,7 +48,7 @@ macro_rules! calls {
         }
 
         impl Call {
-            /// The public network's name of the call.
+            /// The name of the call on the public network.
             pub const fn name(&self) -> &'static str {
                 match self { $(Call::$call { .. } => stringify!($name)),* }
             }
@@ -74,15 +74,15 @@ calls! {
     1 transfer_keep_alive TransferKeepAlive { to: AccountId, amount: Tao } costs 100;
     /// Moves all TAO to another account. With `keep_alive`, the signer keeps the existential deposit.
     2 transfer_all TransferAll { to: AccountId, keep_alive: bool } costs 100;
-    /// Makes several calls. A call in a batch fails if it touches so many state entries that it would cost extra.
+    /// Makes several calls. An inner call fails if it would incur an extra cost for state entries (rule 3).
     3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls);
-    /// Does nothing; its bytes stay in the block.
+    /// Does nothing, except that its bytes are recorded in the block.
     4 remark Remark { bytes: Vec<u8> } costs 100, Safe;
-    /// Runs an Ethereum transaction ([`contracts`](crate::contracts)); signed by the key of its address.
+    /// Runs an Ethereum transaction ([`contracts`](crate::contracts)). The sender's Ethereum key signs it.
     5 ethereum_transact Ethereum { message: Box<Message> } costs message.gas_limit.div_ceil(GAS_PER_COST);
 
-    // Stake (staking.md sections 1 to 7 and 9). A limit is a price in RAO per whole alpha. With `allow_partial` a call
-    // trades what fits within the limit; otherwise the whole amount must fit.
+    // Stake (staking.md sections 1 to 7 and 9). `limit` is a price in RAO per whole alpha. If the whole amount cannot
+    // trade within the limit, the call fails, or trades only a part if `allow_partial` is set.
 
     /// Stakes TAO of the signer with a hotkey on a subnet.
     10 add_stake AddStake { hotkey: AccountId, netuid: u16, amount: Tao } costs 400 + on_root(*netuid);
@@ -99,8 +99,8 @@ calls! {
     /// Sells the whole stake. If there is a limit price, the whole stake must sell within it.
     14 remove_stake_full_limit RemoveStakeFullLimit { hotkey: AccountId, netuid: u16, limit: Option<u64> }
         costs 600 + on_root(*netuid);
-    /// Sells all stake with a hotkey on all subnets where that is possible, and fails if that brings less than
-    /// `min_received`. The cost covers one trade on each subnet, for the default limit of subnets.
+    /// Sells the signer's stake with a hotkey on every subnet that allows the sale. Fails if the proceeds are below
+    /// `min_received`. The cost covers one trade on each of 128 subnets, the default maximum.
     15 unstake_all UnstakeAll { hotkey: AccountId, min_received: Tao } costs 128 * 400;
     /// Like `UnstakeAll`, but leaves root stake alone and stakes the TAO with the hotkey on root.
     16 unstake_all_alpha UnstakeAllAlpha { hotkey: AccountId, min_received: Tao } costs 128 * 400;
@@ -117,8 +117,8 @@ calls! {
     /// Moves stake with a hotkey to another subnet.
     19 swap_stake SwapStake { hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: Alpha }
         costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
-    /// Moves stake with a hotkey to another subnet. The limit is the lowest price of the origin's alpha, in
-    /// billionths of the price of the destination's alpha.
+    /// Moves stake with a hotkey to another subnet. `limit` is the lowest accepted value of
+    /// `origin_price / destination_price`, multiplied by 10^9.
     20 swap_stake_limit SwapStakeLimit {
         hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: Alpha, limit: u64, allow_partial: bool
     } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
@@ -128,7 +128,7 @@ calls! {
     22 recycle_alpha RecycleAlpha { hotkey: AccountId, amount: Alpha, netuid: u16 } costs 200;
     /// Destroys alpha of the signer permanently.
     23 burn_alpha BurnAlpha { hotkey: AccountId, amount: Alpha, netuid: u16 } costs 200;
-    /// Makes the signer the owner of a hotkey that has none.
+    /// Makes the signer the owner of a hotkey that has no owner yet.
     24 try_associate_hotkey TryAssociateHotkey { hotkey: AccountId } costs 200;
     /// Chooses the hotkey to which the earnings of the signer's miners are staked.
     25 set_coldkey_auto_stake_hotkey SetColdkeyAutoStakeHotkey { netuid: u16, hotkey: AccountId } costs 200;
@@ -147,19 +147,19 @@ calls! {
     32 register_network_with_identity RegisterNetworkWithIdentity {
         hotkey: AccountId, identity: Option<Box<SubnetIdentity>>
     } costs 10_000;
-    /// Sets the identity of a subnet; for its owner.
+    /// Lets the owner of a subnet set the subnet's identity.
     33 set_subnet_identity SetSubnetIdentity { netuid: u16, identity: Box<SubnetIdentity> } costs 200;
-    /// Changes the symbol of a subnet's token to an unused symbol; for its owner. The cost covers reading the symbols
-    /// of all subnets.
+    /// Lets the owner of a subnet choose an unused symbol for its token. The cost covers reading the symbols of all
+    /// subnets.
     34 update_symbol UpdateSymbol { netuid: u16, symbol: String } costs 500, Governing;
-    /// Dissolves a subnet; for the sudo account.
+    /// Lets the sudo account dissolve a subnet.
     35 root_dissolve_network DissolveNetwork { netuid: u16 } costs 10_000, Governing;
-    /// Requests an early epoch (emission.md section 7); for the subnet's owner.
+    /// Lets the owner of a subnet request an early epoch (emission.md section 7).
     36 trigger_epoch TriggerEpoch { netuid: u16 } costs 200;
     /// Changes the owner hotkey of a subnet.
     38 set_sn_owner_hotkey SetOwnerHotkey { netuid: u16, hotkey: AccountId } costs 300, Governing;
-    /// Removes the neurons that earned least until `max_n` are left, and lowers the subnet's limit of UIDs to `max_n`;
-    /// for the subnet's owner.
+    /// Lets the owner of a subnet lower its maximum number of UIDs to `max_n`. If there are more neurons, those that
+    /// earned least are removed.
     39 sudo_trim_to_max_allowed_uids TrimSubnet { netuid: u16, max_n: u16 } costs 10_000, Governing;
 
     // Neurons (registration.md sections 2 to 6, peripherals.md section 1).
@@ -168,16 +168,16 @@ calls! {
     40 burned_register BurnedRegister { netuid: u16, hotkey: AccountId } costs 1_000;
     /// Makes a hotkey a member of the root network.
     41 root_register RootRegister { hotkey: AccountId } costs 1_000;
-    /// Registers a hotkey at the current price, unless that is above the limit.
+    /// Registers a hotkey at the current price, unless the price is above `limit`.
     42 register_limit RegisterLimit { netuid: u16, hotkey: AccountId, limit: Tao } costs 1_000;
-    /// Registers the signer, a hotkey, by proof of work on a recent block. The coldkey becomes its owner.
+    /// Registers the signing hotkey by proof of work on a recent block. `coldkey` becomes the hotkey's owner.
     43 register Register { netuid: u16, block_number: u64, nonce: u64, work: Hash, coldkey: AccountId }
         costs 1_000, Free;
     /// Publishes the address of the signer's axon.
     50 serve_axon ServeAxon { netuid: u16, axon: AxonInfo } costs 100, Free, Safe;
     /// Publishes the address at which the signer serves Prometheus metrics.
     51 serve_prometheus ServePrometheus { netuid: u16, prometheus: PrometheusInfo } costs 100, Free, Safe;
-    /// Publishes the address of the signer's axon and a certificate: a byte for the algorithm, then the public key.
+    /// Like `ServeAxon`, but also publishes a certificate: one byte for the algorithm, followed by the public key.
     52 serve_axon_tls ServeAxonTls { netuid: u16, axon: AxonInfo, certificate: Vec<u8> } costs 100, Free, Safe;
 
     // Weights (yuma.md sections 9 and 10), signed by the validator's hotkey.
@@ -194,62 +194,62 @@ calls! {
     /// Reveals committed weights.
     63 reveal_weights RevealWeights { netuid: u16, mechanism: u8, reveal: Reveal }
         costs 300 + reveal.uids.len() as u64, Free, Safe;
-    /// Reveals several commits in mechanism 0, all or none. Each reveal costs as much as a full row of weights. A batch
-    /// with more reveals than the signer has commits fails early.
+    /// Reveals several commits in mechanism 0. If one reveal fails, all fail. Each reveal costs as much as a full row
+    /// of weights. The call fails early if it has more reveals than the signer has commits.
     64 batch_reveal_weights BatchRevealWeights { netuid: u16, reveals: Vec<Reveal> }
         costs 200 + 400 * reveals.len() as u64, Free, Safe;
-    /// Commits to weights that the chain itself opens: a
-    /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), sealed to a round of the
-    /// [`beacon`](crate::beacon). The cost includes the decryption, which happens in a later block without a
-    /// transaction.
+    /// Commits to encrypted weights, which the chain decrypts by itself later. `commit` is a
+    /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), encrypted for `round` of the
+    /// [`beacon`](crate::beacon). The cost includes the later decryption.
     65 commit_timelocked_weights CommitTimelockedWeights {
         netuid: u16, mechanism: u8, commit: Vec<u8>, round: u64, version: u16
     } costs 700 + commit.len() as u64 / 16, Free, Safe;
-    /// Divides a subnet's emission among its mechanisms, in 65,535ths; `None` divides it evenly. For the subnet's
-    /// owner.
+    /// Lets the owner of a subnet divide its emission among its mechanisms. The parts are in 65,535ths; `None` means
+    /// equal parts.
     66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200, Governing;
 
-    // Who governs, and proposals of token holders. The public network does not have these calls.
+    // Governance by a single key, or by vote of the *holders*: the coldkeys that have locked stake on root. The public
+    // network does not have these calls.
 
-    /// Offers governance to a key or to the holders; for governance. The cost covers counting the holders' voting
+    /// Lets governance offer its role to another key or to the holders. The cost covers counting the holders' voting
     /// power.
     70 hand_over HandOver { to: AccountId } costs 5_000, Governing;
-    /// Takes governance that was offered to the signer.
+    /// Accepts an offer made with `HandOver`. The signer becomes governance.
     71 accept_governance AcceptGovernance costs 100, Safe;
-    /// Names the key that can veto proposals and enter safe mode; for governance.
+    /// Lets governance name the *guardian*, a key that can veto proposals and enter safe mode.
     72 set_guardian SetGuardian { guardian: Option<AccountId> } costs 100, Governing;
-    /// Opens a vote of the holders on a list of calls. The cost includes these calls, because nobody pays when they are
-    /// executed.
+    /// Proposes a list of calls for the holders to vote on. The proposer pays the cost of these calls in advance,
+    /// because they are executed without a transaction.
     73 propose Propose { calls: Vec<Inner> } costs with_calls(10_000, calls), Safe;
-    /// Votes with the signer's lock on root. The hotkey of the lock then no longer votes with this lock.
+    /// Votes with the signer's locked root stake. This overrides any `VoteAsHotkey` for that stake.
     74 vote Vote { proposal: u32, aye: bool } costs 500, Safe;
-    /// Votes with the locks on root that name a hotkey, except the locks of coldkeys that vote themselves. The hotkey
-    /// or its owner signs.
+    /// Votes with all root stake that is locked for `hotkey`, except the stake of coldkeys that vote themselves. The
+    /// hotkey or its owner signs.
     75 vote_as_hotkey VoteAsHotkey { proposal: u32, hotkey: AccountId, aye: bool } costs 500, Safe;
     /// Ends the signer's proposal.
     76 withdraw_proposal WithdrawProposal { proposal: u32 } costs 500, Safe;
-    /// Ends a proposal; for the guardian.
+    /// Lets the guardian veto a proposal.
     77 veto_proposal VetoProposal { proposal: u32 } costs 1_000, Safe;
 
     // Governance (hyperparameters.md).
 
-    /// Sets both rates of liquid alpha of a subnet.
+    /// Sets `alpha_low` and `alpha_high`, the bounds of a subnet's liquid alpha.
     79 sudo_set_alpha_values SetAlphaValues { netuid: u16, low: u16, high: u16 } costs 200, Governing;
-    /// Sets a parameter of a subnet, or of the network for `None`. The value is in the parameter's own unit.
+    /// Sets a parameter of a subnet, or of the network if `netuid` is `None`. The value is in the parameter's own unit.
     80 set_param SetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200, Governing;
-    /// Replaces the appointed authorities; for the sudo account. In authority mode, the new list applies from the next
+    /// Lets the sudo account replace the appointed authorities. In authority mode, the new list applies from the next
     /// height on.
     81 set_authorities SetAuthorities { authorities: Vec<Authority> }
         costs 200 + 8 * authorities.len() as u64, Governing;
 
-    // Safe mode (peripherals.md section 6), and guards, which the public network does not have.
+    // Safe mode (peripherals.md section 6) and spending limits ("guards"). The public network has no guards.
 
-    /// Stops all calls that move value, for a limited time; for governance and the guardian.
+    /// Lets governance or the guardian pause all calls that move value, for a limited time.
     82 enter_safe_mode EnterSafeMode costs 100, Safe;
-    /// Ends safe mode early; for governance.
+    /// Lets governance end safe mode early.
     83 leave_safe_mode LeaveSafeMode costs 100, Governing;
-    /// Limits how much can leave the signer's account in a day, and names a key that can freeze the account. The cost
-    /// covers storing the price of every subnet.
+    /// Limits how much can leave the signer's account in a day, and names a *rescuer*, a key that can freeze the
+    /// account. The cost covers storing every subnet's alpha price, which is used to value outgoing alpha.
     84 set_guard SetGuard { daily: Option<Tao>, rescuer: Option<AccountId> } costs 1_000, Safe;
     /// Freezes a coldkey until governance resets or swaps it; signed by the coldkey or its rescuer.
     85 freeze_coldkey FreezeColdkey { coldkey: AccountId } costs 1_500, Safe;
@@ -260,7 +260,7 @@ calls! {
     90 claim_root ClaimRoot { subnets: BTreeSet<u16> } costs 1_500;
     /// Chooses whether the signer's root dividends are sold or kept.
     91 set_root_claim_type SetRootClaimType { claim_type: RootClaimType } costs 200;
-    /// Locks more stake of the signer on a subnet, for a hotkey that gains conviction.
+    /// Locks more of the signer's stake on a subnet. The lock builds up conviction for `hotkey`.
     100 lock_stake LockStake { hotkey: AccountId, netuid: u16, amount: Alpha } costs 300;
     /// Moves the signer's lock to another hotkey.
     101 move_lock MoveLock { destination_hotkey: AccountId, netuid: u16 } costs 300;
@@ -271,17 +271,17 @@ calls! {
 
     // Child keys (staking.md section 8).
 
-    /// Requests the children of a hotkey on a subnet, each with its proportion of the stake (2^64 - 1 is all of it).
+    /// Schedules new children for a hotkey on a subnet. Each child gets a proportion of the stake (`u64::MAX` is 100%).
     /// The cost includes the later work of adding the hotkey to each child's list of parents.
     110 set_children SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> }
         costs 1_000 + 300 * children.len() as u64;
-    /// Sets the part of its parents' dividends that a child hotkey keeps, in 65,535ths.
+    /// Sets the childkey take: the part of the parents' dividends that the child keeps, in 65,535ths.
     111 set_childkey_take SetChildkeyTake { hotkey: AccountId, netuid: u16, take: u16 } costs 200;
     /// Chooses whether a root validator lends all its stake weight to the owner of every new subnet.
     112 set_auto_parent_delegation_enabled SetAutoParentDelegationEnabled { hotkey: AccountId, enabled: bool }
         costs 200;
 
-    // Identities, commitments, and keys that are replaced (registration.md section 10, peripherals.md sections 2 to 4).
+    // Identities, commitments, and key swaps (registration.md section 10, peripherals.md sections 2 to 4).
 
     /// Sets the identity of the signer. The cost covers the check that one of the signer's hotkeys is registered.
     120 set_identity SetIdentity { identity: Box<Identity> } costs 800;
@@ -290,45 +290,45 @@ calls! {
     /// Like `SwapHotkey`. With `keep_stake`, stake and dividends stay with the old hotkey.
     122 swap_hotkey_v2 SwapHotkeyV2 { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16>, keep_stake: bool }
         costs HOTKEY_SWAP_COST;
-    /// Announces the coldkey that will replace the signer, by its [`coldkey_hash`](crate::ledger::swaps::coldkey_hash).
+    /// Announces the [`coldkey_hash`](crate::ledger::swaps::coldkey_hash) of the coldkey that will replace the signer.
     /// The cost covers counting the stakes that the swap will move.
     123 announce_coldkey_swap AnnounceColdkeySwap { new_coldkey_hash: Hash } costs 2_000, DuringSwap, Safe;
     /// Replaces the signer by the coldkey that it announced.
     124 swap_coldkey_announced SwapColdkeyAnnounced { new_coldkey: AccountId } costs 20_000, DuringSwap, Safe;
-    /// Freezes the signer's coldkey because a thief has announced its swap.
+    /// Disputes an announced swap of the signer, which freezes the signer. Use this if a thief made the announcement.
     125 dispute_coldkey_swap DisputeColdkeySwap costs 1_500, DuringSwap, Safe;
     /// Withdraws the signer's announcement.
     126 clear_coldkey_swap_announcement ClearColdkeySwapAnnouncement costs 100, DuringSwap, Safe;
-    /// Removes the announcement of a coldkey, disputed or not; for the sudo account.
+    /// Lets the sudo account remove the swap announcement of a coldkey, even a disputed announcement.
     127 reset_coldkey_swap ResetColdkeySwap { coldkey: AccountId } costs 100, DuringSwap, Governing;
     /// Accepts an announced coldkey swap in which the signer is the new coldkey.
     119 accept_coldkey_swap AcceptColdkeySwap { old_coldkey: AccountId } costs 100, Safe;
-    /// Replaces a coldkey at once; for the sudo account.
+    /// Lets the sudo account replace a coldkey immediately.
     128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId } costs 20_000, Governing;
-    /// Publishes a commitment of the signer, a hotkey. A reset of bonds costs more, because it rewrites the bonds of
-    /// every validator.
+    /// Publishes a commitment of the signing hotkey. The field `ResetBonds` costs more, because it rewrites the bonds
+    /// of every validator.
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
         costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 }, Free, Safe;
 
     // Payment channels, which the public network does not have.
 
-    /// Collects what a payer owes the signer, a miner's hotkey, and buys alpha with it up to a limit price. The fee is
-    /// taken from the collected amount.
+    /// Lets a miner's hotkey collect what `payer` owes it. The collected TAO buys alpha, up to the price `limit`. The
+    /// fee is taken from the collected amount.
     130 collect_payment CollectPayment { payer: AccountId, netuid: u16, voucher: Box<Voucher>, limit: u64 }
         costs COLLECT_COST, Free;
-    /// Starts the notice period of the signer's channel to a miner; after that period, returns the channel's TAO.
+    /// Closes the signer's channel to a miner. Call it once to start a notice period, and again to withdraw the TAO.
     131 close_channel CloseChannel { payee: AccountId, netuid: u16 } costs 300;
 
     // Elections of authorities, which the public network does not have.
 
     /// Makes a hotkey a candidate in the elections of authorities; signed by the hotkey or its coldkey. The candidate's
-    /// node must run with the hotkey's key. The cost covers a search through a full list of candidates.
+    /// node must sign with this hotkey. The cost covers a search through a full list of candidates.
     140 join_authorities JoinAuthorities { hotkey: AccountId } costs 2_000, Safe;
     /// Ends the candidacy of a hotkey; signed by the hotkey or its coldkey.
     141 leave_authorities LeaveAuthorities { hotkey: AccountId } costs 200, Safe;
     /// Frees a jailed authority; signed by the authority or its coldkey.
     142 unjail_authority UnjailAuthority { authority: AccountId } costs 200, Safe;
-    /// Sets how authorities are chosen from the next era on; for the sudo account.
+    /// Lets the sudo account set how authorities are chosen from the next era on.
     143 set_consensus_mode SetConsensusMode { mode: ConsensusMode } costs 200, Governing;
 
     // Development networks. Their numbers start at `FIRST_DEVELOPMENT_CALL`.
@@ -339,14 +339,14 @@ calls! {
     151 dev_set_param DevSetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200, Development;
     /// Makes a call in the name of any account.
     152 dev_impersonate DevImpersonate { account: AccountId, call: Inner } costs 100 + call.call().cost(), Development;
-    /// Sets the moving price of a subnet's alpha, a fixed-point number with 32 fraction bits.
+    /// Sets the moving price of a subnet's alpha. `price` is a fixed-point number with 32 fraction bits.
     153 dev_set_moving_price DevSetMovingPrice { netuid: u16, price: i128 } costs 200, Development;
     /// Sets the owner of a subnet or of root.
     154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, Development;
 }
 
-/// The maximum number of bytes of an encoded transaction. This is twice the longest valid call: a weights row for 4,096
-/// UIDs.
+/// The maximum number of bytes of an encoded transaction. This is twice the size of the longest valid call, which sets
+/// weights for 4,096 UIDs.
 pub const MAX_TRANSACTION_BYTES: usize = 32 * 1024;
 
 /// The cost of collecting a payment: a signature check and a trade.
@@ -355,7 +355,7 @@ pub(crate) const COLLECT_COST: u64 = 500;
 /// The cost of a hotkey swap, without the extra cost of the entries that it moves.
 pub(crate) const HOTKEY_SWAP_COST: u64 = 20_000;
 
-/// The additional cost of a change of root stake, which updates the staker's claimed root dividends on every subnet.
+/// The extra cost of changing root stake. Such a change updates the staker's root dividend records on every subnet.
 const fn on_root(netuid: u16) -> u64 {
     if netuid == ROOT { 600 } else { 0 }
 }
@@ -365,19 +365,18 @@ fn with_calls(cost: u64, calls: &[Inner]) -> u64 {
 }
 
 impl Call {
-    /// Whether the call has no fee. Such a call must pass its own checks before it may enter a block.
+    /// Whether the call has no fee. Such a call can enter a block only if it succeeds.
     pub fn is_free(&self) -> bool {
         match self {
-            // The call ignores a longer certificate, so such useless bytes must be paid for.
+            // An oversized certificate is ignored, not rejected. The fee stops it from wasting block space for free.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
             Call::DevImpersonate { call, .. } => call.call().is_free(),
             _ => self.has(Flag::Free),
         }
     }
 
-    /// The bytes of memory that the call's lists of inner calls and of commitment fields take. Their items can be one
-    /// byte long when encoded, but are much larger in memory. So queues count this memory in addition to the encoded
-    /// size.
+    /// The heap memory, in bytes, of the call's inner calls and commitment fields. Each of these items can encode to a
+    /// single byte, but is much larger in memory. So queues such as the mempool add this number to the encoded size.
     pub fn extra_memory(&self) -> usize {
         match self {
             Call::Batch { calls, .. } | Call::Propose { calls } => {
@@ -399,7 +398,7 @@ impl Call {
         self.has(Flag::DuringSwap)
     }
 
-    /// Whether the call uses a right of governance.
+    /// Whether the call has the flag `Governing`.
     pub(crate) fn is_governing(&self) -> bool {
         self.has(Flag::Governing)
     }
@@ -413,7 +412,7 @@ impl Call {
         }
     }
 
-    /// The hotkey and the subnets of the stake that the call takes alpha out of. That stake can pay the fee.
+    /// If the call removes alpha from a stake, returns that stake's hotkey and netuids. The stake can then pay the fee.
     pub(crate) fn stake_taken(&self) -> Option<(&AccountId, RangeInclusive<u16>)> {
         match self {
             Call::RemoveStake { hotkey, netuid, .. }
@@ -432,14 +431,14 @@ impl Call {
     }
 }
 
-/// The first number of a development call. All calls with this number or a higher one are development calls.
+/// All calls with this number or a higher number are development calls.
 pub(crate) const FIRST_DEVELOPMENT_CALL: u8 = 150;
 
 /// The call numbers of `Batch` and `Propose`.
 const WITH_CALLS: [u8; 2] = [3, 73];
 
-/// A call inside a batch, a proposal or a development call. An inner call cannot be one of these three, and the decoder
-/// enforces this. So calls nest only once, and no input causes deep recursion in the decoder.
+/// A call inside a batch, a proposal or a development call. It cannot itself be any of these three, and the decoder
+/// enforces that. So calls nest only one level deep, and no input can cause deep recursion in the decoder.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct Inner(Box<Call>);
 
@@ -490,15 +489,15 @@ pub struct Reveal {
     pub version_key: u64,
 }
 
-/// A payer's signed promise to pay a miner from their [channel](crate::ledger::channels).
+/// A payer's signed promise to pay a miner from a [payment channel](crate::ledger::channels).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 pub struct Voucher {
-    /// The branch of the network, which changes when a development network is reverted. Only miners and customers check
-    /// it, because the ledger does not know the branch.
+    /// A number that changes whenever a development network is reverted to a checkpoint. Only miners and payers check
+    /// it, because the chain state does not contain it.
     pub branch: u32,
     /// The price of the current request plus the prices of all earlier requests in this channel.
     pub total: Tao,
-    /// The hash of the request that it pays for.
+    /// The hash of the request that the voucher pays for.
     pub question: Hash,
     /// The payer's signature over the genesis hash, the channel, and the fields above.
     pub signature: Signature,

@@ -1,10 +1,13 @@
 //! Direct writes to the state, for conformance tests with recorded runs of the public network.
 //!
-//! A recorded run contains calls of users, and values that the recording tool wrote directly into the state to reach
-//! interesting states sooner: parameters, reserves, child links. Rules:
+//! A recorded run contains the calls of users. It also contains values that the recording tool wrote directly into the
+//! state, such as parameters, reserves and child links. The tool did that to reach interesting states sooner. This
+//! module replays those writes.
+//!
+//! Rules:
 //! 1. No call, block or node uses this module: the state of a chain follows from its genesis and its blocks alone.
-//! 2. A write checks only that its target exists, not permissions, times or ranges. So it can break the invariants of
-//!    economics.md section 5 ([`Write::Pool`]).
+//! 2. A write checks only that its target exists, not permissions, times or ranges. So a write such as [`Write::Pool`]
+//!    can break the invariants of economics.md section 5.
 
 use crate::{
     crypto::AccountId,
@@ -28,7 +31,7 @@ use taonet_subnets::{
 pub enum Write {
     /// Mints TAO for an account.
     Fund { account: AccountId, amount: Tao },
-    /// Sets a parameter of a subnet, or of the network for `None`. The value is in the parameter's own unit.
+    /// Sets a parameter of a subnet, or of the network if `netuid` is `None`. The value is in the parameter's own unit.
     Param { netuid: Option<u16>, param: ParamId, value: i128 },
     /// Sets the reserves, the alpha outside the pool, and the moving price. No TAO is minted: the subnet's account can
     /// hold less than the reserve afterwards.
@@ -39,14 +42,14 @@ pub enum Write {
     MinerBurned { netuid: u16, fraction: U96F32 },
     /// Sets the price of a registration.
     Burn { netuid: u16, price: Tao },
-    /// Links a child to its parent at once. The proportion is 2^64 - 1 for everything.
+    /// Links a child to its parent without the cool-down. A proportion of `u64::MAX` is 100%.
     ChildLink { netuid: u16, parent: AccountId, child: AccountId, proportion: u64 },
     /// Sets the childkey take of a hotkey, in 65,535ths.
     ChildkeyTake { netuid: u16, hotkey: AccountId, take: u16 },
 }
 
 /// Stores the emission of each neuron in a recorded epoch. These amounts decide which neuron a registration replaces.
-/// They differ by at most one unit from the amounts that this chain would store if it ran the epoch itself.
+/// If this chain ran the epoch itself, each stored amount would differ by at most one unit.
 pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings]) {
     let emission = |earned: &Earnings| earned.incentive.units().saturating_add(earned.dividend);
     epochs::set_emission(state, netuid, &recorded.iter().map(emission).collect());
@@ -113,7 +116,7 @@ fn check_exists(state: &Overlay<'_>, netuid: u16) -> Result<(), String> {
 /// Checks that a parameter exists, and that the new value fits.
 fn check_fits(param: ParamId, old: Option<i128>, is_set: bool, value: i128) -> Result<(), String> {
     old.ok_or_else(|| {
-        format!("no parameter {} in this scope; only those of subnets have a netuid", param.0)
+        format!("no parameter {} in this scope; give a netuid only for a subnet's parameters", param.0)
     })?;
     if is_set { Ok(()) } else { Err(format!("{value} does not fit the parameter's type")) }
 }

@@ -1,18 +1,22 @@
-//! Contracts: the Ethereum Virtual Machine with the rules of Cancun, on the ledger's own balances and nonces.
+//! Smart contracts: an Ethereum Virtual Machine with the rules of the Cancun fork. It uses the ledger's own balances
+//! and nonces.
 //!
 //! Rules:
-//! 1. An [`Address`] has an ordinary account. A RAO is 10^9 wei; only whole RAO move, and a contract sees the amount
-//!    that really moved.
-//! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So the limits of guards and frozen
-//!    coldkeys also apply to contracts. In safe mode no Ethereum transaction enters a block.
-//! 3. Gas converts to the units of cost that other calls use. So, like the cost of those calls, gas has a constant base
-//!    price and takes room in the block. The gas limit must fit into the block, and the sender pays for it in advance.
-//!    Unused gas is refunded to the sender and frees its room in the block.
+//! 1. Each Ethereum [`Address`] maps to an ordinary account. One RAO is 10^9 wei. Transferred amounts are rounded down
+//!    to whole RAO, and the receiving contract sees the rounded amount.
+//! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So daily spending limits (guards) and
+//!    freezes also apply to contracts. While the network is paused (safe mode), no Ethereum transaction enters a block.
+//! 3. Other calls are priced in units of cost, and one unit equals [`GAS_PER_COST`] gas. So gas has a constant base
+//!    price, and counts towards the block's cost limit. A transaction's gas limit must fit into the block, and the
+//!    sender pays for it in advance. Unused gas is refunded to the sender, and does not count towards the block's
+//!    limit.
 //! 4. A failed transaction only pays its fee, raises the nonce, and emits the event that says why it failed.
-//! 5. The Ethereum hash of a transaction does not cover the sender. So blocks and mempools use [`Transaction::id`].
-//! 6. All contracts in a block share the block's [execution gas](params::Settings::execution_gas), so that they finish
-//!    within the slot. The part of a gas limit above the execution gas is the *reservoir*. The reservoir pays only for
-//!    deployed code and new words of storage, which cost much gas but little time.
+//! 5. The Ethereum hash of a transaction does not cover the sender field that this chain adds. So blocks and mempools
+//!    identify transactions by [`Transaction::id`] instead.
+//! 6. Each block has a budget of [execution gas](params::Settings::execution_gas), which all its contracts share. The
+//!    budget ensures that they finish within the slot time. A transaction's gas limit can exceed this budget, and the
+//!    excess is called the *reservoir*. The reservoir can pay only for deployed code and new storage words. These cost
+//!    much gas but little time.
 
 mod abi;
 mod backend;
@@ -44,7 +48,7 @@ use taonet_subnets::amount::Tao;
 /// The gas that every transaction uses.
 const TRANSACTION_GAS: u64 = 21_000;
 
-/// How many lower gas limits [`estimate_gas`] tries before it returns the highest possible limit.
+/// How many gas limits [`estimate_gas`] tries. If none of them works, it returns the highest possible limit.
 const ESTIMATES: usize = 3;
 
 /// The block in which a message runs.
@@ -68,12 +72,12 @@ pub struct Execution {
     pub gas_used: u64,
     /// The part of `gas_used` that did not come from the reservoir.
     pub execution_gas: u64,
-    /// Logs and changes of the ledger, in their order; none after a failure.
+    /// The contract's logs and the ledger's events, in the order in which they occurred. Empty if the message failed.
     pub events: Vec<Event>,
 }
 
 impl Execution {
-    /// The text with which the contract reverted: short, printable, and empty if there is none.
+    /// The contract's revert reason, truncated and reduced to printable characters. Empty if there is no reason.
     pub fn reason(&self) -> String {
         self.result.err().and_then(|_| abi::reason(&self.output)).unwrap_or_default()
     }
@@ -90,14 +94,14 @@ impl Message {
         limits.gas_price().saturating_add(priority).min(rao(self.max_fee.into())).max(limits.gas_price())
     }
 
-    /// The priority fee for the minimum gas of a transaction. The message always pays this much, and mempools rank it
-    /// by this amount.
+    /// The priority fee for the 21,000 gas that every transaction uses. The message pays at least this much, so
+    /// mempools use this amount as its tip.
     pub(crate) fn tip(&self, limits: &Limits) -> Tao {
         self.gas_price(limits).saturating_sub(limits.gas_price()).saturating_mul(TRANSACTION_GAS)
     }
 }
 
-/// The transaction that a wallet sent to the network with this genesis hash and these limits.
+/// Decodes the bytes that an Ethereum wallet sent. `genesis` and `limits` are those of the receiving network.
 ///
 /// # Errors
 /// Why the bytes are not a transaction.
@@ -107,7 +111,7 @@ pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transactio
     Ok(Transaction { body, proof: Proof::Signature(signature) })
 }
 
-/// The hash by which wallets know a transaction; `None` if it is not one of Ethereum.
+/// The transaction hash that Ethereum wallets use; `None` if this is not an Ethereum transaction.
 pub fn hash(transaction: &Transaction) -> Option<Hash> {
     let (message, signature) = transaction.ethereum()?;
     Some(keccak(&ethereum::encode(transaction.body.nonce, message, Some(signature))))
@@ -118,7 +122,7 @@ pub fn wei(amount: Tao) -> u128 {
     u128::from(amount.units()) * u128::from(WEI_PER_RAO)
 }
 
-/// Runs a message without a fee and without keeping its changes, with at most the gas of a block.
+/// Dry-runs a message: charges no fee and discards all changes. The gas limit is capped at the gas of one block.
 pub fn simulate(state: &dyn StateRead, environment: Environment, message: &Message) -> Execution {
     let gas_limit = message.gas_limit.min(params::settings(state).limits.block_gas());
     machine::run(&mut Overlay::new(state), environment, message, gas_limit)
@@ -127,7 +131,7 @@ pub fn simulate(state: &dyn StateRead, environment: Environment, message: &Messa
 /// A gas limit with which a message succeeds. The limit includes a margin, because the ledger changes in every block.
 ///
 /// # Errors
-/// The execution, if the message fails with its own gas limit.
+/// If the message fails even with its own gas limit, returns that failed execution.
 pub fn estimate_gas(
     state: &dyn StateRead,
     environment: Environment,
@@ -146,7 +150,7 @@ pub fn estimate_gas(
     Ok(limits.take(ESTIMATES).find(|gas| *gas < most && is_same(run(*gas))).unwrap_or(most))
 }
 
-/// The checks of admission that only Ethereum transactions have.
+/// Runs the admission checks that apply only to Ethereum transactions.
 pub(crate) fn check(state: &dyn StateRead, message: &Message) -> Result<(), CallError> {
     let id = chain_id(state).ok_or(CallError::ContractsDisabled)?;
     ensure(message.chain_id == id, CallError::InvalidChainId)?;
@@ -170,13 +174,13 @@ pub fn transact(
         .map_err(|_| InvalidTransaction::CannotPayFee { needed: prepaid, balance })?;
     guards::spend(state, &body.signer, prepaid, environment.block.number);
     let mut execution = machine::run(state, environment, message, message.gas_limit);
-    // The EVM raises the nonce, unless it refuses to start.
+    // The EVM normally raises the nonce itself. It does not if it rejects the message before running it.
     if accounts::nonce(state, &body.signer) == body.nonce {
         accounts::count_transaction(state, &body.signer);
     }
     let Execution { to, gas_used, .. } = execution;
     let due = message.gas_price(&params::settings(state).limits).saturating_mul(gas_used).min(prepaid);
-    // If the refund would leave the sender below the existential deposit, the block's author gets it.
+    // If the refund would leave the sender below the existential deposit, the block's author gets the refund instead.
     let fee = accounts::deposit(state, &body.signer, prepaid.saturating_sub(due)).map_or(prepaid, |()| due);
     accounts::pay_fee(state, environment.block.author, fee);
     let reason = execution.reason();

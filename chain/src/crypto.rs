@@ -1,13 +1,15 @@
 //! Hashes, accounts with their addresses, and signatures.
 //!
 //! Rules:
-//! 1. Every hash is blake3 keyed with a [`Domain`], so that a hash of one kind of data is never a hash of another kind.
-//! 2. A signature covers the 32-byte hash of a domain and the bytes, never raw bytes.
-//! 3. Signatures are checked with `verify_strict`, one by one, everywhere: nodes must not differ in what they accept.
-//! 4. An account is 32 bytes. Accounts of people are public keys: ed25519, or sr25519 for those who sign extrinsics
-//!    ([`crate::extrinsic`]). Accounts of subnets have no key, and no signature verifies for them.
-//! 5. The address of an account is its SS58 form (keys-and-axons.md section 1): base58 of the prefix byte 42, the 32
-//!    bytes of the account, and the first two bytes of blake2b-512("SS58PRE" ‖ prefix ‖ account).
+//! 1. Every hash is a keyed blake3 hash, and its key is a [`Domain`]. So hashes of different kinds of data cannot
+//!    collide.
+//! 2. A signature covers `Hash::of(domain, bytes)`, not the bytes themselves.
+//! 3. All nodes must accept exactly the same signatures. So ed25519 signatures are always checked with `verify_strict`,
+//!    and never in batches.
+//! 4. An account is 32 bytes. A user's account is a public key. The key is ed25519, or sr25519 for users who sign
+//!    extrinsics ([`crate::extrinsic`]). A subnet's account has no key, so no signature is valid for it.
+//! 5. The address of an account is its SS58 form (keys-and-axons.md section 1): `base58(42 ‖ account ‖ checksum)`. The
+//!    checksum is the first two bytes of `blake2b-512("SS58PRE" ‖ 42 ‖ account)`.
 
 use crate::error::errors;
 use blake2::{Blake2b512, Digest};
@@ -30,7 +32,7 @@ impl Domain {
     pub const GENESIS: Domain = Domain(b"taonet.genesis..................");
     /// A signed transaction.
     pub const TRANSACTION: Domain = Domain(b"taonet.transaction..............");
-    /// The bytes of a transaction that its signer signs.
+    /// The signed part of a transaction.
     pub const TRANSACTION_BODY: Domain = Domain(b"taonet.transaction-body.........");
     /// A prevote or precommit.
     pub const VOTE: Domain = Domain(b"taonet.vote.....................");
@@ -50,30 +52,30 @@ impl Domain {
     pub const STATE_BUCKET: Domain = Domain(b"taonet.state-bucket.............");
     /// An inner node of the state tree.
     pub const STATE_NODE: Domain = Domain(b"taonet.state-node...............");
-    /// Which authority proposes a round when powers are unequal.
+    /// The seed that selects the proposer of a round when the authorities have unequal powers.
     pub const PROPOSER: Domain = Domain(b"taonet.proposer.................");
     /// A message between nodes; its hash is its id in gossip.
     pub const MESSAGE: Domain = Domain(b"taonet.message..................");
-    /// The key of bytes that are sealed to a beacon round.
+    /// The cipher key of a timelock-encrypted payload.
     pub const SEAL: Domain = Domain(b"taonet.seal.....................");
     /// A payment channel; its hash is its account.
     pub const CHANNEL: Domain = Domain(b"taonet.channel..................");
     /// The total that a payer owes a miner.
     pub const VOUCHER: Domain = Domain(b"taonet.voucher..................");
-    /// A request that a customer pays for.
+    /// A paid request from a customer to a miner.
     pub const QUESTION: Domain = Domain(b"taonet.question.................");
     /// A miner's reply to such a request.
     pub const ANSWER: Domain = Domain(b"taonet.answer...................");
-    /// Seeds that built-in roles and the beacon derive from public data.
+    /// Seeds that are derived from public data, for the built-in miners and validators and for the timelock beacon.
     pub const SEED: Domain = Domain(b"taonet.seed.....................");
 }
 
-/// A 32-byte blake3 hash. `Display` is lower-case hex, `Debug` its first eight digits.
+/// A 32-byte blake3 hash. `Display` prints lower-case hex, and `Debug` prints the first eight hex digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
 pub struct Hash(pub [u8; 32]);
 
 impl Hash {
-    /// All zero: the parent of block 0 and the root of an empty tree.
+    /// The all-zero hash. It serves as the parent of block 0, and as the root of an empty tree.
     pub const ZERO: Hash = Hash([0; 32]);
 
     /// The hash of `bytes` in `domain`.
@@ -83,7 +85,8 @@ impl Hash {
 
     /// The hash of the borsh encoding of `value` in `domain`.
     pub fn of_value(domain: Domain, value: &impl BorshSerialize) -> Hash {
-        // blake3 is faster on one piece than on many short ones. Writing into a vector cannot fail.
+        // The value is encoded first, because blake3 hashes one long slice faster than many short slices. Writing into
+        // a vector cannot fail.
         Hash::of(domain, &borsh::to_vec(value).unwrap_or_default())
     }
 
@@ -94,7 +97,7 @@ impl Hash {
         Some(Hash(bytes))
     }
 
-    /// The first eight hex digits, for people.
+    /// The first eight hex digits, for display.
     pub fn short(&self) -> String {
         hex::encode(&self.0[..4])
     }
@@ -174,8 +177,8 @@ impl AccountId {
         self.verify_raw(&Hash::of(domain, bytes).0, signature)
     }
 
-    /// Whether this account signed exactly `bytes`, without a domain: only for formats that others define, such as
-    /// signed HTTP requests.
+    /// Whether this account signed exactly `bytes`, without a domain. Use this only for externally defined formats,
+    /// such as signed HTTP requests.
     pub fn verify_raw(&self, bytes: &[u8], signature: &Signature) -> bool {
         let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
         VerifyingKey::from_bytes(&self.0).is_ok_and(|key| key.verify_strict(bytes, &signature).is_ok())
@@ -202,7 +205,7 @@ impl Keypair {
         Keypair(SigningKey::from_bytes(&seed))
     }
 
-    /// The seed this key pair came from: the secret itself.
+    /// The seed of this key pair. Anybody who knows the seed has the secret key.
     pub fn seed(&self) -> [u8; 32] {
         self.0.to_bytes()
     }
@@ -217,13 +220,14 @@ impl Keypair {
         self.sign_raw(&Hash::of(domain, bytes).0)
     }
 
-    /// Signs exactly `bytes`, without a domain: only for formats that others define.
+    /// Signs exactly `bytes`, without a domain. Use this only for externally defined formats.
     pub fn sign_raw(&self, bytes: &[u8]) -> Signature {
         Signature(self.0.sign(bytes).to_bytes())
     }
 
-    /// A valid signature from which **anybody can compute the key**. Its nonce is the key itself, so `R` is the public
-    /// key, and signing needs no slow multiplication of a curve point (RFC 8032 section 5.1.6).
+    /// Returns a valid signature from which **anybody can compute the secret key**. The secret scalar is used as the
+    /// nonce, so `R` equals the public key. That saves the slow curve multiplication in signing (RFC 8032
+    /// section 5.1.6).
     pub(crate) fn sign_revealing_key(&self, domain: Domain, bytes: &[u8]) -> Signature {
         let (secret, public) = (self.0.to_scalar(), self.account().0);
         let challenge = Sha512::digest([public, public, Hash::of(domain, bytes).0].as_flattened());
@@ -238,7 +242,7 @@ impl fmt::Debug for Keypair {
     }
 }
 
-/// An sr25519 key that can derive others, for the wallets that this program writes.
+/// An sr25519 key that supports key derivation. It is used to write wallet files.
 #[derive(Clone)]
 pub struct Sr25519Keypair(schnorrkel::MiniSecretKey);
 
@@ -250,7 +254,7 @@ impl Sr25519Keypair {
         Sr25519Keypair(seed.unwrap_or_else(|_| unreachable!("32 bytes")))
     }
 
-    /// The key pair that a chain code leads to.
+    /// Derives a child key pair from a chain code (hard derivation).
     pub(crate) fn derive(&self, chain_code: [u8; 32]) -> Sr25519Keypair {
         let code = schnorrkel::derive::ChainCode(chain_code);
         Sr25519Keypair(self.expand().hard_derive_mini_secret_key(Some(code), b"").0)
@@ -260,7 +264,7 @@ impl Sr25519Keypair {
         self.0.expand(schnorrkel::ExpansionMode::Ed25519)
     }
 
-    /// The seed this key pair came from: the secret itself.
+    /// The seed of this key pair. Anybody who knows the seed has the secret key.
     pub fn seed(&self) -> [u8; 32] {
         self.0.to_bytes()
     }
@@ -281,7 +285,7 @@ impl Sr25519Keypair {
 pub struct WalletKey(Box<schnorrkel::Keypair>);
 
 impl WalletKey {
-    /// The key of the 64 bytes that a wallet file calls `privateKey`; `None` if they are not a key.
+    /// Parses the 64 bytes in the `privateKey` field of a wallet file; `None` if they are not a valid key.
     pub fn from_secret(secret: &[u8]) -> Option<WalletKey> {
         Some(WalletKey(Box::new(schnorrkel::SecretKey::from_bytes(secret).ok()?.to_keypair())))
     }
@@ -323,7 +327,7 @@ impl rand_core::RngCore for NoEntropy {
 
 impl rand_core::CryptoRng for NoEntropy {}
 
-/// The context in which the wallets of the public network sign.
+/// The sr25519 signing context that the wallets of the public network use.
 const SR25519_CONTEXT: &[u8] = b"substrate";
 
 /// The SS58 prefix of an address.
@@ -417,7 +421,7 @@ mod tests {
     fn a_text_longer_than_any_address_is_not_even_read() {
         let longest = (0..=255).map(|byte| AccountId([byte; 32]).to_string().len()).max();
         assert_eq!(longest, Some(MAX_ADDRESS_CHARS));
-        // Decoding it would fail at the character that base58 does not have.
+        // `0` is not a base58 digit. If the text were decoded, the error would be `NotBase58`.
         let text = format!("{}0", "5".repeat(MAX_ADDRESS_CHARS));
         assert_eq!(text.parse::<AccountId>(), Err(KeyError::NotAnAccount));
     }

@@ -1,4 +1,5 @@
-//! The errors of calls: the public network's names with stable numbers (events-errors.md section 2).
+//! The errors of calls (events-errors.md section 2). Each error has the same name as on the public network, and a
+//! stable number.
 //!
 //! Rules:
 //! 1. A name has the same meaning as on the public network; tools and test vectors rely on that.
@@ -9,7 +10,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{fmt, io};
 
-/// Declares an error type: each variant with its message, which is its documentation as well.
+/// Declares an error enum. Each variant has a message, which also serves as its documentation.
 macro_rules! errors {
     ($(#[$doc:meta])* $name:ident { $(
         $variant:ident $(($($item:ident: $item_type:ty),+))? $({ $($field:ident: $field_type:ty),+ })?
@@ -37,11 +38,11 @@ macro_rules! errors {
 pub(crate) use errors;
 
 errors! {
-    /// Why an extrinsic, or the bytes that an Ethereum wallet sent, cannot be a transaction here.
+    /// Why an extrinsic, or the bytes that an Ethereum wallet sent, cannot be decoded into a transaction.
     DecodeError {
-        Format "the extrinsic is not signed, not of version 4, or cut off";
+        Format "the extrinsic is unsigned or cut off, or its version is not 4";
         TooLong(max: usize) "an extrinsic has at most {max} bytes";
-        Padded "the call has bytes without an effect, such as repeated members of a set; leave them out";
+        Padded "the call contains redundant bytes, such as duplicate members of a set; remove them";
         Signer "nobody can sign for this account";
         Era(max: u64) "the era of the extrinsic is longer than {max} blocks, or does not begin with the named block";
         Call "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
@@ -59,8 +60,8 @@ errors! {
 
 macro_rules! codes {
     ($($name:ident = $text:literal),* $(,)?) => {
-        /// The kind of an error. Calls, transactions and tools share these eighteen codes, on which programs can
-        /// branch.
+        /// The kind of an error. Errors of calls, of transactions and of tools all use these eighteen codes. Programs
+        /// can match on the code.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Code {
             $(#[doc = concat!("`", $text, "`")] $name),*

@@ -2,11 +2,11 @@
 //! [`contracts`](crate::contracts) executes the transactions.
 //!
 //! Rules:
-//! 1. A block contains the [`Message`], which names its sender, the nonce, and `r` and `s` as the signature. So
-//!    decoding a block does not have to recover the sender's key. To check the signature, nodes encode the message
-//!    again as the wallet did.
-//! 2. Nobody can turn a valid transaction into a second valid transaction: `s` must be in the lower half of its range
-//!    (EIP-2), and every field that the wallet did not sign has only one valid value.
+//! 1. A block stores an Ethereum transaction in three parts: the [`Message`], the nonce, and the signature (`r` and
+//!    `s`). The message includes the sender's address, so decoding a block needs no key recovery. To check the
+//!    signature, a node re-encodes the message exactly as the wallet did.
+//! 2. Transactions are not malleable: nobody can derive a second valid transaction from a signed one. `s` must be in
+//!    the lower half of its range (EIP-2), and each field that the signature does not cover has only one valid value.
 
 use self::TransactionType::{AccessList, DynamicFee, Legacy};
 use crate::{AccountId, DecodeError, Hash, Signature};
@@ -48,7 +48,7 @@ pub const DEV_KEYS: [(&str, &str); 2] = [
 pub struct Address(pub [u8; 20]);
 
 impl Address {
-    /// The account that holds its TAO and stake, as on the public network.
+    /// The account that holds this address's TAO and stake. The mapping is the same as on the public network.
     pub fn account(&self) -> AccountId {
         AccountId(Blake2b::<U32>::new_with_prefix("evm:").chain_update(self.0).finalize().into())
     }
@@ -143,7 +143,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), DecodeEr
     Ok((nonce, message, signature))
 }
 
-/// Signs a message as a wallet does, and returns the bytes that it sends; `None` if `secret` is not a key.
+/// Signs a message as a wallet does, and returns the raw transaction; `None` if `secret` is not a valid key.
 pub fn sign(secret: [u8; 32], nonce: u64, mut message: Message) -> Option<Vec<u8>> {
     let digest = secp256k1::Message::from_digest(keccak(&encode(nonce, &message, None)).0);
     let key = SecretKey::from_byte_array(secret).ok()?;
@@ -152,7 +152,7 @@ pub fn sign(secret: [u8; 32], nonce: u64, mut message: Message) -> Option<Vec<u8
     Some(encode(nonce, &message, Some(&Signature(signature))))
 }
 
-/// Whether the sender of `message` signed all of it.
+/// Whether `message.from` made this signature. Fields that the transaction type does not sign must be zero or empty.
 pub(crate) fn verify(nonce: u64, message: &Message, signature: &Signature) -> bool {
     (message.kind == DynamicFee || message.max_priority_fee == 0)
         && (message.kind != Legacy || message.access_list.is_empty())
@@ -204,7 +204,8 @@ fn read(list: &Rlp<'_>, message: &mut Message) -> Option<(u64, Signature)> {
     Some((nonce, Signature([number()?, number()?].concat().try_into().ok()?)))
 }
 
-/// With a signature, the bytes that a wallet sends. Without a signature, the bytes that the wallet signs.
+/// Encodes a transaction in RLP. With a signature, the result is the raw transaction that a wallet sends. Without a
+/// signature, the result is the payload that the wallet signs.
 pub(crate) fn encode(nonce: u64, message: &Message, signature: Option<&Signature>) -> Vec<u8> {
     let is_typed = message.kind != Legacy;
     let mut list = rlp::RlpStream::new();

@@ -1,9 +1,9 @@
 //! Events: everything that can be observed in a block (events-errors.md section 1).
 //!
 //! Rules:
-//! 1. Names and fields are the public network's, so that its tools and vectors can be used. The events for paid prices
-//!    and removed neurons, and the amounts of claims, exist only here.
-//! 2. Events are in order: first those of the block step, then those of each transaction.
+//! 1. Names and fields match the public network, so that its tools and test vectors work here. This chain adds the
+//!    events `PricePaid` and `NeuronRemoved`, and the amounts in `RootClaimed`.
+//! 2. A block first emits the events of its per-block logic ([`crate::step`]), and then the events of each transaction.
 //! 3. The number of an event never changes: headers commit to it and nodes store it.
 
 use crate::{
@@ -28,7 +28,7 @@ pub enum Event {
     Transfer { from: AccountId, to: AccountId, amount: Tao } = 0,
     /// A call of a batch failed, so the calls after it were not made.
     BatchInterrupted { index: u32, error: CallError } = 1,
-    /// A call of a batch failed, and the others were made.
+    /// A call of a batch failed, and the batch continued.
     ItemFailed { index: u32, error: CallError } = 2,
 
     /// TAO was staked. `tao_in` includes the pool's fee.
@@ -77,7 +77,7 @@ pub enum Event {
     AddStakeBurn { netuid: u16, hotkey: AccountId, amount: Tao, alpha: Alpha } = 17,
     /// A coldkey chose the hotkey to which the earnings of its miners on a subnet are staked.
     AutoStakeDestinationSet { coldkey: AccountId, netuid: u16, hotkey: AccountId } = 18,
-    /// The incentive of the miner `hotkey` was staked with the hotkey that its owner chose.
+    /// The incentive of the miner `hotkey` was staked with `destination`, the auto-stake hotkey of the miner's owner.
     AutoStakeAdded {
         netuid: u16,
         destination: AccountId,
@@ -85,14 +85,14 @@ pub enum Event {
         owner: AccountId,
         incentive: Alpha,
     } = 19,
-    /// The owner of a hotkey keeps more of its dividends. The take is in 65,535ths.
+    /// The take of a hotkey was raised. The take is in 65,535ths.
     TakeIncreased { coldkey: AccountId, hotkey: AccountId, take: u16 } = 20,
-    /// The owner of a hotkey keeps less of its dividends. The take is in 65,535ths.
+    /// The take of a hotkey was lowered. The take is in 65,535ths.
     TakeDecreased { coldkey: AccountId, hotkey: AccountId, take: u16 } = 21,
 
     /// A subnet was created. `mechanism` is always 1, which means that a pool sets the price.
     NetworkAdded { netuid: u16, mechanism: u16 } = 30,
-    /// A subnet was started. `block` is the first one with emission.
+    /// A subnet was started. `block` is its first block with emission.
     FirstEmissionBlockNumberSet { netuid: u16, block: u64 } = 31,
     /// A subnet was dissolved.
     NetworkRemoved { netuid: u16 } = 32,
@@ -104,15 +104,17 @@ pub enum Event {
     SubnetIdentityRemoved { netuid: u16 } = 35,
     /// A subnet got another owner hotkey.
     SubnetOwnerHotkeySet { netuid: u16, hotkey: AccountId } = 36,
-    /// The subnet with the lowest moving price makes room for a new one, which the coldkey `by` creates.
+    /// The subnet with the lowest moving price is dissolved to make room for a new subnet. The coldkey `by` creates the
+    /// new subnet.
     NetworkPruned { netuid: u16, name: String, moving_price: Tao, by: AccountId } = 37,
 
     /// A hotkey got a UID. Subnet 0 is root.
     NeuronRegistered { netuid: u16, uid: u16, hotkey: AccountId } = 40,
-    /// A signer without enough TAO paid the fee of a transaction out of its stake. The block's author got `tao` from
-    /// the sale.
+    /// The signer had too little TAO for the fee, so `alpha` of its stake was sold. The block's author got the
+    /// proceeds, `tao`.
     TransactionFeePaidWithAlpha { who: AccountId, netuid: u16, alpha: Alpha, tao: Tao } = 41,
-    /// A hotkey lost its UID to another hotkey or in a trim. `score` is its last emission; on root, it is its stake.
+    /// A hotkey lost its UID, because another hotkey replaced it or the subnet was trimmed. `score` is the hotkey's
+    /// last emission. On root, `score` is the hotkey's stake instead.
     NeuronRemoved { netuid: u16, uid: u16, hotkey: AccountId, score: Alpha, replaced_by: Option<AccountId> } =
         42,
     /// The price of a registration, a subnet or a key swap was paid, in addition to the fee.
@@ -149,7 +151,7 @@ pub enum Event {
     /// The subnet's owner requested an early epoch.
     EpochTriggered { netuid: u16, by: AccountId, fires_at: u64 } = 74,
 
-    /// A parameter was set, of a subnet or, for `None`, of the network.
+    /// A parameter of a subnet was set. If `netuid` is `None`, the parameter belongs to the network.
     ParamSet {
         netuid: Option<u16>,
         #[serde(flatten)]
@@ -160,8 +162,8 @@ pub enum Event {
     /// A current or former authority was jailed.
     AuthorityJailed(AuthorityJailed) = 82,
 
-    /// The root dividends of a coldkey were claimed, by itself or automatically. Those that were sold added `tao` to
-    /// its root stake; `alpha` is the sum of those that were kept.
+    /// The root dividends of a coldkey were claimed, by a call or automatically. `tao` is the root stake gained from
+    /// selling dividends. `alpha` is the sum of the dividends that were kept as alpha.
     RootClaimed { coldkey: AccountId, tao: Tao, alpha: Alpha } = 90,
     /// A coldkey chose what happens to its root dividends.
     RootClaimTypeSet {
@@ -177,17 +179,17 @@ pub enum Event {
         101,
     /// A coldkey chose whether its locks on a subnet are perpetual.
     PerpetualLockUpdated { coldkey: AccountId, netuid: u16, enabled: bool } = 102,
-    /// A coldkey chose whether it rejects stake that carries the lock of others.
+    /// A coldkey chose whether it rejects transfers of locked stake.
     RejectLockedAlphaUpdated { coldkey: AccountId, enabled: bool } = 103,
-    /// The coldkey of the hotkey with most conviction became the owner of a subnet.
+    /// A subnet got a new owner: the coldkey that owns the hotkey with the most conviction.
     SubnetOwnerChanged { netuid: u16, old_coldkey: AccountId, new_coldkey: AccountId } = 104,
 
     /// A hotkey requested new children. The request takes effect at the subnet's first epoch after `block`.
     SetChildrenScheduled { hotkey: AccountId, netuid: u16, block: u64, children: Vec<(u64, AccountId)> } =
         110,
-    /// A hotkey got new children, each with its proportion of the stake (2^64 - 1 is all of it).
+    /// A hotkey got new children. Each child has a proportion of the stake (`u64::MAX` is 100%).
     SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> } = 111,
-    /// A child hotkey changed the part of its parents' dividends that it keeps, in 65,535ths.
+    /// The childkey take of a hotkey was set. The take is in 65,535ths.
     ChildKeyTakeSet { hotkey: AccountId, take: u16 } = 112,
     /// A root validator chose whether it lends its stake weight to the owners of new subnets.
     AutoParentDelegationEnabledSet { hotkey: AccountId, enabled: bool } = 113,
@@ -205,13 +207,13 @@ pub enum Event {
     ColdkeySwapped { old_coldkey: AccountId, new_coldkey: AccountId } = 124,
     /// The swap of a coldkey was disputed, so the coldkey is frozen.
     ColdkeySwapDisputed { coldkey: AccountId } = 125,
-    /// Governance removed the announcement of a coldkey.
+    /// Governance removed the swap announcement of a coldkey.
     ColdkeySwapReset { who: AccountId } = 126,
-    /// A coldkey withdrew its announcement.
+    /// A coldkey withdrew its swap announcement.
     ColdkeySwapCleared { who: AccountId } = 127,
     /// A hotkey published a commitment.
     Commitment { netuid: u16, who: AccountId } = 128,
-    /// The successor of a coldkey accepted its announced swap.
+    /// The new coldkey accepted an announced coldkey swap.
     ColdkeySwapAccepted { old_coldkey: AccountId, new_coldkey: AccountId } = 129,
 
     /// A miner collected `amount` from a payment channel. The amount minus the fee bought `alpha`.
@@ -230,44 +232,50 @@ pub enum Event {
     AuthorityUnjailed { authority: AccountId } = 142,
     /// Governance chose another consensus mode. It applies after `last_block`, the last block of this era.
     ConsensusModeSet { mode: ConsensusMode, last_block: u64 } = 143,
-    /// The authorities of the next era were chosen. They decide from the next block on.
+    /// The authorities of the next era were chosen. They take over from the next block on.
     EraStarted { era: u64, first_block: u64, mode: ConsensusMode, authorities: u16, hash: Hash } = 144,
-    /// Too few accounts could be authorities, so the authorities and the mode do not change.
+    /// Too few accounts qualified as authorities, so the authority set and the consensus mode stay the same.
     ElectionFailed { mode: ConsensusMode, candidates: u16, needed: u16 } = 145,
     /// The only authority signed conflicting messages. It is not jailed, because without it there would be no blocks.
     LastAuthoritySpared { authority: AccountId, height: u64, burned: Tao } = 146,
     /// TAO was minted for an account of a development network.
     Funded { account: AccountId, amount: Tao } = 150,
 
-    /// Governance was offered to an account, or for `None` the offer was withdrawn.
+    /// The role of governance was offered to an account. If `to` is `None`, the offer was withdrawn.
     GovernanceOffered { to: Option<AccountId> } = 160,
-    /// Another account governs.
+    /// The role of governance passed to another account.
     GovernanceChanged { from: AccountId, to: AccountId } = 161,
-    /// A guardian was named or, for `None`, removed. A new guardian's term ends before block `until`.
+    /// The guardian (the key that can veto proposals) was set, or removed if `guardian` is `None`. `until` is the first
+    /// block after the guardian's term.
     GuardianSet { guardian: Option<AccountId>, until: Option<u64> } = 162,
     /// A proposal was opened. Its votes are first counted in block `ends_at`.
     Proposed { proposal: u32, proposer: AccountId, deposit: Tao, ends_at: u64 } = 163,
-    /// A coldkey voted or changed its vote, or a hotkey did so with the locks that name it.
+    /// A vote was cast or changed. `voter` is a coldkey, or a hotkey that votes with the stake locked for it. `voice`
+    /// is the voting power.
     Voted { proposal: u32, voter: AccountId, aye: bool, voice: Tao } = 164,
     /// A proposal passed the first count. It is executed in block `ends_at` if it still passes then.
     ProposalAccepted { proposal: u32, ends_at: u64 } = 165,
-    /// The guardian vetoed a proposal to replace the guardian. The proposal now needs more than half of the voice.
+    /// The guardian vetoed a proposal to replace the guardian. The proposal now needs more than half of all voting
+    /// power.
     QuorumRaised { proposal: u32, quorum: Tao } = 166,
     /// A call of an accepted proposal failed, so none of its calls was made.
     ProposedCallFailed { proposal: u32, index: u32, error: CallError } = 167,
     /// A proposal ended. The proposer got `refund` of its deposit back.
     ProposalEnded { proposal: u32, status: ProposalStatus, ayes: Tao, nays: Tao, refund: Tao } = 168,
 
-    /// Safe mode began or was extended. It ends before block `until`, without another event.
+    /// Safe mode began or was extended. `until` is the first block after safe mode. No event is emitted when safe mode
+    /// expires.
     SafeModeEntered { by: AccountId, until: u64 } = 170,
     /// Governance ended safe mode early.
     SafeModeLeft { by: AccountId } = 171,
-    /// A coldkey set its guard. Terms that are looser than before apply from `from_block` on.
+    /// A coldkey set its guard: a daily spending limit, and a rescuer key that can freeze the coldkey. Changes that
+    /// loosen the guard apply only from `from_block` on.
     GuardSet { coldkey: AccountId, daily: Option<Tao>, rescuer: Option<AccountId>, from_block: u64 } = 172,
     /// A coldkey was frozen by itself or by its rescuer.
     ColdkeyFrozen { coldkey: AccountId, by: AccountId } = 173,
 
-    /// An Ethereum transaction ended. `to` is its receiver or its new contract, and `reason` the text of a revert.
+    /// An Ethereum transaction ended. `to` is the receiver, or the contract that was created. `reason` is the revert
+    /// reason, if there is one.
     EthereumExecuted { hash: Hash, from: Address, to: Address, gas_used: u64, reason: String } = 180,
     /// A contract was deployed. `account` holds its TAO and stake.
     ContractCreated { address: Address, account: AccountId } = 181,
@@ -298,7 +306,7 @@ pub enum ProposalStatus {
     Withdrawn,
     /// The guardian ended it.
     Vetoed,
-    /// The list of open proposals was full, and a proposer with more voting power replaced it.
+    /// The list of open proposals was full, and this proposal made room for one whose proposer has more voting power.
     Replaced,
 }
 
@@ -336,7 +344,7 @@ pub enum JailCause {
     /// It signed two conflicting messages.
     #[serde(rename = "lie")]
     DoubleSign,
-    /// It missed too many slots in a row.
+    /// It missed its turn to propose a block too many times in a row.
     MissedSlots,
 }
 
@@ -351,7 +359,7 @@ impl JailCause {
 }
 
 impl Event {
-    /// The Ethereum addresses that it names. Only the events of contracts have any.
+    /// The Ethereum addresses in this event. Only contract events contain such addresses.
     pub fn addresses(&self) -> Vec<Address> {
         match *self {
             Event::EthereumExecuted { from, to, .. } => vec![from, to],
@@ -360,8 +368,8 @@ impl Event {
         }
     }
 
-    /// The public network's name of the event, if it differs from the name of the variant. The public network has a
-    /// separate event for each parameter.
+    /// The name of the event on the public network, if it differs from the name of the variant. The public network has
+    /// a separate event for each parameter.
     pub fn public_name(&self) -> Option<String> {
         match self {
             Event::ParamSet { setting, .. } => setting.event_name(),
@@ -375,7 +383,7 @@ mod tests {
     use crate::{CallError, params::Param};
     use std::collections::BTreeSet;
 
-    /// The marks between which the page holds the generated table.
+    /// The markers that enclose the generated table in the book's page.
     const MARKS: (&str, &str) = ("<!-- events -->\n", "<!-- end of events -->\n");
 
     /// An event as the source declares it: number, name, fields and documentation.
@@ -443,9 +451,9 @@ mod tests {
     /// The specification of events and errors.
     const SPEC: &str = include_str!("../../docs/spec/events-errors.md");
 
-    /// What cannot happen here.
+    /// The events and errors of the specification that this chain does not have, each with the reason.
     const ABSENT: [(&str, &str); 3] = [
-        ("Deprecated", "no call is kept only to say that it is gone"),
+        ("Deprecated", "this chain has no deprecated calls"),
         ("RootNetworkDoesNotExist", "root is there from genesis on"),
         ("ReservesOutOfBalance", "pools are created with even weights, which are never out of range"),
     ];
@@ -462,7 +470,7 @@ mod tests {
         text.chars().filter(|letter| outside(letter)).collect()
     }
 
-    /// The names in a list of them: words that start with a capital letter or with an ellipsis.
+    /// The event or error names in `list`. These are the words that start with a capital letter or with an ellipsis.
     fn names(list: &str) -> impl Iterator<Item = &str> {
         let words = list.split(|letter: char| !letter.is_alphanumeric() && letter != '…');
         words.filter(|word| word.starts_with(|first: char| first.is_uppercase() || first == '…'))
@@ -472,7 +480,8 @@ mod tests {
         ABSENT.iter().any(|(absent, _)| *absent == name)
     }
 
-    /// The names of the spec that this network does not have; an ellipsis stands for the start of another name.
+    /// The names in `listed` that this chain does not have. A name that starts with an ellipsis matches any name with
+    /// the same ending.
     fn missing<'a>(listed: impl Iterator<Item = &'a str>, ours: &BTreeSet<String>) -> Vec<&'a str> {
         let known = |name: &str| match name.strip_prefix('…') {
             Some(end) => ours.iter().any(|ours| ours.ends_with(end)),

@@ -1,17 +1,21 @@
 //! The state transition: how a block turns one state into the next.
 //!
-//! A block does, in this order:
-//! 1. A missed slot is counted, if the network counts them.
-//! 2. Evidence of misbehavior jails authorities.
+//! Executing a block takes these steps, in this order:
+//! 1. If the proposer of round 0 did not build the block, a missed slot is counted against it. This step is skipped if
+//!    `max_missed_slots` is 0.
+//! 2. Authorities are jailed if the block contains evidence of their misbehavior.
 //! 3. At the end of an era, the next authorities are chosen ([`crate::ledger::authorities`]).
 //! 4. The block step runs: emission, due epochs and everything else that happens without a call ([`crate::step`]).
-//! 5. The transactions are executed in their order: first fee and nonce, then the call, completely or not at all.
+//! 5. The transactions are executed in order. Each transaction pays its fee and uses up its nonce, and then its call
+//!    runs atomically.
 //! 6. The roots of the state, the receipts and the next authorities are computed.
 //!
 //! [`build`] makes a block out of a draft, and [`execute`] checks a block of another authority; both run the same
-//! steps. A header contains the roots after its block, so authorities that vote for a block vote for its result. A node
-//! checks each signature only once. The transactions of a draft come from the mempool, which has checked them, and the
-//! caller of [`execute_with`] says which transactions it has already checked.
+//! steps. A header contains the roots that result from executing its block. So a vote for a block is also a vote for
+//! its result.
+//!
+//! A node checks each signature only once. [`build`] checks no signatures, because the mempool has already checked
+//! them. The caller of [`execute_with`] says which signatures it has already checked.
 
 mod run;
 
@@ -43,8 +47,7 @@ pub const MAX_EVIDENCE: usize = 16;
 /// The contents of a block that an authority wants to propose.
 #[derive(Clone, Debug)]
 pub struct Draft {
-    /// The time on the proposer's clock. The block gets this timestamp, or the time one slot after its parent,
-    /// whichever is later.
+    /// The time on the proposer's clock. The block's timestamp is `max(timestamp_ms, parent_timestamp + slot_ms)`.
     pub timestamp_ms: u64,
     /// The authority.
     pub proposer: AuthorityId,
@@ -89,12 +92,12 @@ errors! {
     BlockError {
         WrongNetwork "the block belongs to another network";
         NotNext "the block does not follow the head of the chain";
-        NotTrusted "it is not the block that the operator trusts at this height";
+        NotTrusted "the block differs from the trusted block that the operator configured for this height";
         Proposer "the block's proposer is not an authority";
         TooEarly "the block is earlier than one slot after its parent";
-        Beacon "the block's beacon secret is not that of its height";
+        Beacon "the block has the wrong beacon secret for its height";
         Authorities "the block names another set of authorities";
-        Lists "the block's lists are not those its header commits to";
+        Lists "the block's transactions or evidence do not match its header";
         TooMuch "the block is above the limits of bytes, cost or evidence";
         Evidence(index: usize) "evidence {index} of the block is invalid, too old or already punished";
         Transaction(index: usize, error: InvalidTransaction) "transaction {index} of the block: {error}";
@@ -113,11 +116,15 @@ pub fn build(
     build_from(network, head, state, tree, draft, &mut ())
 }
 
-/// Transactions that wait for a block.
+/// A source of transactions for a new block, such as the mempool.
 pub trait Waiting {
-    /// The next transaction, best first. `was_taken` says whether the block included the previous transaction. If it
-    /// did not, no later transaction of the same signer can be in this block. Transactions for which `may_fit` is false
-    /// are skipped without further checks, because a transaction that stays out of the block pays no fee for that work.
+    /// Returns the best remaining transaction.
+    ///
+    /// `was_taken` says whether the block included the previous transaction. If it did not, no later transaction of the
+    /// same signer can be in this block.
+    ///
+    /// Implementations skip a transaction without further checks if `may_fit` returns false. A transaction that stays
+    /// out of the block pays no fee, so it should cause as little work as possible.
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction>;
 }
 
@@ -128,8 +135,8 @@ impl Waiting for () {
     }
 }
 
-/// [`build`] with further transactions, which are read only while there is room. So invalid transactions cannot crowd
-/// valid transactions out of the block.
+/// Like [`build`], but then keeps taking transactions from `waiting` while the block has room. An invalid transaction
+/// is replaced by the next waiting transaction, so it cannot crowd out valid ones.
 pub fn build_from(
     network: &Network,
     head: &Head,
@@ -161,8 +168,9 @@ pub fn build_from(
     (Block { header, evidence, transactions }, outcome)
 }
 
-/// Executes and checks a block of another authority on top of `head`, signatures of its transactions included. The
-/// caller must check that the timestamp is not too far in the future, because this crate has no clock.
+/// Executes another authority's block on top of `head`, and checks it. This includes checking the signatures of its
+/// transactions. The caller must check that the timestamp is not too far in the future, because this crate has no
+/// clock.
 ///
 /// # Errors
 /// The first check that fails.
@@ -176,7 +184,7 @@ pub fn execute(
     execute_with(network, head, state, tree, block, &|_| false)
 }
 
-/// [`execute`] without checking the signatures of transactions for whose hash `is_checked` returns true.
+/// Like [`execute`], but skips the signature check of a transaction if `is_checked` returns true for its hash.
 ///
 /// # Errors
 /// The first check that fails.
@@ -202,9 +210,11 @@ pub fn execute_with(
     if is_same { Ok(outcome) } else { Err(BlockError::Result) }
 }
 
-/// Executes a decided block again on the state before it, with `epoch` as the function that runs its epochs, and
-/// reports its step to `observer`. It is the same execution, including failing calls; only header, roots and signatures
-/// are not checked again.
+/// Executes a committed block again. `state` is the state before the block. The function `epoch` runs the block's
+/// epochs, and `observer` is told what the block step does.
+///
+/// The execution is the same as the original, including calls that fail. But the header, the roots and the
+/// transactions' signatures are not checked again.
 ///
 /// # Errors
 /// The block cannot be executed on this state.

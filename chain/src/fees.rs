@@ -2,18 +2,20 @@
 //!
 //! Rules:
 //! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails.
-//! 2. If the signer has too little TAO, and its call takes alpha out of exactly one stake, that stake pays: alpha
-//!    worth the fee is sold without the pool's fee, and the author gets the TAO. Locked or slashable stake cannot
-//!    pay. A tip is always paid in TAO.
-//! 3. If the fee is worth less than one base unit of alpha, the whole stake is sold for it. A stake worth less than the
+//! 2. If the signer has too little TAO, a stake can pay the fee instead. This requires a call that removes alpha from
+//!    exactly one stake, such as `remove_stake`. Enough alpha of that stake is sold to cover the fee, and the author
+//!    gets the TAO. The pool charges no fee for this sale. Locked or slashable stake cannot pay. A tip is always paid
+//!    in TAO.
+//! 3. If the fee converted to alpha rounds down to 0, the whole stake is sold to pay it. A stake worth less than the
 //!    fee cannot pay.
-//! 4. Some calls cost extra for the entries of the state that they move. This cost is added to the fee, whether the
-//!    balance or a stake pays it. If no stake can pay and the signer has too little TAO for the entries, the call
-//!    fails. An announced coldkey swap is the exception: it costs at most the signer's balance. The signer has already
-//!    paid for the announcement, and the mempool, which does not count the swap's entries, must still know that the
-//!    swap will succeed.
-//! 5. A fee in TAO or in alpha counts against the daily limit of the signer's guard, and no fee is higher than the
-//!    guard allows.
+//! 4. Some calls cost extra for the state entries that they touch. This cost is added to the fee. The call fails if
+//!    neither the signer's balance nor a stake can pay the extra cost.
+//!
+//!    An announced coldkey swap is an exception: its fee is capped at the signer's balance. The signer has already paid
+//!    for the announcement. Also, the mempool must predict that the swap will succeed, and it does so without counting
+//!    the swap's entries.
+//! 5. A signer can have a *guard*, a daily spending limit. Fees count against that limit, whether they are paid in TAO
+//!    or in alpha. A fee cannot exceed what is left of the limit.
 
 use crate::{
     block::BlockContext,
@@ -37,7 +39,7 @@ use taonet_subnets::{
     pool::DEFAULT_SELL_LIMIT,
 };
 
-/// The fee of a transaction, tip included. For an Ethereum transaction, the fee if it uses all its gas.
+/// The fee of a transaction, tip included. For an Ethereum transaction, this assumes that all of its gas is used.
 pub fn fee(settings: &Settings, body: &Body) -> Tao {
     if let Call::Ethereum { message } = &body.call {
         return message.gas_price(&settings.limits).saturating_mul(message.gas_limit);
@@ -46,13 +48,14 @@ pub fn fee(settings: &Settings, body: &Body) -> Tao {
     price.saturating_mul(body.cost()).saturating_add(body.tip)
 }
 
-/// The part of [`fee`] that must be paid in TAO: all of it, unless the call takes alpha out of a stake that can pay.
+/// The part of [`fee`] that must be paid in TAO. If a stake may pay the fee (rule 2), this is only the tip. Otherwise
+/// it is the whole fee.
 pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {
     if body.call.stake_taken().is_some() { body.tip } else { fee(settings, body) }
 }
 
-/// Whether the signer certainly pays the fee in TAO, whatever the entries of the call cost. This check reads only a few
-/// entries.
+/// Whether the fee is certain to be paid in TAO, even if the call has the highest possible extra cost (rule 4). This
+/// check is cheap: it reads only a few state entries.
 pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, body: &Body) -> bool {
     if body.call.stake_taken().is_none() {
         return true;
@@ -67,14 +70,14 @@ pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, bod
 /// The additional cost of the entries that a call moves or reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryCost {
-    /// In units of work.
+    /// The amount, in units of cost.
     pub units: u64,
     /// Why the call is not executed. If this is set, `units` is the cost of counting the entries.
     pub error: Option<CallError>,
 }
 
 /// Counts the extra cost of the state entries that a call touches ([`calls`]). Counting stops with an error when the
-/// cost exceeds the room of a block, what the signer can pay after the fee, or what its guard allows.
+/// cost exceeds one of three limits: the block's cost limit, the signer's balance after the fee, or the signer's guard.
 pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
     if !calls::can_have_entries(&body.call) {
         return EntryCost { units: 0, error: None };
@@ -111,8 +114,9 @@ pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries
     if body.call.stake_taken().is_some() { all } else { all.min(accounts::balance(state, &body.signer)) }
 }
 
-/// Takes the fee `needed` from the signer. Returns what the author got, and the event of a fee paid in alpha. If the
-/// signer cannot pay, the error is its balance, and the caller must revert the state.
+/// Takes the fee `needed` from the signer. Returns the TAO that the author got. If a stake paid the fee, also returns
+/// the event for that. If the signer cannot pay, the error holds the signer's balance, and the caller must revert the
+/// state.
 pub(crate) fn pay(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -136,7 +140,7 @@ pub(crate) fn pay(
     Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
 }
 
-/// The amount that the signer's guard counts for the tip and a fee in alpha.
+/// The amount that counts against the signer's guard when a stake pays the fee: the value of `alpha`, plus the tip.
 fn counted_by_guard(state: &dyn StateRead, body: &Body, netuid: u16, alpha: Alpha) -> Tao {
     guards::worth(state, &body.signer, [(netuid, alpha)]).saturating_add(body.tip)
 }
@@ -191,7 +195,7 @@ mod tests {
     };
     use taonet_subnets::amount::{Alpha, Tao};
 
-    /// A signer with this much alpha with `//val-b` on subnet 1, and no TAO at all.
+    /// A signer without any TAO. `chain_with` gives it alpha, staked with `//val-b` on subnet 1.
     const POOR: &str = "//poor";
 
     fn chain_with(alpha: Alpha) -> MemoryChain {
@@ -219,7 +223,7 @@ mod tests {
         Call::RemoveStake { hotkey: account("//val-b"), netuid: 1, amount: Alpha::new(amount) }
     }
 
-    /// The only receipt of a block with `transaction`, and what was observed.
+    /// Produces a block that contains only `transaction`. Returns the transaction's receipt and events.
     fn execute(chain: &mut MemoryChain, transaction: Transaction) -> (Receipt, Vec<Event>) {
         let (_, outcome) = chain.produce(vec![transaction]);
         let [receipt] = outcome.receipts[..] else { panic!("one receipt") };
@@ -266,7 +270,8 @@ mod tests {
             else {
                 panic!("{call:?}: {events:?}");
             };
-            // A price of 1.25, which the block step raised a little; floored twice.
+            // The price starts at 1.25, and the block's emission raises it a little. Both conversions round down, so
+            // the checks allow an error of 0.1%.
             let expected = needed.units() * 4 / 5;
             assert!(
                 *who == account(POOR) && expected - alpha.units() < expected / 1_000,
@@ -377,7 +382,8 @@ mod tests {
             });
             chain
         });
-        // 200 units for the call, and 4 for each of the 200 hotkeys above 16.
+        // The call costs 200 units. The signer has 216 hotkeys: the first 16 are free, and the others cost 4 units
+        // each.
         let needed = Tao::new(500_000);
         let transaction = poor(&chain, burn.clone(), Tao::ZERO);
         let (receipt, _) = execute(&mut chain, transaction);

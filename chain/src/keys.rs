@@ -2,13 +2,15 @@
 //!
 //! Rules:
 //! 1. A URI is `PHRASE//junction//junction…`; an empty phrase means the well-known development phrase.
-//! 2. Each junction is hard: seed' = blake2b-256(SCALE("Ed25519HDKD") ‖ seed ‖ chain code). An sr25519 key starts from
-//!    the same root seed and chain codes, but uses schnorrkel's hard derivation instead.
-//! 3. The chain code of a decimal number is the number as a little-endian `u64`. The chain code of any other text is
-//!    its SCALE encoding, hashed with blake2b-256 if it is longer than 32 bytes. Both are padded with zeros to 32
-//!    bytes.
+//! 2. Only hard derivation is supported. For ed25519, each junction computes
+//!    `next_seed = blake2b-256(SCALE("Ed25519HDKD") ‖ seed ‖ chain_code)`. An sr25519 key starts from the same root
+//!    seed and chain codes, but uses schnorrkel's hard derivation instead.
+//! 3. If a junction is a decimal number, its chain code is that number as a little-endian `u64`. Otherwise the chain
+//!    code is the SCALE encoding of the junction's text. A chain code shorter than 32 bytes is padded with zeros, and a
+//!    longer one is hashed with blake2b-256.
 //!
-//! Here a phrase is the root seed itself, as 64 hex digits. The wallet derives a root seed from mnemonic words.
+//! In this module, a phrase is not a mnemonic. It is the root seed itself, written as 64 hex digits. Converting
+//! mnemonic words to a root seed is left to the wallet.
 
 use crate::crypto::{AccountId, Domain, KeyError, Keypair, Signature, Sr25519Keypair};
 use blake2::{Blake2b, Digest, digest::consts::U32};
@@ -33,20 +35,21 @@ impl Keypair {
     /// ```
     ///
     /// # Errors
-    /// The part of the URI that is not a phrase or a path.
+    /// The phrase or the path of the URI is invalid.
     pub fn from_uri(uri: &str) -> Result<Keypair, KeyError> {
         let (seed, path) = parse(uri)?;
         Ok(Keypair::from_seed(path.into_iter().fold(seed, |seed, code| derive(&seed, &code))))
     }
 }
 
-/// A key of the development phrase. Its secret is public, so it can use a faster way of signing that leaks the secret.
+/// A key that is derived from the development phrase. It signs with a faster method that leaks the secret key. That is
+/// harmless, because the secret is public anyway.
 #[derive(Clone, Debug)]
 pub struct DevKey(Keypair);
 
 impl DevKey {
-    /// The key of a URI such as `//Alice`; `None` if it is invalid or has a phrase. Never pass a URI that a user
-    /// supplied, because its path may be a secret.
+    /// The key of a URI such as `//Alice`; `None` if the URI is invalid or has a phrase. Never pass a URI that a user
+    /// supplied. The user may rely on the path being secret, and signing would leak the key.
     ///
     /// ```
     /// use taonet_chain::{Domain, keys::DevKey};
@@ -63,7 +66,7 @@ impl DevKey {
         self.0.account()
     }
 
-    /// A signature that verifies like that of [`Keypair::sign`], in a fraction of the time. It reveals the key.
+    /// Signs much faster than [`Keypair::sign`]. The signature verifies as usual, but it reveals the secret key.
     pub fn sign(&self, domain: Domain, bytes: &[u8]) -> Signature {
         self.0.sign_revealing_key(domain, bytes)
     }
@@ -78,7 +81,7 @@ impl Sr25519Keypair {
     /// ```
     ///
     /// # Errors
-    /// The part of the URI that is not a phrase or a path.
+    /// The phrase or the path of the URI is invalid.
     pub fn from_uri(uri: &str) -> Result<Sr25519Keypair, KeyError> {
         let (seed, path) = parse(uri)?;
         Ok(path.into_iter().fold(Sr25519Keypair::from_seed(seed), |key, code| key.derive(code)))
@@ -142,7 +145,7 @@ mod tests {
     use super::{DEV_ACCOUNTS, KeyError};
     use crate::{AccountId, Keypair, Signature};
 
-    /// Accounts made with the wallets of the ecosystem.
+    /// Test vectors: accounts that were generated with existing third-party wallets.
     const VECTORS: &str = include_str!("../../vectors/keys/dev_accounts.json");
 
     #[test]

@@ -2,19 +2,19 @@
 //!
 //! From a transaction to the state root:
 //!
-//! 1. An account signs a [`Call`] in a [`Transaction`]; [`admit`](admit::admit) checks whether the mempool may accept
-//!    it.
-//! 2. An authority [`build`]s a [`Block`], and the others [`execute`](execute()) it. Building and executing do the same
-//!    work: they apply the evidence of misbehavior, run the block [`step`], and then run the [`calls`] of the
+//! 1. An account signs a [`Transaction`] that contains a [`Call`]. [`admit`](admit::admit) checks whether the mempool
+//!    may accept the transaction.
+//! 2. An authority [`build`]s a [`Block`], and the other nodes [`execute`](execute()) it. Building and executing do the
+//!    same work: they apply the evidence of misbehavior, run the block [`step`], and then run the [`calls`] of the
 //!    transactions.
 //! 3. Calls and the block step change the tables of the [`ledger`], which are views of one ordered [`state`]. The
-//!    [`params`] are the adjustable numbers of these rules.
+//!    [`params`] are the adjustable settings that calls and the block step read.
 //! 4. [`Receipt`]s and [`Event`]s report the results, and [`query`] reads the state. The header contains the root of
 //!    the state tree and the hash of the receipts.
 //!
-//! The modules form layers: types, then [`state`], [`ledger`], [`calls`] and [`step`], [`contracts`], [`fees`],
-//! [`admit`], [`execute`](mod@execute). A module uses only layers below its own. There is no I/O and no clock: the same
-//! block on the same state gives the same root on every machine.
+//! The modules form layers. From the bottom up, these are: the basic types, [`state`], [`ledger`], [`calls`] and
+//! [`step`], [`contracts`], [`fees`], [`admit`], [`execute`](mod@execute). A module uses only layers below its own.
+//! There is no I/O and no clock: the same block on the same state gives the same root on every machine.
 
 #![cfg_attr(
     not(test),

@@ -2,14 +2,16 @@
 //!
 //! Rules:
 //! 1. The anchor is the genesis, or a header whose id the user trusts.
-//! 2. A header is valid if it names the authority set that the client knows for its height, and these authorities have
-//!    signed its certificate. The client does not need the headers between the anchor and that header.
-//! 3. The authorities change only by an [`AuthoritySetChange`]: a valid header together with the new set, whose hash
-//!    the header contains. A client that applies every change knows the set of every height after the anchor.
-//! 4. A value, or its absence, is valid if a proof leads to the state root of a valid header.
+//! 2. A header is valid under two conditions. It must name the authority set that the client expects at that height,
+//!    and its certificate must be signed by that set. The client does not need the headers between the anchor and that
+//!    header.
+//! 3. The authority set changes only through an [`AuthoritySetChange`], which consists of a valid header and the new
+//!    set. The header contains the hash of the new set. A client that applies every change knows the set of every
+//!    height after the anchor.
+//! 4. The client accepts a state value, or its absence, if a Merkle proof leads to the state root of a valid header.
 //!
-//! The client assumes that no set of authorities ever signed another chain with two thirds of its power, not even after
-//! its term had ended. Users who doubt this for old sets should trust a later header.
+//! The client assumes that two thirds of an authority set never sign a conflicting chain, even after the set's term has
+//! ended. A user who does not trust the old sets should choose a later header as the anchor.
 //!
 //! ```
 //! use taonet_chain::{DevOptions, Genesis, light::LightChain};
@@ -125,7 +127,7 @@ impl LightChain {
         }
     }
 
-    /// The last height whose next authorities are known.
+    /// The height of the anchor, or of the last change of authorities that was applied.
     pub fn height(&self) -> u64 {
         self.height
     }
@@ -140,10 +142,11 @@ impl LightChain {
         &self.authorities
     }
 
-    /// Checks a later header.
+    /// Checks a header above the current [`height`](LightChain::height).
     ///
     /// # Errors
-    /// The reason why it is invalid. `OtherAuthorities` may mean that changes of the set are missing.
+    /// The reason why the header is invalid. `OtherAuthorities` may mean that the client has missed a change of
+    /// authorities.
     pub fn check(&self, certified: &CertifiedHeader) -> Result<(), LightError> {
         let CertifiedHeader { header, certificate } = certified;
         if header.genesis != self.network.genesis {
@@ -162,7 +165,7 @@ impl LightChain {
     /// Applies a change of the authority set.
     ///
     /// # Errors
-    /// Those of [`check`](LightChain::check), and `NextAuthorities`. Then nothing is changed.
+    /// The errors of [`check`](LightChain::check), and `NextAuthorities`. After an error, the client is unchanged.
     pub fn apply(&mut self, change: &AuthoritySetChange) -> Result<(), LightError> {
         self.check(&change.certified)?;
         if !change.is_whole() {
@@ -174,7 +177,8 @@ impl LightChain {
     }
 }
 
-/// Checks that `proof` shows that `key` has `value` (`None`: no value) after the block of a valid `header`.
+/// Checks a proof that `key` has `value` in the state after the block of `header`. `None` means that the key is absent.
+/// The caller must have checked the header.
 ///
 /// # Errors
 /// `Proof`.
@@ -214,7 +218,7 @@ mod tests {
         Certificate { height, round, value, signatures: signers.iter().map(sign).collect() }
     }
 
-    /// Six blocks; the third replaces the first authorities by the second.
+    /// A chain of six blocks. Block 3 replaces the authorities `FIRST` with `SECOND`.
     struct Fixture {
         genesis: Genesis,
         network: Network,

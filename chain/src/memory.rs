@@ -14,13 +14,13 @@ use crate::{
 /// A chain in memory.
 #[derive(Clone, Debug)]
 pub struct MemoryChain {
-    /// The network to which signatures belong.
+    /// The network that signatures are valid for.
     pub network: Network,
     /// The newest block.
     pub head: Head,
     /// The state after that block.
     pub state: MemoryState,
-    /// The tree over the state.
+    /// The Merkle tree of the state.
     pub tree: Tree,
 }
 
@@ -42,7 +42,7 @@ impl MemoryChain {
         self.network.genesis
     }
 
-    /// The draft of the next proposer with these transactions, one slot after the newest block.
+    /// A draft of the next block with these transactions. The block will be timed one slot after the newest block.
     pub fn draft(&self, transactions: Vec<Transaction>) -> Draft {
         let height = self.head.height.saturating_add(1);
         let proposer = self.head.authorities.proposer(&self.network.genesis, height, 0).unwrap_or_default();

@@ -1,12 +1,12 @@
-//! The registry of parameters (hyperparameters.md): each parameter is declared once, and its storage, checks, tools and
-//! docs derive from that entry.
+//! The registry of parameters (hyperparameters.md). Each parameter is declared once. Its storage, its checks, the tools
+//! and the docs all derive from that declaration.
 //!
 //! Rules:
 //! 1. A parameter belongs to a subnet or to the whole network. Root is a subnet here and has its own values.
 //! 2. The number of a parameter never changes and is never reused, because transactions contain it.
 //! 3. A value is an integer in the parameter's own unit. A fixed-point number is given as its raw integer.
-//! 4. Setting a parameter causes one event, which has the public network's name ([`Param::event_name`]) and shows the
-//!    value as text.
+//! 4. Setting a parameter emits one event, which shows the value as text. The event has the same name as on the public
+//!    network ([`Param::event_name`]).
 //!
 //! Deviation: `alpha_low` and `alpha_high` are two parameters and not one pair, so that every parameter is one number.
 
@@ -29,7 +29,7 @@ pub struct ParamId(pub u16);
 /// The accounts that can set a parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Who {
-    /// The subnet's owner can set values from the first to the second number. Governance can set the parameter too.
+    /// The subnet's owner can set values in the range `(min, max)`. Governance can set the parameter too.
     Owner(i128, i128),
     /// Governance: the sudo account.
     Root,
@@ -52,10 +52,10 @@ pub enum Rate {
     Blocks(u64),
 }
 
-/// How often the owner can change the number of mechanisms, and the division of the emission among them.
+/// How often the owner can change the number of mechanisms, or the split of the emission among them.
 pub(crate) const MECHANISMS_RATE: Rate = Rate::Blocks(7_200);
 
-/// For whom a parameter is frozen in the last `admin_freeze_window` blocks before an epoch.
+/// Who is barred from changing a parameter in the last `admin_freeze_window` blocks before an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Window {
     /// Nobody.
@@ -104,14 +104,14 @@ pub struct Param {
     pub window: Window,
     /// How often the owner can change it.
     pub rate: Rate,
-    /// The error of a value out of range.
+    /// The error for a value that is out of range.
     pub error: CallError,
     /// Its meaning, in a sentence.
     pub doc: &'static str,
 }
 
 impl Param {
-    /// All parameters, those of subnets first, by number.
+    /// All parameters, sorted by number. Subnet parameters come first.
     pub fn all() -> impl Iterator<Item = &'static Param> {
         table::SUBNET.iter().chain(table::NETWORK)
     }
@@ -154,8 +154,8 @@ impl fmt::Display for Param {
     }
 }
 
-/// The parameters whose event name on the public network cannot be derived from the parameter's name, each with that
-/// event name.
+/// Pairs of parameter name and event name, for the events whose names on the public network do not follow the usual
+/// pattern (`TempoSet` for `tempo`).
 const OTHER_NAMES: [(&str, &str); 19] = [
     ("activity_cutoff_factor", "ActivityCutoffFactorMilliSet"),
     ("bonds_reset_enabled", "BondsResetToggled"),
@@ -179,7 +179,7 @@ const OTHER_NAMES: [(&str, &str); 19] = [
 ];
 
 impl Param {
-    /// The public network's name of the event when the parameter is set.
+    /// The name of the event that the public network emits when this parameter is set.
     pub fn event_name(&self) -> String {
         let other = OTHER_NAMES.iter().find(|(name, _)| *name == self.name);
         other.map_or_else(|| format!("{}Set", in_camel_case(self.name)), |(_, event)| (*event).to_owned())
@@ -241,11 +241,11 @@ pub enum Unit {
     Rao,
     /// Base units of the subnet's alpha.
     Alpha,
-    /// 65,535ths.
+    /// A fraction, where 65,535 means 1.
     Part16,
-    /// (2^63 - 1)ths.
+    /// A fraction, where 2^63 - 1 means 1.
     Part63,
-    /// (2^64 - 1)ths.
+    /// A fraction, where 2^64 - 1 means 1.
     Part64,
     /// Millionths.
     Millionths,
@@ -253,9 +253,9 @@ pub enum Unit {
     Thousandths,
     /// Hundredths.
     Hundredths,
-    /// A fixed-point number with 32 fraction bits, by its raw integer.
+    /// A fixed-point number with 32 fraction bits, given as its raw integer.
     Fixed32,
-    /// A fixed-point number with 64 fraction bits, by its raw integer.
+    /// A fixed-point number with 64 fraction bits, given as its raw integer.
     Fixed64,
     /// A rule by which subnets share the TAO of a block.
     ShareRule,
@@ -344,10 +344,10 @@ impl Unit {
 /// How many decimals of a fixed-point number are shown.
 const DECIMALS: usize = 12;
 
-/// The nearest decimal, with ties rounded up, so that a value does not drift when it is shown and entered again.
+/// Formats a fixed-point number, rounded to nearest (ties up), so that parsing and showing it again does not drift.
 fn decimal(raw: u128, bits: u32) -> String {
     let (one, scale) = (1u128 << bits, 10u128.pow(DECIMALS as u32));
-    // Below 2^64 * 10^12 < 2^104.
+    // No overflow: the product is below 2^64 * 10^12 < 2^104.
     let rounded = ((raw & (one - 1)) * scale + one / 2) / one;
     let (whole, fraction) = ((raw >> bits) + rounded / scale, rounded % scale);
     let text = format!("{whole}.{fraction:0DECIMALS$}");
@@ -365,7 +365,7 @@ fn from_decimal(text: &str, bits: u32) -> Option<i128> {
         return None;
     }
     let scale = 10u128.pow(digits as u32);
-    // Below 10^12 * 2^64 < 2^104.
+    // No overflow: the result is below 10^12 * 2^64 < 2^104.
     let numerator = fraction.parse::<u128>().ok()? << bits;
     let rounded = (2 * numerator + scale) / (2 * scale);
     i128::try_from(whole.checked_mul(1 << bits)?.checked_add(rounded)?).ok()
@@ -378,7 +378,7 @@ mod tests {
     use std::{collections::BTreeSet, fmt::Write};
     use taonet_subnets::{claims, emission, locks, registration};
 
-    /// The marks between which the page holds the generated tables.
+    /// The markers that enclose the generated tables in the page.
     const MARKS: (&str, &str) = ("<!-- registry -->\n", "<!-- end of registry -->\n");
 
     /// The page of the book that holds the registry.
@@ -528,7 +528,7 @@ mod tests {
         }
     }
 
-    /// Whether every value of the type is in the range, the owner's included.
+    /// Whether every value of the stored type is allowed, for governance and for the owner.
     fn is_whole_type(param: &Param) -> bool {
         let types = [
             ("u8", u8::MAX.into()),

@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. A query works on any state and changes nothing. For a subnet that does not exist it returns `None`.
-//! 2. In JSON an amount is an integer of base units, and a number of more than 64 bits is decimal text.
-//! 3. Proportions are in 65,535ths, unless something else is stated.
+//! 2. In JSON an amount is an integer in base units, and a number wider than 64 bits is a decimal string.
+//! 3. Proportions are in 65,535ths, unless stated otherwise.
 
 mod keys;
 mod network;

@@ -3,12 +3,12 @@
 //!
 //! Rules:
 //! 1. A [`Subnet`] is the same data whether it is read from a state or received from a node.
-//! 2. The seed of a validator's round of questions is a hash of the block's hash and the validator's hotkey. Nobody
-//!    knows the seed before the block, and every validator has a different seed, so that no miner can prepare. A real
-//!    validator mixes its secret key into the block's hash, so that miners cannot compute the seed afterwards either.
-//! 3. Where the subnet uses commit-reveal, weights are encrypted (sealed) until the height of the epoch that should use
-//!    them. If the tempo changes in between, they may be opened in another block than planned, but never before that
-//!    height.
+//! 2. A validator draws its questions from a seed, which is `hash(block hash, validator hotkey)`. Miners cannot prepare
+//!    for the questions: the seed is unknown before the block exists, and differs between validators. A real validator
+//!    also mixes its secret key into the block hash, so that miners cannot compute the seed even after the block.
+//! 3. If the subnet uses commit-reveal, weights are encrypted (*sealed*). They can be decrypted from a chosen height
+//!    on, which is the height of the epoch that should use them. If the tempo changes in the meantime, the weights may
+//!    be decrypted later than planned, but never earlier.
 
 pub mod payments;
 
@@ -47,7 +47,7 @@ pub struct Subnet {
     pub alpha_price: u64,
     /// The hotkey of the owner.
     pub owner: Option<AccountId>,
-    /// By ascending UID.
+    /// The neurons, sorted by UID.
     pub neurons: Vec<Neuron>,
 }
 
@@ -73,7 +73,7 @@ pub struct Neuron {
 /// The rules of a subnet for weights.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Rules {
-    /// Blocks that a validator waits between two settings of weights.
+    /// The number of blocks that a validator must wait before it sets weights again.
     pub weights_rate_limit: u64,
     /// The minimum version key of weights.
     pub weights_version: u64,
@@ -111,8 +111,8 @@ impl Subnet {
         self.neurons.iter().find(|neuron| neuron.hotkey == *hotkey)
     }
 
-    /// The miners that a customer asks, by descending incentive. If the customer is itself a miner, `buyer` is its
-    /// hotkey. Such a customer asks only other miners, and only those with incentive.
+    /// The miners that a customer can ask, sorted by descending incentive. If the customer is itself a miner, `buyer`
+    /// is the customer's hotkey. The list then leaves out the buyer and all miners without incentive.
     pub fn sellers(&self, buyer: Option<AccountId>) -> Vec<&Neuron> {
         let suits = |miner: &&Neuron| buyer.is_none_or(|buyer| miner.hotkey != buyer && miner.incentive > 0);
         let mut miners: Vec<&Neuron> =
@@ -165,7 +165,8 @@ impl Subnet {
         self.neuron(hotkey).map(|neuron| Caller { uid: neuron.uid, permit: neuron.permit })
     }
 
-    /// The round of the beacon to which weights must be sealed now; `None` if they are set openly.
+    /// The beacon round that unlocks weights submitted now; `None` if the subnet does not use commit-reveal. The beacon
+    /// reveals one decryption key per block, so a round is a block height.
     pub fn sealed_to(&self, rules: &Rules) -> Option<u64> {
         let later = |period: u64| self.tempo.saturating_mul(period.saturating_sub(1));
         rules.reveal_period.map(|period| self.next_epoch.saturating_add(later(period)))
@@ -198,9 +199,9 @@ pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
         .collect()
 }
 
-/// The calls that set a validator's current weights again after block `height`, so that it stays active. There is one
-/// call for each mechanism in which half of the activity cutoff has passed. Weights that no longer count are left out:
-/// all weights of an inactive validator, and weights for a neuron that was replaced.
+/// The calls with which a validator submits its current weights again after block `height`, in order to stay active. A
+/// mechanism gets a call once half of the activity cutoff has passed since the last update. An inactive validator gets
+/// no call, because its weights no longer count. Weights for replaced neurons are left out.
 pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) -> Vec<Call> {
     let mut calls = Vec::new();
     for (netuid, uid) in neurons::registrations(state, hotkey) {
@@ -216,7 +217,8 @@ pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) 
                 subnet.neurons.get(usize::from(j)).is_some_and(|one| one.registered_at < last)
             });
             let rules = Rules::read(state, netuid);
-            // If a commit is open, the repeated weights would be revealed after it and overwrite the newer weights.
+            // If the validator has an unrevealed commit, the repeated old weights would be revealed after that commit
+            // and overwrite its newer weights.
             let has_commit = rules.reveal_period.is_some_and(|period| {
                 let (all, epoch) =
                     (neurons::neurons(state, netuid), commits::now_epoch(state, netuid, height));
@@ -288,7 +290,7 @@ pub fn axon_info(address: SocketAddr) -> AxonInfo {
     AxonInfo { version: 1, ip, port: address.port(), ip_type, protocol: 0 }
 }
 
-/// The address that the chain has stored; `None` if it is invalid.
+/// Converts a stored axon into a socket address; `None` if the stored address is invalid.
 pub fn address(axon: &AxonInfo) -> Option<SocketAddr> {
     let ip = match axon.ip_type {
         4 => IpAddr::V4(Ipv4Addr::from_bits(u32::try_from(axon.ip).ok()?)),
@@ -298,7 +300,7 @@ pub fn address(axon: &AxonInfo) -> Option<SocketAddr> {
     (axon.port != 0).then_some(SocketAddr::from((ip, axon.port)))
 }
 
-/// The seed of a validator's round.
+/// The seed from which a validator draws its questions (rule 2).
 fn seed(hotkey: &AccountId, block: Hash) -> u64 {
     let hash = Hash::of(Domain::SEED, &[block.0, hotkey.0].concat());
     hash.0.iter().take(8).fold(0, |seed, byte| (seed << 8) | u64::from(*byte))

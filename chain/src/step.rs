@@ -2,13 +2,15 @@
 //!
 //! If a subnet is being dissolved over several blocks, the step first continues that dissolution. Then, in this order:
 //! 1. The prices of registrations fall a little on every subnet, root included.
-//! 2. The TAO of the block is minted. It is called the *credit* until it is in an account.
-//! 3. Timelocked weights whose time has come are opened (`epochs`).
-//! 4. The credit is shared among subnets, becomes liquidity and buys alpha. The alpha of each subnet is set aside for
-//!    its participants. The rest of the credit is destroyed (`coinbase`).
-//! 5. Each subnet whose epoch is due takes the alpha that was set aside for it (`epochs`). Then their epochs run one by
-//!    one, and pay everybody (`payout`).
-//! 6. The moving prices are updated. So the emission of this block has used the old moving prices.
+//! 2. The TAO of the block is minted. The minted TAO that is not yet in any account is called the *credit*.
+//! 3. Timelocked weights that are due are decrypted (`epochs`).
+//! 4. The credit is shared among the subnets. Each subnet's share is added to its pool as liquidity, or is used to buy
+//!    alpha. Each subnet also sets new alpha aside for its participants. The rest of the credit is destroyed
+//!    (`coinbase`).
+//! 5. Each subnet whose epoch is due takes the alpha that was set aside for it (`epochs`). Then these epochs run one by
+//!    one and pay out the alpha (`payout`).
+//! 6. The moving prices are updated. This comes after the emission, so step 4 uses the moving prices of the previous
+//!    block.
 //! 7. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
 //! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed.
 //! 9. If a proposal's voting or waiting phase ends, its votes are counted. If the proposal passes the count at the end
@@ -50,8 +52,8 @@ use taonet_subnets::{
     },
 };
 
-/// The maximum number of entries that the automatic claims of a block read, which is about 60 ms of work. An entry is a
-/// hotkey, or the dividends of a hotkey on one subnet. This is enough for five coldkeys that each stake to fifteen
+/// The automatic claims of a block read at most this many entries, which takes about 60 ms. Each hotkey counts as one
+/// entry, and so do its dividends on each subnet. The limit is enough for five coldkeys that each stake to fifteen
 /// validators on 128 subnets.
 const MAX_CLAIM_ENTRIES: usize = 10_240;
 
@@ -77,8 +79,8 @@ pub fn step(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     step_observed(state, block, &ledger_epochs::run, &mut ())
 }
 
-/// Like [`step`], but reports to `observer` and runs epochs with the function `epoch`, so that recorded epochs can be
-/// replayed.
+/// Like [`step`], but reports each action to `observer` and calls `epoch` to run each epoch. A custom `epoch` function
+/// can replay recorded epochs.
 pub fn step_observed(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -113,7 +115,8 @@ pub fn step_observed(
     }
     update_moving_prices(&mut live, &network, block.number);
     store(state, &live);
-    // No transaction has run yet, so `last_epoch_block` is this block only if the subnet's epoch was due in it.
+    // Find the subnets whose epoch was due in this block. Transactions can also set `last_epoch_block`, but none has
+    // run yet.
     let slots = live.iter().filter(|live| live.subnet.clock.last_epoch_block == block.number);
     for netuid in slots.map(|live| live.netuid).filter(|netuid| *netuid != ROOT) {
         events.extend(children::grant_requests(state, netuid, block.number));
@@ -151,15 +154,15 @@ fn root_tao(live: &[LoadedSubnet]) -> Tao {
     live.iter().find(|live| live.netuid == ROOT).map_or(Tao::ZERO, |root| root.subnet.pool.tao)
 }
 
-/// Root's share of a subnet.
+/// Root's share of a subnet's stake weight.
 fn proportion(subnet: &SubnetState, root_tao: Tao, weight: U96F32) -> U96F32 {
     root_proportion(root_tao, weight, subnet.alpha_issuance())
 }
 
-/// Updates the prices of registrations (registration.md sections 3, 3.1 and 6). A price halves in the subnet's
-/// half-life. If the subnet's `registration_rule` is `interval`, the price is adjusted once per interval instead.
+/// Updates the prices of registrations (registration.md sections 3, 3.1 and 6). A price halves every `burn_half_life`
+/// blocks. If the subnet's `registration_rule` is `interval`, the price is adjusted once per interval instead.
 fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) {
-    // Most subnets have the same half-life, and its factor takes a microsecond to compute.
+    // Cache the decay factors: each takes a microsecond to compute, and most subnets have the same half-life.
     let mut factors = BTreeMap::new();
     for LoadedSubnet { netuid, params, subnet } in live {
         subnet.registrations.this_block = 0;
@@ -175,16 +178,16 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
             }
             _ => rule.decayed(subnet.burn, block),
         };
-        // Root's interval ends whenever its epoch is due. Root never runs an epoch, so its epoch stays due, and the
-        // interval ends in every block from block 100 on (matches subtensor).
+        // Root's registration counter is reset whenever root's epoch is due. That epoch first becomes due in block 100
+        // and never runs, so the counter is reset in every block from then on (matches subtensor).
         if *netuid == ROOT && subnet.clock.counters(params.tempo).due(block) {
             subnet.registrations.this_interval = 0;
         }
     }
 }
 
-/// Applies the `registration_rule` `interval`: adjusts price and difficulty in every block whose number is a multiple
-/// of the interval, according to the registrations since the last adjustment.
+/// Adjusts the price and the difficulty on a subnet whose `registration_rule` is `interval`. This happens once every
+/// `adjustment_interval` blocks, based on the number of registrations since the last adjustment.
 fn adjust_price(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -212,10 +215,10 @@ fn adjust_price(
     }
 }
 
-/// Claims the root dividends of up to `count` coldkeys that the parent block's hash selects (emission.md section 9). A
-/// failing claim is dropped. If `payout_rule` is `fair`, all coldkeys are selected equally often, and a selected
-/// coldkey without root stake is removed from the list of claimants. Nobody pays for these claims, so the number of
-/// entries read is bounded; one coldkey can use at most a fifth of that bound.
+/// Claims the root dividends of up to `count` coldkeys, which are drawn using the parent block's hash (emission.md
+/// section 9). A claim that fails is skipped. If `payout_rule` is `fair`, all coldkeys are drawn equally often, and a
+/// drawn coldkey without root stake is removed from the list of claimants. No fee pays for these claims, so together
+/// they may read only `MAX_CLAIM_ENTRIES` entries. One coldkey may use at most a fifth of that limit.
 fn claim_automatically(
     state: &mut Overlay<'_>,
     parent: &Hash,

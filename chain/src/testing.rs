@@ -32,7 +32,7 @@ pub(crate) fn dev_state() -> MemoryState {
     chain().state
 }
 
-/// Changes the state of a chain without a block.
+/// Changes the state of a chain directly, without producing a block.
 pub(crate) fn change(chain: &mut MemoryChain, change: impl FnOnce(&mut Overlay<'_>)) {
     let mut state = Overlay::new(&chain.state);
     change(&mut state);
@@ -53,7 +53,7 @@ pub(crate) fn signed(chain: &MemoryChain, signer: &str, call: Call) -> Transacti
     Transaction::sign(&key(signer), body(chain, signer, call))
 }
 
-/// The context of a block by //Bob.
+/// The context of a block whose author is `//Bob`.
 pub(crate) fn block(number: u64) -> BlockContext {
     BlockContext { number, author: Some(account("//Bob")), parent_hash: Default::default() }
 }

@@ -1,14 +1,17 @@
 //! Transactions: a signed call.
 //!
 //! Rules:
-//! 1. The signer signs the whole [`Body`]: nonce, network, window of heights, tip and call.
+//! 1. The signer signs the whole [`Body`]: nonce, network, range of valid heights, tip and call.
 //! 2. A transaction is executed at most once: its nonce must be the next one of its signer.
-//! 3. It is valid on one network (the genesis hash) and in a window of heights, both ends included.
+//! 3. A transaction is valid on only one network, identified by the genesis hash, and only at the heights
+//!    `valid_from..=valid_until`.
 //! 4. The tools of the public network sign an [`Extrinsic`] instead. The transaction keeps the extrinsic's bytes, and
-//!    the body is decoded from them. An encoded transaction that begins with 32 zero bytes is an extrinsic. All other
-//!    transactions begin with their signer, and 32 zero bytes are the burn account, which cannot be a signer.
-//! 5. If the call is an Ethereum transaction, the signature is Ethereum's, and the body is derived from the message.
-//! 6. Otherwise the signature is ed25519 or, from a wallet of the public network, sr25519.
+//!    the body is decoded from them. On the wire, an extrinsic is marked by 32 leading zero bytes. The mark is
+//!    unambiguous: every other transaction begins with its signer, and the all-zero account (the burn account) cannot
+//!    sign.
+//! 5. If the call is an Ethereum transaction, the signature is an Ethereum signature, and the body is derived from the
+//!    Ethereum message.
+//! 6. All other signatures are ed25519, or sr25519 for wallets of the public network.
 
 use crate::{
     call::Call,
@@ -24,8 +27,8 @@ use taonet_subnets::amount::Tao;
 
 pub use crate::call::MAX_TRANSACTION_BYTES;
 
-/// The number of bytes that count as one unit of cost, which is one microsecond of work. With this rate, a block that
-/// reaches its byte limit pays about the same fees as a block that reaches its cost limit.
+/// This many bytes count as one unit of cost. (One unit stands for one microsecond of work.) At this rate, a block that
+/// reaches the byte limit pays about the same fees as a block that reaches the cost limit.
 pub(crate) const BYTES_PER_COST: u64 = 4;
 
 /// Everything a signer signs.
@@ -48,14 +51,15 @@ pub struct Body {
 }
 
 impl Body {
-    /// The body of an Ethereum transaction. A wallet signs neither `genesis` nor `tip`, so admission checks them.
+    /// The body of an Ethereum transaction. An Ethereum signature does not cover `genesis` and `tip`, so these two
+    /// fields are checked separately when the transaction is admitted.
     pub(crate) fn ethereum(genesis: Hash, nonce: u64, tip: Tao, message: Message) -> Body {
         let (signer, call) = (message.from.account(), Call::Ethereum { message: Box::new(message) });
         Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip, call }
     }
 
-    /// The share of a block that the transaction takes, in units of cost: the work of its call or the cost of its
-    /// bytes, whichever is higher.
+    /// How much of a block's capacity the transaction uses, in units of cost. This is the cost of the call or the cost
+    /// of the bytes, whichever is higher.
     pub fn cost(&self) -> u64 {
         let bytes = borsh::object_length(self).unwrap_or(usize::MAX) as u64;
         self.call.cost().max(bytes / BYTES_PER_COST)
@@ -66,7 +70,7 @@ impl Extrinsic {
     /// The body of the transaction that the extrinsic stands for.
     ///
     /// # Errors
-    /// The first part of the extrinsic that is invalid.
+    /// The extrinsic is invalid. The error names the first invalid part.
     pub fn decode(&self) -> Result<Body, DecodeError> {
         let parts = Parts::read(&self.bytes)?;
         let body = Body {
@@ -143,7 +147,7 @@ impl Transaction {
         Transaction { body, proof: Proof::Signature(signature) }
     }
 
-    /// The transaction of an extrinsic, whose signature is not checked here.
+    /// Converts an extrinsic into a transaction. Does not check the signature.
     ///
     /// # Errors
     /// Why the extrinsic cannot be a transaction.
@@ -151,7 +155,7 @@ impl Transaction {
         Ok(Transaction { body: extrinsic.decode()?, proof: Proof::Extrinsic(Box::new(extrinsic)) })
     }
 
-    /// The extrinsic, if it is one.
+    /// The original extrinsic, if the transaction was decoded from one.
     pub fn extrinsic(&self) -> Option<&Extrinsic> {
         match &self.proof {
             Proof::Extrinsic(extrinsic) => Some(extrinsic),

@@ -3,12 +3,11 @@
 //! The algorithm that produces these is in the crate `consensus`. The types are here because blocks contain them.
 //!
 //! Rules:
-//! 1. Every signature covers the network: genesis hash and branch are part of the signed bytes ([`Network`]), so a vote
-//!    of one network is invalid on every other one.
+//! 1. The signed bytes always include the [`Network`], so a vote for one network is invalid on every other network.
 //! 2. A certificate holds precommits from authorities with *more than two thirds* of the power at its height. Each
 //!    authority appears at most once.
-//! 3. Evidence is two different messages that one authority signed for the same height, round and kind. Anyone can
-//!    check it later.
+//! 3. Evidence of misbehavior consists of two different messages that one authority signed for the same height, round
+//!    and kind. Anyone can verify the evidence later.
 
 use crate::{
     authority::{AuthorityId, AuthoritySet},
@@ -99,12 +98,13 @@ pub struct Proposal {
     pub value: BlockId,
     /// The earlier round in which more than two thirds prevoted for this block, if it is proposed again.
     pub valid_round: Option<u32>,
-    /// The prevotes of that round. The proposal carries them because a double signer could send its prevote to only
-    /// some nodes. The other nodes would then never see these two thirds, and the chain would stall forever.
+    /// The prevotes of that round. The proposal includes them because a double signer could send its prevote to only
+    /// some nodes. The other nodes would then never see a quorum of prevotes for that round, and the chain would stall
+    /// forever.
     pub polka: Vec<Vote>,
     /// The authority that proposes.
     pub proposer: AuthorityId,
-    /// The proposer's signature over the network and all of the above except the prevotes, which have their own
+    /// The proposer's signature over the network and all fields above except `polka`. The prevotes have their own
     /// signatures.
     pub signature: Signature,
 }
@@ -125,7 +125,8 @@ impl Proposal {
         proposal
     }
 
-    /// Whether its own signature is valid on `network`; its prevotes are checked where they are counted.
+    /// Whether the proposer's signature is valid on `network`. The prevotes in `polka` are verified later, when they
+    /// are counted.
     pub fn verify(&self, network: &Network) -> bool {
         self.proposer.verify(Domain::PROPOSAL, &self.signed_bytes(network), &self.signature)
     }
@@ -159,10 +160,10 @@ errors! {
 }
 
 impl Certificate {
-    /// Whether it proves that `authorities` decided its block on `network`.
+    /// Checks that the certificate proves that `authorities` decided the block on `network`.
     ///
     /// # Errors
-    /// The reason why it does not.
+    /// The reason why the certificate is invalid.
     pub fn verify(&self, network: &Network, authorities: &AuthoritySet) -> Result<(), CertificateError> {
         let mut seen = BTreeSet::new();
         let mut power = 0u128;
@@ -200,7 +201,7 @@ impl Certificate {
 pub enum Evidence {
     /// Two votes of the same height, round and kind for different values.
     Votes(Vote, Vote),
-    /// Two proposals of the same height and round that differ. Their prevotes are left out.
+    /// Two different proposals for the same height and round. Their prevotes are left out.
     Proposals(Proposal, Proposal),
 }
 
@@ -213,7 +214,7 @@ impl Evidence {
         }
     }
 
-    /// Whether it proves misbehavior on `network`.
+    /// Whether this evidence proves misbehavior on `network`.
     pub fn verify(&self, network: &Network) -> bool {
         match self {
             Evidence::Votes(a, b) => {

@@ -1,11 +1,12 @@
 //! Checks the parts of the book that repeat the code or the specification.
 //!
 //! Rules:
-//! 1. The map lists every call and every function that the specification names, and its links to the code are right.
-//! 2. The screens in the chapter on explanations match the snapshots of the tests. The example line in the chapter on
-//!    hyperparameters is in the registry.
+//! 1. The map (`docs/book/map.md`) lists every call, and every function that the specification names. The map's links
+//!    to the code are correct.
+//! 2. The command outputs in the chapter on explanations match the test snapshots. The example entry in the chapter on
+//!    hyperparameters exists in the parameter registry.
 //! 3. Every chapter with an example has the sections that the introduction promises, and every page is in the summary.
-//! 4. The page on errors lists the table of errors.
+//! 4. The page on errors lists exactly the errors that the code defines.
 
 use std::{collections::BTreeSet, fmt::Write, fs, path::Path};
 use taonet_chain::{CallError, Code};
@@ -23,7 +24,7 @@ const SPECIFICATION: [&str; 9] = [
     "yuma",
 ];
 
-/// What introduces the names at the end of a section.
+/// The marker that precedes the list of upstream function names at the end of a section.
 const UPSTREAM: &str = "*Upstream:*";
 
 /// The heading of the table of names at the end of yuma.md.
@@ -69,7 +70,7 @@ fn names(page: &str) -> BTreeSet<String> {
     paragraphs.map(|(_, names)| names).chain(cells).flat_map(quoted).map(str::to_owned).collect()
 }
 
-/// What the map has in its first column.
+/// The names in the first column of the map.
 fn mapped(map: &str) -> BTreeSet<String> {
     rows(map).filter_map(|row| row.first().copied()).flat_map(quoted).map(str::to_owned).collect()
 }
@@ -180,7 +181,7 @@ fn every_page_is_in_the_summary() {
     nothing("docs/book/SUMMARY.md does not name these", &lost.collect::<Vec<_>>());
 }
 
-/// Two tables in Markdown: the codes with the errors of each, and the errors by number.
+/// Two tables in Markdown: the errors grouped by code, and the errors sorted by number.
 fn error_tables() -> String {
     let mut text = String::from("\n## By code\n\n| code | errors |\n| --- | --- |\n");
     for &code in Code::ALL {
@@ -206,7 +207,7 @@ fn error_tables() -> String {
     text
 }
 
-/// The marks between which the page on errors holds the generated tables.
+/// The markers that enclose the generated tables in the page on errors.
 const ERROR_MARKS: (&str, &str) = ("<!-- errors -->\n", "<!-- end of errors -->\n");
 
 #[test]

@@ -1,12 +1,12 @@
-//! Runs Ethereum's state tests for Cancun on the machine and the ledger: `make test-ethereum FIXTURES=FOLDER`.
+//! Runs Ethereum's state tests for Cancun against our EVM and ledger: `make test-ethereum FIXTURES=FOLDER`.
 //!
 //! Rules:
-//! 1. The fixtures are those in `BlockchainTests/GeneralStateTests` of the repository `ethereum/tests`. Only that form
-//!    has the whole expected state.
-//! 2. They assume Ethereum's gas and wei ([`Rules::is_ethereum`]). Fees are paid outside the machine, so this file
-//!    pays them.
-//! 3. All balances, nonces, code and storage, the used gas and the bloom filter of the logs are compared. A difference
-//!    is a failure unless [`known_reason`] explains it.
+//! 1. The fixtures are those in `BlockchainTests/GeneralStateTests` of the repository `ethereum/tests`. Only these
+//!    fixtures contain the whole expected state.
+//! 2. The fixtures assume Ethereum's gas costs and amounts in wei ([`Rules::is_ethereum`]). Our EVM does not charge
+//!    fees itself, so this file does the fee accounting.
+//! 3. The test compares all balances, nonces, code and storage, the used gas, and the bloom filter of the logs. A
+//!    difference is a failure unless [`known_reason`] explains it.
 
 use evm::uint::{U256, U256Ext};
 use serde_json::Value;
@@ -31,7 +31,8 @@ const CODES: u8 = 161;
 const CODE_INFO: u8 = 162;
 const STORAGE: u8 = 163;
 
-/// The part of a balance that is put into the ledger. The rest is added again for the comparison.
+/// At most this much of a balance is put into the ledger, whose balances are `u64`. The rest is added back for the
+/// comparison.
 const MOST_WEI: u64 = 1 << 63;
 
 /// The contract into which Ethereum writes the root of its beacon chain before a block.
@@ -68,7 +69,8 @@ fn files(path: &Path) -> Vec<PathBuf> {
     }
 }
 
-/// What became of a case, or its unexplained difference. `path` ends with the name of the case.
+/// Runs one case. Returns a label for its outcome, or an error that describes an unexplained difference. `path` ends
+/// with the name of the case.
 fn check(path: &str, case: &Value) -> Result<&'static str, String> {
     let blocks = list(&case["blocks"]);
     let (header, transaction) = match (blocks, list(&case["blocks"][0]["transactions"])) {
@@ -165,7 +167,8 @@ fn compare_state(
 
 fn compare_receipt(execution: &Execution, header: &Value) -> Result<(), String> {
     let (used, expected) = (execution.gas_used, number(&header["gasUsed"]).low_u64());
-    // Ethereum refunds cleared storage: whole hundreds from 2,800 gas on, and at most a fifth.
+    // Unlike us, Ethereum refunds gas for cleared storage. A refund is a multiple of 100 and at least 2,800, but is
+    // capped at a fifth of the used gas.
     let is_refund = |gas| gas == 0 || gas == used / 5 || gas % 100 == 0 && (2_800..used / 5).contains(&gas);
     if !used.checked_sub(expected).is_some_and(is_refund) {
         return Err(format!("{used} gas, not {expected}"));
@@ -190,7 +193,8 @@ struct Ledger {
 
 impl StateRead for Ledger {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        // Before a call, the engine asks whether its target exists.
+        // Before a call, the EVM reads the target's nonce to see whether the target exists. This reveals calls to
+        // missing precompiles.
         if key[0] == NONCES && missing_precompiles().any(|one| key[1..] == one.account().0) {
             self.saw_missing_precompile.set(true);
         }
@@ -208,7 +212,7 @@ fn missing_precompiles() -> impl Iterator<Item = Address> {
     (5..=10u64).map(|number| Address(U256::from(number).to_h160().0))
 }
 
-/// The nonces, the code and the storage of accounts.
+/// A state with the nonces, the code and the storage of a fixture's accounts.
 fn ledger(accounts: &Value) -> MemoryState {
     let mut state = MemoryState::default();
     let mut put = |table: u8, key: &[u8], value: Vec<u8>| state.set(&[&[table], key].concat(), Some(&value));

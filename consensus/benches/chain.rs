@@ -15,7 +15,7 @@ use taonet_chain::{
 };
 use taonet_consensus::{Config, Incoming, MemoryStore, Message, Outgoing, Replica, Timer};
 
-/// Blocks are due at once.
+/// A timing without any wait between blocks.
 const INSTANT: Timing = Timing { slot_ms: 0, ..Timing::DEV };
 
 fn lone_authority() -> Replica<MemoryStore> {
@@ -53,7 +53,7 @@ fn single(c: &mut Criterion) {
     group.finish();
 }
 
-/// Four authorities on one core, every message checked by each of them.
+/// Four authorities run on one core, and each of them checks every message.
 fn four(c: &mut Criterion) {
     let mut group = c.benchmark_group("chain");
     group.throughput(Throughput::Elements(1));

@@ -1,25 +1,26 @@
 //! Prevents double signing by a node that lost its data but not its key.
 //!
-//! Such a node may have voted at the height in progress already. It must not vote there again, because it does not know
-//! what it signed.
+//! Such a node may already have voted at the current height. It must not vote at that height again, because it no
+//! longer knows what it signed.
 //!
-//! A node that still has its data knows its votes from its write-ahead log. A vote becomes durable in
-//! [`Replica::step`](crate::replica::Replica::step) (`replica.rs`), which syncs the log before it returns the vote for
+//! A node that still has its data knows its votes from its write-ahead log.
+//! [`Replica::step`](crate::replica::Replica::step) (`replica.rs`) syncs the log to disk before it returns a vote for
 //! sending.
 //!
 //! Rules:
-//! 1. A node at block 0 with an empty log observes: it follows the chain and signs nothing.
+//! 1. A node at block 0 with an empty log *observes*: it follows the chain and signs nothing.
 //! 2. The node waits until *other* authorities with more than two thirds of the power have reported their heights, and
-//!    none of them is ahead of the node. At least one honest authority among them took part in the last decision before
-//!    the data was lost. So the node cannot have voted above the highest reported height plus one, and it may vote
-//!    again from the highest reported height plus two.
-//! 3. The node counts only the reports of the authorities of its own height. While the node is behind, these may be
-//!    former authorities whose reports mean nothing, so the node catches up first.
+//!    until it has caught up with all of them. Let `h` be the highest reported height. At least one of these
+//!    authorities is honest and took part in the last decision before the data was lost. So the node cannot have voted
+//!    above `h + 1`, and it may vote again from `h + 2` on.
+//! 3. Only reports from the authority set of the node's own height count. While the node is behind, that set may be
+//!    outdated and its reports prove nothing. This is why the node must catch up first.
 //! 4. A node whose key has never signed anything votes at once ([`Config::trust_empty`](crate::Config)). The operator
 //!    sets that option for a new node. The nodes of a new network start in the same way.
-//! 5. An authority that is a quorum by itself votes at once, because it cannot learn from the others what it signed.
-//! 6. The log records that the node observes ([`LogEntry::Observing`](crate::store::LogEntry)), so that the node still
-//!    observes after a restart.
+//! 5. An authority that has a quorum by itself votes at once. It can decide blocks without the others, so their heights
+//!    say nothing about what it signed.
+//! 6. The log records that the node is observing ([`LogEntry::Observing`](crate::store::LogEntry)), so that the node
+//!    keeps observing after a restart.
 //!
 //! If a third or more of the authorities lose their data at once, the chain stops until an operator confirms that the
 //! nodes have not voted ([`Config::trust_empty`](crate::Config)). A Byzantine authority can delay a node that lost its
@@ -45,7 +46,7 @@ impl DoubleSignGuard {
         self == DoubleSignGuard::MayVote
     }
 
-    /// The guard of a node at `height`, given the heights that its peers reported.
+    /// Returns the updated guard of a node at `height`, given the heights that the node's peers reported.
     pub(crate) fn update(
         mut self,
         height: u64,

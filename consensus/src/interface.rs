@@ -6,8 +6,8 @@
 //! 2. Deliver every [`Outgoing::WakeAt`] as [`Incoming::Wake`] at its time or soon after. If a timer fires early, the
 //!    replica requests it again. Timers of past heights may be delivered or dropped.
 //! 3. Each [`Incoming::Received`] yields exactly one [`Outgoing::Acceptance`], which tells gossip whether to forward
-//!    the message. A rejection counts against the peer, as does an [`Outgoing::Penalty`].
-//! 4. Messages may be lost, repeated and reordered. The replica repairs this itself.
+//!    the message. Penalize the peer for each rejected message and for each [`Outgoing::Penalty`].
+//! 4. Messages may be lost, repeated and reordered. The replica recovers from all three by itself.
 
 use crate::{
     mempool::MempoolError,
@@ -28,12 +28,13 @@ pub struct Config {
     pub network: Network,
     /// Slot and timeouts, from the genesis.
     pub timing: Timing,
-    /// The key of the node. It votes while the account of this key is an authority, and observes otherwise.
+    /// The key of the node. The node votes while this key's account is an authority, and otherwise only follows the
+    /// chain.
     pub key: Keypair,
     /// Whether a node without any data may vote at once (see [`crate::double_sign_guard`]).
     pub trust_empty: bool,
     /// The height and id of a block that the operator trusts. The node accepts only snapshots of a chain that contains
-    /// this block, even if earlier authorities signed a different block at that height.
+    /// this block, even if former authorities have signed a conflicting chain.
     pub trust: Option<(u64, BlockId)>,
     /// The initial limit for the length of a snapshot chunk (see rule 6 of [`crate::snapshot`]).
     pub chunk_bytes: usize,
@@ -43,7 +44,7 @@ pub struct Config {
 #[derive(Clone, Debug)]
 #[allow(missing_docs)]
 pub enum Incoming {
-    /// A requested time has come.
+    /// A timer that the replica requested has fired.
     Wake(Timer),
     /// A peer sent or forwarded a message.
     Received { from: NodeId, message: Message },
@@ -61,7 +62,7 @@ pub enum Incoming {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs)]
 pub enum Timer {
-    /// Work is left over from the last step.
+    /// The last step left some work unfinished.
     Work,
     /// A height may start.
     Start { height: u64 },
@@ -69,7 +70,7 @@ pub enum Timer {
     Timeout { height: u64, round: u32, step: Step },
     /// It is time to send the next status to the peers.
     Heartbeat,
-    /// The rate limit of a peer now allows the replica to answer the request that it postponed.
+    /// A peer's request was postponed by the rate limit, and can be answered now.
     Response { peer: NodeId },
 }
 
@@ -81,22 +82,22 @@ pub enum Outgoing {
     Broadcast(Message),
     /// Send a message to one peer.
     Send { to: NodeId, message: Message },
-    /// Wake the replica at this time, or, if that time has passed, after the inputs that are already waiting.
+    /// Wake the replica at this time. If the time has already passed, deliver the waiting inputs first.
     WakeAt { at: Time, timer: Timer },
     /// A block was decided and stored.
     Committed(Arc<Committed>),
-    /// The state was replaced by a snapshot with this head. The blocks up to it are not stored.
+    /// The state was replaced by a snapshot with this head. The node does not have the blocks up to that head.
     Restored(Head),
-    /// A submitted transaction was rejected. (For an accepted transaction, the output is a broadcast.)
+    /// A submitted transaction was rejected. An accepted transaction yields a `Broadcast` instead.
     Refused { transaction: Hash, reason: MempoolError },
     /// A proposed block is invalid, and this node votes against it.
     InvalidProposal { proposer: AuthorityId, reason: BlockError },
-    /// The authorities decided a block that is invalid at this node: this node's state or rules differ from theirs. The
-    /// node must be stopped.
+    /// The authorities decided a block that this node considers invalid. This means that the node's state or rules
+    /// differ from the network's. The node must be stopped.
     Halted { height: u64, reason: BlockError },
     /// The verdict about the message that was just received.
     Acceptance { from: NodeId, verdict: Acceptance },
-    /// A peer misbehaved in an earlier message, which already has its verdict.
+    /// A peer's earlier message turned out to be invalid, after the verdict on that message was already given.
     Penalty { peer: NodeId, misbehavior: Misbehavior },
 }
 
@@ -118,11 +119,11 @@ pub enum Misbehavior {
     OtherNetwork,
     /// It sent an invalid signature.
     Signature,
-    /// It sent a vote or proposal of a node that may not vote or propose.
+    /// It sent a vote or proposal whose signer is not entitled to vote or propose.
     Unauthorized,
     /// It sent votes of more than two rounds in one response.
     Votes,
-    /// It sent a proposal that does not match its block, or whose prevotes are not a polka for that block.
+    /// It sent a proposal that does not match the attached block, or whose attached prevotes are not a valid polka.
     Proposal,
     /// It sent a transaction that can never be valid.
     Transaction,

@@ -1,25 +1,28 @@
-//! How authorities agree on the next block, and how a node synchronizes: one deterministic replica.
+//! A deterministic state machine, the *replica*, that agrees with other nodes on blocks and synchronizes with them.
 //!
 //! **One height.** A height starts one slot after the last block ([`timing`]). Its proposer builds a block from the
-//! [`mempool`], signs it and sends it to all nodes. The other authorities execute the block and *prevote* it if they
-//! get the same result. If the block gets more than two thirds of the prevotes, the authorities lock it and send a
-//! *precommit*. More than two thirds of the precommits decide it. A decision is final, so there are no forks. If the
-//! proposer is silent or messages are late, the authorities vote *nil* after a timeout, and the next round has another
-//! proposer. [`tendermint`] implements this and follows the clauses of the paper.
+//! [`mempool`], signs it and sends it to all nodes. The other authorities execute the block and *prevote* for it if
+//! their result matches the header. If the block gets more than two thirds of the prevotes, the authorities lock on the
+//! block and send a *precommit*. More than two thirds of the precommits decide the block. A decision is final, so there
+//! are no forks. If the proposer is silent or messages are late, the authorities vote *nil* after a timeout, and the
+//! next round has another proposer. [`tendermint`] implements this algorithm, following the Tendermint paper clause by
+//! clause.
 //!
-//! **Synchronization.** Gossip delivers a message at most once. So peers report their progress to each other, and send
-//! each other what is missing: votes and the proposal of the height, or decided blocks with their certificates. A node
-//! that is too far behind to catch up by blocks gets a [`snapshot`] of the state, verified against a certified header.
+//! **Synchronization.** Gossip never retransmits a lost message. Peers therefore report their progress to each other,
+//! and send whatever the other side lacks. That can be the proposal and the votes of the current height, or decided
+//! blocks with their certificates. A node that is too far behind to catch up by blocks gets a [`snapshot`] of the
+//! state, verified against a certified header.
 //!
-//! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled, and the log is durable
-//! before the node sends any signed message ([`store`]). A restarted node replays its log and repeats its messages. A
-//! node that lost its log does not know what it signed, and does not vote for a while ([`double_sign_guard`]).
+//! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled. The log is synced to
+//! disk before the node sends any signed message ([`store`]). A restarted node replays its log and repeats its
+//! messages. A node that lost its log does not know what it signed, and does not vote for a while
+//! ([`double_sign_guard`]).
 //!
-//! **Development networks.** Heights can wait for a command or for transactions. A node can mine blocks at full speed,
-//! and the clocks of the nodes then follow the timestamps of these blocks ([`control`]).
+//! **Development networks.** Block production can pause until a command or a transaction arrives. A node can mine
+//! blocks at full speed, and the clocks of the nodes then follow the timestamps of these blocks ([`control`]).
 //!
-//! [`Replica::step`] joins all of this in one function without clock, network or disk. [`interface`] defines its inputs
-//! and outputs. A node or a simulation drives it.
+//! [`Replica::step`] combines all of this in one function that does not access a clock, a network or a disk.
+//! [`interface`] defines its inputs and outputs. A real node or a simulation calls that function.
 //!
 //! ```
 //! use taonet_chain::{Keypair, Network, genesis::{DevOptions, Genesis}};
@@ -83,8 +86,8 @@ pub enum Error {
     TooMany,
     /// The root of the stored state differs from the root in the head of the chain.
     StateRoot { expected: Hash, found: Hash },
-    /// An entry of the log, counted from 0, does not belong to the height in progress or has an invalid signature. So
-    /// the node does not know what it signed before.
+    /// The log entry with the index `record` belongs to another height or has an invalid signature. With a damaged log,
+    /// the node cannot know what it signed before.
     Log { height: u64, record: usize },
 }
 

@@ -2,33 +2,35 @@
 //!
 //! Rules:
 //! 1. Every waiting transaction has passed [`taonet_chain::admit_verified`] and has a valid signature.
-//! 2. A block gets only the transactions that follow an account's next nonce without a gap, highest tip per byte first.
-//!    Among equal tips, accounts take turns: the first transaction of every account goes before the second transaction
-//!    of any, and the account that has waited longest goes first.
-//! 3. The number of transactions, their bytes, and the number per account are limited. If the pool is full, the account
-//!    with the lowest [`Rank`] loses its last transaction, unless the account of the new transaction would then rank
-//!    lowest. So higher tips win, and one account with many transactions cannot keep out another account's first
-//!    transaction.
-//! 4. An account must have the TAO for all fees and tips of its waiting transactions together.
-//! 5. A transaction replaces the waiting transaction with the same nonce if its tip is at least a tenth higher.
-//! 6. A *free call* (a call without a fee) can be checked only when all earlier nonces of its account are used. So the
-//!    pool accepts a free call after a nonce gap only if its signer is a neuron.
-//! 7. A node that never proposes would not notice that a waiting transaction has become invalid, or that it never
-//!    reached any proposer. So a nearly full pool checks some accounts again after each block ([`Mempool::recheck`]).
-//! 8. Neurons cannot add a tip to their free calls, such as weights. So a full pool keeps one small free call of each
-//!    neuron, however high the tips of others are. After such a call has missed two blocks, it goes before all
-//!    transactions with tips; the call that has waited longest goes first.
-//! 9. A *freeze* is a transaction that freezes its signer. It replaces all waiting transactions of that account, so a
-//!    thief cannot block it by filling the account's queue. Only another freeze can replace it. The new freeze must not
-//!    expire earlier, and needs a higher tip (rule 5). The same tip is enough if the new freeze never expires and the
-//!    old one does.
-//! 10. A tip costs nothing if no block takes its transaction. So an account ranks below the other accounts, whatever it
-//!     tips, if a block is unlikely to take one of its transactions. That is the case if the transaction needs more
-//!     than a third of a block's cost limit or execution gas, or expires soon after it arrives. A transaction that
-//!     expires so soon cannot replace another transaction.
+//! 2. A block gets each account's transactions in nonce order, up to the first gap. Transactions with a higher tip per
+//!    byte go first. If tips are equal, accounts take turns: no account gets a second transaction in before every
+//!    account has had a first. Within a turn, the account that has waited longest goes first.
+//! 3. The pool limits the number of transactions, their total size, and the number per account. If the pool is full, it
+//!    evicts the last transaction of the account with the lowest [`Rank`]. A new transaction is rejected if its own
+//!    account would rank lowest. As a result, higher tips win, and an account with many transactions cannot crowd out
+//!    the first transaction of another account.
+//! 4. An account's balance must cover the fees and tips of all its waiting transactions.
+//! 5. A new transaction replaces a waiting transaction with the same nonce if the new tip is at least 10 % higher.
+//! 6. A *free call* (a call without a fee) cannot be validated until all earlier nonces of its account are used. To
+//!    limit spam, only neurons may submit a free call after a nonce gap.
+//! 7. A waiting transaction may become invalid, or may never reach any proposer. A node that never proposes would not
+//!    notice either case. So a nearly full pool rechecks some accounts after each block ([`Mempool::recheck`]).
+//! 8. Neurons cannot tip on their free calls, such as setting weights. A full pool therefore *protects* one small free
+//!    call per neuron from eviction, however high the other tips are. Once a protected call has missed two blocks, it
+//!    goes ahead of all transactions with tips. Among such calls, the oldest goes first.
+//! 9. A *freeze* is a transaction that freezes its signer's account, for example after the key was stolen. A freeze
+//!    replaces all waiting transactions of that account, so a thief cannot block the freeze by filling the account's
+//!    queue. Only another freeze can replace a freeze. The new freeze must not expire earlier, and needs a higher tip
+//!    (rule 5). An equal tip is enough if the old freeze expires and the new freeze does not.
+//! 10. A tip is paid only if the transaction enters a block, so a high tip on a hopeless transaction is free. An
+//!     account therefore ranks below the others, regardless of tips, if one of its transactions is unlikely to enter a
+//!     block. This applies to transactions that need more than a third of a block's cost limit or execution gas. It
+//!     also applies to transactions that expire soon after they arrive, and these cannot replace a waiting transaction
+//!     either.
 //! 11. The cost of some calls depends on how many state entries they touch ([`can_have_entries`]). The pool drops such
-//!     a call if a block has room for it but refuses it. Otherwise an earlier transaction could make the call invalid
-//!     in every block, and the call would stay in the pool without paying.
+//!     a call if the block builder has room for the call but refuses it. Without this rule, an attacker could make the
+//!     call fail in every block by means of an earlier transaction. The call would then stay in the pool without ever
+//!     paying.
 
 mod queue;
 
@@ -49,7 +51,7 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::Tao;
 
-/// The maximum number of waiting transactions: enough to fill the blocks of a few seconds.
+/// The maximum number of waiting transactions: enough to fill blocks for a few seconds.
 pub const MAX_TRANSACTIONS: usize = 20_000;
 
 /// The maximum number of bytes of waiting transactions: sixteen full blocks.
@@ -58,18 +60,18 @@ pub const MAX_BYTES: usize = 16 * 1024 * 1024;
 /// The maximum number of waiting transactions of one account: enough for a burst.
 pub const MAX_PER_ACCOUNT: usize = 64;
 
-/// The maximum number of accounts that a nearly full mempool checks again after a block. This is more than the number
-/// of accounts that fill the mempool if each has [`MAX_PER_ACCOUNT`] transactions.
+/// The maximum number of accounts that a nearly full mempool checks again after a block. The value exceeds
+/// `MAX_TRANSACTIONS / MAX_PER_ACCOUNT`, so one recheck covers a pool that consists of full queues.
 const MAX_RECHECKED: usize = 320;
 
-/// A full mempool keeps a neuron's free call (rule 8) only up to this cost, which is enough for the weights of a full
-/// subnet.
+/// The maximum cost of a protected call (rule 8). This is enough to set weights for all neurons of a full subnet.
 const MAX_PROTECTED_COST: u64 = 1_000;
 
-/// The maximum memory of a protected call, so that a few hundred of them cannot fill the mempool.
+/// The maximum size of a protected call in memory. The limit prevents a few hundred such calls from filling the pool.
 const MAX_PROTECTED_BYTES: usize = 8 * 1024;
 
-/// For how many more blocks a transaction must be valid (rule 10), so that several proposers can take it.
+/// A transaction *expires soon* (rule 10) if it is valid for fewer than this many further blocks. This gives several
+/// proposers a chance to include a transaction.
 const MIN_LIFETIME: u64 = 6;
 
 /// Why the mempool rejects a transaction.
@@ -79,8 +81,8 @@ pub enum MempoolError {
     Invalid(InvalidTransaction),
     /// The transaction is already waiting.
     Known,
-    /// The account already has [`MAX_PER_ACCOUNT`] waiting transactions, or a transaction with this nonce and nearly
-    /// the same tip.
+    /// The account already has [`MAX_PER_ACCOUNT`] waiting transactions, or has a waiting transaction with this nonce
+    /// that the new transaction cannot replace.
     AccountFull,
     /// The pool is full, and no waiting transaction ranks lower.
     Full,
@@ -97,7 +99,7 @@ impl MempoolError {
         }
     }
 
-    /// What to do about it.
+    /// What the sender can do about the error.
     pub const fn remedy(&self) -> &'static str {
         match self {
             MempoolError::Invalid(reason) => reason.remedy(),
@@ -178,8 +180,8 @@ impl Mempool {
         self.accounts.get(account)?.entries.get(&nonce)
     }
 
-    /// The nonce that a client should use next: the first nonce that neither a block nor a waiting transaction has
-    /// used.
+    /// The nonce that a client should use next. This is the first nonce not yet used by a block or a waiting
+    /// transaction.
     pub fn next_nonce(&self, state: &dyn StateRead, account: &AccountId) -> u64 {
         let mut nonce = accounts::nonce(state, account);
         while self.get(account, nonce).is_some() {
@@ -207,7 +209,7 @@ impl Mempool {
         self.insert_with(state, height, transaction, &|_| false)
     }
 
-    /// [`Mempool::insert`], which skips the signature if `is_checked` knows the id of the transaction.
+    /// Like [`Mempool::insert`], but skips the signature check if `is_checked` returns true for the transaction's id.
     pub(crate) fn insert_with(
         &mut self,
         state: &dyn StateRead,
@@ -261,7 +263,7 @@ impl Mempool {
         if self.known.contains(&id) {
             return Ok(id);
         }
-        // Removing everything that ranks lower did not make enough room, so the removed transactions are put back.
+        // The new transaction was itself evicted, so evicting the others was pointless. Put them back.
         for entry in removed.into_iter().filter(|entry| entry.id != id) {
             self.put(state, entry);
         }
@@ -301,9 +303,10 @@ impl Mempool {
         }
     }
 
-    /// Removes the transactions whose nonces a block has used, and those that are not valid at `height` any more.
+    /// Updates the pool after a block with the transactions `settled`. Removes waiting transactions whose nonce is now
+    /// used, and transactions that expire before `height`.
     pub fn settle<'t>(&mut self, settled: impl IntoIterator<Item = &'t Transaction>, height: u64) {
-        // The nonces of an account ascend in a block, so the map keeps the highest nonce.
+        // Within a block, an account's nonces ascend. The last insertion into the map is therefore the highest nonce.
         let last: BTreeMap<_, _> = settled.into_iter().map(|one| (one.body.signer, one.body.nonce)).collect();
         for (account, nonce) in last {
             let used: Vec<_> = self.change(account, |queue| {
@@ -326,9 +329,9 @@ impl Mempool {
         }
     }
 
-    /// If the pool is nearly full, takes the least recently checked accounts and checks the first transaction of each.
-    /// Removes the invalid transactions. That leaves a nonce gap, so their accounts then rank lowest. Returns the valid
-    /// transactions, which the replica broadcasts again.
+    /// If the pool is nearly full, rechecks the first transaction of the accounts that were checked least recently.
+    /// Invalid transactions are removed. The removal leaves a nonce gap, which gives the account the lowest rank.
+    /// Returns the valid transactions, so that the replica can broadcast them again.
     pub fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
         let mut valid = Vec::new();
         if self.len() < self.max_count - self.max_count / 8
@@ -360,7 +363,7 @@ impl Mempool {
         Ok(())
     }
 
-    /// Whether the account may have this transaction waiting, and has the TAO for the fees of all its waiting
+    /// Checks that the account's queue can take this transaction, and that the account can pay for all its waiting
     /// transactions.
     fn check_account(
         &self,
@@ -451,17 +454,17 @@ fn freezes(state: &dyn StateRead, entry: &Entry) -> bool {
         && body.nonce == accounts::nonce(state, &body.signer)
 }
 
-/// The transactions for one block, best first. The block asks for one transaction after another until it is full, so
-/// transactions that turn out to be invalid take no room. If the block refuses a transaction, the selection skips the
-/// later ones of that account, because they need its nonce. So an account can waste at most one attempt per block,
-/// however many of its transactions wait.
+/// The transactions for one block, best first. The block builder requests transactions one by one until the block is
+/// full, so invalid transactions take up no room. If the builder refuses a transaction, the later transactions of that
+/// account are skipped, because they would follow a nonce gap. Each account can therefore waste at most one attempt per
+/// block.
 pub struct Selection<'a> {
     pool: &'a Mempool,
     state: &'a dyn StateRead,
     height: u64,
     /// The next transaction of each account.
     next: BinaryHeap<Next>,
-    /// The transaction that the block got last.
+    /// The transaction that was last handed to the block builder.
     last: Option<Next>,
     /// The account and nonce of each transaction that became invalid.
     stale: Vec<(AccountId, u64)>,

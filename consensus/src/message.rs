@@ -1,8 +1,8 @@
 //! The messages between nodes, and their limits.
 //!
 //! Rules:
-//! 1. A message is its borsh encoding, with at most [`MAX_MESSAGE_BYTES`]. Decoding arbitrary bytes never panics. A
-//!    decoded call can take a hundred times more memory than its encoding, so queues also count
+//! 1. Messages are encoded with borsh, and are at most [`MAX_MESSAGE_BYTES`] long. Decoding arbitrary bytes never
+//!    panics. A decoded call can take a hundred times more memory than its encoding, so queues also count
 //!    [`Message::extra_memory`].
 //! 2. Transactions, proposals and votes are for all nodes and travel by gossip. Everything else goes to one peer: a
 //!    status, a request, or a response.
@@ -23,11 +23,11 @@ use taonet_chain::{
 /// account.
 pub type NodeId = AccountId;
 
-/// The longest message: a block with 1 MiB of transactions, its evidence, and the largest polka or certificate (128
-/// authorities with less than 200 bytes per vote), rounded up.
+/// The maximum length of a message. This is enough for a block with 1 MiB of transactions, its evidence, and the
+/// largest possible polka or certificate (128 votes of less than 200 bytes each).
 pub const MAX_MESSAGE_BYTES: usize = 1024 * 1024 + 128 * 1024;
 
-/// The maximum number of blocks in a response: a quarter of a second of work for the requesting node.
+/// The maximum number of blocks in a response. The requesting node needs about a quarter of a second to process them.
 pub const MAX_BLOCKS_PER_RESPONSE: usize = 512;
 
 /// The maximum number of votes in a response: the prevotes and precommits of two rounds, from the largest possible
@@ -77,19 +77,20 @@ pub enum Message {
     Votes(Vec<Vote>),
     /// Requests decided blocks from this height on.
     Fetch(u64),
-    /// The response: consecutive blocks with their certificates.
+    /// The response to `Fetch`: consecutive blocks with their certificates.
     Blocks(Vec<CommittedBlock>),
     /// The response to `Fetch` from a node that no longer has the requested blocks: a snapshot of the state after a
     /// later block.
     Snapshot(Box<SnapshotManifest>),
-    /// Requests the header of this height, if the peer still has it, and all later changes of authorities.
+    /// Requests all changes of authorities after this height. Also requests the header at this height, if the peer
+    /// still has it.
     FetchAuthoritySetChanges(u64),
-    /// The response, by ascending height.
+    /// The response to `FetchAuthoritySetChanges`, sorted by height.
     AuthoritySetChanges(Vec<AuthoritySetChange>),
     /// Requests the chunks of the snapshot at `height`, beginning at the position `from` in the chunk `first`.
     FetchChunks { height: u64, first: u16, from: Position },
-    /// The response: as many of these chunks as fit, by ascending number and without empty ones. If `unfinished` is
-    /// set, the response holds a piece of a single chunk, and more pieces follow.
+    /// The response to `FetchChunks`: as many chunks as fit, sorted by number. Empty chunks are skipped. If
+    /// `unfinished` is set, the response holds a piece of a single chunk, and more pieces follow.
     Chunks { height: u64, from: Position, chunks: Vec<Chunk>, unfinished: bool },
 }
 
@@ -121,7 +122,7 @@ impl Message {
         if message.within_limits() { Ok(message) } else { Err(Error::TooMany) }
     }
 
-    /// The memory that its calls need besides their encoded bytes.
+    /// The memory that the decoded calls in this message need, in addition to their encoded size.
     pub fn extra_memory(&self) -> usize {
         let of_one = |transaction: &Transaction| transaction.body.call.extra_memory();
         match self {
@@ -365,11 +366,11 @@ mod tests {
                 Message::AuthoritySetChanges(vec![set_change(MAX_AUTHORITIES + 1, 1)]),
             ),
             (
-                "certificate of an manifest",
+                "certificate of a manifest",
                 offer(CHUNKS, MAX_AUTHORITIES, MAX_AUTHORITIES),
                 offer(CHUNKS, MAX_AUTHORITIES + 1, 1),
             ),
-            ("hashes of an manifest", offer(CHUNKS, 1, 1), offer(CHUNKS + 1, 1, 1)),
+            ("hashes of a manifest", offer(CHUNKS, 1, 1), offer(CHUNKS + 1, 1, 1)),
             ("chunks", chunks(vec![chunk(1); CHUNKS]), chunks(vec![chunk(1); CHUNKS + 1])),
             ("key of a question", after_key(MAX_KEY_BYTES), after_key(MAX_KEY_BYTES + 1)),
         ];
@@ -398,7 +399,7 @@ mod tests {
         let mut longer = Message::Fetch(1).encode();
         longer.push(0);
         assert_eq!(Message::decode(&longer), Err(Error::Malformed), "bytes left over");
-        // A list that claims four thousand million votes and has none.
+        // A list that claims four billion votes and has none.
         assert_eq!(Message::decode(&[4, 0xFF, 0xFF, 0xFF, 0xFF]), Err(Error::Malformed));
     }
 
@@ -410,7 +411,7 @@ mod tests {
             }
         }
 
-        /// Bytes that are nearly a message reach deeper into the decoder than random ones.
+        /// A slightly damaged message exercises more of the decoder than random bytes do.
         #[test]
         fn a_damaged_message_decodes_or_fails(
             kind in 0usize..7,

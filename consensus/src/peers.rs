@@ -1,21 +1,23 @@
 //! The connected peers: their status, which peer to ask for missing blocks, and how much each peer may request.
 //!
 //! Rules:
-//! 1. Every node sends each peer its [`Status`] once per heartbeat and when they connect. Gossip never retransmits, so
-//!    the status repairs losses: the peer responds with the messages that the sender lacks.
+//! 1. A node sends its [`Status`] to a peer when the peer connects, and again at every heartbeat. The peer responds
+//!    with the messages that the node lacks. This makes up for lost gossip, which is never retransmitted.
 //! 2. A node that is behind requests blocks from *one* peer that is ahead, and from another peer if that request fails.
-//!    A peer that is only one height ahead is asked only after a heartbeat, because the node will probably soon decide
-//!    that height itself.
+//!    If a peer is only one height ahead, the node first waits for one heartbeat, because it will probably decide that
+//!    height without help.
 //! 3. Peers with the fewest failures are asked first. A failure is a timeout or a wrong response; a useful response
-//!    cancels one failure. So a peer that keeps failing delays the node once by [`MAX_RESPONSE_MS`], and is then asked
-//!    last. But keys cost nothing, so a *stranger* (a peer that is not an authority) can always reconnect with a new
-//!    key and no failures. Therefore every second request goes to an authority, if one is ahead.
-//! 4. Peers that no longer have the blocks are asked after those that may have them. They respond with a snapshot of
-//!    the state ([`crate::snapshot`]).
-//! 5. Responses are limited to a number of bytes per second and peer ([`RateLimiter`]). A request above the limit is
+//!    cancels one failure. An unresponsive peer therefore delays the node only once, by [`MAX_RESPONSE_MS`], and is
+//!    asked last from then on. However, a *stranger* (a peer that is not an authority) can clear its record by
+//!    reconnecting with a new key. For that reason, every second request goes to an authority, if any authority is
+//!    ahead.
+//! 4. A peer that has pruned the requested blocks responds with a snapshot of the state ([`crate::snapshot`]). Peers
+//!    that may still have the blocks are asked before such a peer.
+//! 5. Each peer gets a limited number of response bytes per second ([`RateLimiter`]). A request above the limit is
 //!    answered later; only the latest such request of each peer is kept.
 //!
-//! Statuses are sent directly, not by gossip, because only the transport proves who sent them.
+//! Statuses are sent directly, not by gossip, because a status is unsigned and only the connection identifies its
+//! sender.
 
 use crate::{
     message::{Message, NodeId, Status},
@@ -29,24 +31,25 @@ use taonet_chain::AuthoritySet;
 /// authorities and configured peers together.
 pub(crate) const MAX_PEERS: usize = 512;
 
-/// How long a response may take: ten times what a full response needs on a slow link.
+/// How long a response may take: ten times the transfer time of a full response on a slow link.
 pub(crate) const MAX_RESPONSE_MS: Time = 2_000;
 
-/// Response bytes per millisecond and peer: 8 MB a second, more than a node can verify.
+/// The rate limit for responses to one peer, in bytes per millisecond. At 8 MB per second, this is more than the peer
+/// can verify.
 const MAX_BYTES_PER_MS: i64 = 8_192;
 
-/// Response bytes that a peer may request at once: a few full responses.
+/// The largest allowance that a peer can save up: a few full responses.
 const MAX_BURST_BYTES: i64 = 4 * MAX_RESPONSE_BYTES as i64;
 
-/// Response bytes for a peer that has just connected: only one full response, because the peer can reconnect at any
-/// time.
+/// The allowance of a peer that has just connected. It is only one full response, because a peer can renew this
+/// allowance by reconnecting.
 const MAX_FIRST_BYTES: i64 = MAX_RESPONSE_BYTES as i64;
 
 /// After this many failures of an authority, a node stops waiting for that authority's blocks and accepts a stranger's
 /// snapshot.
 const AUTHORITY_ATTEMPTS: u32 = 3;
 
-/// The bytes that the rate limit counts for a request, even if the response is empty.
+/// The minimum number of bytes that each request is charged against the rate limit, even if the response is empty.
 const REQUEST_BYTES: i64 = 1_024;
 
 /// Limits the bytes that one peer gets from this node.
@@ -162,8 +165,8 @@ impl Peers {
         }
     }
 
-    /// Keeps a request above the limit, and drops the request that was postponed before. Returns the time to answer it,
-    /// or `None` if a timer for the earlier request is already running.
+    /// Stores a request that exceeds the rate limit, replacing any earlier postponed request. Returns the time at which
+    /// to answer, or `None` if a timer for the earlier request is already running.
     pub(crate) fn postpone(&mut self, peer: &NodeId, request: Message) -> Option<Time> {
         let peer = self.all.get_mut(peer)?;
         let earlier = peer.postponed.replace(request);
@@ -175,8 +178,8 @@ impl Peers {
         self.all.get_mut(peer)?.postponed.take()
     }
 
-    /// Selects a peer to ask for the blocks from `height` on. The peer must be at least `lead` heights ahead, and the
-    /// peers with the lowest rank take turns. Returns `None` while the node waits for a response.
+    /// Selects a peer to ask for the blocks from `height` on. The peer must be at least `lead` heights ahead. If
+    /// several peers share the lowest rank, they take turns. Returns `None` while the node waits for a response.
     pub(crate) fn request_blocks(
         &mut self,
         height: u64,
@@ -215,7 +218,8 @@ impl Peers {
         self.request = Some(Request { peer, message, until: now.saturating_add(MAX_RESPONSE_MS) });
     }
 
-    /// Takes the request that `response` answers; `None` if it came too late or was not requested.
+    /// Removes and returns the request that `response` answers; `None` if the response came too late or was not
+    /// requested.
     pub(crate) fn take_request(&mut self, peer: &NodeId, response: &Message) -> Option<Message> {
         let request =
             self.request.take_if(|request| request.peer == *peer && is_answer(&request.message, response));
@@ -245,7 +249,8 @@ impl Peers {
         own.is_some_and(|own| ranks.any(|rank| rank < own))
     }
 
-    /// Whether `peer` is a stranger, and an authority that is ahead may still send the block at `height`.
+    /// Whether to wait for an authority instead of using `peer`. True if `peer` is a stranger and some authority may
+    /// still be able to send the block at `height`.
     pub(crate) fn prefers_authority(&self, peer: &NodeId, height: u64, authorities: &AuthoritySet) -> bool {
         let may_send = |(id, other): (NodeId, &Peer)| {
             authorities.power(&id) > 0 && other.oldest <= height && other.failures < AUTHORITY_ATTEMPTS
@@ -268,7 +273,7 @@ impl Peers {
         }
     }
 
-    /// Records that `peer` misbehaved, and forgets its status until it sends a new status.
+    /// Records that `peer` misbehaved, and forgets its status. The peer is not asked again until it sends a new status.
     pub(crate) fn distrust(&mut self, peer: &NodeId) {
         self.failed(peer);
         if let Some(peer) = self.all.get_mut(peer) {
@@ -277,8 +282,8 @@ impl Peers {
     }
 }
 
-/// Whether `response` answers `request`. Each request asks for later data than the one before, so a response that
-/// begins earlier answers an earlier request. An empty response answers any request of its kind.
+/// Whether `response` answers `request`. Successive requests ask for later and later data. If a response starts before
+/// the requested position, it belongs to an older request. An empty response answers any request of its kind.
 fn is_answer(request: &Message, response: &Message) -> bool {
     match (request, response) {
         (Message::Fetch(first), Message::Blocks(blocks)) => {
@@ -313,7 +318,7 @@ mod tests {
         Status { network: NETWORK, height, round: 0, step: Step::Waiting, proposal, prevotes, precommits }
     }
 
-    /// Takes the request for blocks that an empty response of this peer answers.
+    /// Simulates an empty response from this peer, and returns the request that it answers.
     fn answered(all: &mut Peers, peer: u8) -> Option<Message> {
         all.take_request(&node(peer), &Message::Blocks(Vec::new()))
     }
@@ -331,7 +336,7 @@ mod tests {
     fn strangers_with_ever_new_keys_do_not_keep_authorities_from_being_asked() {
         let authorities = AuthoritySet::equal([node(0)]);
         let mut all = peers(&[9]);
-        // The authority failed once. Before each request comes a new stranger, next in the order of keys.
+        // The authority failed once. Before each request, a new stranger connects whose key is next in sort order.
         all.failed(&node(0));
         let asked: Vec<_> = (1..9)
             .map(|stranger| {

@@ -4,13 +4,15 @@
 //! 1. [`Replica::step`] is deterministic: the same store and the same inputs at the same times give the same outputs.
 //!    Effects that take time are returned as data ([`Outgoing`]). A call to the [`Store`] is complete when it returns.
 //! 2. *Durable before sent.* Every input of the height in progress is appended to the write-ahead log before it is
-//!    handled. A step returns its outputs at its end, after syncing the store if it signed anything. Opening a store
-//!    replays the log; by rule 1 this restores the state from before the crash and repeats the same signatures.
+//!    handled. If a step has signed anything, it syncs the store before it returns its outputs. Opening a store replays
+//!    the log. Because steps are deterministic, the replay restores the state from before the crash and produces the
+//!    same signatures.
 //! 3. Only [`Agreement`] decides. Synchronization passes the certificates of received blocks to the agreement, so all
 //!    blocks are committed by the same code.
-//! 4. A step executes at most one block, so that other inputs do not wait long. [`Timer::Work`] continues with the
-//!    rest. The exception: if a crash lost the outcome of a decided block, the step executes that block too.
-//! 5. A signature is checked once: a vote that equals an already counted vote is not verified again.
+//! 4. A step executes at most one block, so that other inputs do not wait long. The remaining work is done in later
+//!    steps, triggered by [`Timer::Work`]. There is one exception: if a crash lost the outcome of a decided block, the
+//!    step executes that block too.
+//! 5. Each signature is checked only once: a duplicate of a counted vote is not verified again.
 
 mod agreement;
 pub mod control;
@@ -41,7 +43,7 @@ use taonet_chain::{AuthorityId, BlockError, CertifiedHeader, Evidence, Head, Net
 pub struct Replica<S> {
     config: Config,
     me: NodeId,
-    /// The latest time of this node's clock, which never goes back.
+    /// The current time on this node's clock. It never goes backwards.
     now: Time,
     control: Control,
     chain: Chain<S>,
@@ -109,7 +111,7 @@ impl<S: Store> Replica<S> {
         Ok(replica)
     }
 
-    /// Continues after the end of the log.
+    /// Resumes normal operation after the log has been replayed.
     fn resume(&mut self, out: &mut Vec<Outgoing>) {
         if let Some((height, id)) = self.config.trust
             && self.chain.store.block(height).is_some_and(|stored| stored.block.id() != id)
@@ -166,7 +168,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Commits a decided block or builds a new one, if this step requires it. Any other work waits for the next step.
+    /// Finishes a step: commits the decided block, if any, and builds a new block if one is requested. Any other work
+    /// waits for the next step.
     fn settle(&mut self) {
         self.start_if_ready();
         loop {
@@ -187,7 +190,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Handles one proposal that arrived before its height began, or else one decided block that a peer has sent.
+    /// Handles one proposal that arrived before its height began. If there is none, handles one decided block from a
+    /// peer.
     fn work(&mut self) {
         match self.current.early_proposals.pop_front() {
             Some(proposed) => drop(self.on_verified_proposal(proposed)),
@@ -235,7 +239,8 @@ impl<S: Store> Replica<S> {
         authorities.is_quorum(others + u128::from(authorities.power(&self.me)))
     }
 
-    /// Lets this node vote as soon as the heights of its peers permit it.
+    /// Updates the double sign guard from the heights that the peers reported. The node starts voting once the guard
+    /// allows it.
     fn update_guard(&mut self) {
         let guard = self.guard_after(&self.chain.head);
         if guard.is_open() && !self.guard.is_open() {
@@ -270,7 +275,7 @@ impl<S: Store> Replica<S> {
         &self.chain.tree
     }
 
-    /// The header of the head with its certificate; `None` at block 0, which has none.
+    /// The newest header with its certificate; `None` at block 0, which has no certificate.
     pub fn certified_head(&self) -> Option<CertifiedHeader> {
         self.chain.certified_header(self.chain.head.height)
     }
@@ -285,7 +290,7 @@ impl<S: Store> Replica<S> {
         &self.mempool
     }
 
-    /// Whether this node knows enough about its earlier signatures to vote.
+    /// The double sign guard, which says whether this node may vote.
     pub fn guard(&self) -> DoubleSignGuard {
         self.guard
     }
@@ -334,7 +339,8 @@ impl<S: Store> Chain<S> {
         Agreement::new(voter, self.network.genesis, self.next_height(), self.head.authorities.clone())
     }
 
-    /// The header of a block. After a snapshot the header is stored without its block.
+    /// The certified header at `height`. After a restore from a snapshot, the snapshot's header is available although
+    /// its block is not stored.
     fn certified_header(&self, height: u64) -> Option<CertifiedHeader> {
         let block = self.store.block(height).map(|block| (&block).into());
         let change =

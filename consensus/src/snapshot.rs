@@ -1,24 +1,25 @@
 //! Snapshots: the whole state, for nodes that are too far behind to synchronize block by block.
 //!
 //! Rules:
-//! 1. A node that no longer has a requested block responds with a [`SnapshotManifest`]: the certified header of a later
-//!    block, the authorities after it, and the hashes of all chunks of the state after it.
-//! 2. A node uses the snapshot only if it cannot expect the block from a peer that is more reliable. The node first
-//!    verifies the changes of authorities ([`AuthoritySetChange`]) up to the offered header. It starts at its own head,
-//!    or at the block that its operator trusts. It also checks that the chunk hashes give the state root of the offered
-//!    header. Then it requests the chunks and verifies each chunk against its hash.
-//! 3. Verified chunks are stored. They survive a restart and a change of the server: if another peer offers the same
+//! 1. A node that no longer has a requested block responds with a [`SnapshotManifest`]. The manifest contains the
+//!    certified header of a later block, the authorities of the next height, and the hashes of all state chunks.
+//! 2. The receiver uses the snapshot only if no more reliable peer is likely to have the block. The receiver first
+//!    verifies the changes of authorities ([`AuthoritySetChange`]) up to the offered header. This verification starts
+//!    at the receiver's own head, or at a block that the operator trusts. The receiver also checks that the chunk
+//!    hashes yield the header's state root. Then it requests the chunks and verifies each chunk against its hash.
+//! 3. Verified chunks are stored. They survive a restart and a switch to another peer: if another peer offers the same
 //!    snapshot, the node fetches only the missing chunks.
-//! 4. One atomic operation of the store replaces the state by the complete snapshot. The chain then begins at its
-//!    header.
-//! 5. A chunk that is too long for one response is sent alone, in pieces. A long value can be divided,
-//!    too. A piece cannot be verified before the chunk is complete, so the length of a chunk is limited.
-//! 6. An attacker can create state keys that all fall into one chunk, until that chunk exceeds the limit. So a node
-//!    doubles its limit when authorities with more than a third of the power have sent it a longer chunk: at least one
-//!    of them is honest, so the chunk is really that long.
+//! 4. Once the snapshot is complete, the store replaces the state with it in one atomic operation. The node's chain
+//!    then begins at the snapshot's header.
+//! 5. A chunk that is too long for one response is sent alone, in pieces. Even a single long value can be split. The
+//!    pieces cannot be verified until the chunk is complete, so the receiver limits the length of a chunk.
+//! 6. An attacker can create state keys that all fall into one chunk, until that chunk exceeds the limit. A node
+//!    therefore doubles its limit once authorities with more than a third of the power have sent a longer chunk. At
+//!    least one of these authorities is honest, so the chunk really is that long.
 //!
-//! A snapshot is taken on demand, at the last multiple of [`INTERVAL`], and served for [`LIFE`] blocks. So the state is
-//! copied at most once in that time, however many nodes join.
+//! A node takes a snapshot only when a peer needs one. The snapshot shows the state at the last height that is a
+//! multiple of [`INTERVAL`], and is served for [`LIFE`] blocks. The state is therefore copied at most once in that
+//! time, however many nodes join.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeSet;
@@ -27,37 +28,38 @@ use taonet_chain::{
     state::chunks::{Entry, chunk_hash, root_of},
 };
 
-/// Snapshots are taken at multiples of this height, so that different nodes offer the same snapshot.
+/// Snapshots are taken at heights that are multiples of this number, so that different nodes offer the same snapshot.
 pub const INTERVAL: u64 = 100;
 
-/// The number of blocks for which a snapshot is served before a new one is taken: far longer than fetching it takes.
+/// The number of blocks for which a snapshot is served before a new one is taken. This is far longer than a download
+/// takes.
 pub const LIFE: u64 = 500;
 
-/// The length at which a response stops growing, so that it fits into a message.
+/// The maximum payload of a response, chosen so that the response fits into a message.
 pub const MAX_RESPONSE_BYTES: usize = 1024 * 1024;
 
-/// The maximum number of changes of authorities in a response: with the largest authority sets, they fill half a
-/// message.
+/// The maximum number of changes of authorities in a response. With the largest authority sets, that many changes fill
+/// half a message.
 pub const MAX_SET_CHANGES: usize = 32;
 
 /// The initial limit for the length of a chunk. A malicious peer can make a node keep this much in memory before the
 /// chunk turns out to be wrong. The limit is enough for a state of 50 GB whose keys are spread evenly over the chunks.
 pub const MAX_CHUNK_BYTES: usize = 128 * 1024 * 1024;
 
-/// The maximum length of the key in a request for chunks; the response repeats this key. Every key of the state is many
-/// times shorter.
+/// The maximum length of the key in a request for chunks. The limit is needed because the response echoes this key.
+/// Real state keys are much shorter.
 pub const MAX_KEY_BYTES: usize = 1_024;
 
-/// The encoded length of an entry besides its key and value.
+/// The encoding overhead of an entry: the two length prefixes.
 const ENTRY_BYTES: usize = 8;
 
-/// The memory of an entry besides its encoded length: two vectors and their allocations.
+/// The memory overhead of an entry: two vectors and their allocations.
 const ENTRY_MEMORY: usize = 80;
 
 /// The description of a snapshot, which is enough to verify its chunks.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SnapshotManifest {
-    /// The header, its certificate, and the authorities after it.
+    /// The header, its certificate, and the authorities of the next height.
     pub change: AuthoritySetChange,
     /// The hashes of all chunks of the state after the block with that header.
     pub chunks: Vec<Hash>,
@@ -117,7 +119,7 @@ pub struct Snapshot {
     pub missing: BTreeSet<u16>,
 }
 
-/// How much of a chunk has arrived: all entries before `key`, and the first `bytes` of its value.
+/// How much of a chunk has arrived: all entries before `key`, and the first `bytes` bytes of the value of `key`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[allow(missing_docs)]
 pub struct Position {
@@ -163,8 +165,9 @@ impl Pieces {
     }
 }
 
-/// Takes as many of the `wanted` chunks as fit into one response. If the first chunk is too long, returns a piece of it
-/// and `true`. The first chunk begins at `from`. `entries` returns the entries of a chunk from a key on.
+/// Takes as many of the `wanted` chunks as fit into one response, starting at position `from` of the first chunk. If
+/// even the first chunk does not fit, returns a piece of that chunk and `true`. `entries(index, key)` must yield the
+/// entries of a chunk, starting at `key`.
 pub(crate) fn fit_chunks<I: Iterator<Item = Entry>>(
     wanted: impl Iterator<Item = u16>,
     mut from: Position,
@@ -183,8 +186,8 @@ pub(crate) fn fit_chunks<I: Iterator<Item = Entry>>(
     (chunks, false)
 }
 
-/// The entries after `from` that fit into `room` bytes, and how much room is left. If not all entries fit, the room is
-/// `None`, and the last value may be incomplete.
+/// Returns the entries after `from` that fit into `room` bytes, and the remaining room. If not all entries fit, the
+/// remaining room is `None`, and the last value may be truncated.
 fn fit_entries(
     entries: impl Iterator<Item = Entry>,
     from: &Position,
@@ -219,8 +222,8 @@ mod tests {
     use super::*;
     use crate::message::MAX_MESSAGE_BYTES;
 
-    /// Chunks 1 to 4: short, with values of every length around that of a response, empty values included, and short
-    /// again.
+    /// Four chunks. Chunks 1 and 3 are short. Chunk 2 has values that range from empty to several responses long. Chunk
+    /// 4 is slightly too long for one response.
     fn chunks() -> Vec<Chunk> {
         let entry = |key: u8, length: usize| (vec![key; 3], vec![key; length]);
         let long = [0, 7, MAX_RESPONSE_BYTES - 40, 0, 1, 3 * MAX_RESPONSE_BYTES, 0, MAX_RESPONSE_BYTES, 5];

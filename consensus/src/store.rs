@@ -1,20 +1,19 @@
 //! The persistent data of a replica: the trait [`Store`], and its implementation in memory.
 //!
 //! Rules:
-//! 1. Every method is synchronous: later calls see its effect. Only a snapshot may be taken in the background. A
-//!    store that fails ends the process.
-//! 2. Inputs of the height in progress are appended to the write-ahead log before they are handled, and the log is
-//!    synced before the node sends any signed message. A vote becomes durable in
-//!    [`Replica::step`](crate::replica::Replica::step) (`replica.rs`), which calls [`Store::sync`] before it returns
-//!    the vote for sending. After a crash, replaying the log restores the state of the agreement, so that the node
-//!    signs exactly the same messages again.
+//! 1. Every method is synchronous: later calls see its effect. Only a snapshot may be taken in the background. If the
+//!    store fails, it terminates the process.
+//! 2. Inputs of the height in progress are appended to the write-ahead log before they are handled.
+//!    [`Replica::step`](crate::replica::Replica::step) (`replica.rs`) calls [`Store::sync`] before it returns any
+//!    signed message for sending. After a crash, replaying the log restores the state of the agreement, so that the
+//!    node signs exactly the same messages again.
 //! 3. A commit is atomic: state, block, head and the new log change together.
 //! 4. Every change of authorities is kept forever ([`AuthoritySetChange`]), because new nodes follow these changes from
 //!    the genesis to verify a snapshot.
 //! 5. Besides the state, a store holds at most one snapshot, which the node either serves or receives
 //!    ([`crate::snapshot`]).
-//! 6. A crash or a power failure may lose operations since the last [`Store::sync`]. If an operation is lost, so are
-//!    all later ones.
+//! 6. A crash or a power failure may lose the operations made since the last [`Store::sync`]. If one operation is lost,
+//!    all later operations are lost too.
 //! 7. A log with a damaged entry is rejected ([`LogEntry::belongs_to`]): a node that does not know what it signed must
 //!    not vote.
 
@@ -55,8 +54,7 @@ pub enum LogEntry {
 }
 
 impl LogEntry {
-    /// Whether this can be an entry of `height` on `network`: it is about that height, and its signatures are valid.
-    /// Otherwise the log is damaged.
+    /// Whether this entry belongs to `height` and has valid signatures for `network`. If not, the log is damaged.
     pub fn belongs_to(&self, height: u64, network: &Network) -> bool {
         match self {
             LogEntry::Observing | LogEntry::Joined | LogEntry::Start | LogEntry::Timeout { .. } => true,
@@ -91,7 +89,7 @@ pub trait Store: StateRead {
     /// The developer's settings for block production and the clock; the default if none were stored.
     fn control(&self) -> Control;
 
-    /// Keeps the developer's settings.
+    /// Stores the developer's settings.
     fn keep_control(&mut self, control: &Control);
 
     /// Makes everything durable.
@@ -116,8 +114,9 @@ pub trait Store: StateRead {
     /// The entries of a chunk of the snapshot from a key on, in ascending order; empty if the chunk is missing.
     fn chunk(&self, index: u16, from: &[u8]) -> Box<dyn Iterator<Item = Entry> + '_>;
 
-    /// Replaces the snapshot by a copy of the current state with `differences` applied. `manifest` describes the
-    /// result. This may continue in the background; [`Store::snapshot`] returns the copy once it is complete.
+    /// Takes a new snapshot, which replaces the stored snapshot. The new snapshot is a copy of the current state with
+    /// `differences` applied. `manifest` describes the result. The copying may continue in the background;
+    /// [`Store::snapshot`] returns the copy once it is complete.
     fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes);
 
     /// Whether a snapshot is being taken.
@@ -125,7 +124,7 @@ pub trait Store: StateRead {
         false
     }
 
-    /// Whether a snapshot from a peer may be installed, which deletes all stored blocks.
+    /// Whether a snapshot from a peer may be installed. Installing a snapshot deletes all stored blocks.
     fn accepts_snapshot(&self) -> bool {
         true
     }
@@ -136,24 +135,25 @@ pub trait Store: StateRead {
     /// Adds a verified chunk to the snapshot.
     fn put_chunk(&mut self, chunk: &Chunk);
 
-    /// Replaces the state by the complete snapshot, the head by its header, the authority changes by `set_changes`,
-    /// and the log by `log`. All blocks are deleted. This is atomic and durable.
+    /// Installs the complete snapshot as the new state, with the snapshot's header as the new head. `set_changes` and
+    /// `log` replace the stored authority changes and the log. All blocks are deleted. This is atomic and durable.
     fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[LogEntry]);
 }
 
-/// Whether new nodes need the header of this block. They do if the block changes the authorities, or if it is the first
-/// block of the network.
+/// Whether this block changes the authorities or is the first block of the network. New nodes need the headers of these
+/// blocks.
 pub fn changes_authorities(header: &Header) -> bool {
     is_first(header) || header.authorities != header.next_authorities
 }
 
-/// Whether this is the first block of its network: its parent is the genesis. Its height is not 1 if the network
-/// continues another one.
+/// Whether this is the first block of its network, that is, whether its parent is the genesis. The height is not a
+/// reliable test, because a network that continues another network starts above height 1.
 pub(crate) fn is_first(header: &Header) -> bool {
     header.parent == header.genesis
 }
 
-/// How many blocks are kept by default: enough for a node that was offline for minutes, and small enough for memory.
+/// The number of blocks that are kept by default. This is enough to serve a node that was offline for minutes, and few
+/// enough to fit in memory.
 pub const HISTORY: u64 = 1_000;
 
 /// A store in memory for tests, simulations and benchmarks. It can revert blocks and simulate power failures.
@@ -209,7 +209,7 @@ impl MemoryStore {
         }
     }
 
-    /// Reverts the last block. Returns `false` if it is not kept.
+    /// Reverts the last block. Returns `false` if that block is no longer stored.
     pub fn revert(&mut self) -> bool {
         let Some(kept) = self.blocks.remove(&self.head.height) else { return false };
         self.set_changes.remove(&self.head.height);
@@ -224,7 +224,7 @@ impl MemoryStore {
         self.unsynced.len()
     }
 
-    /// Simulates a power failure: of the operations since the last sync, only the first `survive` remain.
+    /// Simulates a power failure. The first `survive` operations since the last sync remain, and the rest are lost.
     pub fn lose_power(&mut self, survive: usize) {
         while self.unsynced.len() > survive {
             match self.unsynced.pop_back() {

@@ -1,25 +1,25 @@
 //! Agreement on one height: Algorithm 1 of "The latest gossip on BFT consensus" (arXiv 1807.04938).
 //!
-//! Read this file beside page 6 of the paper. Each `upon` clause of the paper is a method in `rules.rs` and names its
-//! lines. A comment such as L55 refers to line 55. The state machine stores the messages; after every input the clauses
-//! are tried in a fixed order until none applies.
+//! Read this file alongside page 6 of the paper. Each `upon` clause of the paper is a method in `rules.rs`. Comments
+//! cite the paper's line numbers: L55 means line 55. The state machine stores the messages. After every input, it tries
+//! the clauses in a fixed order until none applies.
 //!
-//! There is no clock, key or network here. Requests to sign, send, build or wait are returned as [`Output`]. Everything
-//! that comes in is an [`Input`] whose signatures were checked, including the node's own proposals and votes.
+//! There is no clock, key or network here. Requests to sign, send, build or wait are returned as [`Output`]. All events
+//! arrive as an [`Input`], including the node's own proposals and votes. The caller must have checked their signatures.
 //!
 //! Deviations from the paper:
 //! 1. *A proposal contains its proof.* A value that is proposed again comes with its *polka*: the prevotes of more than
 //!    two thirds of the power. These prevotes count even if the node first saw a different vote of the same authority.
-//!    The paper assumes that all correct processes see the same messages, which is false if one authority votes twice.
-//!    Without the polka in the proposal, a node could be locked on a value whose prevotes the other nodes did not
-//!    count, and both sides would reject each other's proposals forever.
+//!    The paper assumes that all correct processes see the same messages, which does not hold here if an authority
+//!    votes twice. A node could then lock on a value because of prevotes that the other nodes did not count. Without
+//!    the attached polka, the two sides would reject each other's proposals forever.
 //! 2. *Memory is bounded.* Messages are kept from [`ROUNDS_BEHIND`] rounds back to [`ROUNDS_AHEAD`] rounds ahead, with
-//!    two proposals per round; of later rounds, only the latest vote of each authority is kept (for L55).
-//!    If a node needed a message that it dropped, it recovers by synchronization.
-//! 3. *A late timestamp does not make a block invalid.* A block stamped in the future is not prevoted (L22), but it can
-//!    be locked and decided if more than two thirds accepted it.
-//! 4. *A certificate counts as the precommits in it* (L49). This is how a node decides the blocks that it gets by
-//!    synchronization.
+//!    at most two proposals per round. For rounds further ahead, only the latest vote of each authority is kept (for
+//!    L55). If a node turns out to need a dropped message, it recovers through synchronization with its peers.
+//! 3. *A timestamp in the future does not make a block invalid.* The node does not prevote for such a block (L22). It
+//!    can still lock on the block and decide it, if more than two thirds have accepted the block.
+//! 4. *A certificate counts like the precommits that it contains* (L49). This is how a node decides the blocks that it
+//!    gets by synchronization.
 //! 5. *Only votes make a node skip to a later round* (L55). Proposals do not count for this.
 
 mod rules;
@@ -56,13 +56,13 @@ pub enum Step {
 pub enum Input {
     /// The slot of this height has begun.
     Start,
-    /// The block for [`Output::Build`].
+    /// The block that was built in response to [`Output::Build`].
     Value { round: u32, value: BlockId },
     /// A signed proposal and the validity of its block. The signatures of its polka were checked too.
     Proposal(Proposal, Validity),
     /// A signed vote.
     Vote(Vote),
-    /// The timeout that [`Output::Schedule`] requested expired.
+    /// A timeout requested by [`Output::Schedule`] has expired.
     Timeout { round: u32, step: Step },
     /// A valid certificate of this round, for a block that the node has.
     Certified { round: u32, value: BlockId },
@@ -74,10 +74,10 @@ pub enum Input {
 pub enum Output {
     /// Build a block and return it as [`Input::Value`].
     Build { round: u32 },
-    /// Sign a proposal, send it, and return it as an input. The justification is the earlier round in which the block
-    /// had a polka, with those prevotes.
+    /// Sign a proposal, send it, and return it as an input. If the block is proposed again, `justification` holds the
+    /// earlier round in which the block had a polka, and the prevotes of that polka.
     Propose { round: u32, value: BlockId, justification: Option<(u32, Vec<Vote>)> },
-    /// Sign a vote, send it, and return it as an input. Without a value it is nil.
+    /// Sign a vote, send it, and return it as an input. A `value` of `None` is a vote for nil.
     Vote { round: u32, kind: VoteKind, value: Option<BlockId> },
     /// Return [`Input::Timeout`] when the timeout of this step expires.
     Schedule { round: u32, step: Step },
@@ -103,20 +103,20 @@ pub struct Agreement {
     genesis: Hash,
     height: u64,
     authorities: AuthoritySet,
-    // The paper's round_p, step_p, lockedRound_p with lockedValue_p, validRound_p with validValue_p.
+    // The paper's variables: `round_p`, `step_p`, `(lockedRound_p, lockedValue_p)` and `(validRound_p, validValue_p)`.
     round: u32,
     step: Step,
     locked: Option<(u32, BlockId)>,
     valid: Option<ValidValue>,
     /// The messages of the rounds around the current one.
     window: Window,
-    /// The latest vote of each authority in the rounds after those that `window` covers.
+    /// The latest vote of each authority in rounds that are too far ahead for `window`.
     beyond: BTreeMap<AuthorityId, Vote>,
     decided: Option<(u32, BlockId)>,
 }
 
 impl Agreement {
-    /// Agreement on `height` of the network `genesis` among `authorities`.
+    /// Creates the state machine for `height`. `genesis` identifies the network.
     pub fn new(me: Option<AuthorityId>, genesis: Hash, height: u64, authorities: AuthoritySet) -> Agreement {
         Agreement {
             me: me.filter(|me| authorities.power(me) > 0),
@@ -202,7 +202,7 @@ impl Agreement {
         self.authorities.proposer(&self.genesis, self.height, round)
     }
 
-    /// The total power of distinct authorities.
+    /// The total power of these authorities. `ids` must not contain duplicates.
     pub(crate) fn power_of<'a>(&self, ids: impl IntoIterator<Item = &'a AuthorityId>) -> u128 {
         ids.into_iter().map(|id| u128::from(self.authorities.power(id))).sum()
     }
@@ -238,13 +238,14 @@ impl Agreement {
         counts && news
     }
 
-    /// Whether all messages of `round` are kept. Of later rounds, only the latest vote of each authority is kept.
+    /// Whether all messages of `round` are kept. For rounds too far ahead, only the latest vote of each authority is
+    /// kept.
     pub fn is_near(&self, round: u32) -> bool {
         Window::covers(self.round, round)
     }
 
-    /// Whether a proposal would change anything. It must come from the proposer of its round, be at most one round
-    /// ahead, be new, and not be the third proposal of its round.
+    /// Whether a proposal would change anything. The proposal must be new, come from the proposer of its round, and be
+    /// at most one round ahead. Its round must have fewer than two proposals so far.
     pub fn wants_proposal(&self, proposal: &Proposal) -> bool {
         let ours = proposal.height == self.height && self.proposer(proposal.round) == Some(proposal.proposer);
         let near =
@@ -259,8 +260,8 @@ impl Agreement {
         round.and_then(|round| round.tally(vote.kind).vote_of(&vote.voter)) == Some(vote)
     }
 
-    /// Evidence that the voter of `vote` sent this node a different vote. The signature of `vote` must have been
-    /// checked.
+    /// If this node has counted a conflicting vote from the same voter, returns both votes as evidence. The signature
+    /// of `vote` must have been checked.
     pub(crate) fn contradiction(&self, vote: &Vote) -> Option<Evidence> {
         let first = self.window.get(vote.round)?.tally(vote.kind).vote_of(&vote.voter)?;
         (first.value != vote.value).then(|| Evidence::Votes(first.clone(), vote.clone()))
@@ -276,7 +277,7 @@ impl Agreement {
         self.window.get(round).and_then(|round| round.proposals.first()).map(|(proposal, _)| proposal)
     }
 
-    /// The blocks of the stored proposals, of the lock and of the valid value.
+    /// The blocks that are still needed: the proposed blocks, the locked value and the valid value.
     pub(crate) fn blocks(&self) -> impl Iterator<Item = BlockId> {
         let proposed = self.window.iter().flat_map(|(_, round)| round.proposals.iter());
         let held = self.valid.iter().map(|valid| valid.value).chain(self.locked.map(|(_, value)| value));
@@ -291,7 +292,8 @@ impl Agreement {
         self.certify(round, value, |id| precommit(id).map(|vote| vote.signature))
     }
 
-    /// A certificate for `value`: as few precommits as make a quorum, in the order of the authorities.
+    /// Builds a certificate for `value`. Adds precommits in the order of the authorities, and stops once they form a
+    /// quorum.
     pub(crate) fn certify(
         &self,
         round: u32,
@@ -313,8 +315,8 @@ impl Agreement {
     }
 }
 
-/// Whether the polka of a proposal is about its block and an earlier round, with one vote per voter. A proposal without
-/// a valid round has no polka.
+/// Whether a proposal's polka is well formed: all votes are prevotes for the proposed block in `valid_round`, that
+/// round is earlier than the proposal's, and no voter appears twice. Without a `valid_round`, the polka must be empty.
 pub(crate) fn has_consistent_polka(proposal: &Proposal) -> bool {
     let Some(valid_round) = proposal.valid_round else { return proposal.polka.is_empty() };
     let expected = (proposal.height, valid_round, VoteKind::Prevote, Some(proposal.value));

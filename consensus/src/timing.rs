@@ -3,13 +3,14 @@
 //! Rules:
 //! 1. A height starts one slot after the timestamp of its parent, or at once if that time has passed. All nodes derive
 //!    the start from the same block, so local delays do not add up. A late block shifts the schedule permanently. If
-//!    the parent is stamped in the future, the node instead waits one slot from the time when it decided the parent. If
-//!    that time is before the parent's timestamp minus the allowed drift, it waits from the latter.
-//! 2. A proposer stamps its block with the start of the height, or with the current time if it is late by more than a
-//!    tenth of a slot. The tolerance keeps a timer that fires a millisecond late from moving the schedule. So the same
-//!    genesis and transactions give the same timestamps, and the same blocks, in simulations and real networks.
-//! 3. A block that is stamped later than now plus the allowed drift is not prevoted. (A block that is stamped before
-//!    its slot is invalid by the rules of the ledger.)
+//!    the parent's timestamp is in the future, the slot is counted from the time at which this node decided the parent.
+//!    This can bring the start forward by at most `max_drift_ms`.
+//! 2. A block's timestamp is normally the parent's timestamp plus one slot. If the proposer is late by more than a
+//!    tenth of a slot, it uses the current time instead. Thanks to this tolerance, a timer that fires a millisecond
+//!    late does not shift the schedule. The same genesis and transactions therefore produce the same timestamps and
+//!    blocks, in simulations as in real networks.
+//! 3. A node does not prevote for a block whose timestamp is later than `now + max_drift_ms`. (The ledger's rules
+//!    reject a block whose timestamp is earlier than its slot.)
 //! 4. The timeout of a step grows with each round, up to a limit, so that slow messages eventually arrive in time.
 
 use crate::tendermint::Step;
@@ -22,7 +23,8 @@ pub type Time = u64;
 /// The tolerance of rule 2 is the length of a slot divided by this number.
 const PUNCTUAL_PART: u64 = 10;
 
-/// When the next height starts. `parent` is the timestamp of the last block; this node decided it at `decided`.
+/// When the next height starts. `parent` is the timestamp of the last block, and `decided` is the time at which this
+/// node decided that block.
 pub fn start(timing: &Timing, parent: Time, decided: Time) -> Time {
     let earliest = parent.saturating_sub(timing.max_drift_ms);
     slot_after(timing, parent.min(decided.max(earliest)))
@@ -50,7 +52,8 @@ pub fn timeout(timing: &Timing, round: u32, step: Step) -> Time {
     base.saturating_add(growth).min(timing.max_timeout_ms)
 }
 
-/// The time between two status messages: two vote timeouts, after which a missing message is certainly lost.
+/// The time between two status messages. It is twice the vote timeout, so a message that is still missing by then was
+/// lost.
 pub fn heartbeat(timing: &Timing) -> Time {
     timing.vote_ms.saturating_mul(2).max(MIN_HEARTBEAT_MS)
 }
@@ -63,7 +66,7 @@ fn slot_after(timing: &Timing, parent: Time) -> Time {
     parent.saturating_add(timing.slot_ms)
 }
 
-/// The condition for the start of a height, besides its slot.
+/// An extra condition that must hold before a height starts, in addition to the start time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 #[allow(missing_docs)]
 pub enum Production {
@@ -76,7 +79,7 @@ pub enum Production {
     Instant,
 }
 
-/// The developer's settings.
+/// The settings with which a developer controls block production and the clock of a development network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Control {
     /// The condition for the start of a height.

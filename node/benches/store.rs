@@ -17,14 +17,14 @@ use taonet_consensus::Store;
 use taonet_node::store::{History, RocksStore};
 use world::World;
 
-/// The fewest epochs per block with which 1,028 subnets of tempo 360 all get their turn.
+/// The lowest limit of epochs per block that lets all 1,028 subnets run an epoch within a tempo of 360 blocks.
 const EPOCHS_PER_BLOCK: u8 = 3;
 
-/// The environment variable that tells a child process in which folder to create the database. A child does this, so
-/// that the memory for the creation is not measured.
+/// The environment variable that tells a child process in which folder to create the database. The database is created
+/// in a child process, so that the memory used for creating it is not measured.
 const CREATE: &str = "TAONET_BENCH_CREATE";
 
-/// A chain on disk, without agreement.
+/// A chain on disk whose blocks are built directly, without consensus.
 struct Disk {
     network: Network,
     store: RocksStore,

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. Every error has a number, a name, a code ([`taonet_chain::Code`]), a *sentence* that says what is wrong, and a
 //!    *remedy* that says what to try.
-//! 2. On the wire, an error is the standard `google.rpc.Status` with one [`proto::ErrorDetail`], which every gRPC tool
-//!    shows.
+//! 2. On the wire, an error is the standard `google.rpc.Status` with one [`proto::ErrorDetail`]. Every gRPC tool can
+//!    display this format.
 //! 3. A status without that detail, such as a status from a proxy, is still converted into an error with a sentence and
 //!    a remedy.
 
@@ -22,7 +22,7 @@ const DETAIL_TYPE: &str = "type.googleapis.com/taonet.v1.ErrorDetail";
 /// An error quotes at most this many characters of a client's text, so that a long request cannot cause a long answer.
 const MAX_QUOTED: usize = 64;
 
-/// What is wrong, for programs and for people.
+/// An error of the API, with both machine-readable and human-readable fields.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{sentence}")]
 pub struct ApiError {
@@ -68,7 +68,7 @@ impl ApiError {
         ApiError::new(Kind::NotFound, "NotFound", sentence, remedy)
     }
 
-    /// The node already serves as much as it can.
+    /// The node is at its limit for `what`.
     pub fn busy(what: &str) -> ApiError {
         let sentence = format!("the node serves no more {what} at the moment");
         ApiError::new(Kind::LimitExceeded, "Busy", sentence, "Try again later, or ask another node.")
@@ -199,14 +199,15 @@ pub(crate) fn quoted(text: &str) -> String {
     escaped(text, MAX_QUOTED)
 }
 
-/// The first characters of an untrusted text, without control characters that a terminal or a log would interpret.
+/// The first `length` characters of an untrusted text. Control characters are escaped, so that they cannot affect a
+/// terminal or a log.
 pub(crate) fn escaped(text: &str, length: usize) -> String {
     let start: String = text.chars().take(length).flat_map(char::escape_debug).collect();
     if text.chars().nth(length).is_some() { format!("{start}…") } else { start }
 }
 
-/// Why the node at an address cannot be reached: its certificate is not trusted, it does not use TLS, or it does not
-/// answer.
+/// Explains why the node at `address` cannot be reached. The causes are an untrusted certificate, a server without TLS,
+/// or no answer.
 pub(crate) fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
     let mut cause = error;
     loop {
@@ -233,7 +234,7 @@ pub(crate) fn connect_error(error: &(dyn Error + 'static), address: &str) -> Api
     }
 }
 
-/// The TLS error that `error` is or contains; it is often wrapped in an I/O error.
+/// Extracts the TLS error from `error`, if there is one. A TLS error is often wrapped in an I/O error.
 fn tls_error<'e>(error: &'e (dyn Error + 'static)) -> Option<&'e rustls::Error> {
     let inner = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref);
     error.downcast_ref().or_else(|| inner.and_then(|inner| inner.downcast_ref()))

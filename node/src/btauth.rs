@@ -1,4 +1,5 @@
-//! `btauth/1`: signed HTTP requests that prove their sender, receiver, body and time (keys-and-axons.md section 2).
+//! `btauth/1`: authentication of HTTP requests by signature (keys-and-axons.md section 2). The signature covers the
+//! sender, the receiver, the body and the time.
 //!
 //! Rules:
 //! 1. The signed text has eight lines, joined by `\n`: `btauth/1`, the scheme, the HTTP method in upper case, the
@@ -6,8 +7,9 @@
 //!    `-`.
 //! 2. The nonce is the time in nanoseconds since the Unix epoch. Every request has a new nonce, even a repeated
 //!    request.
-//! 3. The proof travels in six `X-Bittensor-…` headers ([`header`]). An absent scheme means `sr25519`, with which the
-//!    official SDK signs. taonet signs with `ed25519`, always names that scheme, and accepts both schemes.
+//! 3. The signature and the other fields are sent in six `X-Bittensor-…` headers ([`header`]). If no header names the
+//!    scheme, the scheme is `sr25519`, which the official SDK uses. taonet signs with `ed25519` and always names the
+//!    scheme. It accepts requests in both schemes.
 //! 4. The receiver makes its checks in a fixed order, and each failure has its own [`AuthError`]; see
 //!    [`Verifier::verify`].
 //!
@@ -45,7 +47,7 @@ pub mod header {
     pub const SIGNATURE: &str = "X-Bittensor-Signature";
     /// The signature scheme; absent means `sr25519`.
     pub const CRYPTO: &str = "X-Bittensor-Crypto";
-    /// The receiver's hotkey, SS58; absent when the request is not bound to one.
+    /// The receiver's hotkey, SS58; absent if the request may go to any receiver.
     pub const RECEIVER: &str = "X-Bittensor-Receiver";
 }
 
@@ -141,7 +143,7 @@ pub enum AuthError {
     /// The signature is invalid.
     #[error("the signature does not match; sign exactly the method, target and body that are sent")]
     Signature,
-    /// The sender used this nonce before, or it is older than the remembered ones.
+    /// The sender has used this nonce before, or the nonce is older than the remembered ones.
     #[error("this request was received before, or may have been; sign each retry with a fresh nonce")]
     Replayed,
     /// Too many requests are remembered.
@@ -185,19 +187,20 @@ impl Verifier {
         Verifier { accepts_unbound: true, ..self }
     }
 
-    /// Refuses requests that were signed before `now`, in nanoseconds since the Unix epoch: after a restart the
-    /// receiver does not know whether it accepted them.
+    /// Refuses requests that were signed before `now`, in nanoseconds since the Unix epoch. Use this after a restart,
+    /// when the receiver no longer knows which requests it has accepted.
     pub fn starting_at(mut self, now: u64) -> Verifier {
         self.seen.known_from = now;
         self
     }
 
-    /// Returns the sender of a request. `header` finds a header by its name, `now` is the time in nanoseconds since the
-    /// Unix epoch.
+    /// Returns the sender of a request. `header` looks up a header by its name. `now` is the time in nanoseconds since
+    /// the Unix epoch.
     ///
-    /// The checks, in the order of keys-and-axons.md section 2: headers present and well formed; receiver; age of the
-    /// nonce; signature under the declared scheme; not received before. Only a request that passes all of them is
-    /// remembered, so that unauthenticated requests cannot fill the memory.
+    /// The checks follow the order of keys-and-axons.md section 2. First, the headers must be present and well formed.
+    /// Then the receiver, the age of the nonce and the signature are checked. Last, the request must not be a replay.
+    ///
+    /// A request is remembered only if it passes all checks, so that unauthenticated requests cannot fill the memory.
     pub fn verify<'h>(
         &mut self,
         request: &Request<'_>,
@@ -207,9 +210,9 @@ impl Verifier {
         self.verify_of(request, header, now, |_| true)
     }
 
-    /// Like [`Verifier::verify`], but remembers a request only if `known` returns `true` for its sender. An attacker
-    /// can generate any number of keys, and must not fill the memory with them. The code that calls this must refuse
-    /// unknown senders itself.
+    /// Like [`Verifier::verify`], but remembers a request only if `known` returns `true` for its sender. This keeps an
+    /// attacker from filling the memory with requests from newly generated keys. The caller must refuse unknown senders
+    /// itself.
     pub fn verify_of<'h>(
         &mut self,
         request: &Request<'_>,
@@ -287,7 +290,7 @@ fn account(name: &'static str, text: &str) -> Result<AccountId, AuthError> {
     text.parse().map_err(|_| AuthError::Malformed(name, "an SS58 address with prefix 42"))
 }
 
-/// Parses a nonce, which must have the form that is signed: digits without leading zeros.
+/// Parses a nonce. It must be written as in the signed text: decimal digits without leading zeros.
 fn nonce(text: &str) -> Result<u64, AuthError> {
     let form = AuthError::Malformed(header::NONCE, "nanoseconds since the Unix epoch in decimal digits");
     text.parse().ok().filter(|nonce: &u64| nonce.to_string() == text).ok_or(form)
@@ -301,17 +304,18 @@ fn signature(text: &str) -> Result<Signature, AuthError> {
     Ok(Signature(bytes))
 }
 
-/// The maximum number of remembered requests: about five thousand a second during the twelve seconds that a nonce is
-/// fresh, which takes 3 MB. At this limit new requests are refused, because forgetting old requests would allow
-/// replays.
+/// The maximum number of remembered requests, which take 3 MB. A nonce is fresh for twelve seconds, so this allows
+/// about five thousand requests per second. At this limit new requests are refused, because forgetting old requests
+/// would allow replays.
 pub const MAX_REMEMBERED: usize = 1 << 16;
 
 /// The maximum number of remembered requests of one sender: a 64th of the total, because a subnet has at most 64
 /// validators by default. A validator asks a miner a few times per block.
 const MAX_PER_SENDER: usize = MAX_REMEMBERED / 64;
 
-/// The longest time that requests are refused because the clock was set back. If the clock was set back further, the
-/// verifier accepts requests again: answering a request twice is better than answering none for hours.
+/// After the clock is set back, new nonces look older than the forgotten ones and are refused. This is the longest time
+/// that such an outage may last. If the clock was set back by more, the verifier accepts requests again at once.
+/// Answering a request twice is better than answering none for hours.
 const MAX_REFUSAL_NS: u64 = 60_000_000_000;
 
 /// The accepted requests that are still fresh, the oldest first.
@@ -320,13 +324,13 @@ struct ReplayMemory {
     seen: BTreeSet<(u64, AccountId)>,
     /// The number of requests by sender.
     counts: BTreeMap<AccountId, usize>,
-    /// Requests with smaller nonces have been forgotten, and are refused. This matters after a restart, or if the clock
-    /// was set back.
+    /// Nonces below this value are refused, because the verifier no longer knows whether it has seen them. This matters
+    /// after a restart, or if the clock was set back.
     known_from: u64,
 }
 
 impl ReplayMemory {
-    /// Remembers a request. Forgets the requests older than `oldest`, because the check of the age refuses them anyway.
+    /// Remembers a request. Forgets the requests older than `oldest`, because [`check_age`] refuses them anyway.
     fn remember(&mut self, nonce: u64, sender: AccountId, oldest: u64) -> Result<(), AuthError> {
         self.forget(oldest);
         let now = oldest.saturating_add(MAX_AGE_NS);

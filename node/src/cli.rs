@@ -9,12 +9,13 @@ use crate::{
 use clap::Args;
 use std::{path::PathBuf, process::ExitCode};
 
-/// Threads for peers and clients; the driver has its own.
+/// The number of tokio worker threads, which serve peers and clients. The consensus loop runs on a separate thread.
 const WORKERS: usize = 2;
 
-/// Threads for blocking work: two reads at a time, and name look-ups. Each thread may keep its own arena of the
-/// allocator, so tokio's default of five hundred threads would let a burst of clients take memory that is never given
-/// back.
+/// The number of threads for blocking work: two concurrent database reads, and DNS lookups.
+///
+/// The allocator may keep a separate arena for each thread. With tokio's default of 512 threads, a burst of requests
+/// could therefore allocate much memory that is never returned to the system.
 const BLOCKING_THREADS: usize = 4;
 
 const EXAMPLE: &str = "\
@@ -40,9 +41,9 @@ The directory holds node.toml. Every field has a default:
   substrate = \"127.0.0.1:9944\"   # serve the official SDK and btcli; off by default
 
   [storage]
-  history = 1000                 # undo records to keep, in blocks
+  history = 1000                 # the number of past blocks whose state can be read
   archive = false                # keep everything instead
-  chunk_mib = 128                # the longest chunk of a snapshot that is accepted at first
+  chunk_mib = 128                # the initial size limit for a chunk in snapshot sync
   free_mib = 64                  # stop when less than this is free on the disk
 
 Exit codes: 0 stopped, 74 database or broken invariant, 75 port or directory in use,
@@ -64,7 +65,7 @@ pub struct Global {
     /// The network to use: a name from `taonet ls`, or a node's address [default: the one that is running]
     #[arg(long, short, global = true, value_name = "NAME", env = "TAONET_NETWORK", hide_env_values = true)]
     pub network: Option<String>,
-    /// The node to use; of several addresses separated by commas, the first that accepts connections
+    /// The node to use; with several comma-separated addresses, the first reachable node is used
     #[arg(long, global = true, value_name = "URL", value_delimiter = ',')]
     #[arg(env = "TAONET_RPC", hide_env_values = true)]
     pub rpc: Vec<String>,

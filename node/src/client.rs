@@ -1,13 +1,14 @@
-//! The typed client of a node's API, for command lines, roles, tools and tests.
+//! The typed client of a node's API, for command-line tools, miners, validators and tests.
 //!
 //! Rules:
-//! 1. Nothing polls: a client that waits opens a stream, or sends a request that waits.
+//! 1. The client never polls. To wait for something, it opens a stream or sends a request that the node answers later.
 //! 2. Every method fails with an [`ApiError`] if the node cannot be reached, is too busy, does not have what is asked
-//!    for, or runs another version. A stream ends with a status when the node stops or no longer keeps a block.
+//!    for, or runs another version. A stream ends with an error status if the node stops, or has already pruned the
+//!    next block of the stream.
 //! 3. A token is sent unencrypted only to this computer, unless the user passes `--insecure`.
-//! 4. `https://` accepts a node only if its certificate is in the file of `--ca`, or signed by a certificate in that
-//!    file. The certificate authorities of the system are not trusted: a node does not need a certificate from any of
-//!    them.
+//! 4. With `https://`, the node's certificate must be in the file given by `--ca`, or be signed by a certificate in
+//!    that file. The system's certificate authorities are not trusted, because a node does not need a public
+//!    certificate.
 
 mod blocking;
 mod light;
@@ -93,7 +94,7 @@ requests! {
     /// Like [`Client::blocks`], but streams only heights and hashes.
     heads(from_height: Option<u64>) -> Streaming<proto::Head>
         = chain.watch_heads(proto::WatchHeadsRequest { from_height, latest_only: false });
-    /// Streams the newest head each time the chain grows. Blocks that come too fast are skipped.
+    /// Streams the newest head each time the chain grows. If blocks arrive faster than they are read, some are skipped.
     latest_heads() -> Streaming<proto::Head>
         = chain.watch_heads(proto::WatchHeadsRequest { from_height: None, latest_only: true });
     /// Events, block by block; see [`proto::WatchEventsRequest`] for filters.
@@ -102,7 +103,7 @@ requests! {
     /// What a signer needs for its next transaction.
     prepare(account: &AccountId) -> proto::Preparation
         = chain.prepare_transaction(proto::PrepareTransactionRequest { account: account.to_string() });
-    /// Submits up to 64 transactions, and returns the errors of those that are refused.
+    /// Submits up to 64 transactions, and returns an error for each refused transaction.
     submit_all(transactions: &[Transaction]) -> proto::SubmitTransactionsReply
         = chain.submit_transactions(proto::SubmitTransactionsRequest {
             transactions: transactions.iter().map(|one| encoded(one).transaction).collect(),
@@ -112,7 +113,7 @@ requests! {
     /// An executed transaction.
     transaction(id: &Hash) -> proto::ExecutedTransaction
         = chain.get_transaction(GetTransactionRequest { id: id.to_string(), wait_until_height: None });
-    /// Waits until a transaction is executed; fails if it is not executed up to `until_height`.
+    /// Waits until a transaction is executed; fails if the chain reaches `until_height` without executing it.
     wait_for_transaction(id: &Hash, until_height: u64) -> proto::ExecutedTransaction
         = chain.get_transaction(GetTransactionRequest { id: id.to_string(), wait_until_height: Some(until_height) });
 
@@ -133,21 +134,24 @@ requests! {
     economy() -> proto::Economy = chain.get_economy(proto::GetEconomyRequest {});
     /// The authorities, and the candidates for the next era.
     authorities() -> proto::Authorities = chain.get_authorities(proto::GetAuthoritiesRequest {});
-    /// Who governs, the guardian, safe mode, and the proposals of holders.
+    /// The state of governance: the governing account, the guardian (the key that can veto), safe mode and the
+    /// proposals.
     governance() -> proto::Governance = chain.get_governance(proto::GetGovernanceRequest {});
     /// One proposal: its calls, its votes, and what it would change.
     proposal(number: u32) -> proto::Proposal = chain.get_proposal(proto::GetProposalRequest { number });
     /// The neurons of a subnet.
     metagraph(netuid: u16) -> proto::Metagraph
         = chain.get_metagraph(proto::GetMetagraphRequest { netuid: netuid.into() });
-    /// The weights in a mechanism of a subnet (0 is the first): those of one validator, or all.
+    /// The weights that the validator `uid` has set in one mechanism of a subnet; without `uid`, the weights of all
+    /// validators. Mechanisms are numbered from 0.
     weights(netuid: u16, mechanism: u8, uid: Option<u16>) -> proto::Weights
         = chain.get_weights(proto::GetWeightsRequest {
             netuid: netuid.into(),
             mechanism: mechanism.into(),
             uid: uid.map(u32::from),
         });
-    /// The hidden weight commits in a mechanism of a subnet (0 is the first): those of one hotkey, or all.
+    /// The unrevealed weight commits of `hotkey` in one mechanism of a subnet; without `hotkey`, the commits of all
+    /// hotkeys. Mechanisms are numbered from 0.
     commits(netuid: u16, mechanism: u8, hotkey: Option<&AccountId>) -> proto::Commits
         = chain.get_commits(proto::GetCommitsRequest {
             netuid: netuid.into(),
@@ -181,8 +185,8 @@ requests! {
     /// Sets the block production mode. `horizon` is the last height that may start in manual mode.
     produce(production: Production, horizon: u64) -> proto::Control
         = development.set_production(proto::SetProductionRequest { production: production.into(), horizon });
-    /// Mines blocks, and reports the progress. The last report is marked as done. The node repeats the weights of
-    /// the `validators`, given as addresses, so that they stay active.
+    /// Mines blocks, and reports the progress. The last report is marked as done. `validators` are addresses. While it
+    /// mines, the node resubmits the weights of these validators, so that they stay active.
     mine(until: Until, validators: &[String]) -> Streaming<proto::Mined>
         = development.mine(proto::MineRequest { until: Some(until), validators: validators.to_vec() });
     /// Saves the current state as a checkpoint. With `replace`, it overwrites a checkpoint of the same name.
@@ -191,13 +195,13 @@ requests! {
 }
 
 impl Client {
-    /// Connects to a node of this computer without a token, at `host:port` or `http://host:port`. See [`Access`] for
-    /// other nodes.
+    /// Connects to a local node at `host:port` or `http://host:port`, and sends no token. See [`Access`] for other
+    /// nodes.
     pub async fn connect(address: &str) -> Result<Client, ApiError> {
         Access::default().connect(address).await
     }
 
-    /// A client whose queries about accounts, subnets and parameters read the state after a block.
+    /// A client whose queries about accounts, subnets and parameters read the state after the block at `height`.
     pub fn at(&self, height: u64) -> Client {
         Client { height: Some(height), ..self.clone() }
     }
@@ -246,8 +250,10 @@ impl Client {
         Ok(RawBlock { committed, receipts, events: decoded(&raw.events)? })
     }
 
-    /// Searches all kept blocks up to the height `last` for certain kinds of events. `numbers` names the kinds by the
-    /// first byte of their encoding. Returns the height of the first kept block, and each event with its height.
+    /// Searches the stored blocks up to the height `last` for certain kinds of events. `numbers` lists these kinds; the
+    /// number of a kind is the first byte of an encoded event.
+    ///
+    /// Returns the height of the oldest stored block, and each event with its height.
     pub async fn past_events(&self, last: u64, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
         let (mut last_height, mut events) = (last, Vec::new());
         while last_height > 0 {
@@ -275,12 +281,12 @@ impl Client {
         Ok(())
     }
 
-    /// The link faults of a node of a development network.
+    /// The simulated faults on the node's links to its peers. Only for development networks.
     pub async fn links(&self) -> Result<NodeFaults, ApiError> {
         links::from_proto(self.link_service().get_links(proto::GetLinksRequest {}).await?.get_ref())
     }
 
-    /// Replaces the link faults of a node. They are in force when this returns.
+    /// Replaces the simulated faults on the node's links. The new faults are in effect when this method returns.
     pub async fn set_links(&self, link_faults: &NodeFaults) -> Result<(), ApiError> {
         self.link_service().set_links(links::to_proto(link_faults)).await?;
         Ok(())
@@ -300,7 +306,7 @@ pub struct RawBlock {
     pub committed: CommittedBlock,
     /// One receipt for each transaction, in order.
     pub receipts: Vec<Receipt>,
-    /// All events, those of the block itself first.
+    /// All events. The events that belong to no transaction come first.
     pub events: Vec<Event>,
 }
 
@@ -333,8 +339,8 @@ impl proto::ExecutedTransaction {
 
 /// How long it may take to establish a connection.
 const CONNECT_TIME: Duration = Duration::from_secs(3);
-/// The interval of HTTP/2 pings while a request or a stream is open. They detect a node that is suspended and would
-/// otherwise keep its streams open.
+/// The interval of HTTP/2 pings while a request or a stream is open. The pings detect a suspended node, whose streams
+/// would otherwise stay open forever.
 const PING_INTERVAL: Duration = Duration::from_secs(5);
 /// How long the answer to a ping may take.
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
@@ -358,11 +364,11 @@ impl Interceptor for TokenHeader {
 /// The flags of every program that connects to nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
 pub struct Access {
-    /// The node's token, if it requires one; @FILE reads it from a file, which hides it from the list of processes
+    /// The node's token, if it requires one; use @FILE to read it from a file and keep it out of the process list
     #[arg(long, global = true, env = "TAONET_TOKEN", value_name = "TOKEN", hide_env_values = true)]
     #[arg(value_parser = token)]
     pub token: Option<String>,
-    /// Trusted certificates, a PEM file: the node's own or that of its signer; needed for https://
+    /// A PEM file with the node's certificate or its issuer's certificate; needed for https://
     #[arg(long, global = true, env = "TAONET_CA", value_name = "FILE", hide_env_values = true)]
     pub ca: Option<PathBuf>,
     /// Send the token unencrypted to other computers, too
@@ -392,7 +398,7 @@ impl Access {
         self.client(channel, address)
     }
 
-    /// A client that connects with its first request, and again whenever the connection is lost.
+    /// Returns a client that connects on its first request, and reconnects whenever the connection is lost.
     pub fn lazy(&self, address: &str) -> Result<Client, ApiError> {
         let (endpoint, address) = self.endpoint(address)?;
         self.client(endpoint.connect_lazy(), address)
@@ -458,8 +464,8 @@ impl Access {
 }
 
 impl NodeFile {
-    /// The address of the API and the credentials for it, for programs that can read the node's directory. The
-    /// certificate must be valid for that address.
+    /// The address of the API and the credentials for it, for programs that can read the node's directory. With TLS,
+    /// the node's certificate must be valid for the returned address.
     pub fn api_access(&self, dir: &Path) -> Result<(String, Access), ConfigError> {
         let scheme = if self.rpc.tls.is_some() { "https" } else { "http" };
         let ca = self.rpc.tls.as_ref().map(|tls| dir.join(&tls.certificate));

@@ -4,10 +4,10 @@
 //! name = "n0"
 //! genesis = "genesis.toml"       # paths are relative to the directory of this file
 //! key = "key"                    # 64 hex digits, readable by its owner only (mode 0600)
-//! log = "info,libp2p=error"   # a level for all targets, and for single ones
+//! log = "info,libp2p=error"   # the default log level, and levels for individual targets
 //! trust_empty = false            # vote without a write-ahead log: only when all nodes have lost their data
 //! trust = "7200:9f2c..."         # trusted block (HEIGHT:HASH) for snapshot sync; none by default
-//! held = false                   # development networks: start no height before a developer's command
+//! held = false                   # development networks: wait for a command before making the first block
 //! check_invariants = false       # read the whole state after every block, and stop at a violated invariant
 //!
 //! [p2p]
@@ -17,20 +17,21 @@
 //! [rpc]
 //! address = "127.0.0.1:9850"     # gRPC, and the page /metrics
 //! token = "token"                # a file with the token that clients must send (mode 0600); none by default
-//! insecure = false               # allow an address beyond loopback without TLS (unencrypted)
-//! tls = { certificate = "tls.pem", key = "tls.key" }   # serve only TLS (PEM; the key of mode 0600); none by default
+//! insecure = false               # allow a non-loopback address without TLS (unencrypted)
+//! tls = { certificate = "tls.pem", key = "tls.key" }   # serve only TLS (PEM files, key mode 0600); none by default
 //! substrate = "127.0.0.1:9944"   # the WebSocket endpoint for the official SDK and btcli; off by default
 //!
 //! [storage]
-//! history = 1000                 # undo records kept, in blocks
+//! history = 1000                 # the number of past blocks whose state can be read
 //! archive = false                # keep everything instead
-//! chunk_mib = 128                # the longest chunk of a snapshot that is accepted at first
-//! free_mib = 64                  # stop rather than leave less than this free on the disk
+//! chunk_mib = 128                # the initial size limit for a chunk in snapshot sync
+//! free_mib = 64                  # stop if the free disk space falls below this
 //! ```
 //!
 //! Rules:
-//! 1. The API listens beyond loopback only with TLS, or with `insecure = true`: without TLS neither requests nor the
-//!    token are encrypted. The Substrate endpoint has no TLS, so beyond loopback it always needs `insecure = true`.
+//! 1. The API listens on a non-loopback address only with TLS or with `insecure = true`. Without TLS, the requests and
+//!    the token are sent unencrypted. The Substrate endpoint has no TLS, so it always needs `insecure = true` for a
+//!    non-loopback address.
 //! 2. An unknown field is an error, so that a misspelled field is never ignored.
 //! 3. Every error names the file, the line if there is one, and what to try.
 
@@ -71,7 +72,7 @@ pub struct NodeFile {
     pub key: PathBuf,
     /// Which log lines are written, as a `tracing` filter.
     pub log: String,
-    /// Lets a node vote without a write-ahead log, because the operator knows that it never voted, or that all nodes
+    /// Lets a node vote although it has no write-ahead log. Set this only if the node has never voted, or if all nodes
     /// have lost their data.
     pub trust_empty: bool,
     /// A block that the operator knows to be decided. Snapshot sync then verifies the changes of authorities from this
@@ -79,7 +80,7 @@ pub struct NodeFile {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust: Option<TrustedBlock>,
     /// On a development network, a node without blocks waits for a developer's command before it starts the first
-    /// height. Other networks ignore this.
+    /// height. On other networks this setting has no effect.
     pub held: bool,
     /// Checks the invariants of the economy after every block, and stops when one is violated. Each check reads the
     /// whole state, so this is for small networks and for debugging.
@@ -111,12 +112,12 @@ pub struct RpcSettings {
     /// A file with the token that every client must send.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<PathBuf>,
-    /// Allows an address beyond loopback without TLS.
+    /// Allows listening on a non-loopback address without TLS.
     pub insecure: bool,
     /// The address of the Substrate endpoint, which serves the official SDK and btcli; port 0 takes a free port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub substrate: Option<SocketAddr>,
-    /// The certificate for TLS. With it, the node serves nothing but TLS.
+    /// The certificate for TLS. If it is set, the API accepts only TLS connections.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tls: Option<TlsSettings>,
 }
@@ -125,7 +126,7 @@ pub struct RpcSettings {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TlsSettings {
-    /// A PEM file with the certificate, followed by the chain to its authority, if any.
+    /// A PEM file with the certificate, followed by any intermediate certificates.
     pub certificate: PathBuf,
     /// A PEM file with the certificate's key, readable by its owner only.
     pub key: PathBuf,
@@ -135,7 +136,8 @@ pub struct TlsSettings {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct StorageSettings {
-    /// For how many blocks the node keeps undo records, from which it computes past states; at least 1.
+    /// The number of recent blocks whose undo records the node keeps; at least 1. The node computes past states from
+    /// these records.
     pub history: u64,
     /// Keeps all history, and ignores `history`.
     pub archive: bool,
@@ -240,7 +242,7 @@ pub struct Config {
     pub settings: NodeFile,
     /// The network.
     pub genesis: Genesis,
-    /// The node's identity among its peers. An authority signs its votes with it.
+    /// The node's identity among its peers. An authority also signs its votes with this key.
     pub key: Keypair,
 }
 
@@ -292,7 +294,7 @@ impl NodeFile {
 /// Reads a genesis file.
 pub fn load_genesis(file: &Path) -> Result<Genesis, ConfigError> {
     let remedy = "copy the network's genesis file there, or correct its path in node.toml";
-    // This does not use `files::read`, because the genesis of a fork can exceed that function's limit on the length.
+    // `files::read` limits the file size, and a genesis that copies the state of another network can be larger.
     let text = fs::read_to_string(file).map_err(|error| unreadable(file, error, remedy))?;
     Genesis::from_toml(&text).map_err(|error| {
         let sentence = match error.field.as_str() {

@@ -2,12 +2,12 @@
 //! both use this module.
 //!
 //! Rules:
-//! 1. Each address has a share of the connections, requests and unread bytes, so that no client can keep the others
-//!    out.
-//! 2. Loopback addresses are limited only by the totals, because all programs of this computer, whole test networks
-//!    included, use one address, and the operator runs them.
+//! 1. Each address has a *share*: it may use only a part of the server's connections, requests and buffered bytes. So
+//!    no client can lock the other clients out.
+//! 2. Loopback addresses have no share; only the server's total limits apply. All local programs connect from the same
+//!    address, and they may include a whole test network. The operator runs these programs and can trust them.
 //! 3. A stream counts as a request in progress until it ends. A connection without requests in progress is idle.
-//! 4. When all connections are taken, a new connection replaces the connection that has been idle longest.
+//! 4. When the server is at its connection limit, a new connection replaces the connection that has been idle longest.
 //! 5. The bytes of an answer count as *unread* until all of them have been sent.
 
 use crate::error::Error;
@@ -36,12 +36,12 @@ use tokio_rustls::{
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 tokio::task_local! {
-    /// The address whose share the current request uses.
+    /// The address whose share the current request counts against; `None` for loopback.
     pub(crate) static CLIENT: Option<IpAddr>;
 }
 
-/// Listens on an address. Returns the listener and its actual address, in which the system has replaced port 0 by a
-/// free port.
+/// Listens on an address. Returns the listener and the address that it is bound to. If port 0 was requested, the
+/// returned address has the port that the system chose.
 pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), Error> {
     let failed = |source| Error::Listen { address, source };
     let listener = TcpListener::bind(address).await.map_err(failed)?;
@@ -49,8 +49,8 @@ pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAd
     Ok((listener, chosen))
 }
 
-/// Accepts connections forever, and serves each until it ends or a new connection replaces it. The task of each
-/// connection is added to `open`.
+/// Accepts connections forever, and serves each one until it ends or is replaced (rule 4). The task of each connection
+/// is added to `open`.
 pub(crate) async fn accept<F: Future<Output = ()> + Send + 'static>(
     listener: &TcpListener,
     limiter: &Arc<ConnectionLimiter>,
@@ -65,7 +65,7 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send + 'static>(
         match accepted {
             Ok((stream, peer)) => match limiter.admit(peer.ip()) {
                 Some(connection) => {
-                    // Small answers must not wait for more bytes. A connection works without this option, too.
+                    // Send small answers without delay. An error is ignored, because the connection still works.
                     let _ = stream.set_nodelay(true);
                     let served = serve(stream, Arc::clone(&connection));
                     open.spawn(async move {
@@ -127,13 +127,13 @@ pub(crate) struct ConnectionLimiter {
 struct Counts {
     connections: usize,
     shares: BTreeMap<IpAddr, Share>,
-    /// The signals that close the idle connections. The connection that has been idle longest comes first.
+    /// For each idle connection, the signal that closes it. The connection that has been idle longest comes first.
     idle: BTreeMap<u64, Arc<Notify>>,
     /// A counter that orders the idle connections and the parts of answers.
     next: u64,
 }
 
-/// What one address uses.
+/// The current usage of one address.
 #[derive(Debug, Default)]
 struct Share {
     connections: usize,
@@ -173,12 +173,12 @@ impl ConnectionLimiter {
         }))
     }
 
-    /// Whether clients have left so much unread that the server must not answer more.
+    /// Whether the unread bytes have reached the total limit. If so, the server must not produce more answers.
     pub(crate) fn is_full(&self) -> bool {
         *self.unread.borrow() >= self.limits.unread_bytes
     }
 
-    /// Waits until clients have read enough.
+    /// Waits until the unread bytes are below the total limit.
     pub(crate) async fn wait_for_room(&self) {
         // This cannot fail, because `self` has the sender.
         let _ = self.unread.subscribe().wait_for(|unread| *unread < self.limits.unread_bytes).await;
@@ -190,7 +190,7 @@ impl ConnectionLimiter {
 }
 
 impl Counts {
-    /// Adds a connection to the idle ones, and returns its number among them.
+    /// Marks a connection as idle, and returns its key in `idle`.
     fn add_idle(&mut self, end: &Arc<Notify>) -> u64 {
         let number = self.number();
         self.idle.insert(number, Arc::clone(end));
@@ -222,7 +222,7 @@ fn share_address(address: IpAddr) -> Option<IpAddr> {
 #[derive(Debug)]
 pub(crate) struct Connection {
     limiter: Arc<ConnectionLimiter>,
-    /// The address whose share it uses.
+    /// The address whose share this connection counts against; `None` for loopback.
     pub(crate) address: Option<IpAddr>,
     /// Requests in progress.
     in_progress: watch::Sender<usize>,
@@ -230,7 +230,7 @@ pub(crate) struct Connection {
     idle: Mutex<u64>,
     /// Notified when another connection replaces this one.
     end: Arc<Notify>,
-    /// The parts of answers that have not been sent yet, and since when.
+    /// One entry for each part of an answer that has not been sent yet: when the part was queued, and a unique number.
     unread: Mutex<BTreeSet<(Instant, u64)>>,
 }
 
@@ -250,8 +250,8 @@ impl Connection {
         Some(RequestPermit(Arc::clone(self)))
     }
 
-    /// Waits until the connection has been idle for `time`. Returns early if no request begins within the duration
-    /// `first`.
+    /// Waits until the connection has been idle for `time`. Also returns if the first request has not begun after the
+    /// duration `first`.
     pub(crate) fn unused(&self, first: Duration, time: Duration) -> impl Future<Output = ()> {
         let mut in_progress = self.in_progress.subscribe();
         async move {

@@ -1,18 +1,21 @@
-//! The loop that drives the replica: it passes timers, messages and client requests to the replica, and carries out the
-//! actions that the replica returns. It makes no decisions itself.
+//! The loop that drives the replica, which is the deterministic core of a node. The driver passes timers, messages and
+//! client requests to the replica, and carries out the actions that the replica returns. The driver makes no decisions
+//! itself.
 //!
 //! Rules:
-//! 1. The driver has its own thread, so that messages are not delayed while the replica waits for the disk.
-//! 2. Each pass of the loop handles one due timer or mines one block, then handles the most urgent network event, and
-//!    then the next client request. Both queues are bounded ([`MAX_WAITING_REQUESTS`] and the crate `p2p`).
-//! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. Three things
-//!    are batched until the driver is idle: new transactions, verdicts on gossiped transactions (accept, ignore or
-//!    reject), and the writes of blocks that need no sync. Under load, new transactions wait up to [`BATCH_DELAY`]
+//! 1. The driver has its own thread, so that the node's network tasks keep running while the replica waits for the
+//!    disk.
+//! 2. Each pass of the loop first handles one due timer or mines one block. Then it handles the most urgent network
+//!    event, and then the next client request. The queue of events is bounded in the crate `p2p`, and the queue of
+//!    requests by [`MAX_WAITING_REQUESTS`].
+//! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. The exceptions
+//!    are batched until the driver is idle: broadcasts of new transactions, verdicts on gossiped transactions (accept,
+//!    ignore or reject), and block writes that need no `fsync`. Under load, new transactions wait up to [`BATCH_DELAY`]
 //!    longer.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
-//! 5. With `check_invariants` the invariants of the economy are checked on the committed state when the node starts and
-//!    after every block. At the first violation the driver stops before it announces the block.
+//! 5. If `check_invariants` is set, the invariants of the economy are checked on the committed state when the node
+//!    starts and after every block. At the first violation the driver stops before it announces the block.
 
 mod clock;
 mod mining;
@@ -59,17 +62,18 @@ const MAX_BATCH: usize = 128;
 /// With this many transactions in its mempool, a node is under load.
 const BUSY_MEMPOOL: usize = 256;
 
-/// How long a node under load collects new transactions, unless they fill half a batch. Fewer, larger messages save
-/// work: each gossip message costs the whole network as much processor time as several signature checks.
+/// How long a node under load collects new transactions before it broadcasts them. It broadcasts earlier once it has
+/// `MAX_BATCH / 2` transactions. Batching saves work, because each gossip message costs the network as much CPU time as
+/// several signature checks.
 const BATCH_DELAY: Duration = Duration::from_millis(25);
 
 /// A client request that only the driver can handle. The answer goes to `reply`.
 pub(crate) enum Request {
     /// Adds a transaction to the mempool.
     Submit { transaction: Box<Transaction>, reply: oneshot::Sender<Result<(), MempoolError>> },
-    /// The nonce of an account's next transaction, after those in the mempool.
+    /// The next nonce of an account, taking its transactions in the mempool into account.
     NextNonce { account: AccountId, reply: oneshot::Sender<u64> },
-    /// The state of block production, after changing it if `change` is given.
+    /// Applies `change`, if there is one, and returns the state of block production.
     Control { change: Option<Production>, reply: oneshot::Sender<ControlStatus> },
     /// The first `limit` transactions in the mempool.
     Mempool { limit: usize, reply: oneshot::Sender<Vec<Transaction>> },
@@ -82,12 +86,12 @@ pub(crate) enum Request {
         progress: mpsc::Sender<proto::Mined>,
         reply: oneshot::Sender<Result<(), MiningError>>,
     },
-    /// The state tree after the last block; `None` before the first one.
+    /// The state tree after the last block; `None` if there is no block yet.
     StateTree { reply: oneshot::Sender<Option<CertifiedTree>> },
 }
 
-/// A state tree for Merkle proofs, and the certified header that contains its root. A copy of the tree is cheap and
-/// does not change.
+/// A state tree for Merkle proofs, and the certified header that contains its root. Cloning the tree is cheap, and
+/// later blocks do not change the clone.
 pub(crate) struct CertifiedTree {
     pub(crate) header: CertifiedHeader,
     pub(crate) tree: Tree,
@@ -103,7 +107,7 @@ pub(crate) struct Parts {
     pub(crate) metrics: Metrics,
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
-    /// The mempool of the checkpoint from which the node continues.
+    /// The transactions that were in the mempool at the checkpoint, if the node was reverted to a checkpoint.
     pub(crate) mempool: Vec<Transaction>,
     /// Signals that the replica is open.
     pub(crate) ready: oneshot::Sender<()>,
@@ -111,8 +115,8 @@ pub(crate) struct Parts {
     pub(crate) stop: oneshot::Receiver<()>,
 }
 
-/// Starts the driver's thread. The returned receiver resolves when the driver and the network have stopped, with the
-/// reason.
+/// Starts the driver's thread. When the driver and the network have stopped, the returned receiver yields the driver's
+/// result.
 pub(crate) fn spawn(parts: Parts) -> Result<oneshot::Receiver<Result<(), Error>>, Error> {
     let runtime = Handle::current();
     let (ending, ended) = oneshot::channel();
@@ -208,7 +212,7 @@ struct Driver {
     /// The contents of the next [`Command::Batch`].
     transactions: Vec<Transaction>,
     verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)>,
-    /// When `transactions` must be sent even under load.
+    /// The deadline for sending `transactions` under load.
     batch_due: Instant,
 }
 
@@ -259,7 +263,8 @@ impl Driver {
     }
 
     /// Warns if this node is an authority that may not vote yet. An authority without a write-ahead log does not vote
-    /// at first, because it may have lost the log. Its operator can allow it to vote if the key is new.
+    /// at first, because it could contradict votes that were in a lost log. If the key is new, the operator can let the
+    /// authority vote at once.
     fn warn_of_missing_log(&self) {
         let is_authority = self.replica.head().authorities.power(&self.replica.id()) > 0;
         if is_authority && !self.replica.guard().is_open() {
@@ -292,9 +297,10 @@ impl Driver {
         }
     }
 
-    /// Sending a reply fails only if the client has left; these errors are ignored.
+    /// Handles a client request. Errors from sending the reply are ignored, because they only mean that the client has
+    /// disconnected.
     async fn handle_request(&mut self, request: Request) -> Result<(), Error> {
-        // The client may read the database next, and must find there every block that the driver has committed.
+        // Write all committed blocks first, because the client may read the database right after the reply.
         self.flush();
         match request {
             Request::Submit { transaction, reply } => {
@@ -380,7 +386,7 @@ impl Driver {
             self.send_batch().await;
         }
         if let Origin::Client(reply) = origin {
-            // The client may have left.
+            // The client may have disconnected.
             let _ = reply.send(rejection.map_or(Ok(()), Err));
             self.metrics.refused.inc_by(u64::from(rejection.is_some()));
         }
@@ -400,7 +406,7 @@ impl Driver {
         }
     }
 
-    /// Lets clients read all committed blocks.
+    /// Writes all committed blocks to the database, so that clients can read them.
     fn flush(&self) {
         self.replica.store().flush();
         self.publish_progress();
@@ -416,7 +422,8 @@ impl Driver {
         }
     }
 
-    /// Sends a command to the network. If the network has stopped, its event stream ends, and so does the loop.
+    /// Sends a command to the network. An error is ignored: if the network has stopped, its event stream ends, which
+    /// stops the driver's loop.
     async fn command(&self, command: Command) {
         let _ = self.network.commands.send(command).await;
     }
@@ -447,7 +454,8 @@ impl Driver {
         };
         self.metrics.set_progress(&progress);
         self.progress.send_if_modified(|published| {
-            // A change of the mempool alone notifies nobody. Otherwise every transaction would wake all streams.
+            // Do not notify the watchers if only the mempool size has changed. Otherwise every transaction would wake
+            // all streams.
             let changed = Progress { mempool: progress.mempool, ..*published } != progress;
             *published = progress;
             changed

@@ -1,4 +1,4 @@
-//! Errors that end a process. Each says what is wrong, what to try, and the exit code.
+//! Errors that end a process. Each error has a message, a suggestion of what to try, and an exit code.
 
 use crate::api_error::ApiError;
 use std::{
@@ -70,10 +70,11 @@ pub enum Error {
     /// Another call to the operating system failed.
     #[error("cannot {doing}: {source}")]
     System { doing: &'static str, source: io::Error },
-    /// An invariant of the economy is violated after a block. Only checked on request.
+    /// An invariant of the economy is violated after a block. Invariants are checked only with `--check-invariants`.
     #[error("after block {height} an invariant does not hold: {violation}")]
     Invariant { height: u64, violation: Violation },
-    /// The authorities decided a block that is invalid here: this node's state or program differs from theirs.
+    /// The authorities decided a block that this node finds invalid. This node must have a different state or run a
+    /// different program.
     #[error("the authorities decided block {height}, but this node cannot execute it: {reason}")]
     Halted { height: u64, reason: BlockError },
     /// A bug, or a state that this program did not write.
@@ -132,7 +133,7 @@ impl Error {
 pub struct ConfigError {
     /// The file.
     pub file: PathBuf,
-    /// The line, from 1, if the error has one.
+    /// The line number, starting at 1, if the error concerns one line.
     pub line: Option<usize>,
     /// What is wrong.
     pub sentence: String,

@@ -3,11 +3,12 @@
 //! Rules:
 //! 1. Every block is final, so `latest`, `safe`, `finalized` and `pending` all name the last block. Only the `pending`
 //!    nonce takes the mempool into account.
-//! 2. Requests are free, but a request can run a contract for as long as a whole block takes. So such requests run one
-//!    at a time ([`StateReader::read_slow`]), and so do requests for receipts with many logs.
+//! 2. A request costs the client nothing, but a contract call can take as long as executing a whole block. So contract
+//!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Log searches and requests for receipts
+//!    with many logs are slow reads too.
 //! 3. There are no filters and no subscriptions; tools fall back to polling for logs.
-//! 4. A block has the same height and hash as in the gRPC API, and lists only its Ethereum transactions. Its roots and
-//!    its miner are zero.
+//! 4. A block has the same height and hash as in the gRPC API, and lists only its Ethereum transactions. The Merkle
+//!    roots and the `miner` field of a block are zero.
 //! 5. If there are logs, all bits of the bloom filter are set, so that no tool skips the logs.
 
 use crate::{
@@ -37,16 +38,16 @@ use taonet_chain::{
 use taonet_consensus::MempoolError;
 use tokio::sync::Semaphore;
 
-/// The maximum length of a message: twice the length of the longest transaction in hex digits.
+/// The maximum length of a message. It is twice as much as the longest transaction needs in hex encoding.
 const MAX_MESSAGE_BYTES: usize = 128 << 10;
-/// Messages that are answered at the same time; further messages wait before they are parsed.
+/// The maximum number of messages that are answered concurrently. Further messages wait before they are parsed.
 const MAX_MESSAGES: usize = 64;
-/// Messages from one IP address that are answered at the same time, so that one client's batches cannot block other
-/// clients.
+/// The maximum number of messages from one IP address that are answered concurrently. The limit keeps one client's
+/// batches from blocking other clients.
 const MAX_MESSAGES_PER_ADDRESS: usize = 4;
 /// The maximum number of JSON values in a message: enough for a batch of a few hundred calls.
 const MAX_VALUES: usize = 4_096;
-/// Once the answers to a batch have this many bytes, its remaining requests are refused.
+/// Once the answers to a batch add up to this many bytes, the remaining requests of the batch are refused.
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// The maximum number of blocks, and of percentiles, in an answer of `eth_feeHistory`.
 const MAX_FEE_HISTORY: u64 = 100;
@@ -201,7 +202,7 @@ impl Endpoint {
 }
 
 /// The environment of a simulation. The simulation runs as the first transaction after the block that `tag` names. The
-/// block step, which the chain runs by itself in every block, is left out.
+/// work that the chain does before the transactions of every block, such as emission, is skipped.
 fn environment(chain: &Chain<'_>, tag: &Value) -> Answer<Environment> {
     let height = chain.height(tag)?;
     let (parent_hash, timestamp_ms) = chain.hash_and_time(height)?;
@@ -209,8 +210,8 @@ fn environment(chain: &Chain<'_>, tag: &Value) -> Answer<Environment> {
     Ok(Environment { block, timestamp_ms: timestamp_ms.saturating_add(chain.context.genesis.timing.slot_ms) })
 }
 
-/// The answer to `eth_feeHistory`. The base price is constant, so no block is read: all blocks are reported as empty
-/// and without tips.
+/// The answer to `eth_feeHistory`. The base fee is constant, so there is no need to read blocks. All blocks are
+/// reported as empty and without tips.
 fn fee_history(chain: &Chain<'_>, params: &Value) -> Answer {
     let end = chain.height(&params[1])?.min(chain.head.height).saturating_add(1);
     let count = number::<u64>(&params[0])?.min(MAX_FEE_HISTORY).min(end);
@@ -223,8 +224,8 @@ fn fee_history(chain: &Chain<'_>, params: &Value) -> Answer {
     }))
 }
 
-/// The error of a failed simulation. After a revert it contains the contract's output, from which tools decode the
-/// reason.
+/// The error of a failed simulation. If the contract reverted, the error contains the contract's output, from which
+/// tools decode the reason.
 fn failure(execution: &Execution, settings: &Settings) -> RpcError {
     let most = settings.execution_gas();
     match execution.result {
@@ -294,8 +295,9 @@ fn quantity(number: impl Into<u128>) -> Value {
     format!("{:#x}", number.into()).into()
 }
 
-/// The maximum number of blocks and events that one `eth_getLogs` reads. Every 64 bytes of a log, or of a block with a
-/// matching log, count as one more event.
+/// The maximum amount of work for one `eth_getLogs`. Each block, receipt and event that is read costs one unit. Every
+/// 64 bytes of log data cost another unit. If a block has a matching log, every 64 bytes of that block also cost a
+/// unit.
 const MAX_SEARCHED: usize = 200_000;
 /// The number of logs at which `eth_getLogs` stops searching and asks for a smaller range.
 const MAX_LOGS: usize = 10_000;
@@ -350,7 +352,7 @@ impl Chain<'_> {
         quantity(wei(self.context.genesis.limits.gas_price()))
     }
 
-    /// The height that a tag, a number, a hash, or an object of EIP-1898 names.
+    /// Resolves a block parameter to a height. The parameter is a tag, a number, a hash or an EIP-1898 object.
     fn height(&self, tag: &Value) -> Answer<u64> {
         let tag = tag.get("blockNumber").or(tag.get("blockHash")).unwrap_or(tag);
         match tag.as_str() {
@@ -407,7 +409,7 @@ impl Chain<'_> {
         }))
     }
 
-    /// The transaction with a hash, or its receipt; `null` until it is in a block.
+    /// The transaction with a hash, or its receipt; `null` if the transaction is not in a block yet.
     fn find(&self, hash: Hash, as_receipt: bool) -> Answer {
         let Some(location) = self.view.location_of(&hash)? else { return Ok(Value::Null) };
         let stored = StoredBlock::read(self.view, location.height)?;

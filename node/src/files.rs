@@ -1,9 +1,10 @@
-//! Reads and writes files safely where other users might interfere.
+//! Reads and writes files safely, even in folders that other users can write to.
 //!
 //! Rules:
 //! 1. A file is read only if it is a regular file and not too long. Reading a pipe could block forever.
 //! 2. A folder is accepted only if it is not a symbolic link and belongs to this user.
-//! 3. A file is replaced as a whole: a new file, readable by its owner only, is written beside it and then renamed.
+//! 3. A file is replaced atomically: the new contents go into a temporary file in the same folder, which is then
+//!    renamed. Only its owner can read the new file.
 
 use rustix::{fs::OFlags, process::geteuid};
 use std::{
@@ -14,10 +15,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The longest file that is read. The file that describes the largest test network has only a few hundred kilobytes.
+/// The size limit for reading a file. Even the description of the largest test network is only a few hundred kilobytes.
 const MAX_FILE_BYTES: u64 = 8 << 20;
 
-/// Reads a text file of this user.
+/// Reads a text file that the current user owns.
 ///
 /// # Errors
 /// `PermissionDenied` if the file belongs to another user, `InvalidData` if it is too long or not a regular file.
@@ -27,7 +28,8 @@ pub fn read_own(path: &Path) -> io::Result<String> {
     read_regular(file)
 }
 
-/// Reads a text file of any user, such as a file whose path comes from another user's settings.
+/// Reads a text file without checking who owns it. The path may be untrusted, for example if it comes from another
+/// user's settings.
 ///
 /// # Errors
 /// `InvalidData` if it is too long or not a regular file.
@@ -52,7 +54,7 @@ fn read_regular(file: File) -> io::Result<String> {
     Ok(text)
 }
 
-/// Checks that `path` is a folder of this user.
+/// Checks that `path` is a folder that the current user owns.
 pub fn check_own_folder(path: &Path) -> io::Result<()> {
     let about = fs::symlink_metadata(path)?;
     if !about.is_dir() {

@@ -40,12 +40,14 @@ impl RpcError {
         RpcError::new(-32000, "the answer is too long; ask for less at a time")
     }
 
-    /// A transaction is refused before it reaches a block. Clients show `data`.
+    /// The error for a transaction that is refused before it reaches a block. The reason goes into `data`, because
+    /// clients display that field.
     pub(crate) fn refused(error: &ApiError) -> RpcError {
-        // SDK 11 signs again with the next nonce if it finds this wording of the public network.
+        // This is the wording of the public Bittensor network. When version 11 of the Bittensor SDK sees it, the SDK
+        // signs again with the next nonce.
         let public = if error.name == "NonceUsed" { "Transaction is outdated. " } else { "" };
-        // After a revert to a checkpoint, a client may still sign with the hash of a reverted block, while the node
-        // checks the hash of the new block at that height.
+        // The signature covers a recent block hash. If a development network was reverted to a checkpoint, the client
+        // may still use the hash of a discarded block, which makes the signature invalid.
         let revert = if error.name == "BadSignature" { " After a revert, connect again." } else { "" };
         let data = Some(format!("{public}{}{revert}", describe(error)));
         RpcError { code: 1010, message: "Invalid Transaction".to_owned(), data }
@@ -105,7 +107,7 @@ impl Params<'_> {
         hash.map(Some).ok_or_else(|| RpcError::params(format!("parameter {index} must be a block hash")))
     }
 
-    /// Keys of the state, as a list of hex texts.
+    /// Storage keys, as a list of hex strings.
     pub(crate) fn keys(&self, index: usize) -> Answer<Vec<Vec<u8>>> {
         let list = self.optional(index).and_then(Value::as_array);
         let list =
@@ -143,9 +145,9 @@ pub(crate) fn response(request: &Value, answer: Answer) -> Bytes {
         Ok(result) => response["result"] = result,
         Err(error) => {
             response["error"] = error.to_json();
-            // SDK 9 and 10 ignore errors of this method and show the default value, such as a balance of 0. They fail
-            // only on a result that they cannot decode. So the response has such a result, although JSON-RPC allows no
-            // result beside an error.
+            // Versions 9 and 10 of the Bittensor SDK ignore errors from this method, and show a default value such as a
+            // balance of 0. They fail only if they cannot decode the result. To make them fail, add an invalid result,
+            // although JSON-RPC forbids a response with both a result and an error.
             if request["method"] == "state_getStorageAt" {
                 response["result"] = "error".into();
             }

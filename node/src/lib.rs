@@ -1,14 +1,15 @@
-//! A runnable node: storage, gRPC API, roles, and the loop that drives the replica.
+//! A runnable node: its storage, its gRPC API, and the loop that drives the replica (the consensus state machine). This
+//! crate also has the miner and validator processes.
 //!
 //! ```text
-//!  peers ──▶ p2p ──▶ driver ──▶ Replica::step ──▶ store (RocksDB)      one writer: the driver's thread
+//!  peers ──▶ p2p ──▶ driver ──▶ Replica::step ──▶ store (RocksDB)      only the driver's thread writes
 //!                      ▲ │                           │
-//!   clients ──▶ rpc ───┘ └── progress ──▶ rpc ◀──────┘ snapshots       readers: errors as values
+//!   clients ──▶ rpc ───┘ └── progress ──▶ rpc ◀──────┘ snapshots       the API reads database snapshots
 //! ```
 //!
-//! Where to begin: [`config`] has the settings, [`spawn`] starts a node, `driver.rs` is the loop, [`store`] is the
-//! database, `rpc/` serves clients (`proto/taonet/v1/node.proto` describes the API), and [`client`] is a client for it.
-//! [`roles`] has the miner and the validator of a subnet.
+//! Where to begin: [`config`] has the settings, and [`spawn`] starts a node. `driver.rs` is the main loop, and
+//! [`store`] is the database. `rpc/` serves the API that `proto/taonet/v1/node.proto` describes, and [`client`] is the
+//! client for that API. [`roles`] has the miner and the validator of a subnet.
 
 pub mod api_error;
 pub mod btauth;

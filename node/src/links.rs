@@ -1,19 +1,20 @@
-//! `links.toml`: the link faults with which a node of a development network starts.
+//! `links.toml`: simulated faults on a node's links to its peers, for development networks. The node loads them at
+//! startup.
 //!
 //! ```toml
-//! seed = 7                       # of the random numbers
+//! seed = 7                       # seeds the random jitter and packet loss
 //!
 //! [[link]]
 //! peer = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu"
-//! status = "open"                # open, mute (what this node sends waits) or cut
+//! status = "open"                # open, mute (outgoing data is held back) or cut
 //! latency_ms = 40
-//! jitter_ms = 10                 # more or less
-//! loss_ppm = 10000               # packets that are lost and sent again, in millionths
+//! jitter_ms = 10                 # the latency varies by up to this much in either direction
+//! loss_ppm = 10000               # the packet loss in parts per million; lost packets are retransmitted
 //! ```
 //!
 //! Rules:
-//! 1. `taonet net` writes the file, so that a node that restarts is in the same partition as before. The node reads the
-//!    file only when it starts. While it runs, clients change its links through the API (`links.proto`).
+//! 1. `taonet net` writes the file, so that a network partition survives the restart of a node. The node reads the file
+//!    only when it starts. While the node runs, clients change the faults through the API (`links.proto`).
 //! 2. Only development networks have link faults. On any other network, a node refuses to start if the file exists.
 
 use crate::{
@@ -62,7 +63,7 @@ enum StatusText {
     Cut,
 }
 
-/// Reads the link faults from a node's directory. Without the file there are none.
+/// Reads the link faults from a node's directory. A missing file means no faults.
 pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, ConfigError> {
     let file = dir.join(LINKS_FILE);
     let text = match files::read(&file) {
@@ -87,7 +88,7 @@ pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, ConfigError> {
     Ok(link_faults)
 }
 
-/// Writes the link faults into a node's directory. If there are none, the file is removed.
+/// Writes the link faults into a node's directory. If there are no faults, the file is removed.
 pub fn save(dir: &Path, link_faults: &NodeFaults) -> io::Result<()> {
     let file = dir.join(LINKS_FILE);
     if link_faults.links.is_empty() {
@@ -129,7 +130,7 @@ fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiErro
     Ok(NodeFaults { seed, links: entries.into_iter().map(link).collect::<Result<_, ApiError>>()? })
 }
 
-/// The link faults as a message of the API.
+/// Converts link faults to their protobuf message.
 pub fn to_proto(link_faults: &NodeFaults) -> proto::LinkConditions {
     let link = |entry: LinkEntry| {
         let LinkEntry { peer, status, latency_ms, jitter_ms, loss_ppm } = entry;
@@ -139,7 +140,7 @@ pub fn to_proto(link_faults: &NodeFaults) -> proto::LinkConditions {
     proto::LinkConditions { seed: link_faults.seed, links: entries(link_faults).map(link).collect() }
 }
 
-/// The link faults in a message of the API.
+/// Parses link faults from their protobuf message.
 pub fn from_proto(message: &proto::LinkConditions) -> Result<NodeFaults, ApiError> {
     let entry = |link: &proto::LinkCondition| {
         let status = usize::try_from(link.status).ok().and_then(|number| STATUSES.get(number).copied());

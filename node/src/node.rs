@@ -38,12 +38,14 @@ pub struct Handle {
     server: JoinHandle<()>,
 }
 
-/// Starts a node. When this returns, its database is open, and it listens to peers and clients.
+/// Starts a node. When this function returns, the database is open and the node accepts connections from peers and
+/// clients.
 pub async fn spawn(config: Config) -> Result<Handle, Error> {
     start(config, Vec::new()).await
 }
 
-/// Runs a node until `stop` resolves. When a developer reverts the network to a checkpoint, the node restarts from it.
+/// Runs a node until `stop` resolves. When a developer reverts the network to a checkpoint, the node restarts from that
+/// checkpoint.
 pub async fn run(config: Config, stop: impl Future<Output = ()>) -> Result<(), Error> {
     let mut stop = pin!(stop);
     let mut mempool = Vec::new();
@@ -175,7 +177,7 @@ async fn serve(
     reader.close().await;
 }
 
-/// The reason why a driver ended by itself.
+/// Waits until the driver ends without being asked to stop, and returns the reason.
 async fn end_reason(ended: &mut oneshot::Receiver<Result<(), Error>>) -> Error {
     match ended.await {
         Ok(Err(error)) => error,
@@ -213,12 +215,12 @@ impl Handle {
         self.address
     }
 
-    /// The addresses for peers, with the ports that the system chose.
+    /// The addresses on which the node listens for peers, with the actual port numbers.
     pub fn peer_addresses(&self) -> &[Address] {
         &self.peer_addresses
     }
 
-    /// A client of this node, with its token and its certificate.
+    /// A client that is set up with this node's address, token and certificate.
     pub fn client(&self) -> Result<Client, ApiError> {
         let (address, access) = &self.access;
         access.lazy(address)
@@ -227,7 +229,7 @@ impl Handle {
     /// Stops the node. When this returns, its blocks are on disk, connections are closed and ports are free.
     ///
     /// # Errors
-    /// Why the node ended, if it ended by itself.
+    /// If the node had already failed, returns the error that stopped it.
     pub async fn stop(self) -> Result<(), Error> {
         // The driver may have ended already.
         let _ = self.stop.send(());

@@ -1,12 +1,13 @@
 //! Serves a web page and its JSON API to browsers on this computer.
 //!
 //! Rules:
-//! 1. A request must name an IP address or `localhost` as its host, and its origin, if any, must be that host. So no
-//!    other page gets an answer, not even a page from another port of this computer.
+//! 1. The `Host` header of a request must be an IP address or `localhost`. If there is an `Origin` header, it must
+//!    match `Host`. This locks out all other web pages, even pages served from another port of this computer.
 //! 2. The static files need no token, because they are the same for every network. All other requests need the token,
 //!    which keeps out other users of this computer.
-//! 3. The browser is told to run only these files, never to parse strings as HTML, and never to frame the page.
-//! 4. Connections, headers and bodies have the limits of a miner's server.
+//! 3. The Content Security Policy lets the browser run only the static files. It forbids parsing strings as HTML, and
+//!    embedding the page in a frame.
+//! 4. The limits on connections, headers and bodies are the same as in the HTTP server of a miner.
 
 use crate::{
     ApiError,
@@ -25,7 +26,8 @@ use std::time::Duration;
 use taonet_chain::Code;
 use tokio::net::TcpListener;
 
-/// How long a request of the live page may take: enough to run the page's longest command and to stop that command.
+/// The time limit for a request. The page's buttons run commands, and the limit leaves enough time to run the longest
+/// command and then to stop it.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; \

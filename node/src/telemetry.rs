@@ -2,10 +2,11 @@
 //!
 //! Rules:
 //! 1. Logs go to stderr, one line each. The filter comes from the variable `TAONET_LOG` or from `node.toml`.
-//! 2. A program that starts a process and redirects its output to a file puts the path of that file into
-//!    [`LOG_FILE_VARIABLE`]. When the file is too long, the process moves its contents to `<file>.old`, and overwrites
-//!    any earlier file of that name.
-//! 3. Metrics are served at `/metrics` in the Prometheus text format, together with those of the peer-to-peer network.
+//! 2. If a parent process redirects the log to a file, it passes the path of that file in [`LOG_FILE_VARIABLE`]. When
+//!    the file gets too long, the logging process moves the contents to `<file>.old`, replacing any earlier file of
+//!    that name.
+//! 3. Metrics are served at `/metrics` in the Prometheus text format, and include the metrics of the peer-to-peer
+//!    network.
 
 use crate::files;
 use prometheus_client::{
@@ -50,7 +51,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// How many bytes [`last_lines`] first reads from the end of a log. It doubles this number until it has enough lines.
 const FIRST_READ: u64 = 16 << 10;
 
-/// Upper bounds of the buckets of times between blocks, in seconds. They are chosen for slots of 250 ms and of 12 s.
+/// Upper bounds of the histogram buckets for the time between blocks, in seconds. They are chosen for slots of 250 ms
+/// and of 12 s.
 const INTERVALS: [f64; 12] = [0.1, 0.2, 0.25, 0.275, 0.3, 0.4, 0.6, 1.0, 2.0, 6.0, 12.5, 30.0];
 /// Upper bounds of the buckets for the duration of one step of the replica, in seconds. They are small, because a step
 /// must be much shorter than a slot.
@@ -95,7 +97,7 @@ pub fn init_logging(filter: &str, format: LogFormat) {
     }
 }
 
-/// Keeps the log file of this process short, if it has one.
+/// Starts a thread that rotates the log file of this process. Does nothing if [`LOG_FILE_VARIABLE`] is not set.
 pub fn keep_short() {
     let Some(log) = env::var_os(LOG_FILE_VARIABLE).map(PathBuf::from) else { return };
     thread::spawn(move || {
@@ -255,7 +257,7 @@ mod tests {
     #[test]
     fn last_lines_are_read_from_the_end_however_long_the_log_is() {
         let mut log = tempfile::tempfile().expect("a file");
-        // Too much to read; as a sparse file it takes no space on the disk.
+        // The file is far too long to read completely. It is sparse, so it takes no disk space.
         log.set_len(1 << 40).expect("a long file");
         log.seek(SeekFrom::End(0)).expect("its end");
         log.write_all(b"\nlast but one\nlast\n").expect("written");

@@ -1,8 +1,8 @@
 //! The ids and addresses of nodes.
 //!
 //! Rules:
-//! 1. The id of a node is its ed25519 public key. The libp2p peer id of such a key *contains* the key, so each can be
-//!    converted into the other without a table.
+//! 1. The id of a node is its ed25519 public key. The libp2p peer id of such a key *contains* the key, so node ids and
+//!    peer ids can be converted in both directions without a lookup.
 //! 2. `127.0.0.1:4000` and `/ip4/127.0.0.1/tcp/4000` are the same address. TCP is the only transport.
 //! 3. With the suffix `/p2p/PEER` an address is only valid for the node with that key.
 //! 4. A peer may have a host name: `/dns4/NAME/tcp/4000`. The name is resolved for every dial, because the host's IP
@@ -35,7 +35,7 @@ pub(crate) fn peer_id(node: &NodeId) -> Option<PeerId> {
     Some(PublicKey::from(key).to_peer_id())
 }
 
-/// The node of a peer id; `None` if its key is of another kind.
+/// The node id in a peer id; `None` if the peer's key is not an ed25519 key.
 pub(crate) fn node_id(peer: &PeerId) -> Option<NodeId> {
     let hash = peer.as_ref();
     if hash.code() != IDENTITY_HASH {
@@ -59,7 +59,7 @@ impl Address {
         Address { socket, host: None, node: None }
     }
 
-    /// The address of a host name or an IP address.
+    /// An address with a port and a host, which is either a host name or an IP address.
     pub fn of_host(host: &str, port: u16) -> Address {
         match host.parse() {
             Ok(ip) => Address::tcp(SocketAddr::new(ip, port)),
@@ -79,12 +79,12 @@ impl Address {
         self.socket
     }
 
-    /// The expected node, if it is known.
+    /// The node that is expected at this address, if the address names one.
     pub fn node(&self) -> Option<NodeId> {
         self.node
     }
 
-    /// The libp2p address, without the node.
+    /// The libp2p address, without the suffix `/p2p/PEER`.
     pub(crate) fn multiaddr(&self) -> Multiaddr {
         let host = self.host.as_ref().map_or(self.socket.ip().into(), |host| Protocol::Dns4(host.into()));
         Multiaddr::from(host).with(Protocol::Tcp(self.socket.port()))

@@ -2,14 +2,14 @@
 //!
 //! Rules:
 //! 1. Authorities are always accepted, because the chain stops without them.
-//! 2. All other peers, called *strangers*, share [`Limits::connections`]. One IP address gets only a part of these
-//!    connections ([`PART_PER_ADDRESS`]). Loopback is exempt, because whole test networks use that address. At the
-//!    connection limit, a new connection replaces the newest connection of the address that has the most, if that
-//!    address has at least two more than the newcomer's address. Otherwise a few computers could keep out all new
-//!    nodes.
+//! 2. All other peers, called *strangers*, share [`Limits::connections`]. One IP address may use only a fraction of
+//!    these connections ([`PART_PER_ADDRESS`]). Loopback is exempt, because whole test networks use that address. When
+//!    all connections are in use, a newcomer can evict the newest connection of the address with the most connections.
+//!    That address must have at least two more connections than the newcomer's address. Without eviction, a few
+//!    computers could lock out all new nodes.
 //! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted. At one and a
-//!    half times that limit, the connections of all strangers are closed. This frees the buffers of libp2p, which does
-//!    not limit their total size.
+//!    half times that limit, the connections of all strangers are closed. This frees their buffers, whose total size
+//!    libp2p does not limit.
 //! 4. Outgoing connections are not limited here: they lead to configured peers.
 
 use crate::{config::*, transport::origin};
@@ -36,7 +36,7 @@ pub(crate) struct Admission {
     memory_bytes: usize,
     next_check: Instant,
     pub(crate) authorities: HashSet<PeerId>,
-    /// The incoming connections, each with the IP address against whose limit it counts.
+    /// The incoming connections, each with its peer and the IP address that it counts against.
     incoming: HashMap<ConnectionId, (PeerId, Option<IpAddr>)>,
     /// Connections to be closed.
     displaced: VecDeque<(PeerId, ConnectionId)>,
@@ -203,7 +203,7 @@ mod tests {
         Admission::new(&Limits { connections, ..Limits::default() })
     }
 
-    /// Adds connections of new peers. Returns the first refused one and the reason.
+    /// Adds connections of new peers. Returns the index of the first refused connection, and the reason.
     fn connect(admission: &mut Admission, count: usize, address: Option<IpAddr>) -> Option<(usize, Full)> {
         (0..count).find_map(|at| {
             let peer = PeerId::random();

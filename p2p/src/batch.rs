@@ -5,11 +5,11 @@
 //! 1. The transactions of a batch are delivered and validated one by one. Each result (the *verdict*) counts for or
 //!    against the sending peer exactly as if the transaction had come alone.
 //! 2. Gossip forwards a batch only if all its transactions were accepted. Otherwise this node publishes the accepted
-//!    ones itself. So invalid transactions cannot spread by sharing a batch with a valid one.
-//! 3. Gossip does not recognize a duplicate transaction in a different batch, so an attacker can make honest peers send
-//!    duplicates. This must never make authorities ban each other, so the transactions that an authority sends never
-//!    count as useless, whether in a batch or alone. An authority that floods this node still gets only its share of
-//!    the [queue](crate::queue).
+//!    transactions as a new batch. So an invalid transaction cannot spread by sharing a batch with valid transactions.
+//! 3. Gossip does not recognize a transaction that it has already seen in another batch. So an attacker can make honest
+//!    peers send duplicates. Duplicates count as *useless* messages, and too many of those get a peer banned.
+//!    Authorities must never ban each other, so transactions from an authority never count as useless. An authority
+//!    that floods this node still gets only its share of the [queue](crate::queue).
 
 use crate::{
     codec,
@@ -24,8 +24,8 @@ use libp2p::{
 use std::{collections::VecDeque, mem};
 use taonet_consensus::Lane;
 
-/// A received batch that waits for verdicts. Waiting batches need no limit of their own: their transactions are also in
-/// the event queue, which has limits.
+/// A received batch that waits for verdicts. The number of such batches is bounded, because their transactions also
+/// wait in the bounded event queue.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
     /// Encoded messages, in the order in which the node gets them.
@@ -79,12 +79,12 @@ impl SwarmLoop {
         }
     }
 
-    /// Whether a gossip message that the node ignores counts against the peer (rule 3).
+    /// Whether the peer is penalized if the node ignores one of its gossip messages in this lane (rule 3).
     pub(crate) fn counts_as_useless(&self, peer: &PeerId, lane: Lane) -> bool {
         lane != Lane::Transactions || !self.swarm.behaviour().admission.authorities.contains(peer)
     }
 
-    /// Takes the verdict on the next transaction of a batch. Returns `false` if `id` does not belong to a batch.
+    /// Records the verdict on the next transaction of a batch. Returns `false` if `id` does not belong to a batch.
     pub(crate) fn judge_batch(&mut self, peer: &PeerId, id: &MessageId, is_accepted: bool) -> bool {
         let Some(batch) = self.batches.get_mut(id) else { return false };
         batch.accepted.extend(batch.waiting.pop_front().filter(|_| is_accepted));

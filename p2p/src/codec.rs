@@ -3,13 +3,14 @@
 //! Rules:
 //! 1. A gossip payload begins with a tag. The rest is a message, a batch of transactions, or the announcement of a
 //!    message that is too long for gossip.
-//! 2. A direct frame is its length (`u32`, little endian) and its borsh bytes. A length above the limit is rejected
-//!    before the content is read, and memory grows with the received bytes, not with the claimed length.
-//! 3. Bytes that cannot be decoded are errors of kind `InvalidData`: the sender is at fault, not the connection. libp2p
-//!    reports a malformed response, but not a malformed request. So for a malformed request the codec reports success,
-//!    and passes on [`Malformed`] in place of the request.
-//! 4. Every protocol and topic name contains the genesis hash and the branch, so that nodes of different networks have
-//!    no protocol in common.
+//! 2. A frame of the direct protocol consists of a length (`u32`, little endian) and the borsh-encoded content. A
+//!    length above the limit is rejected before the content is read. The buffer grows as bytes arrive, so a false
+//!    length cannot make the node allocate memory.
+//! 3. Undecodable bytes cause an error of kind `InvalidData`, which tells the sender's faults apart from connection
+//!    errors. libp2p reports such an error for a response, but not for a request. So the codec decodes a malformed
+//!    request "successfully", as the value [`Malformed`].
+//! 4. Every protocol and topic name contains the genesis hash, so that nodes of different networks have no protocol in
+//!    common. It also contains the branch number, which changes when a development network is reverted to a checkpoint.
 
 use crate::{
     Error,
@@ -44,12 +45,12 @@ pub(crate) struct Names {
     pub(crate) direct: StreamProtocol,
     /// The topic of votes and proposals.
     pub(crate) agreement: IdentTopic,
-    /// The topic of transactions; it is separate, so that they never delay a vote.
+    /// The topic of transactions. They have their own topic so that they never delay a vote.
     pub(crate) transactions: IdentTopic,
 }
 
 impl Names {
-    /// The names of `network`. The leading number is the version of the wire format.
+    /// The names of `network`. The number after `/taonet/` is the version of the wire format.
     pub(crate) fn of(network: &taonet_chain::Network) -> Result<Names, Error> {
         let base = format!("/taonet/3/{}/{}", network.genesis, network.branch);
         let direct = StreamProtocol::try_from_owned(format!("{base}/direct"))
@@ -63,7 +64,7 @@ impl Names {
         })
     }
 
-    /// The topic of a message; `None` if it is for one peer.
+    /// The topic of a message; `None` if the message is not gossiped but sent to a single peer.
     pub(crate) fn topic(&self, message: &Message) -> Option<TopicHash> {
         let topic = if message.lane() == Lane::Transactions { &self.transactions } else { &self.agreement };
         message.is_gossip().then(|| topic.hash())
@@ -344,8 +345,8 @@ mod tests {
         }
     }
 
-    /// Damaged payloads and frames are rejected, or decode to a value with the same encoding. Nothing is read beyond
-    /// the limit.
+    /// A damaged payload or frame is either rejected, or decodes to a value that encodes to the same bytes again.
+    /// Nothing is read beyond the limit.
     #[test]
     fn fuzzed_payloads_and_frames_are_read_or_refused() {
         let message = vote(7).encode();
@@ -382,7 +383,7 @@ mod tests {
         });
     }
 
-    /// Addresses come from files and from peers.
+    /// Addresses are untrusted input, because they come from files and from peers.
     #[test]
     fn fuzzed_addresses_are_read_or_refused() {
         let peer = "12D3KooWEyoppNCUx8Yx66oV9fJnriXwCcXwDDUA2kj6vnc6iDEp";

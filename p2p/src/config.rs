@@ -1,4 +1,4 @@
-//! All limits of a network.
+//! All limits and timeouts of the peer-to-peer layer.
 //!
 //! Rules:
 //! 1. Every queue, list and buffer that a peer can fill has a named limit here, with its reason.
@@ -11,16 +11,16 @@ use taonet_consensus::MAX_MESSAGE_BYTES;
 /// The resources that peers may use.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Incoming connections. Connections of authorities are always accepted and do not count.
+    /// The maximum number of incoming connections. Connections of authorities are always accepted and do not count.
     pub connections: u32,
-    /// Resident memory of this process in bytes, above which only authorities are accepted.
+    /// If the resident memory of this process exceeds this many bytes, only authorities may connect.
     pub memory_bytes: usize,
     /// The total rate at which the node reads from incoming connections. Connections of authorities do not count.
     pub bytes_per_second: u32,
     /// How long a peer may take to read one message. After this time its connection is closed.
     pub unread_time: Duration,
-    /// How many valid but useless messages one peer may send in a burst. The peer's count falls by a quarter of this
-    /// number per second. Exceeding the limit is a violation.
+    /// How many valid but useless messages one peer may send in a burst. After a burst, the peer may send a quarter of
+    /// this number per second. Exceeding the limit counts as a violation, and repeated violations lead to a ban.
     pub useless: u32,
 }
 
@@ -39,12 +39,12 @@ impl Default for Limits {
 /// The default of [`Limits::bytes_per_second`]: twice the rate at which a peer serves blocks.
 const STRANGER_BYTES: u32 = 16 << 20;
 
-/// The bytes that are read from one stranger (a peer that dialed this node and is not an authority) before the other
-/// strangers get their turn: a few hundred votes or transactions.
+/// The node reads from *strangers* in turns. A stranger is a peer that dialed this node and is not an authority. This
+/// is the number of bytes per turn, enough for a few hundred votes or transactions.
 pub(crate) const TURN_BYTES: usize = 64 * 1024;
 
-/// Strangers may send a burst of as many bytes as their rate allows in this time. At the default rate, this is enough
-/// for a few of the longest messages.
+/// Strangers may send a burst of `bytes_per_second * BURST_TIME` bytes. At the default rate, this is enough for a few
+/// of the longest messages.
 pub(crate) const BURST_TIME: Duration = Duration::from_millis(250);
 
 /// How often the memory of the process is measured while strangers are connected.
@@ -53,19 +53,19 @@ pub(crate) const MEMORY_CHECK: Duration = Duration::from_millis(100);
 /// How long a connection may take to close. Until it is closed, the messages for the peer stay in memory.
 pub(crate) const CLOSE_TIME: Duration = Duration::from_millis(500);
 
-/// Commands that wait for the swarm loop. The sender waits while the queue is full.
+/// The capacity of the command queue to the swarm loop. The sender waits while the queue is full.
 pub(crate) const COMMAND_QUEUE: usize = 1024;
 
-/// The longest message inside gossip. A longer message is announced and fetched, because gossip copies its bytes for
-/// every peer.
+/// The longest message that is sent by gossip, which copies each message for every peer. A longer message is only
+/// announced, and peers then fetch it directly.
 pub(crate) const GOSSIP_BYTES: usize = 256 * 1024;
 
-/// The most transactions in one gossip message. No transaction of a batch is forwarded before all are checked, which
-/// takes a few milliseconds.
+/// The maximum number of transactions in one gossip message. A batch is forwarded only after all its transactions are
+/// checked, and checking this many takes a few milliseconds.
 pub(crate) const BATCH_TRANSACTIONS: usize = 64;
 
-/// The length at which a batch stops growing. Even with one more transaction, the batch is still far below
-/// [`GOSSIP_BYTES`].
+/// A batch is sent as soon as it has this many bytes. Its last transaction may take it over this limit, but it stays
+/// far below [`GOSSIP_BYTES`].
 pub(crate) const BATCH_BYTES: usize = 16 * 1024;
 
 /// The longest gossip frame: the longest message with its envelope. Gossip applies this limit to its read buffer, which
@@ -80,67 +80,71 @@ pub(crate) const GOSSIP_CONTROL_BYTES: usize = 256;
 /// a few in a minute.
 pub(crate) const CONTROL_FRAMES: u32 = 24;
 
-/// The time after which control frames are counted from zero again.
+/// The count of control frames is reset after this time.
 pub(crate) const CONTROL_PERIOD: Duration = Duration::from_secs(10);
 
 /// The longest frame of a direct request or response: the longest message and its tag.
 pub(crate) const DIRECT_FRAME_BYTES: usize = MAX_MESSAGE_BYTES + 64;
 
-/// Direct requests in progress per connection, in both directions together. Each may hold a whole frame in memory.
+/// The maximum number of direct requests in progress per connection, in both directions together. Each may hold a whole
+/// frame in memory.
 pub(crate) const DIRECT_STREAMS: usize = 16;
 
 /// The timeout of a direct request.
 pub(crate) const DIRECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Direct messages that wait for one peer, so that a peer that does not read them cannot fill memory.
+/// The maximum number of direct messages that are queued for one peer. Without a limit, a peer that stops reading could
+/// exhaust this node's memory.
 pub(crate) const DIRECT_WAITING: usize = 256;
 
-/// Bytes of direct messages that wait for one peer.
+/// The maximum total length of the direct messages that are queued for one peer.
 pub(crate) const DIRECT_WAITING_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 
 /// The maximum number of announced messages that are fetched at once from all peers that are not authorities. Fetches
 /// from authorities do not count, so other peers cannot block proposals by announcing messages and never sending them.
 pub(crate) const FETCHES: usize = 16;
 
-/// Concurrent fetches of announced bodies from one peer, so that one peer cannot use up all [`FETCHES`].
+/// The maximum number of announced messages that are fetched at once from one peer, so that one peer cannot use up all
+/// [`FETCHES`].
 pub(crate) const FETCHES_PER_PEER: usize = 4;
 
-/// Bytes of announced bodies that are kept for other peers; the oldest are dropped first.
+/// The maximum total length of the announced messages that are kept for peers to fetch. The oldest are dropped first.
 pub(crate) const BODY_CACHE_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 
 /// The timeout of a handshake. After the handshake, a peer has the same time to prove that it belongs to this network.
 pub(crate) const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
 
-/// How long a refused peer stays connected, so that the peer can also find out that the networks differ.
+/// How long a refused peer stays connected, so that it can learn, too, that the two nodes are on different networks.
 pub(crate) const REFUSAL_GRACE: Duration = Duration::from_millis(200);
 
 /// The number of violations that ends the connection and starts a ban.
 pub(crate) const VIOLATIONS: u32 = 8;
 
 /// The default of [`Limits::useless`]. An honest peer forwards only what its own replica accepted, so few of its
-/// messages are useless: late votes, and transactions for which this mempool is too full. A quarter of this number is
-/// forgiven per second, which is about the rate of transactions that a network on two cores sustains.
+/// messages are useless: late votes, and transactions for which this mempool is too full. A peer may send a quarter of
+/// this number per second indefinitely. That is about the transaction rate of a network that runs on two cores.
 pub(crate) const USELESS_MESSAGES: u32 = 16_384;
 
-/// If a peer announces a message and then does not have it, this counts as this many useless messages. It is not a
-/// violation, because a busy peer may have dropped the message before it was fetched. But it must count, because false
-/// announcements are cheap and make other nodes send requests in vain.
+/// The penalty for announcing a message and then not having it, as a number of useless messages. This is not a
+/// violation, because a busy peer may have dropped the message before it was fetched. But there must be some penalty,
+/// because false announcements are cheap and cause wasted requests.
 pub(crate) const MISSING_BODY_COST: u32 = 64;
 
 /// One violation is forgiven after this time without a new violation. The time is longer than [`DIRECT_TIMEOUT`];
 /// otherwise a peer could let every fetch time out and never be banned.
 pub(crate) const FORGIVE_AFTER: Duration = Duration::from_secs(60);
 
-/// Disconnected peers whose violations are remembered; the oldest are dropped first.
+/// The maximum number of disconnected peers whose violations are remembered. The oldest are dropped first.
 pub(crate) const FORMER_PEERS: usize = 1024;
 
 /// The duration of a ban.
 pub(crate) const BAN_TIME: Duration = Duration::from_secs(60);
 
-/// Bans that are remembered; the oldest are dropped first. New keys cost nothing, so this list needs a limit.
+/// The maximum number of remembered bans. The oldest are dropped first. The list needs a limit, because an attacker can
+/// generate new keys for free.
 pub(crate) const BANS: usize = 256;
 
-/// Addresses that are kept connected, from the configuration and from commands together.
+/// The maximum number of addresses that the node stays connected to, whether configured or added by a command.
 pub(crate) const DIAL_TARGETS: usize = 256;
 
 /// The pause before the first new attempt to reach a peer. It doubles up to [`LAST_RETRY`].
@@ -155,22 +159,23 @@ pub(crate) const REFUSED_RETRY: Duration = Duration::from_secs(30);
 /// The maximum number of incoming connections from one peer, which may dial several addresses of this node at once.
 pub(crate) const CONNECTIONS_PER_PEER: usize = 4;
 
-/// One IP address may use the limit of incoming connections divided by this number.
+/// One IP address may use at most `Limits::connections / PART_PER_ADDRESS` incoming connections.
 pub(crate) const PART_PER_ADDRESS: usize = 4;
 
-/// Incoming connections whose handshake is in progress: each costs a signature and some memory.
+/// The maximum number of incoming handshakes in progress. Each handshake costs a signature and some memory.
 pub(crate) const HANDSHAKES: usize = 64;
 
-/// The pause after a connection could not be accepted because file descriptors or memory were missing.
+/// The pause after a connection could not be accepted for lack of file descriptors or memory.
 pub(crate) const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Streams per TCP connection. The protocols here need about twenty.
+/// The maximum number of streams per TCP connection. The protocols here need about twenty.
 pub(crate) const STREAMS: usize = 64;
 
-/// Gossip messages that wait for one peer. Those older than [`GOSSIP_WAIT`] are dropped when their turn comes.
+/// The maximum number of gossip messages that are queued for one peer.
 pub(crate) const GOSSIP_QUEUE: usize = 2048;
 
-/// How long a gossip message may wait in the queue for a peer. If it is dropped, `Status` messages repair the loss.
+/// How long a gossip message may wait in the queue for a peer. An older message is dropped instead of sent. Lost votes
+/// are sent again later, when the peer's `Status` message shows that it lacks them.
 pub(crate) const GOSSIP_WAIT: Duration = Duration::from_secs(5);
 
 /// The interval of gossip's heartbeats.
@@ -179,12 +184,15 @@ pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 /// The delay before the first heartbeat of gossip. It is short, so that a new node finds its peers soon.
 pub(crate) const FIRST_HEARTBEAT: Duration = Duration::from_millis(100);
 
-/// Heartbeats for which gossip keeps a message. If the verdict comes later, the message is not forwarded.
+/// The number of heartbeats for which gossip keeps a message. If validating the message takes longer, the message is
+/// not forwarded.
 pub(crate) const HISTORY: usize = 10;
 
-/// How long gossip recognizes a duplicate. This is longer than a message can travel: it is kept for [`HISTORY`]
-/// heartbeats and waits [`GOSSIP_WAIT`] in a queue, ten seconds together; a direct fetch takes [`DIRECT_TIMEOUT`].
-/// Under load, each additional second means thousands more ids in memory; the default of the library is a minute.
+/// How long gossip remembers the id of a message, to recognize duplicates.
+///
+/// This must be longer than a message can be delayed. A node keeps a message for [`HISTORY`] heartbeats and then queues
+/// it for up to [`GOSSIP_WAIT`], ten seconds in all. A direct fetch takes up to [`DIRECT_TIMEOUT`]. The library's
+/// default of a minute would waste memory, because under load each second adds thousands of ids.
 pub(crate) const DUPLICATES: Duration = Duration::from_secs(15);
 
 /// The timeout of idle connections. It is so long that they are in effect never closed.

@@ -1,11 +1,11 @@
 //! Keeps the connections to the configured peers.
 //!
 //! Rules:
-//! 1. A target is an address that should always be connected. A target is waiting for its next dial, being dialed, or
-//!    connected.
+//! 1. A *target* is an address to which this node should always be connected. Each target is in one of three states:
+//!    waiting, dialing or connected.
 //! 2. After each failure the pause doubles, from [`FIRST_RETRY`] to [`LAST_RETRY`]. The pause is reset when this node
 //!    admits the peer. After this node refuses or bans the peer, the pause is [`REFUSED_RETRY`].
-//! 3. The address of a known node is not dialed while that node is connected at any address.
+//! 3. If a target's peer is known and is already connected, even through another address, the target is not dialed.
 
 use crate::{Address, address::peer_id, config::*};
 use libp2p::{
@@ -42,7 +42,7 @@ impl Target {
 
     fn dial(&self) -> DialOpts {
         let address = self.address.multiaddr();
-        // A new local port for each attempt, because the last connection may still occupy the listening port.
+        // Dial from a new local port each time, because the previous connection may still occupy the listening port.
         match self.address.node().and(self.peer) {
             Some(peer) => DialOpts::peer_id(peer)
                 .condition(PeerCondition::DisconnectedAndNotDialing)
@@ -60,7 +60,8 @@ pub(crate) struct Dialer {
 }
 
 impl Dialer {
-    /// Adds a target. Returns `false` if it is known or there are [`DIAL_TARGETS`] already.
+    /// Adds a target. Returns `false` if the address is already a target, or if there are already [`DIAL_TARGETS`]
+    /// targets.
     pub(crate) fn add(&mut self, address: Address, now: Instant) -> bool {
         let known = self.targets.iter().any(|target| target.address == address);
         if known || self.targets.len() >= DIAL_TARGETS {
@@ -89,7 +90,7 @@ impl Dialer {
         None
     }
 
-    /// Records that either side established a connection.
+    /// Records a new connection, incoming or outgoing.
     pub(crate) fn connected(&mut self, connection: ConnectionId, peer: PeerId) {
         for target in &mut self.targets {
             if target.state == State::Dialing(connection) {
@@ -122,12 +123,12 @@ impl Dialer {
         }
     }
 
-    /// Removes the target of a dial that reached this node itself.
+    /// Removes a target whose dial turned out to reach this node itself.
     pub(crate) fn forget(&mut self, connection: ConnectionId) {
         self.targets.retain(|target| target.state != State::Dialing(connection));
     }
 
-    /// Dials all targets again at once, with short pauses.
+    /// Makes all waiting targets due now, and resets every pause to [`FIRST_RETRY`].
     pub(crate) fn retry_now(&mut self, now: Instant) {
         for target in &mut self.targets {
             target.pause = FIRST_RETRY;

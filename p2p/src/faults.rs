@@ -1,27 +1,28 @@
-//! Link faults, which can be changed while the node runs.
+//! Simulated faults on the links to peers, for tests. The faults can be changed while the node runs.
 //!
 //! Rules:
 //! 1. A [`LinkFaults`] describes the faults that this node applies to one peer. Each end of a connection has its own
-//!    faults, and `taonet net` sets both.
+//!    faults, and the command `taonet net` sets them on both ends.
 //! 2. **Cut**: connections to the peer are closed at once, and neither side can open a new one. Nothing is transmitted.
 //! 3. **Mute**: a one-way cut. The bytes of the peer still arrive, but this node's bytes wait until the link is open
-//!    again. A connection that stays mute is closed when its pings time out, half a minute later, and the waiting bytes
-//!    are lost. A new connection is impossible, because a handshake needs both directions.
-//! 4. **Latency** and **jitter** delay outgoing bytes. A **lost** packet is sent again, so it arrives later by the time
-//!    of a retransmission. The order of the bytes does not change, as with TCP.
-//! 5. The seed and the peer determine the random numbers. But how many numbers are drawn depends on the transmitted
-//!    bytes, so runs of real processes are not exactly repeatable.
-//! 6. [`shaped_stream`](crate::shaped_stream) limits the delayed bytes; writers above the limit wait.
+//!    again. If the link stays mute for half a minute, pings time out. The connection is then closed, and the waiting
+//!    bytes are lost. A new connection is impossible, because a handshake needs both directions.
+//! 4. **Latency** and **jitter** delay outgoing bytes. A **lost** packet is sent again, so loss shows up as an extra
+//!    delay. The order of the bytes does not change, as with TCP.
+//! 5. The seed and the peer determine the random numbers. But the count of numbers that are drawn depends on the
+//!    traffic, so runs of real processes are not exactly repeatable.
+//! 6. [`shaped_stream`](crate::shaped_stream) buffers only a limited number of delayed bytes. When the buffer is full,
+//!    writers wait.
 
 use crate::{Error, config::DIAL_TARGETS};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use taonet_consensus::NodeId;
 use tokio::{sync::watch, time::Instant};
 
-/// The longest latency and jitter together. A handshake crosses the link three times and may take five seconds.
+/// The maximum of latency plus jitter. A handshake crosses the link three times, and must finish within five seconds.
 pub const MAX_DELAY: Duration = Duration::from_secs(1);
 
-/// The highest packet loss, in millionths. A real stream would fail above one half.
+/// The highest packet loss, in millionths. A real TCP connection would break if it lost more than half of its packets.
 pub const MAX_LOSS_PPM: u32 = 500_000;
 
 /// Whether a link transmits bytes.
@@ -75,7 +76,7 @@ impl LinkFaults {
 pub struct NodeFaults {
     /// The seed of the random numbers.
     pub seed: u64,
-    /// The links by peer; all others have no faults.
+    /// The faults for each peer. Links to peers that are not listed have no faults.
     pub links: BTreeMap<NodeId, LinkFaults>,
 }
 
@@ -125,22 +126,22 @@ impl FaultControl {
 /// The length of a packet in an ordinary network.
 const PACKET_BYTES: usize = 1_400;
 
-/// The time after which a lost packet is sent again, as Linux does it on a short link.
+/// The time after which a lost packet is sent again, as in Linux's TCP on a low-latency link.
 const RETRANSMISSION: Duration = Duration::from_millis(200);
 
-/// The most times that one packet can be lost. After that many losses it arrives three seconds late.
+/// How many times in a row one packet can be lost. After that many losses it arrives three seconds late.
 const RETRIES: u32 = 4;
 
-/// The unit of probabilities.
+/// Probabilities are given in parts per million.
 const MILLION: u64 = 1_000_000;
 
-/// Computes when the bytes of one connection leave.
+/// Computes when each write on one connection is actually sent.
 ///
 /// Rules:
 /// 1. A write is divided into packets. The whole write gets the delay of its slowest packet.
 /// 2. Each packet takes the latency plus or minus the jitter. A lost packet is sent again after [`RETRANSMISSION`].
 ///    This time doubles with each further loss, up to [`RETRIES`] losses.
-/// 3. A write never leaves before an earlier write of the same connection.
+/// 3. A write is never sent before an earlier write of the same connection.
 #[derive(Debug)]
 pub(crate) struct Delays {
     /// The state of SplitMix64.
@@ -153,7 +154,7 @@ impl Delays {
         Delays { random: seed, last: None }
     }
 
-    /// The time at which a write at `now` leaves.
+    /// Returns when to send `bytes` bytes that are written at `now`.
     pub(crate) fn due(&mut self, now: Instant, link: &LinkFaults, bytes: usize) -> Instant {
         let packets = bytes.div_ceil(PACKET_BYTES).max(1);
         let delay = (0..packets).map(|_| self.packet(link)).max().unwrap_or_default();
@@ -175,7 +176,7 @@ impl Delays {
         delay
     }
 
-    /// A random number below `bound`, which is not 0. The modulo bias is far below a millionth.
+    /// A random number below `bound`, which must not be 0. The modulo bias is far below a millionth.
     fn below(&mut self, bound: u64) -> u64 {
         self.random = self.random.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mixed = (self.random ^ (self.random >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -247,7 +248,7 @@ mod tests {
             let retries = [ms(0), ms(200), ms(600), ms(1_400), ms(3_000)];
             seen[retries.iter().position(|retry| *retry == late).expect("a sum of retransmissions")] += 1;
         }
-        // Each is lost again in one of two cases.
+        // Each attempt to send a packet fails with a probability of one half.
         assert!((400..600).contains(&seen[0]) && (170..330).contains(&seen[1]) && seen[4] > 0, "{seen:?}");
         let few = LinkFaults { loss_ppm: 10_000, ..LinkFaults::default() };
         let late =

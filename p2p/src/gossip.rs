@@ -2,20 +2,21 @@
 //!
 //! Rules:
 //! 1. Gossip is anonymous and identifies a message by the hash of its topic and bytes. So a vote that arrives on many
-//!    paths counts as one message. Gossip needs no signatures, because the messages carry their own. The topic is part
-//!    of the hash, so that nobody can suppress a message by sending its bytes on the wrong topic first.
-//! 2. Nothing is forwarded before the verdict of the replica.
-//! 3. A node sends its own messages to all subscribed peers at once, so that a vote needs one hop. Other messages are
-//!    forwarded to the four peers of the node's mesh.
-//! 4. A frame contains one message, one control message, or subscriptions. Any other frame is refused, and frames
-//!    without a message are counted ([`CONTROL_FRAMES`]). The reason is that the library does not limit the work that
-//!    such frames cause: for each id in an IDONTWANT control message, it searches all messages that wait for the peer.
+//!    paths counts as one message. Gossip needs no signatures, because the messages are already signed. The topic is
+//!    part of the hash, so that nobody can suppress a message by sending its bytes on the wrong topic first.
+//! 2. A message is forwarded only after the replica (the consensus state machine) has validated it.
+//! 3. A node sends its own messages to all subscribed peers at once, so that a vote needs one hop. It forwards the
+//!    messages of other nodes only to its mesh, which has about four peers.
+//! 4. A frame contains one message, one control message, or subscriptions. Any other frame is refused, and the rate of
+//!    frames without a message is limited ([`CONTROL_FRAMES`]). The library does not limit the work that control
+//!    messages cause. For example, for each id in an IDONTWANT message it searches all messages that are queued for the
+//!    peer.
 //!
 //! Deviations from the defaults of gossipsub:
 //! - Peers have no score, because scoring treats many nodes at one address as an attack. [`crate::peers`] counts
 //!   violations instead.
 //! - IHAVE is neither sent nor answered, because without scores the library never forgets the ids that it has asked
-//!   for. `Status` messages repair lost votes.
+//!   for. Lost votes are sent again when a peer's `Status` message shows that the peer lacks them.
 
 use crate::{Error, codec::Names, config::*, metrics::Violation};
 use libp2p::{
@@ -37,7 +38,7 @@ use std::{
 use taonet_chain::{Domain, Hash};
 use tokio::time::Instant;
 
-/// The library's behaviour with our two topics only, so that peers cannot fill memory with other topics.
+/// The gossipsub behaviour, restricted to our two topics, so that peers cannot fill memory with other topics.
 type Gossipsub = gossipsub::Behaviour<IdentityTransform, WhitelistSubscriptionFilter>;
 
 /// The library does not export this type.
@@ -57,7 +58,8 @@ pub(crate) struct Gossip {
     /// For each connection, the number of frames without a message since the start of the current [`CONTROL_PERIOD`].
     control_frames: HashMap<ConnectionId, u32>,
     period_start: Instant,
-    /// Holds at most one violation, because the swarm takes it before it passes the next frame.
+    /// This queue never holds more than one violation, because the swarm polls it empty before delivering the next
+    /// frame.
     violations: VecDeque<(PeerId, Violation)>,
 }
 
@@ -89,8 +91,8 @@ impl Gossip {
         }
     }
 
-    /// Whether a message has one of our topics, and is neither too long nor padded. Gossip would forward the padding,
-    /// and the next node would refuse the frame.
+    /// Whether a message has one of our topics, is not too long, and has no `key`. An attacker could use the unused
+    /// field `key` as padding. Gossip would forward the padding, and the next node would refuse the frame.
     fn is_well_formed(&self, message: &RawMessage) -> bool {
         // In anonymous mode, the library itself refuses a source, sequence number or signature, but not a key. The data
         // may be one byte longer than a message, because it begins with a tag.

@@ -1,9 +1,10 @@
-//! Carries the replica's messages between nodes over libp2p.
+//! Carries consensus messages, blocks and transactions between nodes over libp2p.
 //!
-//! The node sends a [`Command`] and receives an [`Event`]. One task between them owns the libp2p swarm:
+//! A single task, the *swarm loop*, owns the libp2p swarm. The node sends [`Command`]s to this task and receives
+//! [`Event`]s from it:
 //!
 //! ```text
-//!            commands (bounded, always taken)
+//!            commands (one bounded queue)
 //!   node ─────────────────────────────────▶ swarm loop ──▶ gossip      agreement topic, transactions topic
 //!    ▲                                        │   ▲        direct      messages to one peer, long bodies
 //!    └── agreement ─ sync ─ transactions ─────┘   │        identify    the network of a peer
@@ -11,22 +12,26 @@
 //! ```
 //!
 //! Rules:
-//! 1. **One network.** Genesis hash and branch are part of every protocol name. A peer of another network is refused
-//!    with a reason. There is no local discovery (mDNS), because two networks on one computer must never connect.
-//! 2. **Broadcasts** travel by anonymous gossip. Nothing is forwarded before the verdict of the replica. A message
-//!    above 256 KiB is only announced. Each node fetches the message (the *body*) from the peer that announced it, and
-//!    forwards the announcement after its replica has accepted the message. So a body crosses each connection once.
+//! 1. **One network.** Every protocol name contains the genesis hash and the branch number (which changes when a
+//!    development network is reverted). A peer of another network is refused with a reason. There is no local discovery
+//!    (mDNS), because two networks on one computer must never connect.
+//! 2. **Broadcasts** travel by anonymous gossip. A node forwards a message only after its replica (the consensus state
+//!    machine) has validated it. A message above 256 KiB is only announced. Each node fetches the message (the *body*)
+//!    from the peer that announced it, and forwards the announcement after its replica has accepted the message. So a
+//!    body crosses each connection once.
 //! 3. **Direct messages** are requests with an empty response.
-//! 4. Gossip and direct messages can be lost. The `Status` messages of the replica repair this.
-//! 5. **Votes before transactions.** They have separate topics, and separate lanes in the event queue ([`Events`]).
-//! 6. **Peers are not trusted.** All frames, queues and lists have the limits of `config.rs`. Only `codec.rs` decodes
+//! 4. Gossip and direct messages can be lost. Replicas exchange `Status` messages to find out what a peer has missed,
+//!    and send it again.
+//! 5. **Votes before transactions.** Votes and transactions have separate topics, and separate lanes in the event queue
+//!    ([`Events`]).
+//! 6. **Peers are not trusted.** All frames, queues and lists are bounded; see `config.rs`. Only `codec.rs` decodes
 //!    bytes. Violations are counted and lead to a ban. Everything that waits for a peer has a timeout, and authorities
 //!    can connect even when other peers have used up the limits.
-//! 7. **Link faults** apply in the transport, below these protocols: a link can be cut, mute, slow or lossy while the
-//!    node runs ([`FaultControl`]).
+//! 7. **Link faults** are simulated in the transport, below these protocols. A link can be cut, muted in one direction,
+//!    delayed or made lossy while the node runs ([`FaultControl`]).
 //!
-//! Reading order: `network.rs` (the start), `swarm_loop.rs` (the loop, commands and connections),
-//! `messages.rs`, and then the parts that these use.
+//! Reading order: `network.rs` (the start), `swarm_loop.rs` (the loop, commands and connections), `messages.rs`, and
+//! then the modules that these files use.
 
 mod address;
 mod admission;

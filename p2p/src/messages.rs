@@ -1,14 +1,15 @@
 //! Receives messages from peers. A message that is too long for gossip is announced, and its *body* is fetched.
 //!
 //! Rules:
-//! 1. Malformed messages, messages on the wrong topic and false announcements are violations of the peer that sent
-//!    them: an honest node checks a message before it forwards it.
-//! 2. A message is dropped and counted if its lane is full, and gossip does not forward it.
+//! 1. Malformed messages, messages on the wrong topic and false announcements count as violations by the peer that sent
+//!    them. This holds even for forwarded messages, because an honest node checks a message before it forwards it.
+//! 2. The event queue has one *lane* for each priority. If the lane of a message is full, the message is dropped,
+//!    counted in the metrics, and not forwarded.
 //! 3. An announced message is fetched from the peer that announced it. That peer has the body, because gossip forwards
 //!    an announcement only after the message was accepted. A missing body is a minor fault ([`MISSING_BODY_COST`]); a
 //!    timeout or a wrong body is a violation.
-//! 4. Bodies are kept for other peers only if they are our own or the replica accepted them. So a peer cannot displace
-//!    a proposal with invalid messages. Each peer gets a body once.
+//! 4. The node caches a body for other peers only if the node created it or the replica accepted it. So a peer cannot
+//!    push a proposal out of the cache with invalid messages. Each peer can fetch a body only once.
 
 use crate::{
     Event, GossipId,
@@ -44,8 +45,8 @@ pub(crate) struct BodyCache {
     /// Oldest first, at most [`BODY_CACHE_BYTES`].
     bodies: VecDeque<Body>,
     bytes: usize,
-    /// Bodies that wait for the replica's verdict. Their messages also wait in the event queue, whose limits therefore
-    /// bound this map.
+    /// Bodies that wait for the replica's verdict. The map is bounded, because each of these messages also waits in the
+    /// bounded event queue.
     unjudged: HashMap<MessageId, (Hash, Vec<u8>)>,
 }
 
@@ -69,7 +70,7 @@ impl BodyCache {
         }
     }
 
-    /// Adds a body if it was accepted, and drops it otherwise.
+    /// Applies the replica's verdict to a waiting body: an accepted body is cached, and any other body is dropped.
     pub(crate) fn judge(&mut self, id: &MessageId, is_accepted: bool) {
         if let Some((hash, bytes)) = self.unjudged.remove(id).filter(|_| is_accepted) {
             self.add(hash, bytes);
@@ -218,8 +219,8 @@ impl SwarmLoop {
             },
             Request::Message(bytes) => {
                 match codec::read_message(&bytes) {
-                    // A transaction that is sent directly would not be forwarded, and could fill one mempool without
-                    // ever reaching a proposer.
+                    // Transactions must come by gossip. A directly sent transaction would not be forwarded, so it could
+                    // sit in this node's mempool without ever reaching a proposer.
                     Ok(Message::Transaction(_)) => self.add_violation(peer, Violation::WrongTopic),
                     Ok(message) => drop(self.deliver(peer, message, bytes.len(), None)),
                     Err(_) => self.add_violation(peer, Violation::BadBytes),
@@ -229,7 +230,7 @@ impl SwarmLoop {
         }
     }
 
-    /// Ends a request of this node, if it is still pending.
+    /// Removes an outgoing request from `pending`, and returns it if it was there.
     fn finish(&mut self, request: OutboundRequestId) -> Option<Pending> {
         let pending = self.pending.remove(&request)?;
         self.peers.release(&pending.peer, pending.bytes);
@@ -283,7 +284,7 @@ impl SwarmLoop {
                 }
             }
         }
-        // The peer sent a malformed response. Other errors mean that the connection broke.
+        // `InvalidData` means that the peer sent a malformed response. Other I/O errors mean that the connection broke.
         if matches!(error, OutboundFailure::Io(error) if error.kind() == io::ErrorKind::InvalidData) {
             self.add_violation(peer, Violation::BadBytes);
         }

@@ -1,8 +1,8 @@
 //! The Prometheus metrics of the network.
 //!
-//! libp2p counts its connections, gossip and pings under `libp2p_*`. The decisions of this crate are counted under
-//! `taonet_p2p_*`. Each label has a fixed set of values: nothing that a peer sends becomes a label. For this reason,
-//! the metrics of identify and the per-topic metrics of gossip are not used.
+//! libp2p counts its connections, gossip and pings under `libp2p_*`. This crate's own metrics are under `taonet_p2p_*`.
+//! Each label has a fixed set of values, so peers cannot create new time series. That is why libp2p's identify metrics
+//! and per-topic gossip metrics are left out: they use data from peers as labels.
 
 use libp2p::metrics as libp2p_metrics;
 use prometheus_client::{
@@ -19,7 +19,7 @@ pub(crate) enum DropReason {
     SyncLane,
     /// The queue of received transactions is full.
     TransactionLane,
-    /// No peer is connected that could receive a broadcast.
+    /// There is no connected peer to receive a broadcast.
     Alone,
     /// The queues to all peers, or to the recipient, are full.
     Slow,
@@ -51,17 +51,17 @@ pub(crate) enum Violation {
 /// Why a peer was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelValue)]
 pub(crate) enum RefusalReason {
-    /// It belongs to another network.
+    /// The peer belongs to another network.
     OtherNetwork,
-    /// It did not use our protocols in time.
+    /// The peer connected, but did not use any of our protocols in time.
     Silent,
-    /// Its key is not an ed25519 key.
+    /// The peer's key is not an ed25519 key.
     OtherKey,
-    /// It was banned.
+    /// The peer was banned.
     Banned,
 }
 
-/// Counters by the values of one label.
+/// A family of counters with a single label.
 type By<T> = Family<[(&'static str, T); 1], Counter>;
 
 /// The metrics of one network.

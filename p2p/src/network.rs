@@ -36,13 +36,13 @@ pub struct Config {
     pub peers: Vec<Address>,
     /// The limits for peers.
     pub limits: Limits,
-    /// The link faults with which the node starts; none by default.
+    /// The simulated link faults at startup; none by default.
     pub link_faults: NodeFaults,
 }
 
 /// A running network. It ends when `events` or all senders of `commands` are dropped.
 pub struct Network {
-    /// The commands of the node. A sender waits while the queue is full.
+    /// Sends the node's commands to the network. A sender waits while the queue is full.
     pub commands: mpsc::Sender<Command>,
     /// The events for the node, by priority.
     pub events: Events,

@@ -1,13 +1,16 @@
 //! The connected peers: which of them belong to this network, their violations, and bans.
 //!
 //! Rules:
-//! 1. A peer is *admitted* once it uses one of our protocols, whose names only nodes of this network know. From then on
-//!    it counts as connected. A peer that does not do this within [`HANDSHAKE_TIME`] is refused.
-//! 2. Violations are counted, and one is forgiven per [`FORGIVE_AFTER`]. A peer with [`VIOLATIONS`] of them is banned
-//!    for [`BAN_TIME`]. Reconnecting does not reset the peer's [`Record`], and a verdict that comes after the peer
-//!    disconnected still counts.
-//! 3. A single useless message is not a violation, but too many at once count as one violation ([`Limits::useless`]).
-//! 4. Direct messages that wait for a peer are counted, so that a peer that does not read them cannot fill memory.
+//! 1. A peer is *admitted* once it uses one of our protocols. The protocol names are specific to this network, so this
+//!    shows that the peer belongs to it. Only admitted peers count as connected. A peer that is not admitted within
+//!    [`HANDSHAKE_TIME`] is refused.
+//! 2. Violations are counted, and one is forgiven per [`FORGIVE_AFTER`]. A peer whose count reaches [`VIOLATIONS`] is
+//!    banned for [`BAN_TIME`]. Reconnecting does not reset the peer's [`Record`]. An invalid message counts even if the
+//!    peer has disconnected by the time it is validated.
+//! 3. A *useless* message is valid but not needed, such as a late vote. One such message is not a violation, but too
+//!    many in a short time count as one violation ([`Limits::useless`]).
+//! 4. The direct messages that are queued for each peer are limited, so that a peer that stops reading cannot exhaust
+//!    this node's memory.
 
 use crate::config::*;
 use libp2p::{PeerId, gossipsub::TopicHash};
@@ -94,7 +97,7 @@ impl Peers {
         }
     }
 
-    /// Admits a peer that used one of our protocols. Returns its node id the first time.
+    /// Admits a peer that used one of our protocols. Returns its node id, unless it was already admitted or refused.
     pub(crate) fn admit(&mut self, id: &PeerId) -> Option<NodeId> {
         let peer = self.connected.get_mut(id).filter(|peer| !peer.admitted && !peer.refused)?;
         peer.admitted = true;
@@ -109,7 +112,8 @@ impl Peers {
         peer.topics.len() == 2
     }
 
-    /// Marks a peer of another network, to be disconnected after [`REFUSAL_GRACE`]. Returns its node id the first time.
+    /// Marks a peer of another network, to be disconnected after [`REFUSAL_GRACE`]. Returns its node id, unless it was
+    /// already refused.
     pub(crate) fn refuse(&mut self, id: &PeerId, now: Instant) -> Option<NodeId> {
         let peer = self.connected.get_mut(id).filter(|peer| !peer.refused)?;
         peer.refused = true;
@@ -127,7 +131,7 @@ impl Peers {
         record.violations >= VIOLATIONS
     }
 
-    /// Counts useless messages. Returns whether there were too many; then counting starts again.
+    /// Counts useless messages. If the count exceeds the limit, resets it and returns `true`.
     pub(crate) fn add_useless(&mut self, id: &PeerId, messages: u32, now: Instant) -> bool {
         let limit = self.useless;
         let Some(record) = self.record(id) else { return false };
@@ -155,12 +159,12 @@ impl Peers {
         oldest.map(|(id, _)| id)
     }
 
-    /// Whether a peer is banned. Its last connection may not be closed yet.
+    /// Whether a peer is banned. A banned peer may still have a connection that is being closed.
     pub(crate) fn is_banned(&self, id: &PeerId) -> bool {
         self.bans.iter().any(|(banned, _)| banned == id)
     }
 
-    /// Removes one ban that is over.
+    /// Removes one expired ban, and returns its peer.
     pub(crate) fn unban(&mut self, now: Instant) -> Option<PeerId> {
         let over = self.bans.front().is_some_and(|(_, until)| *until <= now);
         if over { self.bans.pop_front().map(|(id, _)| id) } else { None }
@@ -174,7 +178,7 @@ impl Peers {
         Some((*id, peer.node, peer.refused))
     }
 
-    /// The next deadline or end of a ban.
+    /// The earliest time at which a peer's deadline passes or a ban ends.
     pub(crate) fn next_wake(&self) -> Option<Instant> {
         let deadlines = self.connected.values().filter_map(|peer| peer.deadline);
         deadlines.chain(self.bans.front().map(|(_, until)| *until)).min()

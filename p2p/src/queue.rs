@@ -1,18 +1,19 @@
-//! The event queue from the swarm loop to the node: three lanes by priority, each with limits for events and bytes.
+//! The event queue from the swarm loop to the node. It has three *lanes* with different priorities: agreement, sync and
+//! transactions.
 //!
 //! Rules:
 //! 1. Votes, proposals and events about connections come first, then synchronization, then transactions. But after each
-//!    sync message up to [`TRANSACTIONS_PER_SYNC`] waiting transactions go first: otherwise a peer that requests blocks
-//!    all the time could keep every transaction out of the chain.
+//!    sync message, up to [`TRANSACTIONS_PER_SYNC`] waiting transactions are delivered before the next sync message.
+//!    Otherwise a peer that keeps requesting blocks could starve all transactions.
 //! 2. The agreement lane drops nothing. While it is full the loop does not poll the network, so that the senders wait.
-//! 3. The other lanes drop what does not fit, and the loop counts it. Blocks are requested again, and the sender of a
-//!    transaction can repeat it.
-//! 4. A full lane still takes the messages of a peer that stays within its share. A share is the lane's limits divided
-//!    by the number of peers with waiting messages. So a peer that floods the lane loses only its own messages. In the
-//!    worst case, peers arrive one after the other and each fills its share. Then the lane exceeds its limits by 1/2 +
-//!    1/3 + … of them, and this sum stays below nine.
-//! 5. After this node sends a sync request to a peer, the sync lane takes one message of that peer even if the lane is
-//!    full.
+//! 3. When the other two lanes are full, they drop new messages, and the loop counts the drops. The node requests
+//!    dropped blocks again, and the sender of a dropped transaction can send it again.
+//! 4. A full lane still accepts messages from a peer that is within its *share*. If `n` peers have messages in the
+//!    lane, each share is `limit / n`. So a peer that floods the lane loses only its own messages. In the worst case,
+//!    peers arrive one by one and each fills its share. The lane then exceeds its limit by `limit * (1/2 + 1/3 + …)`,
+//!    which stays below `9 * limit`.
+//! 5. After this node sends a sync request to a peer, the sync lane accepts one message from that peer (the response)
+//!    even if the lane is full.
 //!
 //! A lane limits both events and bytes, because one message can be a thousand times as long as another.
 
@@ -34,26 +35,27 @@ pub enum Event {
     Connected(NodeId),
     /// A node disconnected.
     Disconnected(NodeId),
-    /// A message arrived from a peer, which for gossip is not necessarily its author. It is decoded, but not verified.
-    /// If it came by gossip, it has an `id`, which the node must return with its verdict.
+    /// A message arrived from a peer. With gossip, the peer may only have forwarded it. The message is decoded, but not
+    /// verified. A gossiped message has an `id`, and the node must pass this id back when it reports whether the
+    /// message is valid.
     Received { from: NodeId, message: Message, id: Option<GossipId> },
     /// A peer of another network was refused. `network` is the name that the peer reported, escaped and shortened.
     Refused { node: NodeId, network: String },
 }
 
-/// The id of a message that came by gossip. The transactions of a batch share one id, and need their verdicts in the
-/// order of arrival.
+/// The id of a message that came by gossip. The transactions of a batch share one id, so the node must report its
+/// verdicts on them in the order of their arrival.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GossipId(pub(crate) MessageId, pub(crate) Lane);
 
-/// The limits for events and bytes of the agreement, sync and transaction lanes. A lane is full when it reaches either
+/// The maximum `(events, bytes)` of the agreement, sync and transaction lanes. A lane is full when it reaches either
 /// limit.
 const LIMITS: [(usize, usize); 3] = [
-    // A few rounds of 128 authorities with 256 votes each, and a few proposals.
+    // Room for a few proposals and a few rounds of votes. With 128 authorities, a round has 256 votes.
     (2048, 4 * MAX_MESSAGE_BYTES),
     // A node requests blocks from few peers at a time.
     (64, 4 * MAX_MESSAGE_BYTES),
-    // The transactions that a node executes in some seconds.
+    // About as many transactions as a node executes in a few seconds.
     (8192, 2 * MAX_MESSAGE_BYTES),
 ];
 
@@ -179,7 +181,8 @@ pub(crate) struct EventSender(Arc<Shared>);
 
 impl EventSender {
     /// Adds an event that takes `bytes` of memory. Returns `false` if the lane is full and the event is dropped. The
-    /// agreement lane always takes it; the loop checks [`EventSender::has_room`] before it polls the network.
+    /// agreement lane never drops an event. Instead, the loop checks [`EventSender::has_room`] before it polls the
+    /// network.
     pub(crate) fn push(&self, lane: Lane, event: Event, bytes: usize) -> bool {
         let mut queue = self.0.queue();
         if let Event::Received { from, .. } = &event
@@ -201,7 +204,7 @@ impl EventSender {
         true
     }
 
-    /// Keeps room for the response of a peer.
+    /// Lets the next sync message from this peer into the lane, even if the lane is full (rule 5).
     pub(crate) fn expect_response(&self, from: NodeId) {
         self.0.queue().asked = Some(from);
     }

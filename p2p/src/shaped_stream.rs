@@ -1,17 +1,19 @@
-//! Applies the link faults to every byte of every connection, and closes connections whose peer does not read.
+//! Applies the simulated link faults (cut, mute, latency and packet loss) to every connection. Also closes connections
+//! whose peer does not read.
 //!
 //! Rules:
-//! 1. A connection is established only over an open link, and closed as soon as its link is cut. At the same moment its
-//!    streams reject all reads and writes.
-//! 2. Without faults, bytes go straight to the stream. Otherwise they wait in its [`Pipe`] until [`Delays`] releases
-//!    them. The task of the connection sends them, because libp2p polls the connection even if nobody polls the
-//!    streams.
-//! 3. A pipe holds at most [`PIPE_BYTES`]; then the writer waits. As with a socket, a flush succeeds while bytes are
-//!    still delayed, and closing waits until they have left. Bytes of a dropped stream are still sent.
-//! 4. A mute link sends nothing, and the delayed bytes of dropped streams are lost.
+//! 1. A connection is established only over an open link, and closed as soon as its link is cut. From that moment on,
+//!    the connection's streams reject all reads and writes.
+//! 2. Without faults, bytes go straight to the stream. With faults, the bytes wait in the stream's [`Pipe`] until the
+//!    time that [`Delays`] has computed. The connection's task then sends them. The stream cannot do this itself,
+//!    because libp2p may not poll it again, whereas the connection is always polled.
+//! 3. A pipe holds at most [`PIPE_BYTES`]. When it is full, the writer waits. As with a socket, a flush succeeds even
+//!    while bytes are still delayed, but closing waits until all bytes are sent. Bytes of a dropped stream are still
+//!    sent.
+//! 4. A mute link sends nothing. If a stream is dropped while the link is mute, its delayed bytes are lost.
 //! 5. On a link without faults, a connection fails if one of its streams is blocked and completes no flush within
-//!    [`Limits::unread_time`](crate::Limits). Gossip flushes after each message, and would otherwise wait forever with
-//!    a full queue.
+//!    [`Limits::unread_time`](crate::Limits). Gossip flushes after each message. Without this timeout, a peer that
+//!    stops reading would block gossip's full send queue forever.
 //! 6. Closing a connection takes at most [`CLOSE_TIME`].
 
 use crate::{
@@ -43,8 +45,8 @@ use tokio::{
     time::{Instant, Sleep, sleep, sleep_until},
 };
 
-/// The most bytes that one stream can hold back: enough for two mebibits a second at the longest latency. A connection
-/// has at most 64 streams, and with an honest peer only three of them stay open for more than one message.
+/// The maximum number of delayed bytes per stream. At the longest latency (one second) this allows 2 Mibit/s. The total
+/// stays small: a connection has at most 64 streams, and an honest peer keeps only three streams open.
 const PIPE_BYTES: usize = 256 * 1024;
 
 /// A longer write is divided into pieces of this length, each with its own delay.
@@ -61,7 +63,7 @@ struct Pipe<S> {
     stream: S,
     pieces: VecDeque<Piece>,
     bytes: usize,
-    /// A writer that waits for room, or for the last byte to leave.
+    /// Wakes a writer that waits for room in the pipe, or for the pipe to become empty.
     waiting: AtomicWaker,
     /// The error of a delayed write.
     failed: Option<io::ErrorKind>,
@@ -94,7 +96,7 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
     }
 
     /// Adds as much of `bytes` to the pipe as fits into one piece. `due` gets the length of the piece, and returns the
-    /// time at which the piece leaves.
+    /// time at which to send it.
     fn delay(
         &mut self,
         bytes: &[u8],
@@ -118,7 +120,7 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         if self.is_empty() { self.stream().poll_flush(cx) } else { Poll::Ready(Ok(())) }
     }
 
-    /// Closes the stream once all bytes have left.
+    /// Closes the stream once all delayed bytes are sent.
     fn close(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         self.check()?;
         if !self.is_empty() {
@@ -128,8 +130,8 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         self.stream().poll_close(cx)
     }
 
-    /// Sends all bytes that are due, and closes a dropped stream after its last byte. Returns when the next bytes are
-    /// due, or `Pending` if the stream takes no more now.
+    /// Sends all bytes that are due, and closes a dropped stream after its last byte. Returns the time at which the
+    /// next bytes are due, or `Pending` if the stream is blocked.
     fn pump(&mut self, now: Instant, cx: &mut Context<'_>) -> Poll<Option<Instant>> {
         let next = self.send_due(now, cx);
         if let Poll::Ready(Err(error)) = &next {
@@ -146,7 +148,7 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         }
     }
 
-    /// Sends the bytes that are due, and returns when the next bytes are due.
+    /// Sends the bytes that are due, and returns the time at which the next bytes are due.
     fn send_due(&mut self, now: Instant, cx: &mut Context<'_>) -> Poll<io::Result<Option<Instant>>> {
         while let Some(piece) = self.pieces.front_mut() {
             if piece.due > now {
@@ -169,7 +171,8 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
 
 type SharedPipe = Arc<Mutex<Pipe<SubstreamBox>>>;
 
-/// Locks data that is consistent after every statement, so that a panic cannot have damaged it.
+/// Locks a mutex and ignores poisoning. The guarded data is consistent after every statement, so a panic cannot have
+/// damaged it.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -248,7 +251,7 @@ impl LinkState {
         self.task.wake();
     }
 
-    /// Sends all bytes that are due. Returns when the next bytes are due.
+    /// Sends all bytes that are due. Returns the time at which the next bytes are due.
     fn pump(&self, cx: &mut Context<'_>) -> Option<Instant> {
         self.task.register(cx.waker());
         let mut pipes = lock(&self.pipes);
@@ -336,7 +339,8 @@ struct ShapedStream {
 }
 
 impl ShapedStream {
-    /// Passes on the result of a write or a flush, and applies rule 5.
+    /// Returns `result`, the outcome of a write or a flush. If the stream has been blocked for too long, also makes the
+    /// connection fail (rule 5).
     fn watch<T>(&mut self, result: Poll<T>, cx: &mut Context<'_>) -> Poll<T> {
         if result.is_pending() && is_over(&mut self.blocked, self.unread_time, cx) {
             self.state.is_unread.store(true, Ordering::Relaxed);
@@ -410,7 +414,7 @@ mod tests {
         Duration::from_millis(milliseconds)
     }
 
-    /// Takes `room` bytes and remembers them; without room it blocks, and once `broken` it fails.
+    /// A writer that records up to `room` bytes and then blocks. If `broken` is set, every write fails.
     #[derive(Default)]
     struct Sink {
         taken: Vec<u8>,
@@ -459,7 +463,7 @@ mod tests {
         pipe.delay(bytes, |_| due, &context()).map(|taken| taken.expect("it works"))
     }
 
-    /// A connection whose peer reads and sends nothing.
+    /// A connection whose peer neither reads nor sends.
     struct Silent;
 
     impl StreamMuxer for Silent {

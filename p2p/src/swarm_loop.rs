@@ -1,14 +1,15 @@
-//! The task that owns the libp2p swarm: its state, its loop, the commands of the node, and its connections.
+//! The task that owns the libp2p swarm. It executes the node's commands and manages the connections.
 //!
 //! Rules:
 //! 1. The loop takes commands even while the event queue is full, so that the node and the network cannot deadlock.
-//! 2. The swarm is polled only while the agreement lane has room. A full lane therefore slows down the peers instead of
-//!    dropping votes.
+//! 2. Votes and proposals reach the node through the *agreement lane* of the event queue. The swarm is polled only
+//!    while this lane has room. A full lane therefore slows down the peers instead of dropping votes.
 //! 3. There is no reply to a command. A message that cannot be sent now is dropped and counted, because it would be
 //!    outdated later.
-//! 4. A broadcast above [`GOSSIP_BYTES`] is kept in the [`BodyCache`], and only its announcement is sent to all nodes.
-//! 5. A peer of another network is refused. The reason is in the log, in an event and in the metrics.
-//! 6. A connection without replies to pings is closed, and the dialer opens a new one.
+//! 4. A broadcast above [`GOSSIP_BYTES`] is kept in the [`BodyCache`], and only its hash and length are gossiped. Peers
+//!    then fetch the message.
+//! 5. A peer of another network is refused. The refusal is logged, reported as an event and counted in the metrics.
+//! 6. If a ping times out, the connection is closed, and the dialer opens a new connection.
 
 use crate::{
     Address, Error, Limits, NodeFaults,
@@ -45,20 +46,21 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-/// A command of the node. There is no reply: a failure is counted, and the `Status` messages of the replica make up for
-/// lost messages.
+/// A command from the node to the network. There is no reply, and failures are only counted in the metrics. Consensus
+/// recovers from lost messages by itself, through its periodic `Status` messages.
 #[derive(Clone, Debug)]
 #[allow(missing_docs)]
 pub enum Command {
     /// Send a transaction, proposal or vote to all nodes. Repeating it within a few seconds has no effect.
     Broadcast(Message),
-    /// Send new transactions to all nodes in as few messages as possible, and give verdicts on received messages. Every
-    /// message that was received with an `id` needs a verdict within five seconds; gossip does not forward the message
-    /// before its verdict. A rejection counts as a violation of the peer.
+    /// Send new transactions to all nodes in as few messages as possible, and report verdicts (accept, ignore or
+    /// reject) on received messages. Gossip forwards a message only after its verdict, so every message that was
+    /// received with an `id` needs a verdict within five seconds. A rejection counts as a violation by the peer that
+    /// sent the message.
     Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)> },
     /// Send a message to one connected node.
     Send { to: NodeId, message: Message },
-    /// Count a violation of a peer for a message that has already got its verdict.
+    /// Count a violation against a peer. Use this if a message turns out to be bad after its verdict was reported.
     Penalty { peer: NodeId, misbehavior: Misbehavior },
     /// Set the authorities. Their connections do not count against the limits.
     Authorities(Vec<NodeId>),
@@ -86,7 +88,7 @@ pub(crate) struct Behaviour {
 }
 
 impl Behaviour {
-    /// The protocols of the node with `key` on the network of `names`.
+    /// Sets up the protocols for the node with `key`. `names` has the protocol names of the node's network.
     pub(crate) fn new(key: &Keypair, names: &Names, limits: &Limits) -> Result<Behaviour, Error> {
         let identify = identify::Config::new(names.network.clone(), key.public())
             .with_agent_version(concat!("taonet/", env!("CARGO_PKG_VERSION")).to_owned())
@@ -103,7 +105,7 @@ impl Behaviour {
     }
 }
 
-/// The direct protocol with frames of the given limit.
+/// The request-response protocol for direct messages, with `frames` as its codec.
 pub(crate) fn direct(names: &Names, frames: Frames) -> request_response::Behaviour<Frames> {
     let config = request_response::Config::default()
         .with_request_timeout(DIRECT_TIMEOUT)
@@ -117,7 +119,7 @@ pub(crate) fn direct(names: &Names, frames: Frames) -> request_response::Behavio
 pub(crate) struct Pending {
     pub(crate) peer: PeerId,
     pub(crate) bytes: usize,
-    /// The announced body that is fetched; `None` for a direct message.
+    /// Set if the request fetches an announced message; `None` for a direct message.
     pub(crate) fetch: Option<Fetch>,
 }
 
@@ -243,7 +245,7 @@ impl SwarmLoop {
 
     pub(crate) fn publish(&mut self, topic: TopicHash, payload: Vec<u8>) {
         match self.swarm.behaviour_mut().gossip.inner.publish(topic, payload) {
-            // A duplicate was sent or received before, so all nodes get it anyway.
+            // `Duplicate` is not a failure: the message is already spreading through the network.
             Ok(_) | Err(PublishError::Duplicate) => {}
             Err(PublishError::NoPeersSubscribedToTopic) => self.metrics.dropped(DropReason::Alone),
             Err(PublishError::AllQueuesFull(_)) => self.metrics.dropped(DropReason::Slow),
@@ -311,7 +313,7 @@ impl SwarmLoop {
     }
 }
 
-/// Finds out why this node cannot listen. The error of libp2p hides the cause, so this function tries to bind the port
+/// Finds out why this node cannot listen. libp2p's error hides the cause, so this function tries to bind the port
 /// itself.
 fn listen_error(address: &Address, error: TransportError<io::Error>) -> Error {
     let retry = TcpListener::bind(address.socket());
@@ -403,8 +405,8 @@ impl SwarmLoop {
         }
     }
 
-    /// A peer can ask for our identity, or push its own, as often as it likes. So identify messages count as control
-    /// frames.
+    /// Handles an identify event. A peer can request our identity or push its own at any rate, so these events count
+    /// against the same rate limit as gossip's control frames.
     fn on_identify_event(&mut self, event: &identify::Event) {
         use identify::Event::{Error, Pushed, Received, Sent};
         let (Received { peer_id, .. }
@@ -433,8 +435,8 @@ impl SwarmLoop {
         self.events.push(Lane::Agreement, Event::Refused { node, network: theirs }, 0);
     }
 
-    /// Counts a violation. Too many of them end the connection and ban the peer for a while. Messages that the peer
-    /// sent before its ban still get a verdict, but do not count as further violations.
+    /// Counts a violation. After too many violations, the peer is disconnected and banned for a while. Messages that
+    /// the peer sent before its ban still get a verdict, but do not count as further violations.
     pub(crate) fn add_violation(&mut self, peer: PeerId, violation: Violation) {
         let now = Instant::now();
         let Some(node) = node_id(&peer).filter(|_| !self.peers.is_banned(&peer)) else { return };
@@ -484,7 +486,7 @@ impl SwarmLoop {
         let _ = self.swarm.disconnect_peer_id(*peer);
     }
 
-    /// Publishes the connected nodes and sends the event that changed them.
+    /// Publishes the new list of connected nodes, and queues the event that describes the change.
     fn publish_peers(&self, event: Event) {
         let nodes = self.peers.nodes();
         self.metrics.peers.set(nodes.len() as i64);

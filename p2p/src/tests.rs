@@ -23,12 +23,12 @@ use tokio::time::Instant;
 /// The network the nodes of a test belong to.
 pub(crate) const NETWORK: taonet_chain::Network = taonet_chain::Network { genesis: Hash([5; 32]), branch: 0 };
 
-/// A vote; each number gives another.
+/// A vote that is different for each `n`.
 pub(crate) fn vote(n: u64) -> Message {
     Message::Vote(Vote::sign(&key(), &NETWORK, (n, 0, VoteKind::Prevote), None))
 }
 
-/// A transaction; each number gives another.
+/// A transaction that is different for each `n`.
 pub(crate) fn transaction(n: u64) -> Message {
     Message::Transaction(transfer(n))
 }
@@ -83,7 +83,7 @@ fn block(bytes: usize) -> Block {
     Block { header, evidence: Vec::new(), transactions }
 }
 
-/// Fails after half a minute: far more than any step takes on a busy machine.
+/// Awaits `future`, and panics after half a minute. That is far longer than any step takes, even on a busy machine.
 pub(crate) async fn within<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(Duration::from_secs(30), future).await.expect("nothing happened for 30 seconds")
 }
@@ -100,7 +100,7 @@ pub(crate) struct Node {
     pub(crate) registry: Registry,
 }
 
-/// The settings of node `n`: listens with TCP, knows nobody.
+/// The settings of node `n`, which listens on a free port and has no configured peers.
 pub(crate) fn config(n: u8) -> Config {
     Config {
         key: Keypair::from_seed([n; 32]),
@@ -135,22 +135,22 @@ pub(crate) async fn line(length: u8) -> Vec<Node> {
 }
 
 impl Node {
-    /// Where it listens first, with its id.
+    /// The node's first listening address, including its id.
     pub(crate) fn address(&self) -> Address {
         self.network.listening[0].clone().of_node(self.id)
     }
 
-    /// Gives it a command.
+    /// Sends a command to the node's network.
     pub(crate) async fn tell(&self, command: Command) {
         self.network.commands.send(command).await.expect("the network runs");
     }
 
-    /// Broadcasts from it.
+    /// Broadcasts a message from this node.
     pub(crate) async fn broadcast(&self, message: &Message) {
         self.tell(Command::Broadcast(message.clone())).await;
     }
 
-    /// Waits until exactly `count` nodes are connected to it.
+    /// Waits until exactly `count` nodes are connected to this node.
     pub(crate) async fn await_peers(&mut self, count: usize) {
         within(self.network.peers.wait_for(|peers| peers.len() == count)).await.expect("the network runs");
     }
@@ -160,7 +160,7 @@ impl Node {
         within(self.network.events.recv()).await.expect("the network runs")
     }
 
-    /// The next message, skipping news about peers.
+    /// The next message, skipping events about connections.
     pub(crate) async fn message(&mut self) -> (NodeId, Message, Option<GossipId>) {
         loop {
             if let Event::Received { from, message, id } = self.event().await {
@@ -173,7 +173,7 @@ impl Node {
         self.tell(Command::Batch { transactions: Vec::new(), verdicts: vec![(from, id, verdict)] }).await;
     }
 
-    /// The next message must be this one; gives the verdict about it.
+    /// Asserts that the next message is `expected`, reports `verdict` for it, and returns its sender.
     pub(crate) async fn expect(&mut self, expected: &Message, verdict: Acceptance) -> NodeId {
         let (from, message, id) = self.message().await;
         assert_eq!(message.encode(), expected.encode());
@@ -181,7 +181,7 @@ impl Node {
         from
     }
 
-    /// A counter of its metrics page, by the start of its line.
+    /// The value of a counter on the node's metrics page. `name` includes the labels.
     pub(crate) fn count(&self, name: &str) -> u64 {
         let mut page = String::new();
         encode(&mut page, &self.registry).expect("the page can be written");
@@ -247,7 +247,7 @@ async fn a_node_is_found_at_each_of_its_addresses() {
 async fn both_may_dial_at_once() {
     let (mut one, mut two) = (start(config(1)).await, start(config(2)).await);
     let (a, b) = (one.network.listening[0].clone(), two.network.listening[0].clone());
-    // A list of all nodes names the node itself as well.
+    // Each node also dials its own address, as it would if it were configured with a list of all nodes.
     for address in [a, b] {
         tokio::join!(one.tell(Command::Dial(address.clone())), two.tell(Command::Dial(address)));
     }
@@ -258,7 +258,7 @@ async fn both_may_dial_at_once() {
 #[tokio::test]
 async fn only_the_accepted_transactions_of_a_batch_are_forwarded() {
     let mut nodes = line(3).await;
-    // Two batches of which some are ignored, then one that is accepted as a whole.
+    // The first range fills two batches, each with ignored transactions. The second is one fully accepted batch.
     for (numbers, ignored) in [(0..70, &[0, 5, 69][..]), (70..80, &[])] {
         let transactions = numbers.clone().map(transfer).collect();
         nodes[0].tell(Command::Batch { transactions, verdicts: Vec::new() }).await;

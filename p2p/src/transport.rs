@@ -1,22 +1,25 @@
 //! The transport: TCP, encrypted with noise, multiplexed with yamux, with link faults and rate limits.
 //!
-//! The TCP transport of libp2p is not used. It also watches the network interfaces, which adds ten dependencies, and it
-//! dials from the listening port, which lets two processes share a port.
+//! This module replaces libp2p's TCP transport, for two reasons. libp2p's transport watches the network interfaces,
+//! which adds ten dependencies. It also enables port reuse to dial from the listening port, so two processes could bind
+//! the same port without noticing.
 //!
 //! Rules for handshakes:
 //! 1. A handshake that takes longer than [`HANDSHAKE_TIME`] fails.
-//! 2. At most [`HANDSHAKES`] incoming handshakes are in progress. At that limit, a new handshake ends the oldest
-//!    handshake of the IP address that has the most handshakes. So connections that send nothing displace each other,
-//!    and an honest handshake finishes long before it becomes the oldest.
+//! 2. At most [`HANDSHAKES`] incoming handshakes are in progress. At that limit, the node finds the IP address with the
+//!    most handshakes, and aborts that address's oldest handshake. So an attacker's silent connections mostly evict
+//!    each other. An honest handshake finishes long before it becomes the oldest.
 //!
 //! Rules for the [`Throttle`], which limits how fast a node reads from *strangers* (peers that dialed this node and are
 //! not authorities):
 //! 1. All strangers share [`Limits::bytes_per_second`]. An unfinished frame is dropped after
-//!    [`DIRECT_TIMEOUT`](crate::config::DIRECT_TIMEOUT), so the rate also limits the memory of all such frames.
-//! 2. Connections take turns: each reads [`TURN_BYTES`] and then waits behind the other connections that have used
-//!    their turn. So all connections get an equal share, and a silent connection takes nothing from the others. A pause
-//!    never exceeds the time of one turn for every allowed connection, even if new connections keep arriving.
-//! 3. The limit applies below yamux, which would otherwise buffer what its streams do not read.
+//!    [`DIRECT_TIMEOUT`](crate::config::DIRECT_TIMEOUT), so the rate also bounds the memory that unfinished frames can
+//!    occupy.
+//! 2. Connections take turns. After a connection has read [`TURN_BYTES`], it queues behind the other connections that
+//!    have used up their turn. So all busy connections get an equal share, and a silent connection costs the others
+//!    nothing. Even if new connections keep arriving, a pause is never longer than `Limits::connections` turns.
+//! 3. The throttle sits below yamux. Above yamux it would have no effect, because yamux keeps reading from the socket
+//!    and buffers the data.
 
 use crate::{
     Address, Error, FaultControl, Limits,
@@ -84,7 +87,8 @@ pub(crate) fn build(
 /// How many incoming connections the operating system queues until they are accepted.
 const BACKLOG: u32 = 1024;
 
-/// TCP as a libp2p transport: the events of all listening sockets. A listening socket is never removed.
+/// TCP as a libp2p transport. The field merges the event streams of all listening sockets. A listening socket is never
+/// removed.
 #[derive(Default)]
 struct Tcp(SelectAll<BoxStream<'static, TcpEvent>>);
 
@@ -143,7 +147,7 @@ fn listener_events(
                 send_back_addr: multiaddr(from),
             },
             Err(error) => {
-                // It takes a while until file descriptors are free again.
+                // The usual cause is a lack of file descriptors. Pause, so that some can be freed.
                 sleep(ACCEPT_PAUSE).await;
                 TransportEvent::ListenerError { listener_id, error }
             }
@@ -155,7 +159,7 @@ fn listener_events(
 
 fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    // The operating system may still keep closed connections of the last process on this port.
+    // Allow a quick restart, while connections of the previous process are still in TIME_WAIT.
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
@@ -176,7 +180,7 @@ fn multiaddr(address: SocketAddr) -> Multiaddr {
     Address::tcp(address).multiaddr()
 }
 
-/// A transport with limited handshakes.
+/// Wraps a transport, and limits the duration and the number of its handshakes.
 struct Handshakes {
     transport: Boxed<Connected>,
     incoming: Incoming,
@@ -226,7 +230,7 @@ async fn in_time<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Resul
     timeout(HANDSHAKE_TIME, handshake).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 
-/// A handshake that ends as soon as it is displaced.
+/// Runs a handshake, but aborts it as soon as `displaced` resolves.
 async fn unless<T>(
     displaced: oneshot::Receiver<Infallible>,
     handshake: impl Future<Output = io::Result<T>>,
@@ -238,8 +242,8 @@ async fn unless<T>(
     }
 }
 
-/// The IP address against whose limits a connection counts. With IPv6 this is the /64 prefix, because one host usually
-/// owns all addresses in it.
+/// The IP address that a connection counts against in the per-address limits. With IPv6 this is the /64 prefix, because
+/// one host usually owns all addresses in it.
 pub(crate) fn origin(address: &Multiaddr) -> Option<IpAddr> {
     match address.iter().next()? {
         Protocol::Ip4(ip) => Some(ip.into()),
@@ -249,13 +253,13 @@ pub(crate) fn origin(address: &Multiaddr) -> Option<IpAddr> {
     }
 }
 
-/// The incoming handshakes, oldest first. Dropping a sender ends its handshake. A completed handshake has dropped its
-/// receiver.
+/// The incoming handshakes, oldest first. Each has a channel: dropping the sender aborts the handshake, and a dropped
+/// receiver means that the handshake has finished.
 #[derive(Default)]
 struct Incoming(VecDeque<(Option<IpAddr>, oneshot::Sender<Infallible>)>);
 
 impl Incoming {
-    /// Adds a handshake. It must end when the returned receiver resolves.
+    /// Adds a handshake. The caller must abort the handshake when the returned receiver resolves.
     fn add(&mut self, from: Option<IpAddr>) -> oneshot::Receiver<Infallible> {
         self.0.retain(|(_, end)| !end.is_closed());
         if self.0.len() >= HANDSHAKES {
@@ -270,11 +274,12 @@ impl Incoming {
     }
 }
 
-/// The rate that strangers share.
+/// The rate limit that all strangers share.
 pub(crate) struct Throttle {
     turn_time: Duration,
     longest_pause: Duration,
-    /// The time at which all turns so far would end if they were read at exactly the allowed rate.
+    /// A virtual clock that each turn advances by `turn_time`. If it is more than [`BURST_TIME`] ahead of real time,
+    /// the connection pauses for the excess.
     busy_until: Mutex<Instant>,
     authorities: Mutex<HashSet<PeerId>>,
 }
@@ -346,7 +351,7 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> OutboundConnectionUpgra
 struct Throttled<C> {
     socket: C,
     limit: Option<(Arc<Throttle>, PeerId)>,
-    /// The bytes that are left of this turn; never 0.
+    /// How many more bytes may be read in this turn; never 0.
     left: usize,
     pause: Option<Pin<Box<Sleep>>>,
 }

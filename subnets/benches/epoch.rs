@@ -1,7 +1,8 @@
 //! Measures one epoch of a full subnet with random weights and bonds. In a dense subnet, every validator sets a weight
-//! for every miner; in a sparse subnet, for one miner in sixteen. The time is compared with that of the naive
-//! implementation, which the tests use as their oracle. For large subnets the naive implementation takes too long, so
-//! they are compared with a subnet of 256 neurons instead.
+//! for every miner; in a sparse subnet, each validator sets a weight for one miner in sixteen.
+//!
+//! For a small subnet, the baseline is the naive implementation that the tests use as their oracle. That implementation
+//! is too slow for large subnets, so their baseline is an epoch of the small subnet (256 neurons).
 
 /// Measures times and counts instructions.
 pub mod measure;
@@ -16,7 +17,7 @@ const LARGE: (u16, u16) = (4_096, 256);
 const BLOCK: u64 = 5_000_000;
 const EMISSION: u64 = 360_000_000_000;
 
-/// A small generator of numbers that look random, the same in every run (splitmix64).
+/// A small deterministic pseudo-random generator (SplitMix64).
 struct Numbers(u64);
 
 impl Numbers {

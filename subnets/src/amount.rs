@@ -2,13 +2,14 @@
 //!
 //! Rules (economics.md section 1):
 //! 1. One whole TAO is 10^9 RAO, one whole alpha is 10^9 base units. Every amount is a `u64` of base units.
-//! 2. The alpha of one subnet is a different token from the alpha of another. The types separate TAO from alpha; the
-//!    code that stores amounts separates the subnets.
-//! 3. At most 21 million whole units of either exist ([`MAX_SUPPLY`]).
+//! 2. The alpha of one subnet is a different token from the alpha of another. The type system only keeps TAO and alpha
+//!    apart. The code that stores amounts must keep the alpha of different subnets apart.
+//! 3. The supply of TAO, and of each subnet's alpha, is capped at 21 million whole units ([`MAX_SUPPLY`]).
 //! 4. There are no operators that could overflow: sums and differences are checked or saturating, as the name of each
 //!    method says.
-//! 5. Text shows whole units with nine decimals: `1.500000000`. JSON contains base units as an integer. Whole units as
-//!    text (`"1.5"`) can be read as well, because people write genesis files.
+//! 5. `Display` shows whole units with nine decimals: `1.500000000`. Serialization writes base units as an integer.
+//!    Deserialization also accepts whole units as a string (`"1.5"`), which is easier to write by hand in a genesis
+//!    file.
 
 use std::fmt;
 use std::str::FromStr;

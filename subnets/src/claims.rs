@@ -1,8 +1,8 @@
 //! Root dividends: how much alpha a coldkey can claim for its stake on root (emission.md section 9).
 //!
 //! Rules:
-//! 1. A hotkey has, per subnet, a cumulative rate: alpha per unit of root stake. A dividend raises the rate, so that no
-//!    staker's entry has to change.
+//! 1. For each subnet, a hotkey has a cumulative *rate*: the alpha earned so far per unit of root stake. Paying a
+//!    dividend only raises this rate, so the entries of the individual stakers need no update.
 //! 2. A coldkey is owed `rate * stake - claimed`, but never less than 0. The amount `claimed` is called the
 //!    *watermark*.
 //! 3. When the root stake of a coldkey changes, its watermark is adjusted so that the owed amount stays the same.
@@ -14,13 +14,14 @@ use std::collections::BTreeSet;
 use crate::amount::{Alpha, Tao};
 use crate::fixed::I96F32;
 
-/// The default threshold: less alpha than this is not claimed.
+/// The default for the smallest amount of alpha that can be claimed, in base units.
 pub const DEFAULT_CLAIM_THRESHOLD: u64 = 500_000;
 
-/// A hotkey's rate after a dividend of `amount` alpha is shared among its root stakers, whose total is `root_stake`.
+/// Returns a hotkey's new rate after a dividend of `amount` alpha. `root_stake` is the total stake of the hotkey's root
+/// stakers.
 ///
-/// `None` if the amount exceeds the stake, because a tiny stake would make the rate far too high. The amount is then
-/// staked to the hotkey's owner instead.
+/// Returns `None` if the amount exceeds the stake, because a tiny stake would make the rate far too high. The amount is
+/// then staked to the hotkey's owner instead.
 pub fn credit(rate: I96F32, amount: Alpha, root_stake: Tao) -> Option<I96F32> {
     if amount.units() > root_stake.units() {
         return None;
@@ -45,9 +46,9 @@ pub fn watermark_after_stake(claimed: i128, rate: I96F32, added: Tao) -> i128 {
     claimed.saturating_add(earned(rate, added).floor())
 }
 
-/// The watermark after root stake has shrunk by `removed`. On the public network the watermark stops at 0, so that a
-/// part of the unclaimed dividends is lost. If `below_zero` is true, the watermark can become negative and nothing is
-/// lost.
+/// The watermark after root stake has shrunk by `removed`. On the public Bittensor network the watermark stops at 0, so
+/// the coldkey can lose some of its unclaimed dividends. If `below_zero` is true, the watermark can become negative and
+/// nothing is lost.
 pub fn watermark_after_unstake(claimed: i128, rate: I96F32, removed: Tao, below_zero: bool) -> i128 {
     let claimed = claimed.saturating_sub(earned(rate, removed).floor());
     if below_zero { claimed } else { claimed.max(0) }
@@ -57,19 +58,21 @@ fn earned(rate: I96F32, root_stake: Tao) -> I96F32 {
     rate.mul(I96F32::from_int(root_stake.units()))
 }
 
-/// Selects at most `k` of `n` coldkeys by the parent's hash, and returns their indices. The block claims for these
-/// coldkeys. `k` is the setting NumRootClaims.
+/// Selects the coldkeys whose dividends a block claims automatically. Returns at most `k` indices below `n`, derived
+/// from the hash of the parent block. `k` is the chain parameter `NumRootClaims`.
 ///
-/// The hash is read in words of eight bytes, repeatedly. Each word is added to the last index, modulo `n`.
+/// The hash is split into four `u64` words, which are used cyclically. Each index is `(previous + word) % n`. At the
+/// start, `previous` is the first word.
 ///
-/// Matches subtensor: the sum saturates at 2^64 - 1, so that half of all hashes select the same index.
-/// [`fair_claim_indices`] selects every index with the same probability.
+/// As in subtensor, the addition saturates. The first addition doubles the first word, so it saturates for half of all
+/// hashes, and all these hashes select the same first index. [`fair_claim_indices`] selects every index with the same
+/// probability.
 pub fn auto_claim_indices(parent_hash: &[u8; 32], k: u64, n: u64) -> BTreeSet<u64> {
     let first = parent_hash.first_chunk().map_or(0, |word| u64::from_be_bytes(*word));
     select(parent_hash, k, n, first)
 }
 
-/// [`auto_claim_indices`] with a sum that starts at 0 and therefore never saturates.
+/// Like [`auto_claim_indices`], but `previous` starts at 0, so the first addition cannot saturate.
 pub fn fair_claim_indices(parent_hash: &[u8; 32], k: u64, n: u64) -> BTreeSet<u64> {
     select(parent_hash, k, n, 0)
 }

@@ -2,9 +2,9 @@
 //!
 //! A block's emission takes these steps; each is a section of emission.md:
 //! 1. [`emissions`]: how much of the block's TAO each subnet gets (section 4);
-//! 2. [`terms`]: how much of it becomes liquidity, and how much buys alpha (section 5);
-//! 3. [`accrue`]: how the subnet's own alpha is set aside for owner, miners, validators and root until the epoch
-//!    (section 6);
+//! 2. [`terms`]: how much of a subnet's TAO becomes liquidity in its pool, and how much buys alpha (section 5);
+//! 3. [`accrue`]: how the subnet's new alpha is split among owner, miners, validators and root, and saved until the
+//!    epoch (section 6);
 //! 4. [`dividends`]: how the epoch pays validators, the parents that lent them stake, and their nominators (section 8).
 //!
 //! Root dividends are not paid directly; stakers claim them later: [`crate::claims`].
@@ -28,26 +28,27 @@ pub fn tao_weight(stored: u64) -> U96F32 {
 
 /// Root's proportion of a subnet: `weighted TAO / (weighted TAO + alpha)` (emission.md section 5.1); 0 if both are 0.
 ///
-/// `root_tao` is all TAO staked to root, `tao_weight` comes from [`tao_weight`], `alpha_issuance` is the subnet's alpha
-/// in the pool and outside.
+/// `root_tao` is all TAO staked to root, `tao_weight` comes from [`tao_weight`], and `alpha_issuance` is the subnet's
+/// total alpha, inside and outside the pool.
 pub fn root_proportion(root_tao: Tao, tao_weight: U96F32, alpha_issuance: Alpha) -> U96F32 {
     let root = U96F32::from_int(root_tao.units()).mul(tao_weight);
     root.div(root.add(U96F32::from_int(alpha_issuance.units())))
 }
 
-/// The value of a proportion that is stored in 65,535ths.
+/// `parts / 65535` as a fixed-point number.
 fn fraction_of_u16(parts: u16) -> U96F32 {
     U96F32::from_ratio(parts, u16::MAX)
 }
 
-/// How subnets compete for the TAO of a block: the current rule and the two before it.
+/// How the TAO of a block is shared among subnets. The variants are Bittensor's current rule and its two predecessors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ShareRule {
     /// By moving price: February to autumn 2025.
     Price,
     /// By net flow of TAO into the subnet: November 2025 to June 2026.
     Flow(FlowRule),
-    /// By moving price, reduced by what the owner's own keys mined: since 22 June 2026.
+    /// By moving price, reduced by the fraction of the miner incentive that the owner's keys earned: since 22 June
+    /// 2026.
     #[default]
     PriceAndMiners,
 }
@@ -59,7 +60,8 @@ pub struct Candidate {
     pub mechanism: Mechanism,
     /// The moving price of its alpha.
     pub moving_price: I96F32,
-    /// The fraction of the last tempo's miner incentive that was withheld from the owner's own keys.
+    /// The fraction of the last tempo's miner incentive that the subnet owner's keys earned. The chain withholds that
+    /// incentive.
     pub miner_burned: U96F32,
     /// Whether governance allows the subnet to get TAO.
     pub emission_enabled: bool,
@@ -82,7 +84,7 @@ pub fn root_sells(candidates: &[Candidate]) -> bool {
     sum(candidates.iter().map(Candidate::price)) > U64F64::ONE
 }
 
-/// Each subnet's moving price over the sum of all; 0 when the sum is 0.
+/// Each subnet's moving price divided by the sum of all moving prices; 0 when the sum is 0.
 pub fn price_shares(candidates: &[Candidate]) -> Vec<U64F64> {
     in_proportion(candidates.iter().map(Candidate::price).collect())
 }
@@ -100,10 +102,9 @@ pub fn shares(rule: ShareRule, candidates: &[Candidate]) -> Vec<U64F64> {
 
 /// Each subnet's part of `emission`, in RAO with 32 fraction bits (emission.md section 4).
 ///
-/// By default, the share of a subnet is its moving price over the sum of all, reduced by the fraction of the miners'
-/// incentive that the owner's own keys earned in the last tempo.
+/// By default, the share of a subnet is proportional to `moving_price * (1 - miner_burned)`; see [`Candidate`].
 ///
-/// There is one candidate per eligible subnet, by ascending netuid. The caller decides which subnets are eligible.
+/// `candidates` has one entry per eligible subnet, by ascending netuid. The caller decides which subnets are eligible.
 pub fn emissions(rule: ShareRule, emission: Tao, candidates: &[Candidate]) -> Vec<U96F32> {
     let shares = without_disabled(shares(rule, candidates), candidates);
     let emission = U64F64::from_int(emission.units());
@@ -121,7 +122,7 @@ fn mining_shares(candidates: &[Candidate]) -> Vec<U64F64> {
     }
 }
 
-/// Disabled subnets get nothing; the others share in proportion.
+/// Sets the shares of disabled subnets to 0, and scales the other shares so that they sum to 1.
 fn without_disabled(shares: Vec<U64F64>, candidates: &[Candidate]) -> Vec<U64F64> {
     if candidates.iter().all(|candidate| candidate.emission_enabled) {
         return shares;
@@ -132,7 +133,7 @@ fn without_disabled(shares: Vec<U64F64>, candidates: &[Candidate]) -> Vec<U64F64
     )
 }
 
-/// Each part over the sum of all parts; 0 when the sum is 0.
+/// Each part divided by the sum of all parts; 0 when the sum is 0.
 fn in_proportion(parts: Vec<U64F64>) -> Vec<U64F64> {
     let total = sum(parts.iter().copied());
     parts.into_iter().map(|part| part.div(total)).collect()
@@ -142,23 +143,23 @@ fn sum(parts: impl Iterator<Item = U64F64>) -> U64F64 {
     parts.fold(U64F64::ZERO, U64F64::add)
 }
 
-/// How much alpha may enter the pool with the TAO of a block: the current rule and the two before it.
+/// The cap on the alpha that is added to a subnet's pool in each block, together with TAO. The variants are Bittensor's
+/// current rule and its two predecessors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectionRule {
-    /// If the subnet's share of the block's TAO is above its price, the pool gets at most as much alpha as the block
-    /// has TAO. Otherwise there is no cap: the pool gets as much alpha as the subnet's TAO is worth. In force from
-    /// February to autumn 2025.
+    /// If `price < emission / block_emission`, the cap is `block_emission`, taken as an amount of alpha. Otherwise
+    /// there is no cap. The names are fields of [`TermsInput`]. In force from February to autumn 2025.
     BlockEmission,
-    /// At most the subnet's alpha emission, and at most as much alpha as the block has TAO: November 2025 to June 2026.
+    /// The cap is `min(alpha_emission, block_emission)`. In force from November 2025 to June 2026.
     AlphaEmission,
-    /// At most root's proportion of the subnet's alpha emission: since 22 June 2026.
+    /// The cap is `root_proportion * alpha_emission`. In force since 22 June 2026.
     #[default]
     RootProportion,
 }
 
 impl InjectionRule {
-    /// Whether the alpha that the excess TAO buys (see [`terms`]) stays in circulation, owned by the protocol.
-    /// `BlockEmission` takes that alpha out of circulation.
+    /// The TAO that does not enter the pool as liquidity buys alpha (see [`terms`]). Returns whether that alpha stays
+    /// in circulation, owned by the protocol. Only `BlockEmission` takes it out of circulation.
     pub fn keeps_bought_alpha(self) -> bool {
         self != Self::BlockEmission
     }
@@ -180,11 +181,11 @@ pub struct Terms {
 /// The input of [`terms`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TermsInput {
-    /// The subnet's TAO of this block, from [`emissions`].
+    /// The TAO that the subnet gets in this block, from [`emissions`].
     pub emission: U96F32,
     /// The TAO of the whole block; only the historic rules read it.
     pub block_emission: Tao,
-    /// The subnet's alpha of this block, from [`alpha_emission`](crate::halving::alpha_emission).
+    /// The alpha that the subnet emits in this block, from [`alpha_emission`](crate::halving::alpha_emission).
     pub alpha_emission: Alpha,
     /// The price in the pool.
     pub price: U64F64,
@@ -192,11 +193,12 @@ pub struct TermsInput {
     pub root_proportion: U96F32,
 }
 
-/// Divides a subnet's TAO of a block into liquidity and purchases (emission.md section 5).
+/// Divides the TAO that a subnet gets in a block into liquidity for its pool and TAO that buys alpha (emission.md
+/// section 5).
 ///
-/// TAO and alpha enter the pool in the ratio of the price. The alpha is capped by `rule`: under the current rule,
-/// liquidity grows fast in a young subnet and slowly in an old one. TAO without matching alpha is the excess and buys
-/// alpha.
+/// TAO and alpha enter the pool together, at the current price. `rule` caps the alpha. If the cap is reached, the
+/// remaining TAO (the *excess*) buys alpha instead. The current cap is root's proportion of the emission, which shrinks
+/// as a subnet issues alpha. So liquidity grows fast in a young subnet and slowly in an old subnet.
 ///
 /// The terms of all subnets are computed before any is applied. The ledger applies them with [`Pool::reweigh`], then
 /// buys with the excess, then calls [`Pool::deposit`].
@@ -218,7 +220,7 @@ pub fn terms(rule: InjectionRule, input: &TermsInput) -> Terms {
     Terms { tao_in, alpha_in, alpha_out, excess: input.emission.sub(tao_in) }
 }
 
-/// What one block adds to the alpha that waits for a subnet's epoch.
+/// The alpha that one block sets aside, to be paid out at the subnet's next epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Accrual {
     /// For the owner.
@@ -233,13 +235,13 @@ pub struct Accrual {
     pub recycled: Alpha,
 }
 
-/// Splits a subnet's alpha of one block (emission.md section 6).
+/// Splits the alpha that a subnet emits in one block (emission.md section 6).
 ///
 /// The owner's cut comes first. Miners and validators get half of the rest each, and root's stakers get their part of
-/// the validators' half. Each part is floored, so that up to a few units per block belong to nobody.
+/// the validators' half. Each part is rounded down, so a few base units per block go to nobody.
 ///
-/// `owner_cut` is in 65,535ths; `None` if the owner gets nothing. `root_proportion` is evaluated after this emission
-/// was added to the alpha in circulation. `root_sells` comes from [`root_sells`].
+/// `owner_cut` is in 65,535ths; `None` if the owner gets nothing. The caller must compute `root_proportion` after
+/// adding this emission to the alpha in circulation. `root_sells` comes from [`root_sells`].
 pub fn accrue(emission: Alpha, owner_cut: Option<u16>, root_proportion: U96F32, root_sells: bool) -> Accrual {
     let half = U96F32::from_bits(1 << (U96F32::FRACTION_BITS - 1));
     let all = U96F32::from_int(emission.units());
@@ -254,15 +256,17 @@ pub fn accrue(emission: Alpha, owner_cut: Option<u16>, root_proportion: U96F32, 
     Accrual { owner, server, validator, root, recycled }
 }
 
-/// The default weight of one block in a flow average, in units of `1 / (2^63 - 1)`: a half-life of 30 days.
+/// The default smoothing factor for the moving averages of TAO flows, in units of `1 / (2^63 - 1)`. It gives a
+/// half-life of 30 days.
 pub const FLOW_SMOOTHING: u64 = 29_597_889_189_277;
 
 /// The averages of a subnet's TAO flows, in RAO per block.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct FlowAverages {
-    /// Users: stakes and registrations minus unstakes, without fees.
+    /// The flow from users: TAO that is staked or paid for registrations, minus TAO that is unstaked. Fees do not
+    /// count.
     pub user: I64F64,
-    /// Protocol: injections and purchases minus sales of root dividends.
+    /// The flow from the protocol: TAO that is injected or buys alpha, minus the TAO from selling root dividends.
     pub protocol: I64F64,
 }
 
@@ -282,7 +286,7 @@ impl FlowAverages {
 pub struct FlowRule {
     /// Whether the protocol's flow counts.
     pub net: bool,
-    /// A subnet with a lower flow gets nothing.
+    /// A subnet whose flow is below this value gets nothing.
     pub cutoff: I64F64,
     /// The power to which a subnet's flow above the cutoff is raised, from 1 to 2.
     pub exponent: U64F64,
@@ -297,11 +301,13 @@ impl Default for FlowRule {
 /// Each subnet's share by net flow of TAO, the rule from November 2025 to June 2026 (emission.md section 10).
 ///
 /// A subnet's net flow is the users' flow minus the protocol's flow. Each flow is the TAO put in minus the TAO taken
-/// out. The protocol's flows are scaled down so that their sum never exceeds the sum of the users' flows. A subnet's
-/// claim is its net flow above the cutoff, raised to a power. The shares are proportional to the claims.
+/// out. The protocol's flows are scaled down so that their sum never exceeds the sum of the users' flows. The shares
+/// are proportional to the *claims* `(net_flow - cutoff)^exponent`. A subnet below the cutoff has no claim. A negative
+/// cutoff is first raised to `min(lowest net flow, 0)`, if that is higher.
 ///
-/// Deviation: the public network evaluated the power with 32 fraction bits, so that its shares are off by up to
-/// `7 * 10^-4`. Here it is exact to 10^-18 of the largest claim. With the default power of 1 both agree.
+/// Deviation: the public network computed the power with only 32 fraction bits, so its shares have errors of up to
+/// `7 * 10^-4`. Here the error is at most 10^-18 of the largest claim. With the default exponent of 1, both
+/// computations give the same result.
 pub fn flow_shares(rule: FlowRule, averages: &[FlowAverages]) -> Vec<U64F64> {
     let flows = if rule.net { net_flows(averages) } else { averages.iter().map(|flow| flow.user).collect() };
     let least = flows.iter().copied().min().unwrap_or(I64F64::ZERO).min(I64F64::ZERO);

@@ -1,6 +1,7 @@
 //! Binary fixed-point numbers with exact, machine-independent rounding (economics.md section 2, yuma.md section 2.3).
 //!
-//! A number is an integer `raw` that stands for `raw / 2^f`. The rules, for all five types alike:
+//! A number with `f` fraction bits is stored as an integer `raw`, and has the value `raw / 2^f`. All five types follow
+//! the same rules:
 //!
 //! | operation | result | when it does not fit |
 //! |---|---|---|
@@ -13,14 +14,15 @@
 //! | [`to_u64`](I32F32::to_u64), [`to_u16`](I32F32::to_u16) | floored | clamped to the target's range |
 //! | [`convert`](I32F32::convert) | low fraction bits dropped (floor) or zeros appended | saturates |
 //!
-//! Comparisons are those of the raw integers. There are no operators (`+`, `*`): a reader always sees which rounding
-//! and which overflow rule a line uses. Borsh stores the raw integer.
+//! Numbers are compared by their raw integers. The types do not implement operators such as `+` and `*`, so that a
+//! reader always sees which rounding and which overflow rule a line uses. Borsh stores the raw integer.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// A fixed-point type. An integer part and 64 fraction bits represent every number of every type exactly.
+/// A fixed-point type. Conversions between types go through an integer part and 64 fraction bits, which can hold any
+/// value of any of these types exactly.
 pub trait Fixed: Copy {
-    /// Integer part (floored) and the fraction above it, in units of 2^-64.
+    /// Returns the integer part (floored), and the remaining fraction in units of 2^-64.
     fn to_parts(self) -> (i128, u64);
 
     /// The number `integer + fraction / 2^64`, floored to this type's fraction bits; saturates.
@@ -60,13 +62,13 @@ macro_rules! fixed_point {
                 self.0
             }
 
-            /// The integer `integer`; saturates.
+            /// Converts an integer; saturates.
             #[inline]
             pub fn from_int(integer: impl Into<i128>) -> Self {
                 Self::from_parts(integer.into(), 0)
             }
 
-            /// `numerator / denominator` of two integers by safe division: 0 when the denominator is 0.
+            /// `numerator / denominator`, or 0 if the denominator is 0.
             #[inline]
             pub fn from_ratio(numerator: impl Into<i128>, denominator: impl Into<i128>) -> Self {
                 Self::from_int(numerator).div(Self::from_int(denominator))
@@ -113,8 +115,8 @@ macro_rules! fixed_point {
                 self.checked_div(other).unwrap_or(Self::ZERO)
             }
 
-            /// `self / other`, truncated toward zero; saturates. A division by 0 saturates by the sign of `self`;
-            /// 0 / 0 is 0.
+            /// `self / other`, truncated toward zero; saturates. Dividing by 0 gives `MAX` if `self` is positive, `MIN`
+            /// if it is negative, and 0 if it is 0.
             #[inline]
             #[allow(unused_comparisons)] // the unsigned types are never below zero
             pub fn saturating_div(self, other: Self) -> Self {
@@ -187,7 +189,7 @@ macro_rules! fixed_point {
 }
 
 fixed_point! {
-    /// 64 bits, signed, 32 fraction bits: nearly everything in a Yuma epoch.
+    /// 64 bits, signed, 32 fraction bits. Used for nearly everything in a Yuma epoch.
     ///
     /// ```
     /// use taonet_subnets::fixed::I32F32;
@@ -202,22 +204,22 @@ fixed_point! {
 }
 
 fixed_point! {
-    /// 128 bits, signed, 64 fraction bits: stake totals and their normalization.
+    /// 128 bits, signed, 64 fraction bits. Used for stake totals and their normalization.
     I64F64, i128, 64, multiply_signed, divide_signed
 }
 
 fixed_point! {
-    /// 128 bits, signed, 32 fraction bits: shares of an emission and moving prices.
+    /// 128 bits, signed, 32 fraction bits. Used for shares of an emission and moving prices.
     I96F32, i128, 32, multiply_signed, divide_signed
 }
 
 fixed_point! {
-    /// 128 bits, unsigned, 32 fraction bits: proportions of child keys and of TAO stake.
+    /// 128 bits, unsigned, 32 fraction bits. Used for proportions of child keys and of TAO stake.
     U96F32, u128, 32, multiply_unsigned, divide_unsigned
 }
 
 fixed_point! {
-    /// 128 bits, unsigned, 64 fraction bits: the weights of mechanisms and of emission shares.
+    /// 128 bits, unsigned, 64 fraction bits. Used for the weights of mechanisms and of emission shares.
     U64F64, u128, 64, multiply_unsigned, divide_unsigned
 }
 
@@ -285,7 +287,7 @@ const fn shifted_right(low: u128, high: u128, fraction: u32) -> u128 {
 /// `magnitude` with a sign; `None` if it does not fit.
 const fn with_sign(magnitude: u128, negative: bool) -> Option<i128> {
     let signed = if negative { (magnitude as i128).wrapping_neg() } else { magnitude as i128 };
-    // A number that does not fit comes out with the wrong sign.
+    // If the magnitude is too large, the cast wraps around and the result has the wrong sign.
     if magnitude == 0 || (signed < 0) == negative { Some(signed) } else { None }
 }
 
@@ -301,8 +303,8 @@ fn divide_unsigned(a: u128, b: u128, fraction: u32) -> Option<u128> {
     if whole >> (128 - fraction) != 0 {
         return None;
     }
-    // floor(floor(r * 2^64 / b) / 2^(64 - f)) = floor(r * 2^f / b): so one 64-bit digit is enough for 32 and for 64
-    // fraction bits.
+    // Compute 64 fraction bits from the remainder, and drop those that are not needed. Rounding down twice loses
+    // nothing: `floor(floor(r * 2^64 / b) / 2^(64 - f)) = floor(r * 2^f / b)`.
     let digit = next_digit(a % b, b) >> (64 - fraction);
     Some((whole << fraction) | digit as u128)
 }
@@ -333,7 +335,7 @@ mod tests {
 
     use super::*;
 
-    /// `|a| * 2^fraction` etc. in 256 bits, with the sign kept apart.
+    /// `floor(a * b / 2^fraction)`, computed in 256 bits and returned as `(is negative, magnitude)`.
     fn exact_product(a: i128, b: i128, fraction: usize) -> (bool, U256) {
         let product = U256::from(a.unsigned_abs()) * U256::from(b.unsigned_abs());
         let negative = (a < 0) != (b < 0);

@@ -1,16 +1,16 @@
 //! How much a block emits. The emission halves when the supply reaches a threshold, not after a fixed time (emission.md
 //! section 2).
 //!
-//! Rule: one whole unit per block until half of the cap exists, half a unit until three quarters exist, and so on. The
-//! number of halvings is the number of thresholds `t_j = ceil(cap * (1 - 2^-j))` that the issuance has reached; after
-//! 30 halvings nothing is emitted. The same rule gives the TAO of a block from the total issuance, and the alpha of a
-//! subnet from that subnet's own issuance.
+//! A block emits one whole unit until half of the supply cap is issued, then half a unit until three quarters are
+//! issued, and so on. The number of halvings is the number of thresholds `t_j = ceil(cap * (1 - 2^-j))` that the
+//! issuance has reached; after 30 halvings nothing is emitted. The rule applies to TAO, based on the total TAO
+//! issuance, and to each subnet's alpha, based on that subnet's alpha issuance.
 //!
-//! No logarithm is needed: `t_j <= issued` is the same as `remaining <= floor(cap / 2^j)`.
+//! No logarithm is needed: `t_j <= issued` is the same as `cap - issued <= floor(cap / 2^j)`.
 
 use crate::amount::{Alpha, MAX_SUPPLY, RAO_PER_TAO, Tao};
 
-/// After this many halvings `10^9 >> k` is zero.
+/// After this many halvings the emission is zero, because `10^9 >> 30 == 0`.
 const HALVINGS: u32 = 30;
 
 /// The TAO that a block emits when the total issuance is `issued`.
@@ -18,7 +18,7 @@ pub fn block_emission(issued: Tao) -> Tao {
     Tao::new(emission(issued.units()))
 }
 
-/// The alpha that a subnet emits per block when its total alpha, in the pool and outside, is `issued`.
+/// The alpha that a subnet emits per block when its total alpha, inside and outside the pool, is `issued`.
 pub fn alpha_emission(issued: Alpha) -> Alpha {
     Alpha::new(emission(issued.units()))
 }

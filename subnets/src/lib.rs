@@ -3,21 +3,22 @@
 //! Nothing here depends on accounts, keys, blocks or a clock: plain numbers go in, plain numbers come out, and the same
 //! inputs give the same bits on every machine. The modules, in reading order:
 //!
-//! 1. [`fixed`]: numbers with a fraction, each with one stated rounding rule. [`amount`]: TAO and alpha, which cannot
-//!    be mixed.
+//! 1. [`fixed`]: fixed-point numbers with precisely specified rounding. [`amount`]: separate types for amounts of TAO
+//!    and alpha.
 //! 2. [`halving`] says how much TAO a block creates. [`emission`] shares it among subnets and distributes their alpha.
 //! 3. [`yuma`]: once per tempo, an epoch turns validators' weights into incentive for miners and dividends for
 //!    validators.
 //! 4. [`pool`]: the market between TAO and the alpha of a subnet.
 //! 5. [`share_pool`]: the stake that all stakers of a hotkey own together. [`claims`]: dividends of root's stakers.
 //!    [`locks`]: locked alpha and the conviction that it gives.
-//! 6. [`registration`]: the prices of neuron slots and subnets, and which of them are replaced.
+//! 6. [`registration`]: the cost of registering a neuron or a subnet, and which neuron or subnet is evicted when there
+//!    is no room.
 //!
-//! [`neurons`] is the other half of a subnet, outside the chain: the behavior of miners and validators. The modules
-//! above do not depend on it.
+//! [`neurons`] covers the off-chain side of a subnet: the behavior of miners and validators. The modules above do not
+//! depend on it.
 //!
 //! All functions are total: every input is valid and none panics. Each module states where it deviates from the public
-//! network.
+//! Bittensor network.
 
 #![cfg_attr(
     not(test),
@@ -36,12 +37,12 @@ pub mod registration;
 pub mod share_pool;
 pub mod yuma;
 
-/// Why a text is not a valid amount, policy, challenge or answer, and how to write one.
+/// An error from parsing an amount, a policy, a challenge or an answer. The message describes the expected form.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseError(String);
 
 impl ParseError {
-    /// The error for a text that does not have this form.
+    /// Creates an error with the message "expected `form`".
     pub fn expected(form: &str) -> ParseError {
         ParseError(format!("expected {form}"))
     }

@@ -3,10 +3,10 @@
 //! Rules:
 //! 1. The *mass* of a lock is its locked alpha. It decays with the time constant `unlock`, unless the lock is
 //!    perpetual.
-//! 2. The mass builds up *conviction*, a weight for the lock's hotkey, with the time constant `maturity`. Existing
-//!    conviction decays with the same time constant.
-//! 3. A lock for the subnet owner's hotkey has its whole mass as conviction at once.
-//! 4. A lock with less than 100 units of mass and of conviction is dust and is removed.
+//! 2. Over time, the mass builds up *conviction*, which is a weight that counts for the lock's hotkey. Conviction grows
+//!    with the time constant `maturity`. Existing conviction decays with the same time constant.
+//! 3. If the lock's hotkey is the subnet owner's hotkey, the conviction equals the mass from the start.
+//! 4. If both mass and conviction are below 100 base units, the lock is dust and is removed.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -16,23 +16,23 @@ use crate::fixed::{I64F64, U64F64};
 /// The default of both time constants, in blocks. It gives a half-life of about 90 days.
 pub const DEFAULT_TIME_CONSTANT: u64 = 934_866;
 
-/// A lock below this mass and this conviction is removed.
+/// A lock is removed if both its mass and its conviction are below this value.
 const DUST: u64 = 100;
 
-/// Terms of the exponential series after the leading 1.
+/// The number of terms in the Taylor series of `e^x`, not counting the leading 1.
 const SERIES_TERMS: i128 = 63;
 
-/// After this many time constants nothing is left.
+/// The cap on `elapsed / constant` in [`decay`]. At this value the result is practically zero.
 const MAX_TIME_CONSTANTS: i128 = 40;
 
-/// A lock of one coldkey on one subnet for one hotkey.
+/// The alpha that one coldkey has locked on one subnet, in favor of one hotkey.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Lock {
     /// Alpha that cannot be unstaked.
     pub mass: Alpha,
     /// The weight that the lock gives the hotkey, in alpha.
     pub conviction: U64F64,
-    /// The block for which these values hold.
+    /// The block at which `mass` and `conviction` were last computed.
     pub last_update: u64,
 }
 
@@ -50,7 +50,8 @@ pub struct LockTerms {
 }
 
 impl Lock {
-    /// The lock in block `now`; a mass and conviction of 0 mean that it is removed.
+    /// Rolls the lock forward to block `now`. If the resulting mass and conviction are both 0, the lock is to be
+    /// removed.
     #[must_use]
     pub fn rolled(self, now: u64, terms: &LockTerms) -> Self {
         let elapsed = now.saturating_sub(self.last_update);
@@ -97,7 +98,7 @@ fn matured(elapsed: u64, terms: &LockTerms, unlock: U64F64, maturity: U64F64) ->
     I64F64::from_int(terms.unlock).mul(difference).div(constants).convert()
 }
 
-/// What is left of 1 after `elapsed` blocks: `e^-(elapsed / constant)`, computed with 64 terms of the series.
+/// The decay factor after `elapsed` blocks: `e^-(elapsed / constant)`, computed with 64 terms of the Taylor series.
 pub fn decay(elapsed: u64, constant: u64) -> U64F64 {
     if elapsed == 0 {
         return U64F64::ONE;

@@ -7,12 +7,13 @@
 //! ```
 //!
 //! Rules:
-//! 1. Both are state machines without clock, keys and network: they get a view of the chain as plain numbers and return
-//!    actions. A simulation and real processes execute the same actions.
-//! 2. A neuron is identified by its UID *and* the block of its registration. A new owner of a UID inherits nothing.
+//! 1. Miners and validators are state machines with no access to a clock, keys or the network. They get a view of the
+//!    chain as plain numbers, and return actions. Either a simulation or a real process then executes these actions.
+//! 2. A neuron is identified by its UID *and* the block of its registration. So a neuron that takes over a UID does not
+//!    inherit the scores of its predecessor.
 //! 3. Each subnet has a [`task`], which defines its questions and how answers are scored. The tasks [`beliefs`] and
-//!    [`tour`] are built in, and the [`registry`] holds the code of a task. Each neuron has a [`policy`], which says
-//!    how it deviates from the standard behavior.
+//!    [`tour`] are built in, and the [`registry`] holds each task's miners and validator. Each neuron has a [`policy`],
+//!    which says how the neuron deviates from the standard behavior.
 
 pub mod beliefs;
 pub mod miner;

@@ -7,10 +7,10 @@
 //!    without changing the price, because the weights absorb the difference ([`Pool::reweigh`], section 9).
 //! 3. A trade pays a fee and respects a price limit ([`Pool::buy`], sections 5 to 7).
 //! 4. A subnet without a market ([`Mechanism::Stable`], such as root) trades at exactly 1, without fee or limit.
-//! 5. The moving price follows the price slowly, over weeks ([`moving_price`], section 10).
+//! 5. The *moving price* is a moving average of the price over several weeks ([`moving_price`], section 10).
 //!
-//! A pool is a plain value: a trade changes it only if it succeeds. The ledger applies the trade to balances, totals
-//! and alpha in circulation (section 8).
+//! A pool is a plain value: a trade changes it only if it succeeds. The ledger, not the pool, updates account balances,
+//! totals and the alpha in circulation (section 8).
 
 mod power;
 mod swap;
@@ -32,10 +32,11 @@ use crate::{
 };
 use power::{SCALE, scaled_power};
 
-/// This many units stand for a weight of 1. The weights of TAO and alpha add up to this number.
+/// The integer that represents a weight of 1. The weights of TAO and alpha add up to this number.
 pub const WEIGHT_SCALE: u64 = SCALE;
 
-/// The weight of TAO in a pool, in units of 10^-18. Both sides weigh at least 0.01 (pools.md section 1).
+/// The weight of TAO in a pool, in units of 10^-18. The weights of TAO and alpha are each at least 0.01 (pools.md
+/// section 1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize)]
 pub struct QuoteWeight(u64);
 
@@ -105,7 +106,7 @@ pub struct Pool {
     pub alpha: Alpha,
     /// The weight of TAO, `q`.
     pub quote_weight: QuoteWeight,
-    /// Whether the pool has traded. As in subtensor, the first trade resets the weights to equal ones.
+    /// Whether the pool has traded. As in subtensor, the first trade resets both weights to one half.
     pub initialised: bool,
 }
 
@@ -129,21 +130,24 @@ impl Pool {
         weights.mul(U64F64::from_ratio(self.tao.units(), self.alpha.units()))
     }
 
-    /// The value of `stake` at the current price. A sale brings less.
+    /// The value of `stake` at the current price. An actual sale would yield less, because it lowers the price and pays
+    /// a fee.
     pub fn worth(&self, stake: Alpha) -> Tao {
         Tao::new(self.price().mul(U64F64::from_int(stake.units())).to_u64())
     }
 
-    /// Gives a pool that has not traded yet the weights at which its reserves have this `price` (pools.md section 1).
+    /// Initializes a pool that has not traded yet: sets the weights so that the pool's price equals `price` (pools.md
+    /// section 1).
     ///
-    /// Returns false, and changes nothing, if the weights are out of range or the pool is empty or initialized.
+    /// Returns false and changes nothing if the pool is empty or already initialized, or if the weights would be out of
+    /// range.
     pub fn init_with_price(&mut self, price: U64F64) -> bool {
         if self.initialised {
             return false;
         }
         let alpha = U64F64::from_int(self.alpha.units());
         let fraction = U64F64::from_bits(price.to_bits() & u128::from(u64::MAX));
-        // Both factors of the first product are below 2^64 and the second term is below 2^64: no overflow of 2^128.
+        // The result fits into 128 bits: it is a product of two `u64` values plus one more `u64`.
         let value = u128::from(price.to_u64()) * u128::from(self.alpha.units());
         let value = value.saturating_add(alpha.mul(fraction).to_u64().into());
         let Some(weight) = QuoteWeight::of_share(self.tao.units().into(), value) else {
@@ -184,7 +188,7 @@ impl Pool {
         Self { quote_weight, initialised: true, ..*self }
     }
 
-    /// The reserve and weight of a trade's input, then those of its output.
+    /// Returns `(reserve, weight)` for the input side of a trade, then for the output side.
     fn sides(&self, side: Side) -> [(u64, u64); 2] {
         let tao = (self.tao.units(), self.quote_weight.quote());
         let alpha = (self.alpha.units(), self.quote_weight.base());
@@ -207,8 +211,9 @@ impl Pool {
         Self { tao, alpha, ..*self }
     }
 
-    /// The fraction of the output reserve that is left after a trade pays in the amount `net` (the input without the
-    /// fee): `(in / (in + net))^(weight in / weight out)`, floored to 2^-64 and at most 1 (pools.md section 4).
+    /// The fraction of the output reserve that remains after a trade. `net` is the trade's input without the fee. The
+    /// result is `(reserve_in / (reserve_in + net))^(weight_in / weight_out)`, floored to 2^-64 and capped at 1
+    /// (pools.md section 4).
     pub fn remaining_factor(&self, side: Side, net: u64) -> U64F64 {
         let [(reserve, weight_in), (_, weight_out)] = self.sides(side);
         let grown = reserve.saturating_add(net);
@@ -216,8 +221,8 @@ impl Pool {
         U64F64::from_ratio(power.min(SCALE), SCALE)
     }
 
-    /// What the pool pays out for the input `net`, which excludes the fee (pools.md section 4). As in subtensor, the
-    /// floored factor can give the trader one unit more than the exact result.
+    /// What the pool pays out for the input `net`, which excludes the fee (pools.md section 4). As in subtensor,
+    /// [`Pool::remaining_factor`] is rounded down, so the trader can get one unit more than the exact result.
     fn amount_out(&self, side: Side, net: u64) -> u64 {
         let [_, (reserve, _)] = self.sides(side);
         let share = U64F64::ONE.sub(self.remaining_factor(side, net));
@@ -257,19 +262,20 @@ pub struct Averaging {
 }
 
 impl Default for Averaging {
-    /// The full weight is 0.000003, which means a half-life of 231,000 blocks (32 days). A subnet reaches half of this
-    /// weight at an age of 201,600 blocks.
+    /// The default `alpha` is 0.000003, which gives the average a half-life of 231,000 blocks (32 days). A subnet
+    /// reaches half of this weight at an age of 201,600 blocks.
     fn default() -> Self {
         Self { alpha: I96F32::from_bits(12_885), halving_blocks: 201_600 }
     }
 }
 
-/// The moving price after `block`, for a subnet that has emitted since `first_emission_block` (pools.md section 10).
+/// The moving price after `block`, for a subnet whose emission began at `first_emission_block` (pools.md section 10).
 ///
 /// The spot price is capped at 1, and enters the average with a weight of `alpha * age / (age + halving_blocks)`.
 ///
 /// Matches subtensor's rounding: products and the result are floored to 2^-32. In an old subnet, a rising average
-/// therefore stops about `8 * 10^-5` below the price, and a falling one drops by at least one unit per block.
+/// therefore stalls about `8 * 10^-5` below the price, where its step rounds to zero. A falling average drops by at
+/// least 2^-32 per block.
 pub fn moving_price(
     old: I96F32,
     spot: U64F64,
@@ -394,7 +400,7 @@ mod tests {
         assert_eq!(max_move(&root, &example(WEIGHT_SCALE / 2), 0, FEE), Ok(Alpha::MAX));
     }
 
-    /// Wide enough for the tenth power of two `u64` together.
+    /// Wide enough for a product of ten `u64` values.
     type Huge = Uint<704, 11>;
 
     fn raised(x: u64, n: u64) -> Huge {
@@ -422,7 +428,8 @@ mod tests {
             }
         }
 
-        /// Economics.md section 5, invariant 5, in whole numbers: weights in tenths make the product a polynomial.
+        /// Checks invariant 5 of economics.md section 5. The weights are multiples of 0.1, so the tenth power of
+        /// `x^b * y^q` can be computed exactly in integers.
         #[test]
         fn a_trade_lowers_the_product_by_at_most_a_unit(
             pool in any_pool(), tenths in 1u64..10, amount: u64, shift in 0u32..64,
@@ -440,7 +447,7 @@ mod tests {
             }
         }
 
-        /// Economics.md section 5, invariant 6.
+        /// Checks invariant 6 of economics.md section 5.
         #[test]
         fn an_injection_keeps_the_price(
             pool in any_pool(), tao in 0u64..1_000_000_000, alpha in 0u64..1_000_000_000,
@@ -451,7 +458,8 @@ mod tests {
                 after.deposit(Tao::new(tao), Alpha::new(alpha));
                 let now = after.price();
                 let difference = now.to_bits().abs_diff(before.to_bits());
-                // The weights are rounded to 10^-18 and at least 0.01; the price itself is floored to 2^-64 twice.
+                // The tolerance covers two errors. The weights are rounded to 10^-18, and each weight is at least 0.01.
+                // The price itself is floored to 2^-64 twice.
                 let allowed = before.to_bits() / 1_000_000_000_000_000 + pool.tao.units().max(1_000) as u128;
                 prop_assert!(difference <= allowed, "{before:?} became {now:?}");
             } else {

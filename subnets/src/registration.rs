@@ -1,16 +1,17 @@
 //! What neuron slots and subnets cost, and which of them are replaced (registration.md).
 //!
 //! Rules:
-//! 1. A neuron slot has a burn price. It halves in `half_life` blocks and is multiplied by 1.26 with every
+//! 1. A neuron slot has a burn price. The price halves every `half_life` blocks and is multiplied by 1.26 with every
 //!    registration, so that demand determines the price ([`BurnRule`], section 3).
 //! 2. A new neuron in a full subnet replaces the one with the lowest emission ([`neuron_to_prune`], section 4).
-//! 3. A new subnet locks TAO. Right after a creation, the lock cost is twice the last price. It then falls linearly,
-//!    reaches the last price after an interval, and stops at a minimum ([`LockPrice`], section 7).
+//! 3. Creating a subnet locks TAO. Right after a subnet is created, the lock cost is twice what that subnet paid. The
+//!    cost then falls linearly: it is back at the paid amount after one interval, and keeps falling until it reaches a
+//!    minimum ([`LockPrice`], section 7).
 //! 4. The pool of a new subnet starts at the median price of all subnets ([`median_price`], section 8).
 //! 5. If there are too many subnets, the one with the lowest moving price is dissolved ([`subnet_to_prune`], section
-//!    9), and its TAO is divided among those with a claim ([`divide_pot`]).
+//!    9). Its TAO is divided among the holders of its alpha ([`divide_pot`]).
 //!
-//! [`historic`] has the earlier rules: prices per interval, and proof of work.
+//! [`historic`] has the earlier rules: prices that are adjusted once per interval, and proof of work.
 
 pub mod historic;
 
@@ -36,7 +37,7 @@ pub struct BurnRule {
 }
 
 impl Default for BurnRule {
-    /// Halves in 360 blocks, rises by 26 %, stays between 0.0005 and 100 TAO.
+    /// The price halves every 360 blocks, rises by 26 % per registration, and stays between 0.0005 and 100 TAO.
     fn default() -> Self {
         Self {
             half_life: 360,
@@ -48,7 +49,8 @@ impl Default for BurnRule {
 }
 
 impl BurnRule {
-    /// The price at the start of `block`, if it was `burn` after the block before. The price does not fall in block 1.
+    /// The price at the start of `block`, given the price `burn` at the end of the previous block. The price does not
+    /// fall in block 1.
     pub fn decayed(&self, burn: Tao, block: u64) -> Tao {
         let factor = if block <= 1 { ONE_Q32 } else { decay_factor(self.half_life) };
         self.decayed_by(burn, factor)
@@ -67,7 +69,7 @@ impl BurnRule {
         self.clamped(Tao::new(raised.to_u64()))
     }
 
-    /// The price within its bounds; if the minimum is above the maximum, the maximum applies.
+    /// Clamps the price to its bounds. If the minimum is above the maximum, the maximum applies.
     fn clamped(&self, burn: Tao) -> Tao {
         burn.max(self.min).min(self.max)
     }
@@ -76,7 +78,7 @@ impl BurnRule {
 /// The factor by which the burn price falls in each block, in units of 2^-32. It is the largest factor whose
 /// `half_life`-th power is at most one half. A half-life of 0 gives 2^32, which means no decay.
 ///
-/// It is found by bisection with floored products, so that every machine gets the same one.
+/// The factor is found by binary search in integer arithmetic, so that every machine gets the same result.
 pub fn decay_factor(half_life: u16) -> u64 {
     if half_life == 0 {
         return ONE_Q32;
@@ -93,7 +95,8 @@ pub fn decay_factor(half_life: u16) -> u64 {
     low
 }
 
-/// `base^exponent` for a base below 1, by squaring, each product floored to 32 bits. No product reaches 2^64.
+/// Computes `base^exponent` by repeated squaring, and floors each product to 32 fraction bits. `base` must be below 1,
+/// so that no product reaches 2^64.
 fn power_q32(mut base: u64, mut exponent: u16) -> u64 {
     let mut result = ONE_Q32;
     while exponent > 0 {
@@ -109,9 +112,9 @@ fn power_q32(mut base: u64, mut exponent: u16) -> u64 {
 /// The properties of a neuron that determine whether it is replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NeuronSlot {
-    /// Its number on the subnet.
+    /// The neuron's UID.
     pub uid: u16,
-    /// Its combined emission of the last epoch.
+    /// The neuron's total emission in the last epoch, as miner and as validator.
     pub emission: u64,
     /// The block of its registration.
     pub registered: u64,
@@ -120,9 +123,9 @@ pub struct NeuronSlot {
 /// The parameters of pruning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PruneRule {
-    /// Blocks after its registration in which a neuron is immune.
+    /// The number of blocks for which a newly registered neuron is immune.
     pub immunity_period: u64,
-    /// An immune neuron is replaced only if at most this many non-immune neurons could be replaced instead.
+    /// If the number of non-immune neurons is at most this value, an immune neuron is replaced instead.
     pub min_non_immune: usize,
 }
 
@@ -132,9 +135,9 @@ impl Default for PruneRule {
     }
 }
 
-/// The UIDs that are never pruned. `owned` are the neurons of the subnet owner's coldkey, and the `limit` oldest of
-/// them are chosen. If the owner hotkey's neuron is not among these, it is put first and the list is cut to `limit`
-/// again.
+/// The UIDs that are never pruned. `owned` holds the neurons of the subnet owner's coldkey, and the function picks the
+/// `limit` oldest of them. If that leaves out the neuron of the owner's hotkey, this neuron is put first and the list
+/// is truncated to `limit` again.
 pub fn immortal_uids(owned: &[NeuronSlot], owner_hotkey: Option<u16>, limit: usize) -> Vec<u16> {
     let mut ordered: Vec<(u64, u16)> = owned.iter().map(|slot| (slot.registered, slot.uid)).collect();
     ordered.sort_unstable();
@@ -146,10 +149,12 @@ pub fn immortal_uids(owned: &[NeuronSlot], owner_hotkey: Option<u16>, limit: usi
     uids
 }
 
-/// The neuron that is replaced in block `now`; `None` if there is no candidate. Immortal neurons are never candidates.
+/// The neuron that is replaced in block `now`; `None` if there is no candidate. The UIDs in `immortal` are never
+/// candidates.
 ///
-/// The candidates are the non-immune neurons if there are more than `rule.min_non_immune` of them, and otherwise the
-/// immune neurons. The candidate with the lowest emission is replaced. Ties go to the oldest, then to the lowest UID.
+/// If more than `rule.min_non_immune` neurons are non-immune, those neurons are the candidates. Otherwise the immune
+/// neurons are the candidates. The candidate with the lowest emission is replaced. Ties go to the oldest, then to the
+/// lowest UID.
 pub fn neuron_to_prune(slots: &[NeuronSlot], immortal: &[u16], now: u64, rule: PruneRule) -> Option<u16> {
     let is_immune = |slot: &NeuronSlot| now.saturating_sub(slot.registered) < rule.immunity_period;
     let mortal = slots.iter().filter(|slot| !immortal.contains(&slot.uid));
@@ -160,10 +165,12 @@ pub fn neuron_to_prune(slots: &[NeuronSlot], immortal: &[u16], now: u64, rule: P
     if exposed.len() > rule.min_non_immune { first(&exposed) } else { first(&immune) }
 }
 
-/// The number of blocks (14 days) in which the lock cost falls back to the last price, at a block emission of one TAO.
+/// The number of blocks (14 days) that the lock cost takes to fall back to the amount of the last lock. This value
+/// applies while the block emission is one TAO.
 pub const LOCK_REDUCTION_INTERVAL: u64 = 100_800;
 
-/// The default minimum of the lock cost. Until the first subnet is created, this also counts as the last price.
+/// The default minimum of the lock cost. Until the first subnet is created, this also counts as the amount of the last
+/// lock.
 pub const MIN_LOCK: Tao = Tao::whole(1_000);
 
 /// The values from which the lock cost of a new subnet is computed.
@@ -190,7 +197,8 @@ impl LockPrice {
     }
 }
 
-/// The blocks in which the lock cost falls to the last price. The interval shrinks in proportion to the block emission.
+/// The number of blocks that the lock cost takes to fall back to the amount of the last lock. The interval shrinks in
+/// proportion to the block emission.
 pub fn reduction_interval(interval: u64, block_emission: Tao) -> u64 {
     let whole = U64F64::from_ratio(block_emission.units(), RAO_PER_TAO);
     U64F64::from_int(interval).mul(whole).to_u64()
@@ -212,7 +220,7 @@ pub fn median_price(prices: impl IntoIterator<Item = U64F64>) -> U64F64 {
 /// The properties of a subnet that determine whether it is dissolved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SubnetSlot {
-    /// Its number, never root.
+    /// The subnet's netuid. This is never the root subnet.
     pub netuid: u16,
     /// Its moving price.
     pub moving_price: I96F32,
@@ -220,8 +228,8 @@ pub struct SubnetSlot {
     pub registered: u64,
 }
 
-/// The subnet that is dissolved in block `now`: among those older than `immunity` blocks the one with the lowest moving
-/// price, then the oldest, then the one with the lowest netuid.
+/// The subnet that is dissolved in block `now`. The candidates are the subnets that are at least `immunity` blocks old.
+/// The candidate with the lowest moving price is chosen. Ties go to the oldest, then to the lowest netuid.
 pub fn subnet_to_prune(subnets: &[SubnetSlot], now: u64, immunity: u64) -> Option<u16> {
     subnets
         .iter()
@@ -239,7 +247,7 @@ pub fn divide_pot(pot: Tao, claims: &[u64]) -> Vec<Tao> {
     if total == 0 {
         return vec![Tao::ZERO; claims.len()];
     }
-    // A product of two u64; a quotient of at most the pot.
+    // Nothing overflows: the product of two `u64` values fits into a `u128`, and the quotient is at most the pot.
     let product = |claim: u64| u128::from(pot.units()) * u128::from(claim);
     let floor = |claim: u64| u64::try_from(product(claim) / total).unwrap_or(u64::MAX);
     let mut parts: Vec<u64> = claims.iter().map(|&claim| floor(claim)).collect();

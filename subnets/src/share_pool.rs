@@ -1,4 +1,4 @@
-//! Share pools: one value for what all stakers of a hotkey own together, and one share for each staker.
+//! Share pools. A pool stores the total stake of a hotkey, and each staker owns a share of that total.
 //!
 //! Rules (staking.md section 2):
 //! 1. A pool has a total value `V` and a denominator `D`. A coldkey with share `s` owns `floor(V * s / D)`.
@@ -7,15 +7,16 @@
 //! 4. A withdrawal subtracts `amount * D / V` from both. It does nothing if the share is worth less than the amount.
 //! 5. Shares and denominators are decimal numbers with 21 digits ([`SafeFloat`]). Every step rounds down.
 //!
-//! Consequences, which match subtensor:
-//! - In a pool with a denominator but without value, a deposit gets no share. Callers ask [`SharePool::accepts`] first.
+//! These rules have two consequences, as in subtensor:
+//! - If `D > 0` but `V = 0`, a deposit gets no share. Callers must check [`SharePool::accepts`] first.
 //! - The denominator is larger than a share but has the same 21 digits, so it loses low digits that the shares keep.
-//!   When nearly all stake leaves a large pool, the values of the remaining shares can differ from the value of the
-//!   pool by some units ([`SharePool::rounding`]).
+//!   When nearly all stake leaves a large pool, the total value of the remaining shares can therefore differ from `V`
+//!   by a few units ([`SharePool::rounding`]).
 //!
-//! Deviation: each dividend to a nearly empty pool multiplies that difference, which would let stakers create alpha. So
-//! no share is worth more than its pool, and the pool also keeps the precise sum of its shares. That sum replaces the
-//! denominator when the shares are worth over [`EXCESS_TOLERANCE`] more than the pool.
+//! This module deviates from subtensor in one respect. Each dividend to a nearly empty pool multiplies the difference
+//! described above, which would let stakers create alpha. Two safeguards prevent this. First, the value of a share is
+//! capped at `V`. Second, the pool tracks the precise sum of its shares. If all shares together are worth more than `V`
+//! + [`EXCESS_TOLERANCE`], that sum replaces the denominator.
 
 use std::fmt;
 
@@ -24,7 +25,8 @@ use ruint::aliases::U256;
 
 use crate::amount::Alpha;
 
-/// How much more than their pool all shares can be worth: a millionth of an alpha, far less than a fee.
+/// The amount by which the total value of all shares may exceed the pool's value. It is a millionth of an alpha, far
+/// less than a fee.
 pub const EXCESS_TOLERANCE: Alpha = Alpha::new(1_000);
 
 /// What the stakers of a hotkey on a subnet own together.
@@ -38,7 +40,8 @@ pub struct SharePool {
 }
 
 impl SharePool {
-    /// An empty pool in which rounding has left `shares` behind. The first deposit gets this many shares for each unit.
+    /// An empty pool in which former stakers still hold `shares` because of rounding. The first deposit gets `shares`
+    /// shares for each unit of alpha.
     pub fn inflated(shares: u64) -> SharePool {
         SharePool { shares: ShareSum::of(SafeFloat::from_u64(shares)), ..SharePool::default() }
     }
@@ -56,8 +59,8 @@ impl SharePool {
     /// The largest accepted difference between the value of the pool and the sum of the values of its `stakers`.
     ///
     /// Each value is floored to a unit. In addition, the shares differ from the denominator by the accumulated rounding
-    /// of deposits and withdrawals, which is assumed to be less than one share: the last digit of the largest possible
-    /// denominator is 10^-4 shares.
+    /// errors of deposits and withdrawals. This error is assumed to stay below one share, because even the largest
+    /// possible denominator is precise to 10^-4 shares.
     pub fn rounding(&self, stakers: usize) -> Alpha {
         let stakers = Alpha::new(u64::try_from(stakers).unwrap_or(u64::MAX));
         let one_share = self.uncapped_value_of(SafeFloat::from_u64(1)).saturating_add(Alpha::new(1));
@@ -96,7 +99,7 @@ impl SharePool {
     }
 
     /// Subtracts `amount` from the pool and from one staker's share, and returns the new share. Returns `None`, and
-    /// changes nothing, if the share is worth less.
+    /// changes nothing, if the share is worth less than `amount`.
     pub fn withdraw(&mut self, share: SafeFloat, amount: Alpha) -> Option<SafeFloat> {
         if self.value_of(share) < amount {
             return None;
@@ -111,7 +114,8 @@ impl SharePool {
         Some(self.replace(share, share.minus(removed).unwrap_or(share)))
     }
 
-    /// Withdraws the whole value of a share, and drops the part of the share that rounding leaves; returns the value.
+    /// Withdraws the whole value of a share and returns that value. If rounding leaves a small rest of the share, the
+    /// rest is discarded.
     pub fn leave(&mut self, share: SafeFloat) -> Alpha {
         let value = self.value_of(share);
         let rest = self.withdraw(share, value).unwrap_or(share);
@@ -135,8 +139,9 @@ impl SharePool {
         }
     }
 
-    /// The shares of the first deposit into an empty pool: one for each unit. If former stakers have left shares
-    /// behind, the deposit gets so many shares that the leftover shares are worth only one unit.
+    /// The shares that the first deposit into an empty pool gets: normally one share per unit of alpha. If former
+    /// stakers have left shares behind, the deposit gets more shares, enough to dilute the leftover shares to a value
+    /// of one unit.
     fn first_shares(&self, amount: Alpha) -> SafeFloat {
         let (amount, left) = (SafeFloat::from_u64(amount.units()), self.shares.to_float());
         amount.scaled(left, SafeFloat::from_u64(1)).filter(|_| left.to_u64() > 0).unwrap_or(amount)
@@ -206,7 +211,7 @@ const MAX_MANTISSA: u128 = 1_000_000_000_000_000_000_000;
 /// Decimal digits of [`MAX_MANTISSA`] after the leading one.
 const DIGITS: i64 = 21;
 
-/// A shift by this many digits leaves nothing of any mantissa.
+/// Shifting any mantissa right by this many decimal digits gives zero.
 const SHIFT_LIMIT: u64 = 22;
 
 /// A non-negative decimal number with 21 digits (staking.md section 2.1).
@@ -297,7 +302,8 @@ impl SafeFloat {
         u64::try_from(whole).unwrap_or(u64::MAX)
     }
 
-    /// Both mantissas at the larger exponent; the number with the smaller exponent loses digits.
+    /// Rescales both numbers to the larger exponent, and returns the two mantissas and that exponent. The number with
+    /// the smaller exponent loses digits.
     fn aligned(self, other: Self) -> (u128, u128, i64) {
         let exponent = self.exponent.max(other.exponent);
         let shifted = |x: Self| x.mantissa / power_of_ten(exponent.abs_diff(x.exponent));
@@ -332,8 +338,8 @@ fn power_of_ten(digits: u64) -> u128 {
     10u128.pow(digits.min(SHIFT_LIMIT) as u32)
 }
 
-/// `floor(x * y / divisor)` of three mantissas; `None` for a divisor of 0. The result is below 10^22, because every
-/// other divisor is above 10^20.
+/// `floor(x * y / divisor)` of three mantissas; `None` for a divisor of 0. The result is below 10^22, because a
+/// non-zero mantissa is above 10^20.
 fn wide_quotient(x: u128, y: u128, divisor: u128) -> Option<u128> {
     let quotient = (U256::from(x) * U256::from(y)).checked_div(U256::from(divisor))?;
     Some(quotient.saturating_to())
@@ -469,7 +475,8 @@ mod tests {
             prop_assert!(sum.to_float() == kept || other.exponent - kept.exponent > ShareSum::MORE_DIGITS);
         }
 
-        /// Two keys of an attacker leave one unit in the pool before each dividend. Then a third staker comes.
+        /// An attacker with two keys withdraws all but one unit from the pool before each dividend. Then a third staker
+        /// deposits, and must lose almost nothing.
         #[test]
         fn rounding_errors_cannot_be_multiplied(
             deposit in 1u64 << 30..1 << 50,
@@ -493,7 +500,7 @@ mod tests {
             prop_assert!(pool.value_of(shares[2]).min(pool.value).units() >= (1 << 40) - EXCESS_TOLERANCE.units() - 2);
         }
 
-        /// Economics.md section 5, invariant 4, up to the difference above.
+        /// Checks invariant 4 of economics.md section 5, with the tolerance of [`SharePool::rounding`].
         #[test]
         fn values_sum_to_the_total_up_to_rounding(
             steps in prop::collection::vec((0usize..5, 0u8..4, 1u64..1_000_000_000_000), 1..60),

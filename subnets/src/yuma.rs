@@ -1,4 +1,4 @@
-//! One consensus epoch of a subnet, bit for bit (yuma.md).
+//! One epoch of Yuma consensus on a subnet. The results match the specification, yuma.md, bit for bit.
 //!
 //! Validators publish rows of weights, one number per neuron that they score. Once per tempo, an epoch turns all rows
 //! into two payments, *incentive* for miners and *dividends* for validators:
@@ -12,15 +12,17 @@
 //! I + D ──► shares of the emission ──► payments                        yuma.rs         section 8
 //! ```
 //!
-//! The consensus limits a minority that gives high weights to its own miners: only what the majority of stake supports
-//! counts. Bonds reward validators that recognize good miners early, so that copying the weights of others pays less.
+//! A weight counts only as far as the majority of stake supports it. This stops a minority from favoring its own
+//! miners. Bonds reward validators that recognize good miners early, so a validator that copies the weights of others
+//! earns less.
 //!
-//! Around the epoch: [`stake`] computes the voting power of a neuron, [`schedule`] decides when an epoch runs,
+//! Related modules: [`stake`] computes the voting power of a neuron, [`schedule`] decides when an epoch runs,
 //! [`mechanisms`] runs one epoch for each mechanism of a subnet, and [`submission`] prepares weights for storage.
 //!
-//! The code differs from the definition only in speed: one sparse matrix becomes W, V and B in turn, a large subnet is
-//! computed in ranges of columns, medians come from histograms, and divisions by a common divisor become
-//! multiplications. The tests compare it with the definition, the `oracle` module.
+//! The labels E1 to E9 are steps of yuma.md. The `oracle` module implements these steps literally, and the tests check
+//! that both implementations agree. This module is faster for four reasons. It reuses one sparse matrix for the weights
+//! and the bonds. It processes a large subnet in ranges of columns. It finds medians with histograms. It replaces
+//! repeated divisions by the same number with multiplications.
 
 mod bonds;
 pub mod consensus;
@@ -54,8 +56,8 @@ const WEIGHTS_PER_PART: usize = 1 << 15;
 
 /// Runs one epoch of one mechanism in `block`, distributing `emission` RAO.
 ///
-/// `ballots` are by UID, like the subnet's neurons; missing ones count as empty, and surplus ones are ignored. Every
-/// input is valid. The caller stores the [`Output`] and sets `last_step_block` to `block`.
+/// `ballots` holds each neuron's weights and bonds, indexed by UID. Missing ballots count as empty, and surplus ballots
+/// are ignored. The function accepts any input. The caller stores the [`Output`] and sets `last_step_block` to `block`.
 ///
 /// ```
 /// use taonet_subnets::yuma::{Ballot, Neuron, Params, Subnet, epoch};
@@ -86,7 +88,8 @@ pub fn epoch_traced(
     epoch_in_parts(subnet, ballots, block, emission, usize::MAX, trace)
 }
 
-/// The epoch, with the columns cut into parts of about `weights_per_part` weights. A trace needs a single part.
+/// The epoch, with the columns cut into parts of about `weights_per_part` weights. Tracing works only if there is a
+/// single part.
 fn epoch_in_parts(
     subnet: &Subnet,
     ballots: &[Ballot],
@@ -123,7 +126,7 @@ fn epoch_in_parts(
     let mut bonds = Bonds::new(&subnet.params, &validators, &consensus, &incentive);
     let mut old = Vec::new();
     for part in &parts {
-        // A single part still has its weights from the first loop.
+        // If there is only one part, `weights` still holds that part's weights from the first loop.
         if parts.len() > 1 {
             part.load_weights(&mut weights);
         }
@@ -134,7 +137,7 @@ fn epoch_in_parts(
     }
     let (bonds, dividends) = bonds.finish(trace);
     let (mut bonds, dividends) = (validators.by_uid(bonds), validators.by_uid(dividends));
-    // Only validators with a new permit keep their bonds.
+    // Only validators that have a permit after this epoch keep their bonds.
     bonds.iter_mut().zip(&voters.new_permit).filter(|(_, permit)| !**permit).for_each(|(row, _)| row.clear());
     trace.vector(Step::Dividends, &dividends);
 
@@ -157,7 +160,8 @@ fn epoch_in_parts(
     }
 }
 
-/// Reports W, the consensus, and the clipped weights, which only a trace needs as a matrix.
+/// Reports the normalized weights, the consensus and the clipped weights to `trace`. The epoch itself does not need the
+/// matrix of clipped weights, so it is built only for tracing.
 fn trace_consensus(weights: &Rows, kappa: I32F32, consensus: &[I32F32], trace: &mut dyn Trace) {
     trace.rows(Step::WeightsNorm, weights);
     trace.scalar(Step::Kappa, kappa);

@@ -1,10 +1,13 @@
-//! What a whole network costs: four nodes and the subnet `tour` as real processes, measured through the command line.
+//! Benchmarks a whole network through the command line. The network has four nodes and the subnet `tour`, all as real
+//! processes.
 //!
-//! It prints rows of the table of `make bench`, in about four minutes. Costs are given relative to the time of one
-//! signature check, which `taonet load` measures. The load generator shares the computer with the nodes.
+//! The benchmark takes about four minutes and prints rows for the result table of `make bench`. Costs are given
+//! relative to the time of one signature check, which `taonet load` measures. The load generator shares the computer
+//! with the nodes.
 //!
-//! With the argument `contracts` it times the blocks of the default network under each of the worst contracts instead,
-//! in about five minutes. Further arguments choose contracts by a part of their names.
+//! With the argument `contracts`, the benchmark instead measures the block times of the default network while the most
+//! expensive contracts run. That takes about five minutes. Further arguments select the contracts whose names contain
+//! them.
 
 #[allow(dead_code, reason = "the chain's tests use the rest")]
 #[path = "../../chain/tests/fuzz/wallet.rs"]
@@ -27,19 +30,19 @@ use tempfile::TempDir;
 
 const NODES: f64 = 4.0;
 
-/// The blocks of a day, at four a second.
+/// The number of blocks in a day, at four blocks per second.
 const DAY: u32 = 345_600;
 
-/// The day is mined in this many parts, each with its own rate and its own sample of the memory.
+/// A day's blocks are mined in this many batches. The block rate and the memory use are measured for each batch.
 const PARTS: u32 = 8;
 
 /// The number of consecutive blocks that each contract fills with its calls.
 const FULL_BLOCKS: usize = 8;
 
-/// A running network, which ends when this is dropped.
+/// A running network, which is shut down on drop.
 struct Network {
     home: TempDir,
-    /// The answer of `taonet up`.
+    /// The JSON output of `taonet up`.
     up: Value,
 }
 
@@ -64,7 +67,7 @@ impl Network {
         serde_json::from_slice(&output.stdout).expect("JSON")
     }
 
-    /// The resident MiB of the largest node.
+    /// The highest resident memory of any node, in MiB.
     fn memory(&self) -> f64 {
         let of_node = |node: &Value| {
             let status = fs::read_to_string(format!("/proc/{}/status", node["process"]["pid"])).ok()?;
@@ -78,7 +81,7 @@ impl Network {
 
 impl Drop for Network {
     fn drop(&mut self) {
-        // A failure is on stderr already.
+        // The result can be ignored, because the command prints any failure to stderr.
         let _ = self.start("down").wait_with_output();
     }
 }
@@ -129,8 +132,8 @@ async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> 
 }
 
 /// Prints a row about the blocks that contain these transactions, or about the next blocks if there are none. The row
-/// shows two times, both measured from a block's timestamp: until the timestamp of the next block, and until a client
-/// learned that the block was final.
+/// shows two durations, both starting at a block's timestamp. The first ends at the next block's timestamp. The second
+/// ends when a client learns that the block is final.
 async fn time_blocks(client: &Client, name: &str, transactions: &[Transaction]) -> Result<(), ApiError> {
     let (mut heads, mut before) = (client.heads(None).await?, None);
     for transaction in transactions {

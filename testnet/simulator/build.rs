@@ -1,7 +1,8 @@
 //! Reads the chain's source code to find which errors each family of calls can return, for `taonet explain error`.
 //!
-//! Each file below `calls` and `ledger` is one family, and its first doc line is the family's title. A file names each
-//! of its errors either in its code (`CallError::Name`), or in the docs of a function that passes the error on.
+//! Each file below `calls` and `ledger` is one family, and its first doc line is the family's title. An error belongs
+//! to a family if the file mentions it, either in code (`CallError::Name`) or in backticks in a doc comment. Doc
+//! comments cover the errors that a function only propagates.
 
 use std::{
     collections::BTreeSet,
@@ -32,7 +33,7 @@ fn main() -> io::Result<()> {
     fs::write(PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default()).join("families.rs"), families)
 }
 
-/// The source files below a folder except tests, in order.
+/// The source files below a folder, sorted by path. Test files are left out.
 fn sources(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut paths: Vec<PathBuf> =
         fs::read_dir(folder)?.map(|entry| entry.map(|entry| entry.path())).collect::<io::Result<_>>()?;

@@ -1,11 +1,12 @@
-//! `taonet init`: writes a new subnet in Rust or Python: a miner, a validator, a network file, tests and a CI file.
+//! `taonet init` creates a new subnet project in Rust or Python. The project has a miner, a validator, a network file,
+//! tests and a CI workflow.
 //!
 //! Rules:
 //! 1. The files are copies of `testnet/skeleton` and `testnet/python/skeleton`. Only the subnet's name and the location
 //!    of taonet are filled in.
 //! 2. The new crate depends on taonet either as a checkout on this computer or as a git repository.
-//! 3. The crate gets a copy of taonet's `Cargo.lock`, so it compiles with the tested versions and downloads no others.
-//!    Cargo removes the packages that the crate does not use.
+//! 3. The crate gets a copy of taonet's `Cargo.lock`, so it builds with the dependency versions that taonet was tested
+//!    with. Cargo removes the lock entries that the crate does not use.
 //! 4. Nothing is overwritten: the folder must be new or empty.
 
 use std::{
@@ -66,7 +67,7 @@ impl Name {
     /// Checks a name.
     ///
     /// # Errors
-    /// If it is invalid or reserved.
+    /// Fails if the name is invalid or reserved.
     pub fn new(text: &str) -> Result<Name, ApiError> {
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let begins = text.starts_with(|c: char| c.is_ascii_lowercase());
@@ -101,7 +102,7 @@ pub enum Dependency {
     Checkout(PathBuf),
     /// A git repository.
     Git {
-        /// Its address.
+        /// The URL of the repository.
         url: String,
         /// A commit or a tag; `None` for the newest commit of the main branch.
         rev: Option<String>,
@@ -112,7 +113,7 @@ impl Dependency {
     /// Uses the checkout of taonet in `folder`.
     ///
     /// # Errors
-    /// If no checkout is found.
+    /// Fails if no checkout is found.
     pub fn checkout(folder: &Path) -> Result<Dependency, ApiError> {
         let found = folder.canonicalize().ok().filter(|folder| is_checkout(folder));
         found.map(Dependency::Checkout).ok_or_else(|| {
@@ -125,7 +126,7 @@ impl Dependency {
     /// Uses the checkout that contains one of `paths`, or else the checkout from which this program was built.
     ///
     /// # Errors
-    /// If no checkout is found.
+    /// Fails if no checkout is found.
     pub fn around<'p>(paths: impl IntoIterator<Item = &'p Path>) -> Result<Dependency, ApiError> {
         let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(""));
         let around = paths.into_iter().flat_map(Path::ancestors).find(|folder| is_checkout(folder));
@@ -148,7 +149,7 @@ impl Dependency {
         match self {
             Dependency::Checkout(folder) => format!(
                 "From the checkout in `{}`. Other computers, and CI, need it from a repository:\n\
-                 `{{ git = \"…\", rev = \"…\" }}` for each path into it in both `Cargo.toml`.",
+                 in both `Cargo.toml` files, replace each taonet path with `{{ git = \"…\", rev = \"…\" }}`.",
                 folder.display()
             ),
             Dependency::Git { url, .. } => format!("From <{url}>, as `Cargo.toml` says."),
@@ -164,7 +165,7 @@ fn is_checkout(folder: &Path) -> bool {
 /// The path of a file in the new folder, and its contents.
 pub type File = (&'static str, String);
 
-/// All files of a crate with this name.
+/// Returns all files of a new Rust subnet called `name`.
 pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
     let fill = |text: &str| {
         text.replace("{{subnets}}", &origin.dependency("subnets"))
@@ -178,13 +179,13 @@ pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
     FILES.map(|(path, text)| (path, fill(text))).into()
 }
 
-/// All files of a subnet in Python with this name.
+/// Returns all files of a new Python subnet called `name`.
 pub fn python_skeleton(name: &Name) -> Vec<File> {
     PYTHON_FILES.map(|(path, text)| (path, text.replace("my-subnet", &name.0))).into()
 }
 
-/// Lets Cargo adapt the lock files to the crates, so that `--locked` works. Returns `false` if Cargo is missing or
-/// would have to download something.
+/// Runs Cargo to remove unused packages from the copied lock files, so that `--locked` works. Returns `false` if Cargo
+/// is missing or would have to download something.
 pub fn prune_locks(folder: &Path) -> bool {
     [folder, &folder.join("neuron")].into_iter().all(|folder| {
         let done =
@@ -196,7 +197,7 @@ pub fn prune_locks(folder: &Path) -> bool {
 /// Writes files into a new or empty folder, and returns their paths.
 ///
 /// # Errors
-/// If the folder is not empty or cannot be written.
+/// Fails if the folder is not empty or cannot be written.
 pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();

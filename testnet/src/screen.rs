@@ -14,7 +14,8 @@ use taonet_node::telemetry::wants_color;
 /// The maximum width of a line, in columns.
 pub const WIDTH: usize = 100;
 
-/// The command that starts this program: `taonet` if the shell finds it by that name, otherwise its path.
+/// Returns the command that the user types to run this program. That is `taonet` if the program is on `PATH`, and the
+/// program's path otherwise.
 pub fn program() -> String {
     let Ok(here) = env::current_exe() else { return "taonet".to_owned() };
     let path = env::var_os("PATH").unwrap_or_default();
@@ -85,7 +86,7 @@ impl Screen {
         }
     }
 
-    /// Rewrites the status line; without a terminal it prints a line.
+    /// Rewrites the status line. Without a terminal, prints the text as a normal line instead.
     pub fn progress(&mut self, text: &str) {
         if self.terminal { self.status(text) } else { self.line(text) }
     }
@@ -116,8 +117,8 @@ impl Screen {
     }
 }
 
-/// Returns the escape codes that replace the last line with `text`. They turn line wrapping off, because otherwise
-/// every update would add a line in a narrow window.
+/// Returns the escape codes that replace the last line with `text`. The codes turn line wrapping off. Otherwise, in a
+/// narrow window, every update would add a line.
 fn rewritten(text: &str) -> String {
     let text: String = text.chars().take(WIDTH - 1).collect();
     format!("\r\x1b[2K\x1b[?7l{text}\x1b[?7h")

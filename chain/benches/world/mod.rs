@@ -1,9 +1,10 @@
-//! A network as large as the limits allow, for benches: many subnets, each with 256 neurons of which 64 are validators.
+//! A network for benchmarks that is as large as the limits allow. It has many subnets, each with 64 validators and 192
+//! miners.
 //!
 //! Rules:
-//! 1. The chain's own code builds it: a genesis, calls through `dispatch`, and blocks.
-//! 2. The same 64 validators are registered on all subnets, as root validators usually are. On each subnet, each of
-//!    them sets a weight for every miner.
+//! 1. The network is built with the chain's own code: a genesis, calls through `dispatch`, and blocks.
+//! 2. The same 64 validators are registered on all subnets, as root validators usually are. On each subnet, each
+//!    validator sets a weight for every miner.
 //! 3. The network is the same in every run.
 
 use taonet_chain::{
@@ -18,7 +19,7 @@ use taonet_subnets::amount::{Alpha, Tao};
 pub const UIDS: u32 = 256;
 /// How many of a subnet's neurons are validators.
 pub const VALIDATORS: u32 = 64;
-/// Coldkeys with root stake.
+/// The number of coldkeys with root stake.
 pub const ROOT_STAKERS: u32 = 1_000;
 
 /// How a network is set up.
@@ -38,7 +39,7 @@ pub fn account(kind: u8, group: u16, index: u32) -> AccountId {
     AccountId(Hash::of(Domain::STATE_KEY, &bytes).0)
 }
 
-/// The hotkey of a validator; the same on all subnets.
+/// The hotkey of a validator, which uses this hotkey on all subnets.
 pub fn validator(index: u32) -> AccountId {
     account(b'v', 0, index)
 }
@@ -79,7 +80,7 @@ impl World {
         genesis
     }
 
-    /// The changes of the state when every validator sets weights for all miners of every subnet.
+    /// Lets every validator set weights for all miners of every subnet, and returns the resulting state changes.
     pub fn weights(self, state: &dyn StateRead) -> Changes {
         let block = BlockContext { number: 1_000, author: None, parent_hash: Hash::default() };
         let mut state = Overlay::new(state);

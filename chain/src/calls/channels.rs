@@ -1,16 +1,18 @@
 //! Collecting payments and closing payment channels.
 //!
 //! Rules:
-//! 1. The payee collects the part of a voucher's total that it has not collected yet, as far as the channel has TAO.
-//! 2. A hotkey usually has no TAO for fees, so the fee of collecting is taken from the collected amount.
-//! 3. The rest buys alpha of the subnet. The coldkey that owns the payee gets this alpha as stake with the payee. The
-//!    owner gets TAO instead if the pool cannot trade within the limit price. So nobody can make a collection fail by
-//!    trading first.
+//! 1. The payer (a customer) signs *vouchers*, each of which states the total that it owes so far. The payee (a miner's
+//!    hotkey) collects that total minus what it has already collected, but at most the channel's balance.
+//! 2. A hotkey usually has no TAO for fees, so the fee for this call is taken from the collected amount.
+//! 3. The remaining TAO buys alpha of the subnet. This alpha is staked to the payee, and belongs to the coldkey that
+//!    owns the payee. If the purchase would exceed the limit price, the coldkey gets the TAO instead. So a front-runner
+//!    who moves the price cannot make the call fail.
 //! 4. If the payee is no longer a neuron of the subnet, the TAO goes to the payee itself and not to its owner. The
-//!    reason is that a hotkey swap may have replaced the payee, and anybody can become the owner of a replaced hotkey.
+//!    payee may have been replaced in a hotkey swap. A swap leaves the old hotkey without an owner, so a stranger could
+//!    have claimed it.
 //! 5. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
-//!    still collect. The second call returns the remaining TAO to the payer. Nobody can collect in safe mode, so the
-//!    period restarts when safe mode ends.
+//!    still collect. The second call returns the remaining TAO to the payer. Safe mode (the network's emergency pause)
+//!    blocks collecting, so the notice period restarts when safe mode ends.
 
 use super::{prelude::*, stake::market};
 use crate::{
@@ -18,7 +20,7 @@ use crate::{
     ledger::channels::Channel,
 };
 
-/// The fee of collecting a payment.
+/// The fee for collecting a payment.
 pub(crate) fn collection_fee(state: &dyn StateRead) -> Tao {
     params::settings(state).limits.fee_per_cost.saturating_mul(COLLECT_COST)
 }

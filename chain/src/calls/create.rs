@@ -5,15 +5,15 @@
 //!    alpha price of all subnets.
 //! 2. When the limit of subnets is reached, the subnet with the lowest moving price is dissolved, and the new subnet
 //!    gets its netuid. Subnets in their immunity period are exempt.
-//! 3. The creator owns the subnet. Its hotkey gets UID 0 and becomes the owner hotkey. Root validators lend their stake
-//!    weight to that hotkey by making it their child.
-//! 4. Each creation doubles the lock cost. So that nobody pays more than they expected, the call fails if another
-//!    subnet was created after it was signed ([`check_price_signed`]).
-//! 5. Nobody can stake to the subnet until its start call. Governance decides whether the subnet gets a share of the
-//!    TAO emission.
+//! 3. The creator owns the subnet. The hotkey named in the call gets UID 0 and becomes the owner hotkey. Root
+//!    validators lend their stake weight to that hotkey by making it their child.
+//! 4. Each creation doubles the lock cost. The call fails if another subnet was created after the call was signed
+//!    ([`check_price_signed`]). So nobody pays more than they expected.
+//! 5. Nobody can stake to the subnet until its owner calls `start_call`. Governance decides whether the subnet gets a
+//!    share of the TAO emission.
 //! 6. A token has a symbol from a fixed list, and each symbol belongs to at most one subnet. A new subnet gets the
-//!    symbol whose index is its netuid. If that symbol is taken, it gets the first free symbol from index 1 on. If all
-//!    are taken, it gets root's symbol.
+//!    symbol whose index is its netuid. If that symbol is taken, the subnet gets the first free symbol from index 1 on.
+//!    If all symbols are taken, the subnet gets root's symbol.
 
 use super::{dissolve, keys, prelude::*};
 use crate::{
@@ -29,7 +29,7 @@ use taonet_subnets::{
     yuma::schedule::Counters,
 };
 
-/// The symbols by netuid, root's first.
+/// The token symbols, indexed by netuid. The first symbol is root's.
 const SYMBOLS: &str = "\
     Ταβγδεζηθικλμνξοπρσtυφχψω\
     אבגדהוזחטיךכלםמןנסעףפץצקרשתابتثجحخدذرزسشصضطظعغفقكلمنهويى\
@@ -57,8 +57,8 @@ pub fn lock_cost(state: &dyn StateRead, now: u64) -> Tao {
     LockPrice { min: Tao::new(network.network_min_lock), last: last_lock, last_block, interval }.at(now)
 }
 
-/// Checks that no subnet was created since a transaction was signed. A `valid_from` above 0 counts as the block in
-/// which the transaction was signed.
+/// Checks that no subnet was created since a transaction was signed. The transaction's `valid_from` is taken as the
+/// block in which it was signed. If `valid_from` is 0, the check is skipped.
 pub(crate) fn check_price_signed(state: &dyn StateRead, body: &Body) -> Result<(), CallError> {
     let is_creation =
         |call: &Call| matches!(call, Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. });
@@ -120,7 +120,8 @@ pub(super) fn register_network(
     Ok(events)
 }
 
-/// Stores a new subnet without neurons. It inherits some settings from the last dissolved subnet with the same netuid.
+/// Stores a new subnet without neurons. If a dissolved subnet had the same netuid, the new subnet inherits some of its
+/// settings.
 pub(crate) fn create_subnet(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -144,7 +145,7 @@ pub(crate) fn create_subnet(
     subnets::insert(state, netuid, subnet, &start);
 }
 
-/// The checks of a creation; returns its cost and the netuid.
+/// Checks that `origin` can create a subnet. Returns the lock cost and the netuid of the new subnet.
 pub(super) fn check_creation(
     state: &dyn StateRead,
     now: u64,
@@ -164,7 +165,7 @@ pub(super) fn check_creation(
     };
     let number = number.ok_or(CallError::SubnetLimitReached)?;
     let cost = lock_cost(state, now);
-    // The creator's account must continue to exist, and the pool must get the whole cost.
+    // The creator must pay the whole cost and still keep the existential deposit.
     ensure(accounts::spendable(state, origin) >= cost, CallError::CannotAffordLockCost)?;
     // A pool without TAO has no price.
     ensure(!cost.is_zero(), CallError::InsufficientBalance)?;

@@ -21,7 +21,7 @@ use taonet_subnets::fixed::I96F32;
 /// Executes `call` in the name of `origin`, completely or not at all, and returns its events.
 ///
 /// # Errors
-/// The public network's error of the first check that fails.
+/// The error of the first check that fails. It is the same error as on the public network.
 pub fn dispatch(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -76,8 +76,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         }
         Call::Batch { calls, mode } => batch(state, block, origin, calls, *mode),
         Call::Remark { .. } => Ok(Vec::new()),
-        // A block passes signed Ethereum transactions directly to `contracts`. So this message is nested in another
-        // call, where no signature proves its sender.
+        // Top-level Ethereum transactions never reach this function: block execution passes them directly to
+        // `contracts`. So this message must be nested in another call, and no signature proves its sender.
         Call::Ethereum { .. } => Err(CallError::BadOrigin),
 
         Call::AddStake { hotkey, netuid, amount } => {
@@ -330,8 +330,8 @@ fn transfer(state: &mut Overlay<'_>, origin: &AccountId, to: &AccountId, amount:
     Ok(vec![Event::Transfer { from: *origin, to: *to, amount }])
 }
 
-/// Makes the calls of a batch. A call fails if it touches so many state entries that it would cost extra (see
-/// `entries.rs`), because the fee of a batch does not include that cost.
+/// Makes the calls of a batch. Some calls cost extra when they touch many state entries (see `entries.rs`). The fee of
+/// a batch does not include that extra cost, so such a call fails inside a batch.
 fn batch(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -356,7 +356,8 @@ fn batch(
     Ok(events)
 }
 
-/// Mints `amount` for an account of a development network. It counts as issued, so the next halving comes sooner.
+/// Mints `amount` for an account of a development network. The amount raises the total issuance, so the next halving
+/// comes sooner.
 fn fund(state: &mut Overlay<'_>, account: &AccountId, amount: Tao) -> CallResult {
     ensure(!accounts::is_keyless(account), CallError::CannotUseSystemAccount)?;
     ensure(issuance::mint(state, amount) == amount, CallError::SupplyExhausted)?;

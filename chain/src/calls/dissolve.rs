@@ -2,27 +2,29 @@
 //!
 //! Rules, in this order:
 //! 1. Unclaimed root dividends of the subnet are lost.
-//! 2. The TAO of the pool is divided among the stakers and the protocol, in proportion to their alpha. The protocol is
-//!    the network itself. It owns the alpha that it bought, and the alpha in the pool. In a genesis subnet the alpha in
-//!    the pool does not count (matches subtensor), so even a last-minute buyer gets a part of the whole pool. If
-//!    `payout_rule` is `fair`, the alpha in the pool counts in genesis subnets too. The TAO of a failed payment stays
-//!    in the subnet's account.
+//! 2. The TAO of the pool is divided among the stakers and the *protocol* (the network itself), in proportion to their
+//!    alpha. The protocol owns the alpha that it has bought, and the alpha in the pool. If a payment to a staker fails,
+//!    that TAO stays in the subnet's account.
+//!
+//!    Subnets from the genesis are an exception (matches subtensor): the alpha in their pool does not count for the
+//!    protocol. So even somebody who buys at the last minute gets a share of all TAO in the pool. The exception does
+//!    not apply if `payout_rule` is `fair`.
 //! 3. If the subnet was created before `network_registration_start_block`, its owner gets the lock cost back, minus the
 //!    value of the owner's cut in the last epoch.
 //! 4. The remaining TAO in the subnet's account above the existential deposit is recycled.
-//! 5. Everything about the subnet is removed, except what the next subnet with its netuid inherits (matches subtensor):
-//!    some parameters ([`inherited`]), the root proportion, and the auto-stake hotkeys that coldkeys chose on the
-//!    subnet.
+//! 5. The subnet's data is removed. The next subnet with the same netuid inherits three things (matches subtensor):
+//!    some parameters ([`inherited`]), the root proportion, and the auto-stake hotkeys of coldkeys.
 //!
 //! A subnet with very many stakers is dissolved over several blocks. Meanwhile its token is not traded and it gets no
 //! emission. The first blocks add up the stake of all hotkeys. Each later block pays some stakers and removes some
-//! entries, until the rest fits into one block. So nobody can prevent a dissolution by creating many tiny stakes.
+//! state entries, until the remaining work fits into one block. So nobody can prevent a dissolution by creating many
+//! tiny stakes.
 //!
 //! Governance can dissolve a subnet, but its owner cannot. Creating a subnet dissolves another subnet if the limit of
 //! subnets is reached.
 //!
-//! Deviation: the lock cost is refunded only out of the subnet's account. In a genesis subnet, the locked TAO is the
-//! TAO of the pool, which belongs to the stakers.
+//! Deviation: the refund in rule 3 is limited to the TAO that is left in the subnet's account after rule 2. In a
+//! genesis subnet the lock cost is the initial TAO of the pool, and rule 2 gives that TAO to the stakers.
 
 use super::{CostMeter, prelude::*};
 use crate::{
@@ -40,24 +42,24 @@ use taonet_subnets::{
     registration::{SubnetSlot, divide_pot, subnet_to_prune},
 };
 
-/// Bounds one block's work on a long dissolution, for which nobody pays a fee. A block adds up the stake of this many
-/// hotkeys, or it removes this many stakers and this many state entries of each other kind.
+/// The batch size of a dissolution that takes several blocks. The work must be bounded because nobody pays a fee for
+/// it. A block either adds up the stake of this many hotkeys, or removes up to this many entries from each table.
 const PER_BLOCK: usize = 1_000;
 
 /// The cost of paying a staker and removing the stake.
 const PER_HOLDER: u64 = 16;
 
-/// The cost of removing any other entry.
+/// The cost of removing any other state entry.
 const PER_ENTRY: u64 = 5;
 
-/// Dissolves a subnet; for governance.
+/// Dissolves a subnet. Only governance can call this.
 pub(super) fn dissolve_network(state: &mut Overlay<'_>, origin: &AccountId, netuid: u16) -> CallResult {
     ensure_sudo(state, origin)?;
     ensure(netuid != ROOT && subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     Ok(dissolve(state, netuid))
 }
 
-/// All subnets except root and those that are being dissolved.
+/// All subnets that are not being dissolved, excluding root.
 pub(super) fn live(state: &dyn StateRead) -> Vec<(u16, SubnetState)> {
     let ending: Vec<u16> = subnets::dissolutions(state).into_iter().map(|(netuid, _)| netuid).collect();
     let mut live = subnets::states(state);
@@ -105,7 +107,7 @@ fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
         let cost = if table.prefix == STAKE_SHARES_PREFIX { PER_HOLDER } else { PER_ENTRY };
         meter.add(cost, state.scan(&[table.prefix, high, low]));
     }
-    // The rates of root dividends are stored by hotkey, so a dissolution reads all of them.
+    // The table of root dividend rates is keyed by hotkey first. So finding one subnet's rates requires a full scan.
     meter.add(1, state.scan(&[ROOT_RATES_PREFIX]));
 }
 
@@ -129,8 +131,8 @@ fn start_dissolution(state: &mut Overlay<'_>, netuid: u16) {
     sum_pools(state, netuid, Dissolution { pot, claims, summed_to: None });
 }
 
-/// Adds the stake of the next `PER_BLOCK` hotkeys to `claims`, the total alpha among which a dissolution divides the
-/// TAO.
+/// Adds the stake of the next `PER_BLOCK` hotkeys to `Dissolution::claims`. Each staker later gets
+/// `pot * alpha / claims` TAO.
 fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
     let totals = stakes::totals_after(state, netuid, before.summed_to, PER_BLOCK);
     let claims =
@@ -139,8 +141,8 @@ fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
     subnets::put_dissolution(state, netuid, &Dissolution { claims, summed_to, ..before });
 }
 
-/// Continues one dissolution. Subnets that still have stakers come first, so that an attacker cannot delay their
-/// payments by adding state entries to another subnet that is being dissolved.
+/// Does one block's work on one ongoing dissolution. Subnets that still have unpaid stakers come first. Otherwise an
+/// attacker could delay these payments by adding state entries to another subnet that is being dissolved.
 pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
     let is_paid = |(netuid, _): &(u16, _)| stakes::first_stakes(state, *netuid, 1).is_empty();
     let Some((netuid, dissolution)) = subnets::dissolutions(state).into_iter().min_by_key(is_paid) else {
@@ -212,7 +214,7 @@ pub(super) fn inherited(fresh: SubnetParams, old: &SubnetParams) -> SubnetParams
     }
 }
 
-/// Divides the TAO of the pool. The part of the protocol stays in the account.
+/// Divides the TAO of the pool. The protocol's share stays in the subnet's account.
 fn pay_holders(state: &mut Overlay<'_>, netuid: u16) {
     let pot = subnets::state_of(state, netuid).unwrap_or_default().pool.tao;
     let holders = stakes::final_claims(state, netuid);

@@ -1,14 +1,15 @@
 //! The additional cost of calls that read or move long lists of state entries.
 //!
 //! Rules:
-//! 1. An *entry* is a key of the state. Most lists of entries are short, and the constant cost of a call covers reading
-//!    them at their maximum length. But the following lists can be long: the stakers and locks of a swapped hotkey, the
-//!    stakes of a swapped coldkey, the stakers of a dissolved subnet, the root dividends that a coldkey has with
-//!    several validators, and the hotkeys of a coldkey.
-//! 2. The entries of long lists are counted before the call runs. The signer pays for them in addition to the fee, and
-//!    they take room in the block.
-//! 3. A call is not executed if its entries cost more than the signer can pay, or more than fits into a block. Counting
-//!    stops at that limit, and the signer pays one unit for each entry that was counted.
+//! 1. An *entry* is a key-value pair of the state. Most lists of entries are short, and the fixed cost of a call covers
+//!    reading them. But some lists can be long. For example, a hotkey swap moves all stakers of the hotkey, and a
+//!    coldkey swap moves all stakes of the coldkey. A dissolution pays all stakers of a subnet, and an unstake may read
+//!    all hotkeys of the signer.
+//! 2. The entries of long lists are counted before the call runs. Their cost is added to the signer's fee, and counts
+//!    towards the block's cost limit.
+//! 3. A call is not executed if its entries cost more than the signer can pay, or more than a block's cost limit
+//!    allows. Counting stops as soon as the cost is too high. The signer then pays one unit of cost for each entry that
+//!    was counted.
 
 use super::{
     CostMeter, FEW_HOTKEYS,
@@ -22,14 +23,14 @@ use super::{
 use crate::{ledger::governance::HOLDERS, params::ParamId, transaction::Body};
 use std::collections::BTreeSet;
 
-/// The cost of reading the signer's stake with one more hotkey.
+/// The cost of reading the signer's stake with one hotkey.
 const PER_HOTKEY: u64 = 4;
 
-/// The cost of checking whether a stake can pay a fee, without the lists that the check reads.
+/// The fixed part of the cost of checking whether a stake can pay a fee (see [`cost_of_fee_check`]).
 const FEE_CHECK: u64 = 100;
 
-/// How many rates of root dividends a call can read at no extra cost, summed over all hotkeys of the signer. A hotkey
-/// has one rate for each subnet on which it earns root dividends.
+/// A hotkey has one dividend rate for each subnet on which it earns root dividends. A call can read this many rates at
+/// no extra cost, in total over all hotkeys of the signer.
 const FEW_DIVIDENDS: usize = 256;
 
 /// The cost of reading the dividends of a hotkey on a subnet, and marking them as claimed.
@@ -38,7 +39,7 @@ const PER_DIVIDEND: u64 = 6;
 /// The cost of selling the dividends of a hotkey on a subnet.
 const PER_SALE: u64 = 60;
 
-/// Whether the entries of a call can take a large part of a block.
+/// Whether the entries of a call can use a large part of a block's cost limit.
 pub fn can_have_many_entries(call: &Call) -> bool {
     match call {
         Call::SwapHotkey { .. }
@@ -73,7 +74,7 @@ pub fn can_have_entries(call: &Call) -> bool {
 /// The cost of the entries that a call of `origin` moves or reads.
 ///
 /// # Errors
-/// The cost is above `most`. The error is the number of entries that were counted until then.
+/// Fails if the cost is above `most`. The error holds the number of entries that were counted before counting stopped.
 pub fn count_entries(
     state: &dyn StateRead,
     block: &BlockContext,
@@ -93,7 +94,8 @@ pub fn count_entries(
             let swap = Swap { old, new, netuid: *netuid, keep_stake: *keep_stake };
             swap_hotkey::count(state, now, origin, &swap, &mut meter);
         }
-        // The first announcement checks that the swap will fit into a block, and reads these dividends to do so.
+        // The first announcement checks that the swap will fit into a block. That check reads the root dividends of the
+        // signer's hotkeys.
         Call::AnnounceColdkeySwap { .. } if swaps::announcement(state, origin).is_none() => {
             count_dividends(state, stakes::staking_hotkeys(state, origin), &mut meter);
         }
@@ -113,15 +115,16 @@ pub fn count_entries(
         Call::DissolveNetwork { netuid } if ensure_sudo(state, origin).is_ok() => {
             dissolve::count(state, *netuid, &mut meter);
         }
-        // A higher minimum can force the sale of any stake. If a proposal of the holders raises the minimum, these
-        // sales run in the block step, whose work must be bounded.
+        // Raising the minimum can force the sale of any stake. If the change comes from a governance proposal (origin
+        // `HOLDERS`), these sales run outside any transaction. They are counted so that the block's work stays bounded.
         Call::SetParam { param: ParamId::nominator_min_required_stake, value, .. }
             if *origin == HOLDERS && *value > params::network(state).nominator_min_required_stake.into() =>
         {
             meter.add(PER_SALE, state.scan(&[stakes::STAKE_SHARES_PREFIX]));
         }
         Call::ClaimRoot { subnets } => count_claim(state, origin, subnets, &mut meter),
-        // A hotkey can leave its owner only if it has no role on any subnet, so the call reads all subnets.
+        // A hotkey can remove its own owner only if it is neither a neuron nor an owner hotkey on any subnet. Checking
+        // that reads all subnets.
         Call::TryAssociateHotkey { hotkey } if hotkey == origin => meter.add(1, subnets::netuids(state)),
         Call::DevImpersonate { account, call } => {
             return count_entries(state, block, account, call.call(), most);
@@ -133,8 +136,8 @@ pub fn count_entries(
     meter.total().ok_or(meter.entries)
 }
 
-/// Counts the hotkeys of a coldkey beyond the first few. A call that takes out stake may read all of them. A call that
-/// unstakes from all subnets reads them again for each subnet on which the coldkey has a lock.
+/// Counts a coldkey's hotkeys, except the first `FEW_HOTKEYS`. A call that removes stake may read all of its hotkeys. A
+/// call that unstakes from all subnets reads them again for each subnet on which the coldkey has a lock.
 fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
     let many = stakes::staking_hotkeys(state, origin).into_iter().skip(FEW_HOTKEYS);
     let leaves_all = matches!(call, Call::UnstakeAll { .. } | Call::UnstakeAllAlpha { .. });
@@ -148,8 +151,9 @@ fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: 
     meter.add(PER_HOTKEY.saturating_mul(locked as u64 + 1), many);
 }
 
-/// The work of checking whether a stake can pay the fee of a transaction. The check reads the signer's hotkeys and its
-/// stakes with one hotkey. If the signer has many hotkeys, the check also reads its locks on all subnets.
+/// The work of checking whether a stake can pay the fee of a transaction. The check reads the signer's list of hotkeys,
+/// and the signer's stakes with the hotkey that the call names. If the signer has many hotkeys, the check also reads
+/// the signer's locks on all subnets.
 pub(crate) fn cost_of_fee_check(state: &dyn StateRead, body: &Body) -> u64 {
     let Some((hotkey, _)) = body.call.stake_taken() else { return 0 };
     let hotkeys = stakes::staking_hotkeys(state, &body.signer).len();
@@ -164,7 +168,7 @@ fn count_dividends(state: &dyn StateRead, hotkeys: Vec<AccountId>, meter: &mut C
     meter.add(2, dividends.skip(FEW_DIVIDENDS));
 }
 
-/// Counts the entries that a claim reads. The constant cost covers one hotkey with root stake.
+/// Counts the entries that `claim_root` reads. The fixed cost of that call covers the first hotkey with root stake.
 fn count_claim(state: &dyn StateRead, origin: &AccountId, subnets: &BTreeSet<u16>, meter: &mut CostMeter) {
     if subnets.len() > MAX_CLAIMED_SUBNETS {
         return;

@@ -2,17 +2,18 @@
 //!
 //! Rules for parameters:
 //! 1. The registry of [`crate::params`] defines who can set what. Shortly before an epoch, many parameters are
-//!    *frozen*: nobody can change them. Governance is exempt if the registry says so, or if the holders govern. Rate
-//!    limits apply only to subnet owners.
-//! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms resets their
-//!    emission split to even shares. Raising the minimum nomination unstakes all nominations below it.
+//!    *frozen*: nobody can change them. The registry exempts governance from the freeze for some parameters. Proposals
+//!    that the token holders have accepted are always exempt. Rate limits apply only to subnet owners.
+//! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms gives all
+//!    mechanisms equal shares of the emission. Raising the minimum nomination unstakes all nominations below it.
 //! 3. On development networks anybody can set any parameter except the built-in constants (`Who::Constant`), at any
 //!    time, to any value in its range.
 //!
 //! Rules for authorities:
 //! 4. Governance appoints the list of authorities and chooses the consensus mode.
-//! 5. A hotkey can become a candidate, stop being one, and leave jail. The hotkey or its coldkey signs these calls. All
-//!    changes take effect in the next era, except that in authority mode a new list takes effect at the next height.
+//! 5. A hotkey can join the candidates for authority, leave them, and ask to be released from jail. The hotkey or its
+//!    coldkey signs these calls. Changes to the authorities take effect in the next era. There is one exception: in
+//!    authority mode, a newly appointed list takes effect at the next height.
 //!
 //! Deviation: the calls check that the subnet exists before they check the signer's rights.
 
@@ -23,10 +24,10 @@ use crate::{
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, Who, Window},
 };
 
-/// The maximum number of neurons of a subnet over all its mechanisms, which bounds the work of an epoch.
+/// The maximum of `max_allowed_uids * mechanism_count` for a subnet. It bounds the work of an epoch.
 pub const MAX_UIDS: u16 = 256;
 
-/// The lowest bond rate of liquid alpha: 0.025, in 65,535ths.
+/// The lowest allowed value of `alpha_low` and `alpha_high`: 0.025, in 65,535ths.
 const MIN_ALPHA: u16 = 1_638;
 
 /// The account that sets a parameter.
@@ -55,7 +56,7 @@ impl Setter<'_> {
     }
 }
 
-/// Sets a parameter of a subnet or, for `None`, of the network.
+/// Sets a parameter of a subnet, or of the network if `netuid` is `None`.
 pub(super) fn set_param(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -80,7 +81,7 @@ pub(super) fn set_param(
     Ok(events)
 }
 
-/// Sets both rates of liquid alpha.
+/// Sets `alpha_low` and `alpha_high`, the bounds of liquid alpha.
 pub(super) fn set_alpha_values(
     state: &mut Overlay<'_>,
     now: u64,
@@ -171,7 +172,7 @@ fn check_limits(
 }
 
 /// Checks that a new value is consistent with the subnet's other values, its neurons, and the network's values. The
-/// errors are those of the public network, which sometimes reports a conflict as a value out of range.
+/// errors match the public network, which reports some of these conflicts as "value out of range".
 fn check_consistent(
     state: &dyn StateRead,
     netuid: u16,
@@ -229,7 +230,7 @@ pub(super) fn set_consensus_mode(
     Ok(vec![Event::ConsensusModeSet { mode, last_block: era.last_block(&params::network(state)) }])
 }
 
-/// Makes a hotkey a candidate.
+/// Makes a hotkey a candidate in the elections of authorities.
 pub(super) fn join(state: &mut Overlay<'_>, now: u64, origin: &AccountId, hotkey: &AccountId) -> CallResult {
     ensure(stakes::owner(state, hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
     ensure_key_of(state, origin, hotkey)?;

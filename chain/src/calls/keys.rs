@@ -2,16 +2,17 @@
 //! section 10).
 //!
 //! Rules:
-//! 1. A coldkey claims a hotkey without the hotkey's signature, as on the public network. To undo an unwanted claim,
-//!    the hotkey can sign the same call itself. The hotkey then becomes its own owner, provided that the claiming
-//!    coldkey has not used it (see `is_unused_by`).
+//! 1. A coldkey can make itself the owner of an unowned hotkey with `try_associate_hotkey`. As on the public network,
+//!    the hotkey does not have to agree. To get rid of an unwanted owner, the hotkey can sign the same call itself and
+//!    become its own owner. This works only if the coldkey has not used the hotkey (see `is_unused_by`).
 //! 2. Each coldkey has a bounded list of the hotkeys that it owns or stakes to. Other accounts can add to this list by
-//!    transferring stake to the coldkey. They can fill only half of the list, and add only a few hotkeys with root
-//!    stake.
-//! 3. One call raises the take and another call lowers it. Either call can set the first take. After any change, the
-//!    owner must wait before it can raise the take, so that nominators have time to leave. The same applies to childkey
-//!    takes.
-//! 4. Root validators lend all stake weight to the owner hotkey of every new subnet, unless they opted out.
+//!    transferring stake to the coldkey. Such transfers can fill at most half of the list. Transfers of root stake have
+//!    a tighter limit (`MAX_GIVEN_ON_ROOT`).
+//! 3. `increase_take` raises a hotkey's take, and `decrease_take` lowers it. If the hotkey has no take yet, either call
+//!    can set it. After any change, the owner must wait before it can raise the take, so that nominators have time to
+//!    leave. The same applies to childkey takes.
+//! 4. When a subnet is created, root validators make its owner hotkey their child, with all of their stake weight. A
+//!    validator can opt out.
 //!
 //! Deviation: the take of a child key can only be set on a subnet that exists.
 
@@ -19,9 +20,9 @@ use super::prelude::*;
 use crate::ledger::{children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS};
 use std::collections::BTreeSet;
 
-/// If a coldkey has root stake with this many hotkeys, other accounts cannot give it root stake with another hotkey.
-/// Each root stake can have a state entry for its dividends on every subnet. So with more root stakes, a swap of the
-/// coldkey could be too large for a block.
+/// Once a coldkey has root stake with this many hotkeys, others cannot transfer root stake with a further hotkey to it.
+/// Each root stake can have one dividend record per subnet, and a coldkey swap must move all these records. Without
+/// this limit, others could make the swap too large for a block.
 const MAX_GIVEN_ON_ROOT: usize = 32;
 
 /// If the call adds a hotkey to a coldkey's list of hotkeys, checks that the list has room for it.
@@ -60,8 +61,8 @@ pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
     ensure(stakes::has_room(state, coldkey, hotkey, most), CallError::TooManyHotkeys)
 }
 
-/// Makes `coldkey` the owner of a hotkey that has none. If the hotkey itself signs, it first leaves its owner, provided
-/// that the owner has not used it.
+/// Makes `coldkey` the owner of `hotkey` if the hotkey has no owner. If the hotkey itself signs the call, its current
+/// owner is removed first, provided that this owner has not used the hotkey.
 pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) -> CallResult {
     check_hotkey(hotkey)?;
     let other_owner = stakes::owner(state, hotkey).filter(|owner| coldkey == hotkey && owner != hotkey);
@@ -72,9 +73,11 @@ pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey
     Ok(Vec::new())
 }
 
-/// Whether the owner loses nothing if it loses the hotkey: the owner has no stake with the hotkey, the hotkey is
-/// neither a neuron nor an owner hotkey of a subnet, and it has no voting power from locks on root. A slot on root does
-/// not count, because anybody can register any hotkey there.
+/// Whether `owner` can lose `hotkey` without harm. Three conditions must hold. The owner has no stake with the hotkey.
+/// The hotkey is neither a neuron nor the owner hotkey of any subnet. No root stake is locked for the hotkey, so it has
+/// no voting power.
+///
+/// A UID on root is ignored, because anybody can register any hotkey there.
 fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {
     let has_stake = stakes::netuids_of_stake(state, hotkey, owner).next().is_some();
     let has_role = subnets::netuids(state).into_iter().any(|netuid| {
@@ -84,7 +87,7 @@ fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) ->
     !has_stake && !has_role && locks::lockers(state, ROOT, hotkey).next().is_none()
 }
 
-/// Sets the hotkey to which the incentive of `coldkey`'s miners on a subnet is staked.
+/// Sets the auto-stake hotkey of `coldkey` on a subnet. The incentive of the coldkey's miners is staked to this hotkey.
 pub(super) fn set_auto_stake(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -141,7 +144,7 @@ fn ensure_owned(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId) 
     ensure(owner == *coldkey, CallError::NonAssociatedColdKey)
 }
 
-/// Requests the children of the position's hotkey.
+/// Schedules `links` as the new children of `position.hotkey`.
 pub(super) fn set_children(
     state: &mut Overlay<'_>,
     now: u64,
@@ -165,7 +168,7 @@ pub(super) fn set_children(
     Ok(event.into_iter().collect())
 }
 
-/// Sets the part of its parents' dividends that the position's hotkey keeps.
+/// Sets the childkey take of `position.hotkey`: the part of the parents' dividends that this child keeps.
 pub(super) fn set_childkey_take(
     state: &mut Overlay<'_>,
     now: u64,
@@ -187,7 +190,8 @@ pub(super) fn set_childkey_take(
     Ok(vec![Event::ChildKeyTakeSet { hotkey, take }])
 }
 
-/// Sets whether a root validator of `origin` lends its stake weight to the owner hotkeys of new subnets.
+/// Sets whether `hotkey` lends its stake weight to the owner hotkeys of new subnets. `hotkey` must be a root validator
+/// that `origin` owns.
 pub(super) fn set_auto_parent_delegation(
     state: &mut Overlay<'_>,
     origin: &AccountId,

@@ -1,7 +1,8 @@
 //! Locks on stake, and claims of root dividends (staking.md section 10, emission.md section 9).
 //!
 //! Rules:
-//! 1. A coldkey can increase its lock and move it to another hotkey. It cannot unlock: a lock ends only by decaying.
+//! 1. A coldkey can increase its lock and move it to another hotkey. There is no call to unlock: a lock ends only by
+//!    decaying.
 //! 2. `claim_root` and `set_root_claim_type` add the coldkey to the list of coldkeys whose dividends are claimed
 //!    automatically.
 
@@ -12,10 +13,10 @@ use std::collections::BTreeSet;
 /// The maximum number of subnets that one claim can name.
 pub(super) const MAX_CLAIMED_SUBNETS: usize = 5;
 
-/// The maximum number of subnets whose dividends a coldkey can keep as alpha. It equals the number of possible netuids.
+/// The maximum length of the list in `RootClaimType::KeepSubnets`. It equals the number of possible netuids.
 const MAX_KEPT_SUBNETS: usize = 4_096;
 
-/// Locks `amount` more alpha of the position's coldkey for its hotkey.
+/// Adds `amount` to the lock of `position.coldkey`. The lock builds up conviction for `position.hotkey`.
 pub(super) fn lock_stake(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha) -> CallResult {
     let Position { coldkey, hotkey, netuid } = position;
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
@@ -64,7 +65,8 @@ pub(super) fn set_reject_locked_alpha(
     Ok(vec![Event::RejectLockedAlphaUpdated { coldkey: *origin, enabled }])
 }
 
-/// Claims the root dividends of `origin` from some subnets. A failing sale or payment reverts the whole claim.
+/// Claims the root dividends of `origin` from some subnets. If a sale or a payment fails, the whole claim is reverted,
+/// unless `payout_rule` is `fair`.
 pub(super) fn claim_root(state: &mut Overlay<'_>, origin: &AccountId, subnets: &BTreeSet<u16>) -> CallResult {
     ensure((1..=MAX_CLAIMED_SUBNETS).contains(&subnets.len()), CallError::InvalidSubnetNumber)?;
     claims::enter_by_call(state, origin);

@@ -74,7 +74,7 @@ type CallResult = Result<Vec<Event>, CallError>;
 /// The role in which an account makes a call about a subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Role {
-    /// The owner of the subnet, who has rate limits.
+    /// The owner of the subnet. Rate limits apply to this role.
     Owner,
     /// Governance: the sudo account.
     Root,
@@ -98,8 +98,8 @@ fn ensure_sudo(state: &dyn StateRead, origin: &AccountId) -> Result<(), CallErro
 /// How many of the signer's hotkeys a call can read at no extra cost (see `entries.rs`).
 pub(crate) const FEW_HOTKEYS: usize = 16;
 
-/// Adds up the extra costs of the state entries that a call touches (see `entries.rs`), and stops counting when the sum
-/// is above `most`.
+/// Adds up the extra cost of the state entries that a call touches (see `entries.rs`). The meter stops counting once
+/// the sum exceeds its bound, `most`.
 struct CostMeter {
     sum: u64,
     most: u64,
@@ -125,7 +125,7 @@ impl CostMeter {
         }
     }
 
-    /// Adds all that another meter has counted.
+    /// Adds the totals of `other` to this meter.
     const fn include(&mut self, other: &CostMeter) {
         self.sum = self.sum.saturating_add(other.sum);
         self.entries = self.entries.saturating_add(other.entries);

@@ -1,15 +1,15 @@
 //! The calls of subnet owners (registration.md sections 7 and 10, emission.md section 7, yuma.md sections 9 and 11).
 //!
 //! Rules:
-//! 1. After the start call a subnet's token can be traded, and the subnet emits.
-//! 2. A trim removes the neurons that earned least in the last epoch. Among neurons that earned the same, the highest
-//!    UID is removed first. Neurons in their immunity period stay, and so do the owner's neurons that are never pruned.
-//!    These two groups together must hold less than four fifths of the remaining slots. The neurons that stay get new
-//!    UIDs in their old order.
-//! 3. A triggered epoch runs `admin_freeze_window` blocks later, so that it surprises nobody. Until then the parameters
-//!    are frozen. A subnet with commit-reveal cannot trigger an epoch, because an early epoch would make commits
-//!    expire.
-//! 4. The split divides the emission among the mechanisms. Its parts must sum to 65,535.
+//! 1. After `start_call`, a subnet's token can be traded, and the subnet emits.
+//! 2. A *trim* lowers a subnet's number of UIDs. It removes the neurons that earned least in the last epoch. Among
+//!    neurons that earned the same, the highest UID is removed first. Immune neurons stay: those in their immunity
+//!    period, and a limited number of the owner's neurons. They must hold less than 80% of the UIDs that remain. The
+//!    remaining neurons are renumbered from 0, and keep their order.
+//! 3. The owner can trigger an early epoch. It runs `admin_freeze_window` blocks later, so that participants have
+//!    notice. Until then the subnet's parameters are frozen. A subnet with commit-reveal cannot trigger an epoch,
+//!    because an early epoch would make commits expire.
+//! 4. The *split* lists each mechanism's share of the subnet's emission. The shares must sum to 65,535.
 
 use super::{
     create::{store_identity, symbols, taken_symbols},
@@ -74,8 +74,10 @@ pub(super) fn update_symbol(
 }
 
 /// Makes `hotkey` the owner hotkey of a subnet, that is, the hotkey that gets the owner's cut. The hotkey must be
-/// unowned or belong to the subnet's owner. The incentive of an owner hotkey is withheld, so without this check the
-/// owner could deprive another coldkey's miner of its incentive. The rate limit also applies to governance.
+/// unowned or belong to the subnet's owner. An owner hotkey receives no incentive. Without this check, the owner could
+/// name somebody else's miner and cut off its incentive.
+///
+/// The rate limit of this call also applies to governance.
 pub(super) fn set_owner_hotkey(
     state: &mut Overlay<'_>,
     now: u64,
@@ -101,7 +103,7 @@ pub(super) fn set_owner_hotkey(
 }
 
 /// Checks that `origin` may change a setting of a subnet in block `now`. If `origin` is the owner, this also checks and
-/// restarts the rate limit of `clock`.
+/// restarts the rate limit of the parameter `clock`.
 pub(super) fn begin_change(
     state: &mut Overlay<'_>,
     now: u64,

@@ -1,28 +1,31 @@
 //! Handing governance over, and how holders govern by proposals. The public network has only its sudo key.
 //!
 //! The *holders* are the coldkeys that have locked stake on root. Their voting power is called *voice*. The *guardian*
-//! is a key that can veto their proposals.
+//! is a key that can veto their proposals. The *block step* is the code that runs in every block before the
+//! transactions.
 //!
 //! Rules for a handover:
-//! 1. The governing account names a successor, and governs until the successor accepts. A key accepts with a call. The
-//!    holders take over as soon as they have enough voice. Their voice is counted at the time of the offer, and then
-//!    every `era_length` blocks.
-//! 2. When the holders take over, the guardian begins a new term. If there is no guardian, the key that governed before
-//!    becomes the guardian.
+//! 1. The governing account names a successor, and governs until the successor accepts. If the successor is a key, it
+//!    accepts by calling `accept_governance`. If the successors are the holders, they take over automatically once
+//!    their total voice is high enough. The total is checked at the time of the offer, and then every `era_length`
+//!    blocks.
+//! 2. When the holders take over, the guardian's term of office restarts. If there is no guardian, the key that
+//!    governed before becomes the guardian.
 //!
 //! Rules for proposals:
 //! 3. The votes on a proposal are counted twice: after `voting_period`, and again `enactment_period` later. The
 //!    proposal must pass both times. Holders can vote until the second count.
-//! 4. After the second count, the block step executes the proposal's calls as [`HOLDERS`], all or none. A block counts
-//!    the votes of at most one proposal. The calls of a proposal, including the extra cost of the state entries that
-//!    they touch, can cost at most as much as one block.
+//! 4. After the second count, the block step executes the proposal's calls with the origin [`HOLDERS`]. If one call
+//!    fails, all are reverted. A block counts the votes of at most one proposal. The total cost of a proposal's calls
+//!    must fit into one block. This total includes the extra cost of the state entries that the calls touch.
 //! 5. A coldkey can have one open proposal. If the list of open proposals is full, a new proposal can replace another.
-//!    Of the proposals that would fail if counted now, it replaces the one whose proposer has the least voice. The new
-//!    proposer must have more voice than that proposer. So nobody can block the list just by paying deposits.
-//! 6. A proposer pays a deposit. It is returned if at least a tenth of the voice has voted, and always in safe mode.
-//!    Otherwise it is recycled.
-//! 7. A veto ends a proposal. But a proposal that only replaces the guardian stays open after a veto, with a higher
-//!    quorum.
+//!    Only proposals that are currently losing their vote can be replaced. Among them, the proposal whose proposer has
+//!    the least voice is chosen, and the new proposer must have more voice. So nobody can keep the list full just by
+//!    paying deposits.
+//! 6. A proposer pays a deposit. The deposit is returned if the turnout is at least 10% of the total voice, or if the
+//!    proposal ends during safe mode. Otherwise the deposit is recycled.
+//! 7. A veto ends a proposal. There is one exception: if the proposal only replaces the guardian, a veto merely raises
+//!    its quorum.
 
 use super::{count_entries, dispatch, prelude::*};
 use crate::{
@@ -34,7 +37,7 @@ use crate::{
     },
 };
 
-/// The maximum number of calls of a proposal, so that voters do not overlook a harmful call in a long list.
+/// The maximum number of calls in a proposal. In a longer list, voters could overlook a harmful call.
 const MAX_PROPOSED_CALLS: usize = 16;
 
 /// Offers governance to another account. An offer to `origin` itself withdraws the pending offer.
@@ -63,7 +66,7 @@ fn install(state: &mut Overlay<'_>, to: &AccountId) -> Event {
     Event::GovernanceChanged { from: before.account, to: *to }
 }
 
-/// Hands governance to the holders if they have enough voice, and otherwise plans the next count.
+/// Hands governance to the holders if they have enough voice, and otherwise schedules the next check.
 fn count_voice(state: &mut Overlay<'_>, now: u64) -> Vec<Event> {
     if proposals::total(&proposals::delegates(state, now)) < proposals::needed_voice(state) {
         let next = now.saturating_add(params::network(state).era_length);
@@ -92,7 +95,7 @@ fn appoint(state: &mut Overlay<'_>, now: u64, guardian: Option<AccountId>) -> Ev
     Event::GuardianSet { guardian, until }
 }
 
-/// Opens a vote about `calls`.
+/// Opens a proposal to execute `calls`.
 pub(super) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, calls: &[Inner]) -> CallResult {
     ensure(governance(state).account == HOLDERS, CallError::HoldersDoNotGovern)?;
     ensure((1..=MAX_PROPOSED_CALLS).contains(&calls.len()), CallError::InvalidProposal)?;
@@ -118,9 +121,9 @@ pub(super) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
     Ok(events)
 }
 
-/// Checks that `origin` can open a proposal, and ends a weaker proposal if the list is full (rule 5). It compares the
-/// proposers' current voice, not their voice when they proposed. Otherwise several coldkeys could fill the list by
-/// passing a single lock from each proposer to the next.
+/// Checks that `origin` can open a proposal, and ends a weaker proposal if the list is full (rule 5). The comparison
+/// uses each proposer's current voice, not its voice at the time of proposing. Otherwise an attacker could fill the
+/// list with a single lock, by moving the lock to a fresh coldkey after each proposal.
 fn make_room(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> Result<Option<Event>, CallError> {
     let (voice, open) = (proposals::voice_of(state, origin, now), proposals::open(state));
     ensure(!voice.is_zero(), CallError::NoVoice)?;
@@ -143,15 +146,18 @@ fn open_proposal(state: &dyn StateRead, number: u32) -> Result<Proposal, CallErr
         .ok_or(CallError::ProposalNotOpen)
 }
 
-/// Votes with the lock of `origin`.
+/// Votes with the root stake that `origin` has locked.
 pub(super) fn vote(state: &mut Overlay<'_>, origin: &AccountId, number: u32, aye: bool) -> CallResult {
     let proposal = open_proposal(state, number)?;
     let voice = proposals::vote(state, (number, proposal), origin, aye)?;
     Ok(vec![Event::Voted { proposal: number, voter: *origin, aye, voice }])
 }
 
-/// Votes with the locks that name a hotkey. The hotkey or its owner signs. A hotkey is easier to steal, so it cannot
-/// overrule its owner's vote. The hotkeys of a frozen coldkey cannot sign, because a thief may have replaced them.
+/// Votes with the root stake that is locked for `hotkey`. The hotkey or its owner signs.
+///
+/// A hotkey is easier to steal than a coldkey, so the hotkey cannot overrule a vote that its owner has cast. If the
+/// owner is frozen because of a suspected theft, the hotkey cannot sign at all. The thief may have swapped in a hotkey
+/// of their own.
 pub(super) fn vote_as_hotkey(
     state: &mut Overlay<'_>,
     (origin, hotkey): (&AccountId, &AccountId),
@@ -193,8 +199,8 @@ pub(super) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number
     Ok(vec![Event::QuorumRaised { proposal: number, quorum: proposal.quorum() }])
 }
 
-/// Runs in the block step. Counts the holders' voice if governance is offered to them and the next count is due (rule
-/// 1). Then counts the votes on the proposal whose count has been due the longest, if there is one (rule 3).
+/// Runs in the block step. If governance is offered to the holders and a check is due, checks their total voice
+/// (rule 1). Then counts the votes on at most one proposal: the most overdue one (rule 3).
 pub(crate) fn end_phases(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     let (agenda, now) = (proposals::agenda(state), block.number);
     let mut events = Vec::new();
@@ -241,7 +247,8 @@ fn end_phase(
     events
 }
 
-/// Makes calls as the holders, all or none. The error has the index of the call that failed.
+/// Executes `calls` with the origin [`HOLDERS`]. If a call fails, reverts all of them and returns the index and the
+/// error of that call.
 pub(crate) fn enact(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -265,8 +272,8 @@ pub(crate) fn enact(
     })
 }
 
-/// Whether a call is forbidden in a proposal, because it could restrict the account of the holders, or end the proposal
-/// that is being executed.
+/// Whether a call is forbidden in a proposal. These calls could restrict the [`HOLDERS`] account, or end the very
+/// proposal that is being executed.
 fn needs_a_key(call: &Call) -> bool {
     matches!(
         call,
@@ -289,7 +296,7 @@ fn end(
     let is_returned =
         ayes.saturating_add(nays).saturating_mul(10) >= proposal.voice() || safe_mode(state).is_on(now);
     let mut refund = Tao::ZERO;
-    // This fails only if governance has emptied the account of deposits with a coldkey swap.
+    // This fails only if governance has emptied the `DEPOSITS` account by applying a coldkey swap to it.
     if accounts::withdraw(state, &DEPOSITS, proposal.deposit).is_ok() {
         match is_returned && accounts::deposit(state, &proposal.proposer, proposal.deposit).is_ok() {
             true => refund = proposal.deposit,

@@ -1,23 +1,25 @@
 //! What stops a thief: safe mode, guards, and freezing a coldkey.
 //!
-//! Rules for safe mode:
-//! 1. Only calls with the flag `Safe` are allowed; governance can also make those with `Governing`. During one safe
-//!    mode, each account except governance can tip at most [`MAX_URGENT_TIP`] in total. That is enough to enter a full
-//!    mempool. But a thief who also builds blocks, and so receives the tips, can take only that much from a stolen key.
-//! 2. Safe mode ends after `safe_mode_duration`. Governance can enter, extend and leave it at any time. The guardian
-//!    can only enter it. After a safe mode, the guardian must wait for as many blocks as that safe mode lasted.
+//! Rules for safe mode, an emergency pause of the network:
+//! 1. Only calls with the flag `Safe` are allowed. Governance can also make calls with the flag `Governing`. During one
+//!    safe mode, each account except governance can tip at most [`MAX_URGENT_TIP`] in total. That amount is enough to
+//!    get into a full mempool. The cap matters because tips go to the block's author. Without the cap, a thief who
+//!    authors blocks could drain a stolen key through tips.
+//! 2. Safe mode ends after `safe_mode_duration`. Governance can enter, extend and leave it at any time. The *guardian*,
+//!    an emergency key that governance names, can only enter it. If a safe mode lasted `n` blocks, the guardian must
+//!    wait `n` blocks before entering safe mode again.
 //!
 //! Rules for guards:
-//! 3. A [guard](crate::ledger::guards) limits how much can leave a coldkey in a day. A call fails if it would move more
-//!    than the *allowance*, the unused part of that limit. Locking stake or moving a lock counts too, because the owner
-//!    could not undo either.
-//! 4. A transaction cannot enter a block if its fee and tip are above the allowance. Freezing the coldkey and disputing
-//!    its swap are exempt, so that a thief cannot prevent them by using up the allowance.
-//! 5. A coldkey can be frozen by itself or by its *rescuer*, a second key that the guard names. The ledger stores a
-//!    freeze as a disputed swap. Freezing removes the rescuer, so that the rescuer cannot freeze the coldkey again
-//!    after governance has reset it.
-//! 6. A coldkey that freezes itself or makes its announced swap can tip [`MAX_URGENT_TIP`] despite rules 1 and 4,
-//!    because a thief may have used up both the tips allowed in safe mode and the guard's allowance.
+//! 3. A [guard](crate::ledger::guards) limits how much value can leave a coldkey in a day. The unused part of that
+//!    limit is the *allowance*. A call fails if it would move more than the allowance. Locking stake and moving a lock
+//!    also use up the allowance, because the rightful owner could not undo these calls.
+//! 4. A transaction cannot enter a block if its fee and tip are above the allowance. Calls that freeze the coldkey or
+//!    dispute its swap are exempt. Otherwise a thief could block these calls by using up the allowance.
+//! 5. A coldkey can be frozen by itself or by its *rescuer*, a second key that the guard names. A frozen coldkey can
+//!    make no calls until governance resets it. The state represents a freeze as a disputed coldkey swap. Freezing also
+//!    removes the rescuer, so that the rescuer cannot freeze the coldkey again after the reset.
+//! 6. Two kinds of call are *urgent*: a coldkey freezes itself, or executes its announced swap. An urgent call can
+//!    always tip up to [`MAX_URGENT_TIP`], even if a thief has used up the limits of rules 1 and 4.
 
 use super::{prelude::*, swap_coldkey::set_disputed};
 use crate::{
@@ -29,14 +31,16 @@ use crate::{
     transaction::Body,
 };
 
-/// The lowest daily limit of a guard. It leaves enough for the fee of changing the guard again.
+/// The lowest daily limit of a guard. With a much lower limit, the owner could not pay the fee for changing the guard
+/// again.
 const MIN_DAILY: Tao = Tao::whole(1);
 
-/// The most that an account can tip during one safe mode, or to freeze or swap itself. It equals the fees of eight full
-/// blocks.
+/// The most that an account can tip in total during one safe mode. It is also the highest tip of an urgent call (a
+/// freeze or an announced swap). It equals the fees of eight full blocks.
 const MAX_URGENT_TIP: Tao = Tao::whole(1);
 
-/// Checks that neither an announced swap of `origin` nor safe mode forbids a call.
+/// Checks that `origin` may make this call now. Safe mode and an announced coldkey swap both restrict the allowed
+/// calls.
 pub(super) fn check_call(
     state: &dyn StateRead,
     now: u64,
@@ -48,7 +52,8 @@ pub(super) fn check_call(
     ensure(is_allowed, CallError::SafeMode)
 }
 
-/// Checks that an announced swap, safe mode and the signer's guard allow a transaction with this fee, tip included.
+/// Checks a transaction against three sources of restrictions: an announced coldkey swap, safe mode, and the signer's
+/// guard. `fee` includes the tip.
 pub(crate) fn check_restrictions(
     state: &dyn StateRead,
     now: u64,
@@ -76,16 +81,18 @@ fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
     body.tip <= MAX_URGENT_TIP && (is_swap || swaps::freezes_signer(state, &body.signer, &body.call))
 }
 
-/// The highest fee that the guard of the signer allows. There is no limit for urgent calls and during an announced
-/// swap. A thief cannot repeat these calls to empty the coldkey: a freeze always succeeds, and the few calls that are
-/// allowed during a swap enter a block only if they succeed.
+/// The highest fee that the guard of the signer allows. There is no limit for urgent calls, or while the signer has an
+/// announced swap.
+///
+/// A thief cannot drain the coldkey by repeating these exempt calls. After one freeze, the coldkey can make no more
+/// calls. During a swap, only a few calls are allowed, and they enter a block only if they succeed.
 pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, &body.signer, now).allowance() else { return Tao::MAX };
     let is_exempt = is_urgent(state, body) || swaps::announcement(state, &body.signer).is_some();
     if is_exempt { Tao::MAX } else { allowance }
 }
 
-/// Executes a call completely or not at all, within the allowance of `origin` (rule 3).
+/// Executes a call atomically. Fails if the call moves more than the allowance of `origin` (rule 3).
 pub(super) fn within_guard(
     state: &mut Overlay<'_>,
     now: u64,
@@ -93,8 +100,8 @@ pub(super) fn within_guard(
     execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
 ) -> CallResult {
     let allowance = guards::guard(state, origin, now).allowance().filter(|_| match call {
-        // Inner calls are checked one by one. An announced swap is exempt, because its delay was long enough to remove
-        // the guard anyway.
+        // Inner calls are checked one by one. An announced swap is exempt. Removing a guard takes the same delay as a
+        // swap, so enforcing the guard here would not stop a thief.
         Call::Batch { .. } | Call::DevImpersonate { .. } | Call::SwapColdkeyAnnounced { .. } => false,
         _ => !(call.is_governing() && ensure_sudo(state, origin).is_ok()),
     });

@@ -2,15 +2,17 @@
 //! to 6).
 //!
 //! Rules:
-//! 1. The price buys alpha from the subnet's pool, and that alpha is destroyed. The pool's fee stays in the subnet's
-//!    account (matches subtensor).
-//! 2. If `registration_rule` is `interval`, the public network's earlier rule, a registration does not raise the price
-//!    at once. Instead the number of registrations per block and per interval is limited.
-//! 3. Root accepts anybody while it has room, and then only hotkeys with more root stake than its weakest member. If a
-//!    hotkey is registered by an account other than itself or its owner, the hotkey does not lend its stake weight to
-//!    new subnets until its owner opts in.
-//! 4. Proof of work needs the network's option `pow_registration` and a subnet with the interval rule, which adjusts
-//!    the difficulty. The hotkey signs and names its owner. The call has no fee, because the hotkey may have no TAO.
+//! 1. The TAO that is paid for a registration buys alpha from the subnet's pool, and that alpha is destroyed. The
+//!    pool's fee stays in the subnet's account (matches subtensor).
+//! 2. Setting `registration_rule` to `interval` selects the rule that the public network used earlier. Under that rule,
+//!    a registration does not raise the price immediately. Instead the number of registrations per block and per
+//!    interval is limited.
+//! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey needs more root stake than the
+//!    weakest member. Root members normally lend their stake weight to the owner hotkeys of new subnets. If a third
+//!    party registers the hotkey, this lending is off until the hotkey's owner turns it on.
+//! 4. Proof of work requires the network parameter `pow_registration`. The subnet must also use the `interval` rule,
+//!    because only that rule adjusts the difficulty. The hotkey signs the call, and the call names the coldkey that
+//!    will own the hotkey. The call has no fee, because the hotkey may have no TAO.
 
 use super::prelude::*;
 use crate::{
@@ -110,7 +112,8 @@ pub(super) fn register_by_work(
     Ok(events)
 }
 
-/// Makes a hotkey a member of root. Any account can do it; the caller becomes the owner of a hotkey that has none.
+/// Makes a hotkey a member of root. Any account can call this. If the hotkey has no owner, the caller becomes its
+/// owner.
 pub(super) fn root_register(
     state: &mut Overlay<'_>,
     now: u64,
@@ -133,8 +136,8 @@ pub(super) fn root_register(
     Ok(events)
 }
 
-/// A free slot on root. If root is full, the slot of the member with the least root stake, provided that `hotkey` has
-/// more.
+/// Chooses the slot on root for `hotkey`. If root is full, `hotkey` replaces the member with the least root stake,
+/// provided that `hotkey` has more root stake.
 fn slot_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
     let all = neurons::neurons(state, ROOT);
     if all.len() < max {

@@ -2,7 +2,8 @@
 //!
 //! Rules:
 //! 1. Only a hotkey that is registered on the subnet can publish. The hotkey itself signs the call.
-//! 2. An address must be reachable. Only an axon can have the address 0, which means that the axon is offline.
+//! 2. Broadcast and loopback addresses are rejected. Only an axon can have the address 0, which means that the axon is
+//!    offline.
 //! 3. Axon and Prometheus have separate rate limits. The first publication of each is always allowed.
 //! 4. An invalid certificate is ignored, and the previous certificate stays.
 //!
@@ -60,7 +61,7 @@ pub(super) fn serve_prometheus(
     Ok(vec![Event::PrometheusServed { netuid, hotkey: *origin }])
 }
 
-/// The checks of an address; `last` is the block of the previous publication.
+/// Checks that `origin` can publish `endpoint` now. `last` is the block of the previous publication.
 fn check(
     state: &dyn StateRead,
     now: u64,
@@ -85,7 +86,7 @@ fn check(
 }
 
 /// Publishes a commitment of the hotkey `origin`. The field `ResetBonds` clears all bonds to the hotkey, if the subnet
-/// allows that.
+/// has `bonds_reset_enabled`.
 pub(super) fn set_commitment(
     state: &mut Overlay<'_>,
     now: u64,

@@ -2,9 +2,9 @@
 //!
 //! Rules:
 //! 1. A trade is simulated before anything moves. Its checks run in the same order as on the public network.
-//! 2. With a limit price, a call first computes how much it can trade within the limit. So an error of that computation
-//!    is reported before other errors.
-//! 3. After an unstake by a nominator, its remaining stake is sold too if it is below the minimum nomination.
+//! 2. With a limit price, a call first computes how much it can trade within the limit. If that computation fails, its
+//!    error takes precedence over the later checks.
+//! 3. If a nominator unstakes and the remaining stake is below the minimum nomination, the remaining stake is sold too.
 //! 4. A caller can protect a trade with a limit price or a minimum amount to receive. This matters because the author
 //!    of a block can move the price by trading first.
 //! 5. Recycled alpha is subtracted from the subnet's `alpha_out`, and can be emitted again. Burned alpha still counts
@@ -16,9 +16,9 @@ use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
 /// A limit price.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limit {
-    /// RAO per whole alpha; for a move between subnets, the origin's price in billionths of the destination's.
+    /// The price in RAO per whole alpha. For a move between subnets, it is `10^9 * origin_price / destination_price`.
     pub(super) price: u64,
-    /// Whether to trade the part that fits, instead of failing.
+    /// If the whole amount cannot trade within the limit: whether to trade a part of it instead of failing.
     pub(super) allow_partial: bool,
 }
 
@@ -29,14 +29,14 @@ impl Limit {
     }
 }
 
-/// The pool of a subnet and its fee rate. A subnet that does not exist has an empty pool at the price of 1.
+/// The pool of a subnet and its fee rate. If the subnet does not exist, returns an empty pool with a price of 1.
 pub(super) fn market(state: &dyn StateRead, netuid: u16) -> (Pool, u16) {
     let pool =
         subnets::state_of(state, netuid).map_or(Pool::stable(Tao::ZERO, Alpha::ZERO), |subnet| subnet.pool);
     (pool, params::subnet(state, netuid).fee_rate)
 }
 
-/// Whether a trade pays in more than the pool accepts at once.
+/// Whether the input `amount` of a trade is more than the pool accepts in one trade.
 fn is_too_large(pool: &Pool, amount: u64, reserve: u64) -> bool {
     pool.mechanism == Mechanism::Dynamic && amount > reserve.saturating_mul(MAX_INPUT_RATIO)
 }
@@ -45,7 +45,7 @@ pub(super) fn min_stake(state: &dyn StateRead) -> Tao {
     Tao::new(params::network(state).min_stake)
 }
 
-/// The minimum amount that `add_stake` accepts on a subnet: the minimum stake plus the fee of buying it.
+/// The minimum amount that `add_stake` accepts on a subnet: the minimum stake plus the pool's fee on that amount.
 pub fn least_stake(state: &dyn StateRead, netuid: u16) -> Tao {
     let (pool, fee_rate) = market(state, netuid);
     let min_stake = min_stake(state);
@@ -89,7 +89,7 @@ pub(super) fn become_delegate(state: &mut Overlay<'_>, position: &Position) {
     }
 }
 
-/// The checks of staking; returns the amount that will be staked.
+/// Checks that the stake can be added, and returns the amount that will be staked.
 fn check_add(
     state: &dyn StateRead,
     position: &Position,
@@ -135,9 +135,10 @@ pub(super) fn remove_stake(
     Ok(events)
 }
 
-/// The checks of unstaking; returns the amount that will be sold. Without a limit price, an amount above the stake is
-/// reduced to the stake. With a limit price, such an amount is an error, but the sale is allowed even if
-/// `subtoken_enabled` is off (matches subtensor).
+/// Checks that the stake can be removed, and returns the amount that will be sold.
+///
+/// Without a limit price, `amount` is capped at the current stake. With a limit price, two things differ (matches
+/// subtensor). An `amount` above the stake is an error, and the sale is allowed even if `subtoken_enabled` is off.
 fn check_remove(
     state: &dyn StateRead,
     now: u64,
@@ -148,7 +149,8 @@ fn check_remove(
     let Position { coldkey, hotkey, netuid } = *position;
     let (pool, fee_rate) = market(state, netuid);
     let is_started = params::subnet(state, netuid).subtoken_enabled;
-    // While a subnet is being dissolved, its TAO belongs to all stakers. A sale would take TAO from the others.
+    // While a subnet is being dissolved, its TAO belongs to all stakers. A sale would reduce the other stakers'
+    // payouts.
     let is_open = is_started || limit.is_some() && !subnets::is_dissolving(state, netuid);
     ensure(is_open, CallError::SubtokenDisabled)?;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
@@ -161,7 +163,8 @@ fn check_remove(
     Ok(amount.min(max))
 }
 
-/// The checks of every unstake: whether `amount` can leave the position. The limit price allows at most `max`.
+/// Checks that `amount` can be removed from the position. `max` is the largest amount that can be sold within the limit
+/// price.
 fn check_unstake(
     state: &dyn StateRead,
     now: u64,
@@ -184,16 +187,17 @@ fn check_unstake(
     locks::check_available(state, netuid, &coldkey, amount, now)
 }
 
-/// Checks that stake can leave a position. The root stake of an authority's owner cannot leave while it can be slashed.
+/// Checks that stake can leave a position. If the hotkey is or recently was an authority, its owner's root stake must
+/// stay for as long as it can be slashed.
 pub(super) fn check_not_bound(state: &dyn StateRead, now: u64, position: &Position) -> Result<(), CallError> {
     let Position { coldkey, hotkey, netuid } = position;
     let is_bound = *netuid == ROOT && authorities::is_slashable(state, hotkey, coldkey, now);
     ensure(!is_bound, CallError::StakeUnavailable)
 }
 
-/// Sells all stake of a coldkey with a hotkey, root included. Subnets that are not started or fail the checks are
-/// skipped. If a sale fails after its checks, or all sales together bring less than `min_received`, everything is
-/// reverted.
+/// Sells all stake of a coldkey with a hotkey, root included. Skips subnets that are not started, and subnets on which
+/// `check_unstake` fails. The whole call is reverted if a sale fails after passing that check, or if the total proceeds
+/// are below `min_received`.
 pub(super) fn unstake_all(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -282,8 +286,8 @@ pub(super) fn recycle_alpha(
     Ok(vec![Event::AlphaRecycled { coldkey, hotkey, amount, netuid }])
 }
 
-/// The part that burning and recycling share: makes the checks and removes the alpha from the stake; returns the
-/// removed amount.
+/// Checks and removes up to `amount` alpha from the stake, and returns the removed amount. Both burning and recycling
+/// use this function.
 fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha) -> Result<Alpha, CallError> {
     let Position { coldkey, hotkey, netuid } = position;
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
@@ -298,8 +302,8 @@ fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha)
     Ok(amount)
 }
 
-/// Sells a nomination that is below the minimum, and lowers the coldkey's lock by the same amount. If the payment
-/// fails, the stake is removed anyway (matches subtensor).
+/// Sells a nomination that is below the minimum, and lowers the coldkey's lock by the same amount. If paying out the
+/// TAO fails, the stake is removed anyway (matches subtensor).
 fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Position) -> Option<Event> {
     let Position { coldkey, hotkey, netuid } = position;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);

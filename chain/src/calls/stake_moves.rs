@@ -1,11 +1,11 @@
 //! Moving stake to another hotkey, coldkey or subnet (staking.md section 5).
 //!
 //! Rules:
-//! 1. An amount above the current stake is reduced to that stake.
+//! 1. The amount is capped at the current stake.
 //! 2. Within a subnet nothing is traded: the alpha moves directly, and must be worth at least the minimum stake.
-//! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The fee is paid once:
-//!    at the origin, or at the destination if the origin is root. If the sale brings less than the minimum stake, the
-//!    TAO becomes free balance.
+//! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The pool fee is paid
+//!    once: at the origin, or at the destination if the origin is root. If the sale brings less than the minimum stake,
+//!    the TAO is not staked again, and goes to the free balance.
 //! 4. A transfer to another coldkey needs `transfers_enabled` on both subnets. Locked stake cannot leave its subnet. If
 //!    locked stake goes to another coldkey on the same subnet, the lock moves with it.
 
@@ -27,7 +27,7 @@ pub(super) struct Move {
     pub(super) min_received: Alpha,
 }
 
-/// Which call asked for the move. It decides the event.
+/// The call that requested the move. It determines which event is emitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Move,
@@ -77,7 +77,7 @@ pub(super) fn move_stake(state: &mut Overlay<'_>, block: &BlockContext, request:
     Ok(events)
 }
 
-/// The checks of moving; returns the amount that will move.
+/// Checks that the move is allowed, and returns the amount that will move.
 fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallError> {
     let Move { from, to, .. } = request;
     let amount = request.amount.min(stakes::stake(state, from.netuid, &from.hotkey, &from.coldkey));
@@ -120,7 +120,7 @@ fn max_amount(state: &dyn StateRead, request: &Move) -> Result<Alpha, CallError>
     Ok(max_move(&origin, &destination, limit.price, fee_rate)?)
 }
 
-/// Moves alpha without a trade. Returns its value in TAO, the moved alpha, and the events `StakeRemoved` and
+/// Moves alpha without a trade. Returns the alpha's value in TAO, the moved alpha, and the events `StakeRemoved` and
 /// `StakeAdded` with a fee of 0.
 fn within_subnet(
     state: &mut Overlay<'_>,

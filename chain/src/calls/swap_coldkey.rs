@@ -1,25 +1,28 @@
 //! Swapping a coldkey (peripherals.md section 4).
 //!
 //! Rules:
-//! 1. The coldkey announces the hash of its successor and waits. It pays only for the first announcement. The coldkey
-//!    can replace or withdraw the announcement once the swap has been possible for `coldkey_swap_reannounce_delay`
-//!    blocks.
-//! 2. The successor must be unused: it has never staked, and is not a hotkey. But an attacker could block the swap by
-//!    giving stake to the successor or by claiming it as a hotkey. So a used successor is allowed if it has accepted
-//!    this swap, or if it accepts locked stake from everybody. A stranger could announce the same successor in order to
-//!    fill the successor's bounded list of hotkeys. So a swap may fill more than half of that list only if the
-//!    successor has accepted that swap.
-//! 3. Everything moves: identity, subnets, stakes with their claimed root dividends (watermarks), hotkeys, locks, and
-//!    finally the balance. A successor that is already in use keeps its settings. The old coldkey's guard is removed;
-//!    the successor must set a guard itself.
-//! 4. The swap must fit into one block, which is checked when it is announced. From then on nobody can give stake to
-//!    the coldkey, because additional stakes could make the swap too large.
+//! 1. The coldkey announces the hash of its *successor*, the new coldkey. The swap becomes possible
+//!    `coldkey_swap_delay` blocks later. After another `coldkey_swap_reannounce_delay` blocks, the coldkey can replace
+//!    or withdraw the announcement. Only the first announcement costs `key_swap_cost`.
+//! 2. Normally the successor must be unused: it has never staked, and is not a hotkey. An attacker could exploit this
+//!    to block the swap, for example by transferring stake to the successor. So a used successor is allowed if it has
+//!    called `accept_coldkey_swap`, or if it accepts locked stake from everybody.
+//!
+//!    A swap also adds hotkeys to the successor's list of hotkeys, whose length is limited. An attacker could fill that
+//!    list by swapping their own coldkey to the same successor. So a swap can fill at most half of the list, unless the
+//!    successor has accepted the swap.
+//! 3. Everything moves to the successor: identity, subnets, stakes with their root dividends, hotkeys, locks, and
+//!    finally the balance. A successor that is already in use keeps its settings. The old coldkey's guard (its daily
+//!    spending limit) is removed, and does not pass to the successor.
+//! 4. The swap must fit into one block, and the announcement checks this. From then on nobody can transfer stake to the
+//!    coldkey, because additional stakes could make the swap too large.
 //! 5. If a coldkey is stolen, its owner can still sign with it to dispute the thief's announcement. Then nothing moves
 //!    until governance resets the coldkey. Governance can also swap directly.
-//! 6. Nobody can block governance from swapping a *frozen* coldkey, that is, a coldkey whose swap is disputed (rule 5)
-//!    or that was frozen with `freeze_coldkey`. In such a swap, and in every swap by a proposal of the holders, the
-//!    successor may be in use. If moving the stakes of a frozen coldkey costs more than half a block, only the oldest
-//!    stakes move. The coldkey stays frozen with the other stakes until the next swap.
+//! 6. A coldkey is *frozen* after a dispute (rule 5) or after `freeze_coldkey`. An attacker must not be able to stop
+//!    governance from swapping a frozen coldkey, so in this case the successor may be in use. The same applies to every
+//!    swap that the token holders decide by vote. If moving all stakes of a frozen coldkey costs more than half a
+//!    block, only the oldest stakes move. The coldkey keeps the other stakes and stays frozen, and governance can
+//!    repeat the swap.
 
 use super::{CostMeter, prelude::*, swap_hotkey::pay};
 use crate::ledger::{
@@ -32,7 +35,8 @@ use crate::ledger::{
 /// The cost of moving one stake (a share in a hotkey's pool on one subnet) to another coldkey.
 const PER_SHARE: u64 = 20;
 
-/// The cost of moving the watermark of a stake on one subnet.
+/// The cost of moving one *watermark*. A watermark records how much of one subnet's root dividends a staker can no
+/// longer claim.
 const PER_WATERMARK: u64 = 10;
 
 /// Adds the cost of moving a coldkey's stakes to `meter`.
@@ -47,15 +51,16 @@ pub(super) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMete
 
 fn count_hotkey(state: &dyn StateRead, old: &AccountId, hotkey: &AccountId, meter: &mut CostMeter) {
     meter.add(PER_SHARE, stakes::netuids_of_stake(state, hotkey, old));
-    // The coldkey cannot control on how many subnets its hotkeys earn root dividends. So a subnet on which the coldkey
-    // has no watermark costs only one read.
+    // A hotkey can earn root dividends on any number of subnets, and its stakers cannot limit that number. So the full
+    // cost is charged only for subnets on which the coldkey has a watermark. Every other subnet costs one read.
     let rates = claims::rates(state, hotkey);
     meter.add(1, &rates);
     let has_watermark = |(netuid, _): &&_| claims::has_watermark(state, *netuid, hotkey, old);
     meter.add(PER_WATERMARK, rates.iter().filter(has_watermark));
 }
 
-/// Splits the hotkeys of a coldkey into those whose stakes move in this swap and those whose stakes stay (rule 6).
+/// Splits a coldkey's hotkeys into two lists. The stakes with the first list move in this swap, and the stakes with the
+/// second list stay (rule 6).
 fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec<AccountId>) {
     let (is_frozen, half) = (swaps::is_frozen(state, old), params::settings(state).limits.block_cost / 2);
     let mut meter = CostMeter::new(half);
@@ -132,7 +137,7 @@ pub(super) fn swap_announced(
     swap(state, now, origin, new)
 }
 
-/// Replaces a coldkey at once and for free; for governance.
+/// Replaces a coldkey without the delay and without `key_swap_cost`. Only governance can call this.
 pub(super) fn swap_by_root(
     state: &mut Overlay<'_>,
     now: u64,
@@ -191,8 +196,8 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     Ok(vec![Event::ColdkeySwapped { old_coldkey: *old, new_coldkey: *new }])
 }
 
-/// Moves the stakes with their watermarks, and puts `new` in place of `old` in the list of automatic claims; returns
-/// whether all stakes have moved.
+/// Moves the stakes with their watermarks. Also replaces `old` by `new` in the list of coldkeys whose root dividends
+/// are claimed automatically. Returns whether all stakes have moved.
 fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> bool {
     let (moving, staying) = split_hotkeys(state, old);
     for hotkey in moving {
@@ -206,15 +211,16 @@ fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> boo
     staying.is_empty()
 }
 
-/// Freezes `origin`, because a thief has announced its swap.
+/// Disputes the announced swap of `origin`, which freezes `origin` (rule 5).
 pub(super) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     let pending = pending(state, origin)?;
     set_disputed(state, now, origin, pending);
     Ok(vec![Event::ColdkeySwapDisputed { coldkey: *origin }])
 }
 
-/// Freezes a coldkey. A thief may have cast its votes, named its rescuer or loosened its guard. The owner of a frozen
-/// coldkey cannot undo these changes, so this function does.
+/// Freezes a coldkey, and undoes what a thief may have done with it. Takes back its votes, removes its rescuer (the
+/// second key that can freeze it), and cancels any pending increase of its spending limit. The owner could not do this
+/// afterwards, because a frozen coldkey cannot make calls.
 pub(super) fn set_disputed(state: &mut Overlay<'_>, now: u64, coldkey: &AccountId, pending: Announcement) {
     swaps::set_announcement(state, coldkey, Some(&Announcement { disputed: true, ..pending }));
     proposals::take_back_votes(state, coldkey);
@@ -228,7 +234,7 @@ pub(super) fn clear(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> Ca
     Ok(vec![Event::ColdkeySwapCleared { who: *origin }])
 }
 
-/// Removes the announcement of a coldkey, disputed or not; for governance.
+/// Removes the announcement of a coldkey, even a disputed announcement. Only governance can call this.
 pub(super) fn reset(state: &mut Overlay<'_>, origin: &AccountId, coldkey: &AccountId) -> CallResult {
     ensure_sudo(state, origin)?;
     swaps::set_announcement(state, coldkey, None);

@@ -1,49 +1,54 @@
 //! Swapping a hotkey (peripherals.md section 3).
 //!
 //! Rules:
-//! 1. The new hotkey gets the slot of the old hotkey and everything that belongs to the slot: addresses, commits, links
-//!    to children and parents, takes, the role of owner hotkey, the role of auto-stake hotkey for miners, locks and
-//!    stake.
-//! 2. On root, the new hotkey also gets the unclaimed root dividends, so it must not have root dividends of its own. If
-//!    the stake moves, a candidacy for authority ends, because the candidate's node still signs with the old key. A
-//!    jail term is then copied to the new hotkey. Stake that can be slashed cannot move.
-//! 3. In a swap on all subnets, the new hotkey also gets the owner and the take.
+//! 1. The new hotkey takes over the old hotkey's slot (UID). It also gets the published addresses, weight commits,
+//!    child and parent links, takes, locks and stake. If the old hotkey was a subnet's owner hotkey or a miner's
+//!    auto-stake hotkey, the new hotkey takes over that role.
+//! 2. On root, the new hotkey also gets the unclaimed root dividends. It must not have root dividends of its own. If
+//!    root stake moves, the old hotkey stops being a candidate for authority. The candidacy does not move, because the
+//!    candidate's node still signs with the old key. If the old hotkey is jailed, the new hotkey is jailed too. Stake
+//!    that can be slashed cannot move.
+//! 3. In a swap on all subnets, the old hotkey's owner and delegate take also move to the new hotkey.
 //! 4. With `keep_stake`, stake and dividends stay with the old hotkey. The old hotkey then keeps its owner, because
 //!    nobody can unstake from a hotkey without an owner.
 //! 5. A swap never raises the take that the stakers pay.
-//! 6. Anybody can register a hotkey on root, stake to it and lock for it. So neither an unwanted slot on root nor the
-//!    stake of other coldkeys may prevent a swap. A swap with `keep_stake` always fits into a block: if there are too
-//!    many locks or links to move, the locks and links on the subnets with the highest netuids stay with the old
-//!    hotkey.
-//! 7. Swaps cannot fill a staker's list of hotkeys. In a swap on all subnets, the new hotkey replaces the old hotkey in
-//!    that list. In a swap on one subnet, a staker whose list is half full keeps its stake with the old hotkey.
+//! 6. Strangers must not be able to block a swap. They can register any hotkey on root, stake to it, and lock stake for
+//!    it. So a swap tolerates an unwanted slot on root, and a swap with `keep_stake` always fits into a block. If such
+//!    a swap has too many locks or links to move, it moves them subnet by subnet, starting at the lowest netuid. The
+//!    rest stay with the old hotkey.
+//! 7. Each staker has a bounded list of the hotkeys that it stakes to. Swaps must not fill that list. In a swap on all
+//!    subnets, the new hotkey replaces the old hotkey in that list. In a swap on one subnet, a staker whose list is
+//!    already at least half full keeps its stake with the old hotkey.
 
 use super::{CostMeter, FEW_HOTKEYS, prelude::*};
 use crate::call::HOTKEY_SWAP_COST;
 use std::collections::BTreeSet;
 
-/// The cost of moving a stake: its share, its place in the order of shares, and the staker's list of hotkeys.
+/// The cost of moving one stake. The move updates the staker's share, the index of all shares, and the staker's list of
+/// hotkeys.
 const PER_STAKE: u64 = 30;
 
-/// The cost of moving or raising the watermark of one stake on one subnet.
+/// The cost of moving or raising one *watermark*. A watermark records how much of one subnet's root dividends a staker
+/// can no longer claim.
 const PER_WATERMARK: u64 = 11;
 
-/// The cost of moving a lock with its index.
+/// The cost of moving a lock and updating the index of locks by hotkey.
 const PER_LOCK: u64 = 20;
 
-/// The cost of moving a lock on root. Before such a lock changes, a copy is stored for the votes on open proposals.
+/// The cost of moving a lock on root. Locks on root are voting power, so the old lock must first be saved for the
+/// governance proposals that are still open.
 const PER_ROOT_LOCK: u64 = 50;
 
-/// The cost of looking up the auto-stake hotkey of one neuron, which may be the swapped hotkey.
+/// The cost of checking, for one neuron, whether its auto-stake hotkey is the swapped hotkey.
 const PER_NEURON: u64 = 3;
 
-/// The cost of reading a request for children. A swap reads all requests of a subnet.
+/// The cost of reading a pending `set_children` request. A swap reads all requests of a subnet.
 const PER_REQUEST: u64 = 2;
 
 /// The additional cost of changing such a request.
 const PER_CHANGED_REQUEST: u64 = 3;
 
-/// The cost of changing the children of a parent.
+/// The cost of updating one parent's list of children.
 const PER_PARENT: u64 = 10;
 
 /// The maximum number of locks, over all subnets, that move in a swap with `keep_stake`.
@@ -53,7 +58,7 @@ const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
 pub(super) struct Swap<'a> {
     pub(super) old: &'a AccountId,
     pub(super) new: &'a AccountId,
-    /// The subnet; `None` for all, root included.
+    /// The subnet to swap on. `None` means all subnets, including root.
     pub(super) netuid: Option<u16>,
     /// Whether stake and dividends stay with the old hotkey.
     pub(super) keep_stake: bool,
@@ -93,8 +98,8 @@ pub(super) fn count(
     }
 }
 
-/// Charges `meter`, which must be empty, for the neurons that a swap reads and for the locks and links that it moves.
-/// Returns which locks and links stay with the old hotkey.
+/// Charges `meter` for the neurons that a swap reads, and for the locks and links that the swap moves. `meter` must be
+/// empty. Returns which locks and links stay with the old hotkey.
 fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostMeter) -> Staying {
     let netuids = swap.netuids(state);
     let mut all = netuids.iter().flat_map(|netuid| locks::lockers(state, *netuid, swap.old).map(|_| *netuid));
@@ -127,8 +132,7 @@ fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostM
     Staying { locks, links: None }
 }
 
-/// Adds the stakers on a subnet to `meter`; `watermarks` is the cost of moving one staker's watermarks (its claimed
-/// root dividends).
+/// Charges `meter` for the stakers on one subnet. `watermarks` is the cost of moving all watermarks of one staker.
 fn count_stakers(
     state: &dyn StateRead,
     netuid: u16,
@@ -186,7 +190,7 @@ pub(super) fn swap_hotkey(
     Ok(vec![paid, Event::HotkeySwapped { coldkey, old_hotkey, new_hotkey }])
 }
 
-/// Takes the price of a swap and destroys it. Fails with `error` if the coldkey has less.
+/// Withdraws `cost` from the coldkey and destroys the TAO. Fails with `error` if the balance is too low.
 pub(super) fn pay(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -243,7 +247,9 @@ fn swap_on(
     if neurons::uid(state, netuid, new).is_none() {
         neurons::rename(state, netuid, old, new);
     } else {
-        // Both have a slot on root: each hotkey keeps its own, and the new one now counts as registered by its owner.
+        // Both hotkeys have a slot on root, and each keeps its slot. `check` allows this only if the new hotkey does
+        // not lend to new subnets, as happens when a stranger registers it. Now that the owner uses the hotkey, lending
+        // is turned on.
         children::set_lends_to_new_subnets(state, new, true);
     }
     identities::rename(state, netuid, old, new);
@@ -280,8 +286,8 @@ fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId, replac
     let former = claims::former_stakers(state, old).flatten();
     for coldkey in stakes::holders(state, ROOT, old).chain(former).collect::<BTreeSet<_>>() {
         if !stakes::follow_swap(state, &coldkey, old, new, replaces) {
-            // This stake stays with the old hotkey while the dividends move, so for the accounting of dividends it
-            // counts as unstaked.
+            // This stake stays with the old hotkey, but its dividends move to the new hotkey. So the watermarks are
+            // adjusted as if the stake had been removed.
             let stake = stakes::root_stake_of(state, old, &coldkey);
             claims::root_stake_removed(state, old, &coldkey, stake);
         }

@@ -1,9 +1,10 @@
-//! The errors of each call in the public network's order, and the effects of a successful call.
+//! Tests of calls: their effects, and their errors. The errors must occur in the same order as on the public network.
 //!
 //! This file tests the table of errors, and the calls that `dispatch.rs` executes itself: transfers, batches and
 //! development calls. Each module tests one family of the other calls.
 //!
-//! The rows of a table build on each other: each one passes the checks of the rows before it.
+//! The rows passed to `check_errors` follow the order of the call's checks. Each row passes the checks that the earlier
+//! rows fail.
 
 mod channels;
 mod dissolve;
@@ -58,12 +59,13 @@ fn with_network(state: &mut Overlay<'_>, change: impl FnOnce(&mut NetworkParams)
     params::put_network(state, &values);
 }
 
-/// The event for a price in TAO.
+/// The `PricePaid` event for an amount given in TAO.
 fn price_paid(uri: &str, amount: &str) -> Event {
     Event::PricePaid { who: account(uri), amount: amount.parse().expect("an amount") }
 }
 
-/// One call of each kind. Zero bytes after the call's number decode to empty lists, empty strings and keyless accounts.
+/// One call of each kind. Each call is decoded from its number followed by zeros, which gives empty lists, empty
+/// strings and keyless accounts.
 fn one_of_each() -> Vec<Call> {
     let sample = |number: u8| {
         let mut bytes = vec![0; 4_096];
@@ -99,7 +101,7 @@ fn errors() {
     check_errors(
         1,
         vec![
-            ("more than there is", |_| {}, "//Bob", pay("//Eve", u64::MAX), CallError::InsufficientBalance),
+            ("above the balance", |_| {}, "//Bob", pay("//Eve", u64::MAX), CallError::InsufficientBalance),
             ("nothing to pay with", |_| {}, "//nobody", pay("//Eve", 1), CallError::InsufficientBalance),
             ("too little to open an account", |_| {}, "//Bob", pay("//new", 499), CallError::BelowMinimum),
         ],
@@ -111,7 +113,7 @@ fn amounts_at_the_edge() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let all = accounts::balance(&state, &account("//Bob"));
-    // Nothing moves, also between accounts that do not exist.
+    // A transfer of 0 succeeds even between accounts that do not exist. A transfer to oneself changes nothing.
     assert!(call(&mut state, 1, "//nobody", &pay("//new", 0)).is_ok());
     assert!(call(&mut state, 1, "//Bob", &pay("//Bob", 7)).is_ok());
     assert_eq!(accounts::balance(&state, &account("//Bob")), all);
@@ -176,7 +178,7 @@ fn a_batch_holds_no_call_that_costs_extra() {
     let swap = Inner::new(Call::SwapHotkey { hotkey, new_hotkey, netuid: None }).expect("an ordinary call");
     let batch = Call::Batch { calls: vec![swap], mode: BatchMode::All };
     assert_eq!(call(&mut Overlay::new(&base), 50, "//Ferdie", &batch), Err(CallError::TooMuchForABlock));
-    assert_eq!(Inner::new(batch), None, "and no other batch");
+    assert_eq!(Inner::new(batch), None, "a batch cannot contain a batch");
 }
 
 #[test]
@@ -188,7 +190,7 @@ fn development_calls_cannot_be_nested() {
     let outer = Call::DevImpersonate { account, call: inner };
     assert_eq!(Inner::new(outer.clone()), None);
     assert_eq!(Inner::new(Call::DevFund { account, amount: Tao::new(1) }), None);
-    // The number of the call and its account, repeated up to the longest message.
+    // The first 33 bytes are the call's number and its account. Repeating them encodes 30,000 nested calls.
     let head = borsh::to_vec(&outer).expect("memory does not fail")[..33].to_vec();
     let deep = head.repeat(30_000);
     assert!(borsh::from_slice::<Call>(&deep).is_err());
@@ -234,17 +236,17 @@ fn errors_of_development_calls() {
         call: Inner::new(call).expect("an ordinary call"),
     };
     let rows: Vec<Row> = vec![
-        ("the supply has an end", |_| {}, NOBODY, fund(NOBODY, MAX_SUPPLY), CallError::SupplyExhausted),
+        ("above the supply cap", |_| {}, NOBODY, fund(NOBODY, MAX_SUPPLY), CallError::SupplyExhausted),
         ("too little to open an account", |_| {}, NOBODY, fund(NOBODY, 499), CallError::BelowMinimum),
         (
-            "a subnet's account is not funded",
+            "funding a subnet's account",
             |_| {},
             NOBODY,
             Call::DevFund { account: accounts::subnet_account(1), amount: Tao::new(1_000) },
             CallError::CannotUseSystemAccount,
         ),
         (
-            "nobody speaks for a subnet",
+            "impersonating a subnet's account",
             |_| {},
             NOBODY,
             of_subnet(pay(NOBODY, 1_000)),
@@ -258,7 +260,7 @@ fn errors_of_development_calls() {
             CallError::InsufficientBalance,
         ),
         (
-            "a network's parameter of a subnet",
+            "a network parameter with a netuid",
             |_| {},
             NOBODY,
             dev_set(Some(1), "tx_rate_limit", 1),
@@ -289,8 +291,7 @@ fn funding_raises_the_issuance() {
     assert_eq!(violations(&state), []);
 }
 
-/// A network that would refuse a normal change: parameters are frozen and rate-limited, and another account owns the
-/// subnet.
+/// A state in which an ordinary parameter change would fail, because every block is in the freeze window.
 fn reluctant() -> MemoryState {
     let mut base = dev_state();
     let mut state = Overlay::new(&base);
@@ -344,7 +345,7 @@ fn events_name_the_impersonated_account() {
     assert_eq!(accounts::balance(&state, &account("//Bob")), before.saturating_sub(Tao::new(5_000)));
     let take_over = Call::SetAuthorities { authorities: Vec::new() };
     let refused = call(&mut state, 1, NOBODY, &as_account("//Alice", take_over));
-    assert_eq!(refused, Err(CallError::InvalidAuthorities), "the sudo account's right, and its error");
+    assert_eq!(refused, Err(CallError::InvalidAuthorities), "the origin check passes, the list check fails");
 }
 
 #[test]

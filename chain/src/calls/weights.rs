@@ -1,19 +1,22 @@
 //! Setting weights, openly or by commit and reveal (yuma.md section 10).
 //!
 //! Rules for all weights:
-//! 1. Values are scaled so that the largest becomes 65,535. The row is stored in the submitted order, zeros included.
+//! 1. Values are scaled so that the largest becomes 65,535. The *row* (a validator's list of weights) is stored in the
+//!    submitted order, zeros included.
 //! 2. A neuron that sets only a weight for itself needs neither a permit nor a minimum number of entries.
 //!
 //! Rules for commit-reveal, which hides weights until they are too old to be worth copying:
 //! 3. The block of a commit is stored as the neuron's last update, because the validator chose its weights at that
 //!    time. A reveal does not change the last update.
 //! 4. A commit can be revealed exactly `reveal_period` epochs later. A reveal removes all older commits of its hotkey;
-//!    a reveal in a batch removes only the commit that it reveals.
-//! 5. Revealed weights pass the checks of open weights, except for the rate limit, which the commit has already passed.
-//! 6. Timelocked commits are only stored here; the block step opens them.
+//!    a batch reveal removes only the commits that it reveals.
+//! 5. Revealed weights must pass the same checks as weights that are set openly. Only the rate limit is skipped,
+//!    because it was checked at the time of the commit.
+//! 6. This file only stores timelocked commits. The per-block logic in `step` decrypts them later.
 //!
-//! Deviation: on root and on subnets that do not exist, the error says that the subnet is wrong, not that commit-reveal
-//! is on. Nobody can commit on root: it has no epochs, so the commit would never be opened or removed.
+//! Deviation: if `set_weights` names root or a subnet that does not exist, the error reports the invalid subnet instead
+//! of "commit-reveal is enabled". Commits on root are rejected. Root has no epochs, so a commit there would never be
+//! revealed or removed.
 
 use super::prelude::*;
 use crate::{
@@ -32,8 +35,8 @@ use taonet_subnets::yuma::{
 /// The version of timelocked commits on this network.
 pub const COMMIT_REVEAL_VERSION: u16 = 4;
 
-/// The maximum number of bytes of a timelocked commit: enough for the weights of a thousand UIDs, which is four times a
-/// full subnet.
+/// The maximum number of bytes of a timelocked commit. This is enough for the weights of 1,000 UIDs, about four times
+/// as many as a full subnet has.
 pub const MAX_SEALED_BYTES: usize = 5_000;
 
 /// Weights of a validator.
@@ -80,7 +83,7 @@ pub(crate) fn set_checked_weights(
 /// Checks whether weights would be accepted if they were revealed in block `now`.
 ///
 /// # Errors
-/// The error of the reveal.
+/// The error with which the reveal would fail.
 pub fn check_revealed(
     state: &dyn StateRead,
     now: u64,
@@ -91,7 +94,7 @@ pub fn check_revealed(
     check(state, now, hotkey, mechanism, submission(reveal)).map(drop)
 }
 
-/// The checks of weights; returns the mechanism's index and the neuron's UID.
+/// Checks that `hotkey` can set these weights. Returns the mechanism's storage index and the neuron's UID.
 fn check(
     state: &dyn StateRead,
     now: u64,
@@ -152,7 +155,8 @@ pub(super) fn commit(
     Ok(vec![Event::WeightsCommitted { hotkey: *origin, netuid, mechanism: number, hash: *hash }])
 }
 
-/// The maximum number of timelocked commits in an epoch of a mechanism: as many as 256 neurons can have.
+/// The maximum number of timelocked commits per mechanism and epoch. It allows each of 256 neurons its maximum number
+/// of commits.
 const MAX_TIMELOCKED: usize = 256 * MAX_OPEN_COMMITS;
 
 /// A timelocked commit.
@@ -187,7 +191,7 @@ pub(super) fn commit_timelocked(
     Ok(vec![Event::TimelockedWeightsCommitted { hotkey: *origin, netuid, mechanism: number, hash, round }])
 }
 
-/// The checks of every commit; returns the mechanism's index and the neuron's UID.
+/// Runs the checks that both kinds of commit share. Returns the mechanism's storage index and the neuron's UID.
 fn check_commit(
     state: &dyn StateRead,
     now: u64,
@@ -271,10 +275,9 @@ fn submission(reveal: &Reveal) -> Submission<'_> {
     Submission { uids: &reveal.uids, values: &reveal.values, version_key: reveal.version_key }
 }
 
-/// The commits that one hotkey has made by hash, divided into those that have expired by the current epoch and the
-/// rest.
+/// The hash commits of one hotkey, oldest first, split into expired commits and open commits.
 struct Queue {
-    /// The hashes of the commits at the front that can no longer be revealed.
+    /// The hashes of the oldest commits, which can no longer be revealed.
     expired: Vec<Hash>,
     /// The other commits, oldest first.
     open: Vec<HashCommit>,
@@ -288,8 +291,7 @@ impl Queue {
         let reveal_period = params::subnet(state, netuid).reveal_period;
         let mut open = commits::by_hash(state, index, hotkey);
         let is_expired = |commit: &HashCommit| commit.time().is_expired(epoch, reveal_period);
-        // Only commits at the front count as expired. After a change of the reveal period, a later commit can expire
-        // before an earlier commit.
+        // The search stops at the first commit that has not expired. Any commits after that one stay in `open`.
         let expired = open.iter().take_while(|commit| is_expired(commit)).count();
         let expired = open.drain(..expired).map(|commit| commit.hash).collect();
         Queue { expired, open, epoch, reveal_period }

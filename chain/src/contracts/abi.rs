@@ -1,7 +1,8 @@
 //! The part of Solidity's encoding that precompiles need.
 //!
-//! A number that does not fit its type is an error. But amounts saturate, as on the public network, where contracts
-//! write `type(uint256).max` for "all" and for "any price".
+//! A number that does not fit its type is an error. Arguments of type `Tao` or `Alpha` are an exception: they saturate
+//! at `u64::MAX`, as on the public network. Contracts rely on this when they pass `type(uint256).max` to mean "all" or
+//! "any price".
 
 use crate::{AccountId, CallError, Hash, ethereum::Address};
 use taonet_subnets::amount::{Alpha, Tao};
@@ -45,19 +46,19 @@ impl<'a> Arguments<'a> {
         self.word().map(|word| u64::read(&mut Arguments::new(&word)).unwrap_or(u64::MAX))
     }
 
-    /// The length of a list, and the bytes from its first item on.
+    /// Reads the header of a list. Returns the list's length, and the remaining input starting at the first item.
     fn list(&mut self) -> Option<(usize, &'a [u8])> {
         let list = self.bytes.get(u32::read(self)? as usize..)?;
         Some((u32::read(&mut Arguments::new(list))? as usize, list.get(32..)?))
     }
 }
 
-/// A type of an argument.
+/// A type that can be decoded from the arguments of a function.
 pub(super) trait Argument: Sized {
     fn read(from: &mut Arguments<'_>) -> Option<Self>;
 }
 
-/// A type of a result.
+/// A type that can be encoded as the return value of a function.
 pub(super) trait Output {
     fn encode(self) -> Vec<u8>;
 }
@@ -113,14 +114,15 @@ outputs! { value;
     [u16; 2], [u128; 6] = value.map(Output::encode).concat();
 }
 
-/// Encodes `text` as the data of a revert, in Solidity's format `Error(string)`, which tools can show.
+/// Encodes `text` as revert data in Solidity's `Error(string)` format, so that tools can display it.
 pub(super) fn error(text: &str) -> Vec<u8> {
     let mut data = [&ERROR[..], &32u64.encode(), &(text.len() as u64).encode(), text.as_bytes()].concat();
     data.resize(ERROR.len() + 64 + text.len().next_multiple_of(32), 0);
     data
 }
 
-/// The text in the data of a revert. The text is untrusted and terminals show it, so only printable ASCII is kept.
+/// Extracts the reason from revert data. The reason is untrusted and may be printed to a terminal, so every byte that
+/// is not printable ASCII becomes `?`.
 pub(super) fn reason(data: &[u8]) -> Option<String> {
     let text: Vec<u8> = Arguments::new(data.strip_prefix(&ERROR)?).read().ok()?;
     let printable = |byte: u8| if matches!(byte, b' '..=b'~') { char::from(byte) } else { '?' };

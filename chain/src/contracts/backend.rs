@@ -1,11 +1,12 @@
 //! Gives the engine (the crate `evm`) access to the ledger.
 //!
 //! Rules:
-//! 1. There is no copy of the state. Each call frame is a nested transaction of the [`Overlay`]. So reverting a frame
-//!    also reverts the changes and events of the precompiles that it called.
-//! 2. The engine neither creates nor destroys TAO: fees are paid outside it, and a contract that self-destructs with
-//!    itself as the beneficiary leaves its TAO in its account.
-//! 3. TAO that is sent to a precompile of the ledger stays with the caller, unless the precompile transfers it.
+//! 1. There is no copy of the state. Each call frame opens a nested storage transaction in the [`Overlay`]. So
+//!    reverting a frame also reverts the changes and events of the precompiles that the frame called.
+//! 2. The engine neither creates nor destroys TAO. Fees are charged outside the engine. If a contract self-destructs
+//!    and names itself as the beneficiary, its TAO stays in its account.
+//! 3. The *ledger precompiles* give contracts access to staking and other native calls. TAO that is sent to one of them
+//!    stays with the caller, unless the precompile transfers it.
 
 use super::{Environment, wei};
 use crate::{
@@ -31,8 +32,8 @@ use evm::{
 use std::collections::BTreeMap;
 use taonet_subnets::amount::Tao;
 
-/// A placeholder for the code of the ledger's precompiles. It never runs, but Solidity refuses to call an address
-/// without code.
+/// Placeholder code for the ledger's precompiles. This code never runs. It exists because Solidity refuses to call an
+/// address without code.
 const PRECOMPILE_CODE: [u8; 1] = [0xfe];
 
 /// The number of the precompile at an address.
@@ -42,7 +43,7 @@ pub(super) fn precompile_number(address: H160) -> Option<u16> {
     (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x80d)).then_some(number)
 }
 
-/// Whether an address belongs to a precompile that the public network has and Ethereum does not.
+/// Whether an address belongs to a ledger precompile, as opposed to one of Ethereum's standard precompiles.
 fn is_ledger_precompile(address: H160) -> bool {
     precompile_number(address).is_some_and(|number| number >= 0x400)
 }
@@ -56,13 +57,13 @@ pub fn code(state: &dyn StateRead, address: Address) -> Vec<u8> {
     }
 }
 
-/// The whole RAO in an amount of wei. An amount that is too large becomes `Tao::MAX`, which no account can pay.
+/// Converts wei to RAO, rounding down. An amount that is too large becomes `Tao::MAX`, which no account can pay.
 pub(super) fn rao(wei: U256) -> Tao {
     (wei / WEI_PER_RAO).try_into().map_or(Tao::MAX, Tao::new)
 }
 
-/// The values that a contract can read about its network. Blocks derive them from the state; only Ethereum's state
-/// tests set them directly. Prices are in wei.
+/// The values that a contract can read about its network. In a block, these values come from the state. Only the runner
+/// of Ethereum's state tests sets them directly. Prices are in wei.
 #[derive(Clone, Copy, Debug)]
 #[allow(missing_docs)]
 pub struct Rules {
@@ -72,11 +73,11 @@ pub struct Rules {
     pub block_gas: u64,
     pub base_price: u128,
     pub gas_price: u128,
-    /// The gas that can pay only for deployed code and new words of storage. The running contract does not see it as
-    /// part of its remaining gas.
+    /// Extra gas that can pay only for deployed code and new storage words. It is not included in the remaining gas
+    /// that the running contract sees.
     pub reservoir: u64,
-    /// Whether gas and amounts follow Ethereum's rules, for its state tests: nothing costs extra, a wei is a unit of
-    /// the ledger, and code does not see the existential deposit.
+    /// Whether gas and amounts follow Ethereum's rules exactly, as Ethereum's state tests require. If true, there are
+    /// no gas surcharges, one wei is one RAO, and the balances that contracts see exclude the existential deposit.
     pub is_ethereum: bool,
 }
 
@@ -124,15 +125,15 @@ pub(super) struct Backend<'a, 'b> {
     pub(super) environment: Environment,
     /// Why the ledger refused the last transfer that failed.
     pub(super) refusal: Option<CallError>,
-    /// The sender of the message, set only while the engine starts. The engine refuses a sender with code, so it is
-    /// shown no code at this address. This lets a simulation use a contract as its sender.
+    /// The sender of the message. This field is set only while the engine starts. The engine rejects a sender that has
+    /// code, so `code_size` reports 0 for this address. This lets a simulation use a contract as the sender.
     pub(super) sender: Option<H160>,
     pub(super) rules: Rules,
     events: Vec<Event>,
     frames: Vec<Frame>,
     temporary: BTreeMap<Temporary, H256>,
     journal: Vec<(Temporary, Option<H256>)>,
-    /// For each storage word that the transaction has written, the value that the word had before the transaction.
+    /// The values from before the transaction of all storage words that it has written.
     original: BTreeMap<(H160, H256), H256>,
 }
 
@@ -162,7 +163,8 @@ impl<'a, 'b> Backend<'a, 'b> {
         while self.pop_substate(MergeStrategy::Discard).is_ok() {}
         for key in self.temporary.keys() {
             let Temporary::Destroyed(address) = *key else { continue };
-            // The contract is new, so this transaction wrote all its storage.
+            // Only a contract that this transaction created can be destroyed (EIP-6780). So `original` lists all of the
+            // contract's storage words.
             for ((_, index), _) in self.original.range((address, H256::zero())..=(address, H256([0xff; 32])))
             {
                 contracts::put_storage(self.state, Address(address.0), Hash(index.0), Hash::ZERO);
@@ -191,7 +193,8 @@ impl<'a, 'b> Backend<'a, 'b> {
 impl RuntimeEnvironment for Backend<'_, '_> {
     fn block_hash(&self, number: U256) -> H256 {
         let (block, number) = (&self.environment.block, number.try_into().unwrap_or(u64::MAX));
-        // A simulation runs without the block step, which stores the parent's hash.
+        // A real block stores its parent's hash before any transaction runs, but a simulation does not. So the parent's
+        // hash is taken from the block context.
         let parent = (block.number.checked_sub(1) == Some(number)).then_some(block.parent_hash);
         H256(parent.or_else(|| blocks::recent(self.state, number, block.number)).unwrap_or_default().0)
     }
@@ -252,7 +255,8 @@ impl RuntimeBaseBackend for Backend<'_, '_> {
         self.temporary.get(&Temporary::Transient(address, index)).copied().unwrap_or_default()
     }
     fn exists(&self, address: H160) -> bool {
-        // Every contract has a nonce, except in Ethereum's tests.
+        // Every contract has a non-zero nonce, so its code need not be read. Only Ethereum's tests contain contracts
+        // with a zero nonce.
         is_ledger_precompile(address)
             || !self.nonce(address).is_zero()
             || !self.balance(address).is_zero()
@@ -313,7 +317,7 @@ impl RuntimeBackend for Backend<'_, '_> {
         self.events.push(Event::ContractCreated { address, account: address.account() });
         Ok(())
     }
-    /// The engine uses this and `withdrawal` only for fees (rule 2).
+    /// Does nothing, like `withdrawal`. The engine calls these two only for fees, which are charged elsewhere (rule 2).
     fn deposit(&mut self, _: H160, _: U256) {}
     fn withdrawal(&mut self, _: H160, _: U256) -> Result<(), ExitError> {
         Ok(())

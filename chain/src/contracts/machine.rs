@@ -1,13 +1,13 @@
 //! Runs a message in the engine (the crate `evm`), and counts its gas.
 //!
 //! Rules:
-//! 1. An instruction costs Ethereum's gas, plus a surcharge if that gas does not cover its time on this chain
-//!    ([`extra_gas`]).
+//! 1. An instruction costs the same gas as on Ethereum. Instructions that are slow for their gas on this chain also pay
+//!    a surcharge ([`extra_gas`]).
 //! 2. Clearing storage refunds no gas, because it does not make the block faster.
-//! 3. For each of its own bytes and each byte of its logs, a message pays at least as much as other transactions pay
-//!    for a byte.
+//! 3. Each byte of a message, and each byte of its logs, costs at least as much as a byte of a native transaction.
 //! 4. Frames are on the heap, so no contract can overflow the stack of a node.
-//! 5. Short values are cached during a message, because the gas of a warm read does not cover a database access.
+//! 5. Short state values are cached while a message runs. A warm read costs too little gas to pay for a database
+//!    access.
 
 use super::{
     Environment, Execution,
@@ -43,10 +43,11 @@ const GAS_PER_CODE_BYTE: u64 = 200;
 /// How much more gas a new word of storage costs than a changed word.
 const GAS_PER_NEW_WORD: u64 = 17_100;
 
-/// The bytes of a transaction besides its message.
+/// The size of an encoded transaction without its Ethereum message.
 const ENVELOPE_BYTES: u64 = 161;
 
-/// The longest value that [`Cached`] keeps. The gas for reading a longer value grows with its length.
+/// The longest value that [`Cached`] keeps. Longer values need no cache, because the gas for reading them grows with
+/// their length.
 const SHORT_VALUE: usize = 512;
 
 /// The gas that a message uses even if no code runs.
@@ -71,7 +72,7 @@ fn access_list(message: &Message) -> Vec<(H160, Vec<H256>)> {
     entries.map(|(address, keys)| (H160(address.0), keys.iter().map(|key| H256(key.0)).collect())).collect()
 }
 
-/// Runs a message. If it fails, only the nonce of its sender can have changed.
+/// Runs a message. A failed message changes nothing, except possibly the sender's nonce.
 pub(super) fn run(
     state: &mut Overlay<'_>,
     environment: Environment,
@@ -116,7 +117,8 @@ impl StateRead for Cached<'_> {
     }
 }
 
-/// Runs a message without a fee. Blocks use the rules of their network; Ethereum's state tests bring their own.
+/// Runs a message without a fee. Blocks pass the `rules` of their network, and Ethereum's state tests pass custom
+/// `rules`.
 pub fn run_with_rules(
     state: &mut Overlay<'_>,
     environment: Environment,
@@ -174,9 +176,11 @@ pub fn run_with_rules(
     }
 }
 
-/// After a constructor has returned, adds gas from the reservoir to its frame to pay for storing the code. Returns the
-/// part of the price that the reservoir did not cover. The engine then charges the whole price or consumes all gas of
-/// the frame, so no gas of the reservoir returns to the caller.
+/// Pays for storing a new contract's code out of the reservoir ([`Rules::reservoir`]). Call this after the constructor
+/// has returned. Returns the part of the price that the reservoir did not cover.
+///
+/// The gas from the reservoir is added to the constructor's frame. The engine then either charges the whole price, or
+/// fails and consumes all gas of the frame. In both cases the added gas is used up, and cannot reach the caller.
 fn prepay_code(exit: &mut InvokerExit<State<'_>>, backend: &mut Backend<'_, '_>) -> u64 {
     let (Ok(_), Some(State { gasometer, .. })) = (&exit.result, &mut exit.substate) else { return 0 };
     let price = GAS_PER_CODE_BYTE * exit.retval.len() as u64;
@@ -185,8 +189,8 @@ fn prepay_code(exit: &mut InvokerExit<State<'_>>, backend: &mut Backend<'_, '_>)
     price - prepaid
 }
 
-/// Runs a frame and all frames that it calls. This replaces the engine's own loop, which drops the output and the gas
-/// of a failed message.
+/// Runs a frame and all frames that it calls. This replaces the engine's own loop, which does not report the output or
+/// the used gas of a failed message.
 fn run_frames<'a, 'b, I>(
     invoker: &I,
     backend: &mut Backend<'a, 'b>,
@@ -201,8 +205,9 @@ where
         >,
 {
     let end = |frame: I::Interpreter, result| {
-        // On a fatal error the engine would also end all callers, and a callee can cause such an error by creating code
-        // of an impossible length. So a fatal error is treated as running out of gas.
+        // After a fatal error, the engine would abort all calling frames too. A callee must not have that power, yet it
+        // can cause a fatal error by creating code of an impossible length. So a fatal error is treated as running out
+        // of gas.
         let result =
             if let Err(ExitError::Fatal(_)) = result { Err(ExitException::OutOfGas.into()) } else { result };
         let (state, retval) = frame.deconstruct();
@@ -257,8 +262,8 @@ impl Etable<Backend<'_, '_>> for Instructions {
             return Control::Exit(result);
         }
         if before_store.is_some_and(|gas| gas - machine.state.gasometer.gas64() > GAS_PER_NEW_WORD) {
-            // The reservoir repays the extra gas of a new word. The engine can add gas to a frame only by merging the
-            // unused gas of a callee, so the repayment takes that form.
+            // The extra gas of a new storage word is refunded from the reservoir. The engine's only way to add gas to a
+            // frame is to merge in a callee's unused gas. So the refund is passed as the gasometer of a pretend callee.
             let repaid = GasometerState::new(backend.take_from_reservoir(GAS_PER_NEW_WORD), false);
             machine.state.gasometer.merge(repaid, MergeStrategy::Revert);
         }
@@ -290,15 +295,15 @@ fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -
         Opcode::BALANCE | Opcode::SELFBALANCE | Opcode::BLOCKHASH => 100,
         Opcode::EXTCODEHASH | Opcode::SSTORE => 200,
         Opcode::EXTCODECOPY => 200 + code(0) / 16,
-        // The engine copies the input, and copies and scans the whole code. The caller pays for this, so that it takes
-        // nothing from the 2,300 gas that a callee gets with a transfer.
+        // The engine copies the input, and copies and scans the whole code. The caller pays this surcharge, so that the
+        // callee keeps the full stipend of 2,300 gas that comes with a transfer.
         Opcode::CALL | Opcode::CALLCODE => 500 + (code(1) + length(4)) / 4,
         Opcode::DELEGATECALL | Opcode::STATICCALL => 500 + (code(1) + length(3)) / 4,
         _ => 0,
     }
 }
 
-/// Changes what the engine will see in the next instruction.
+/// Adjusts the machine just before it executes `opcode`. For example, `CALLVALUE` is rounded down to whole RAO.
 fn prepare(machine: &mut Machine<'_>, rules: &Rules, opcode: Opcode) -> Result<(), ExitError> {
     match opcode {
         Opcode::CALLVALUE if !rules.is_ethereum => {
@@ -308,7 +313,8 @@ fn prepare(machine: &mut Machine<'_>, rules: &Rules, opcode: Opcode) -> Result<(
                 machine.state.gasometer.record_gas64(5)?;
             }
         }
-        // Without these corrections, `MSIZE` would differ from Ethereum's after the two instructions.
+        // The engine sizes the memory differently from Ethereum in these two instructions. Without the corrections, a
+        // later `MSIZE` would return a wrong value.
         Opcode::CODECOPY => machine.memory.resize_offset(machine.stack.peek(0)?, machine.stack.peek(2)?)?,
         Opcode::CREATE2 if machine.stack.peek(2)?.is_zero() => machine.stack.set(1, U256::zero())?,
         _ => {}

@@ -1,14 +1,16 @@
-//! Precompiles: Ethereum's first four, and those that give contracts access to the ledger. The ledger's precompiles
-//! have the same addresses and function signatures as on the public network.
+//! Precompiles: Ethereum's first four, and the *ledger precompiles*, which give contracts access to the ledger. The
+//! ledger precompiles have the same addresses and function signatures as on the public network.
 //!
 //! Rules:
-//! 1. A function that changes the ledger makes a call in the name of its direct caller. So it refuses a static call. It
-//!    also refuses a delegated call, because a delegated call would let a contract act in the name of its own caller.
-//! 2. Such a function first charges gas for the call and for the state entries that the call touches. A function that
-//!    only reads charges gas for each read, and stops reading when the gas runs out.
+//! 1. A function that changes the ledger dispatches a native [`Call`], with its direct caller as the origin. It rejects
+//!    `STATICCALL`, which must not change state. It also rejects `DELEGATECALL`, which would let a contract act in the
+//!    name of whoever called that contract.
+//! 2. Such a function first charges gas for the native call and for the state entries that the call touches. A function
+//!    that only reads charges gas for each read, and stops reading when the gas runs out.
 //! 3. An error of the ledger becomes a revert, whose text is the error's name, message and remedy.
-//! 4. A precompile of Ethereum or of the public network reverts if this chain does not implement it. If it succeeded
-//!    with empty output instead, a caller could conclude that its proof had been verified.
+//! 4. Ethereum and the public network have precompiles that this chain does not implement. Calling such a precompile
+//!    reverts. If the call instead succeeded with empty output, a caller of a proof verifier could mistake that for a
+//!    valid proof.
 
 use super::{
     abi::{self, Arguments, Output},
@@ -41,11 +43,11 @@ use taonet_subnets::{
     pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
 };
 
-/// The base gas of every call of the ledger's precompiles. A value's bytes are charged only after it is read, so this
-/// gas also covers a last read that the caller cannot pay for.
+/// The base gas of every call to a ledger precompile. The bytes of a value can be charged only after the value has been
+/// read. So a caller can run out of gas with one read unpaid, and the base gas covers that read.
 const BASE_GAS: u64 = 1_000;
 
-/// The gas of a read, without its bytes.
+/// The fixed gas of reading a value. The value's bytes cost extra.
 const READ_GAS: u64 = 100;
 
 /// The gas of starting a scan. It is high because the database also has to skip deleted entries.
@@ -57,9 +59,9 @@ const QUOTE_GAS: u64 = 2_000;
 /// The gas of checking a signature.
 const VERIFY_GAS: u64 = 5_000;
 
-/// The gas of listing the stakers of a hotkey, or the stakes of a coldkey. The database also has to skip deleted
-/// entries. The number of deleted entries differs between nodes, so the gas cannot depend on it. This constant covers
-/// as many deleted entries as a node keeps.
+/// The gas of listing the stakers of a hotkey, or the stakes of a coldkey. While listing, the database also has to skip
+/// deleted entries. Their number differs between nodes, so the gas cannot depend on it. This constant therefore assumes
+/// the largest number of deleted entries that a node keeps.
 const LIST_GAS: u64 = 1_000_000;
 
 /// The functions by address and selector.
@@ -122,8 +124,8 @@ fn call(
 ) -> Result<Vec<u8>, CallError> {
     let (selector, arguments) = input.split_first_chunk().ok_or(CallError::InvalidPrecompileCall)?;
     let body = SELECTORS.get(&(precompile, *selector)).ok_or(CallError::InvalidPrecompileCall)?;
-    // The cost of a call assumes that the call fits into a transaction. A list item takes 2 bytes there and 32 bytes
-    // here, hence the factor 16.
+    // The cost of a native call assumes that the call fits into a transaction. A `u16` list item takes 2 bytes in a
+    // transaction but 32 bytes in Solidity's encoding, so the input may be 16 times as long.
     ensure(input.len() <= 16 * MAX_TRANSACTION_BYTES, CallError::InvalidPrecompileCall)?;
     let (arguments, context) = (&mut Arguments::new(arguments), frame.runtime.context.clone());
     match body {
@@ -179,7 +181,7 @@ impl StateRead for Metered<'_> {
 pub(super) enum Body {
     /// Returns an encoded value.
     Read(fn(&Metered<'_>, &mut Arguments<'_>) -> Result<Vec<u8>, CallError>),
-    /// Returns the call to make, given the TAO that the caller sent.
+    /// Returns the native call to dispatch. The first argument is the TAO that the caller sent.
     Write(fn(Tao, &mut Arguments<'_>) -> Result<Call, CallError>),
 }
 
@@ -293,7 +295,7 @@ functions! { state, value;
         write "servePrometheus(uint16,uint32,uint128,uint16,uint8)" (netuid, version, ip, port, ip_type)
             => Call::ServePrometheus { netuid, prometheus: PrometheusInfo { version, ip, port, ip_type } };
     }
-    // Staking, in RAO and in units of alpha.
+    // Staking. Amounts are in RAO or in base units of alpha, not in wei.
     0x805 {
         write "addStake(bytes32,uint256,uint256)" (hotkey, amount, netuid) => Call::AddStake { hotkey, amount, netuid };
         write "removeStake(bytes32,uint256,uint256)" (hotkey, amount, netuid)
@@ -405,14 +407,14 @@ fn buy(state: &Metered<'_>, netuid: u16, tao: Tao) -> Result<Alpha, CallError> {
     Ok(pool.quote_buy(tao, DEFAULT_BUY_LIMIT, fee_rate)?.paid_out)
 }
 
-/// What a sale would pay, and what its fee is worth.
+/// Quotes a sale of `alpha`. Returns the proceeds, and the value of the pool's fee in TAO.
 fn sell(state: &Metered<'_>, netuid: u16, alpha: Alpha) -> Result<(Tao, Tao), CallError> {
     let (pool, fee_rate) = market(state, netuid)?;
     let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, fee_rate)?;
     Ok((sale.paid_out, pool.worth(sale.fee)))
 }
 
-/// What the stakes of a coldkey would be sold for, if each stake were sold separately and without a fee.
+/// The TAO that a coldkey would get for its stakes, if each stake were sold separately and without a fee.
 fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Result<Tao, CallError> {
     state.pay(LIST_GAS)?;
     let mut sum = Tao::ZERO;

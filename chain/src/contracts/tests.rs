@@ -1,7 +1,7 @@
-//! Every function of the ledger's precompiles, called through the machine.
+//! Calls every function of the ledger's precompiles through the EVM.
 //!
-//! A getter must answer what [`query`] or the native call gives. Any other function must change the ledger exactly as
-//! its native call does. A function without such a check fails the test.
+//! A getter must return the same value as [`query`] or the native call. Any other function must change the ledger
+//! exactly as its native call does. A function without such a check fails the test.
 
 use super::{
     Address, Environment, Execution, Message,
@@ -31,7 +31,7 @@ use taonet_subnets::{
 const ME: Address = Address([7; 20]);
 const AXON: AxonInfo = AxonInfo { version: 9, ip: 0x0808_0404, port: 8_091, ip_type: 4, protocol: 1 };
 
-/// What every message sends along. Only `transfer` may take it.
+/// The TAO that is attached to every message. Only `transfer` may take this TAO from the sender.
 const VALUE: Tao = Tao::whole(3);
 
 type Word = [u8; 32];
@@ -55,7 +55,8 @@ struct World {
 }
 
 impl World {
-    /// Three subnets, two of them with a price below 1. The validators of the first have disagreed in an epoch.
+    /// Creates three subnets, two of which have a price below 1. Subnet 1 has run an epoch in which its validators set
+    /// different weights.
     fn new() -> World {
         let mut genesis = Genesis::dev(DevOptions::default());
         for (netuid, tao) in [(2, Tao::whole(1_111)), (3, Tao::whole(2_777))] {
@@ -117,7 +118,7 @@ impl World {
         self.checked.insert((self.precompile, signature.into()));
     }
 
-    /// Checks that a getter follows its parameter.
+    /// Sets `param` to 0 and to 1, and checks that the getter returns each value.
     fn reads_param(&mut self, signature: &str, param: ParamId) {
         let before = self.chain.clone();
         for value in [0, 1] {
@@ -127,7 +128,7 @@ impl World {
         self.chain = before;
     }
 
-    /// Checks that a function makes `call`, and keeps its changes.
+    /// Checks that a precompile function has the same effect as `call`. Then applies that effect to the chain.
     fn writes(&mut self, signature: &str, arguments: &[Word], call: &Call) {
         let function = FUNCTIONS.iter().find(|one| (one.0, one.1) == (self.precompile, signature));
         let Some((.., Body::Write(build))) = function else { panic!("{signature} does not write") };
@@ -262,7 +263,8 @@ fn pools(world: &mut World) {
     let (hotkey, netuid, amount) = (account("//val-a"), 2, Tao::whole(70));
     let buy = Call::AddStake { hotkey, netuid, amount };
     let events = dispatch(&mut Overlay::new(&world.chain.state), &world.now().block, &account("//Bob"), &buy);
-    // The stake itself can be worth a unit less, because shares are rounded.
+    // The quote is compared with the event, not with the resulting stake. Rounding of shares can make the stake one
+    // unit smaller.
     let paid_out = events.into_iter().flatten().filter_map(|event| match event {
         Event::StakeAdded { alpha_out, .. } => Some(n(alpha_out.units())),
         _ => None,

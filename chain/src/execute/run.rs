@@ -1,17 +1,19 @@
 //! A block while it is being executed.
 //!
 //! Limits:
-//! 1. Bytes and cost are both limited. The cost of a transaction is the work of its call or the cost of its bytes,
-//!    whichever is higher, plus the cost of the entries that it moves ([`crate::fees::cost_of_entries`]).
+//! 1. A block has a limit on bytes and a limit on cost. The base cost of a transaction is the cost of its call or the
+//!    cost of its bytes, whichever is higher. Some calls also pay an *entry cost* for the state entries that they touch
+//!    ([`crate::fees::cost_of_entries`]).
 //! 2. Calls without a fee can use at most half of a block, so that transactions with a fee always have the other half.
-//! 3. Whether a transaction fits is decided without the cost of its entries. Counting entries takes time, and so a
-//!    proposer does not count them for a transaction that does not fit and pays no fee. As a result, the entries of the
-//!    last transaction can take the block over its cost limit, by less than the limit itself.
-//! 4. After one trade, thousands of waiting transactions can have stakes that are too small to pay their fees. Checking
-//!    such a transaction takes time, and earns no fee. So a proposer spends at most the cost of one block on such
-//!    checks ([`calls::cost_of_fee_check`]). After that it reads only a few entries for each waiting transaction.
-//! 5. An Ethereum transaction fits only if the block has enough execution gas left for the most that the transaction
-//!    could use.
+//! 3. Only the base cost decides whether a transaction fits into the block. Computing the entry cost takes time, and
+//!    nobody would pay for that time if the transaction were then left out. As a result, the entry cost of the last
+//!    transaction can take the block over its cost limit. The total always stays below twice the limit.
+//! 4. Some transactions pay their fee out of a stake. One trade can lower the alpha price so far that thousands of
+//!    these transactions can no longer pay. Checking each of them takes time and earns no fee. So a proposer spends at
+//!    most one block's cost limit on such checks ([`calls::cost_of_fee_check`]). After that, it skips every transaction
+//!    whose fee might have to come from a stake.
+//! 5. A block has a budget of gas for executing contracts. An Ethereum transaction fits only if the rest of this budget
+//!    covers the transaction's worst case.
 
 use super::{BlockError, MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
@@ -154,7 +156,8 @@ impl<'a> Run<'a> {
         kept
     }
 
-    /// Whether the proposer has time left to check who pays the fee of a waiting transaction (limit 4).
+    /// Whether the proposer can afford to check the fee of a waiting transaction (limit 4). Always true if the fee is
+    /// certain to be paid in TAO.
     fn may_check_fee(&self, body: &Body) -> bool {
         if fees::surely_pays_in_tao(&self.state, &self.settings, body) {
             return true;
@@ -192,9 +195,9 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Executes a transaction that fits and whose signature is valid. An invalid one changes nothing; a failed call
-    /// changes only fee and nonce. `room` is the block's space after the transaction, not counting the transaction's
-    /// entries.
+    /// Executes a transaction that fits and whose signature is valid. An invalid transaction changes nothing. If the
+    /// call fails, the transaction only pays its fee and uses up its nonce. `room` is the block's space after adding
+    /// the transaction's size and base cost.
     fn transaction(
         &mut self,
         transaction: &Transaction,
@@ -230,8 +233,8 @@ impl<'a> Run<'a> {
                 Err(error) if must_succeed && entries.units == 0 => {
                     return Err(InvalidTransaction::Call(error));
                 }
-                // A call that must succeed has failed, but it stays in the block to pay for its entries. Only an
-                // announced coldkey swap gets here.
+                // Normally a failed `must_succeed` call is left out of the block. This call stays in, so that the
+                // signer pays for the counting of its entries. Only an announced coldkey swap can get here.
                 Err(_) if must_succeed => swaps::restart_delay(state, &body.signer, block.number),
                 _ => {}
             }
@@ -268,7 +271,7 @@ struct BlockSpace {
     all: Used,
     free: Used,
     execution_gas: u64,
-    /// The execution gas that is used.
+    /// The part of `execution_gas` that has been used so far.
     executed: u64,
 }
 
@@ -307,7 +310,8 @@ impl BlockSpace {
         fits.then_some(BlockSpace { all, free, ..*self })
     }
 
-    /// Whether less than a fiftieth is left, so that it is not worth looking for smaller transactions.
+    /// Whether less than 2% of the bytes or of the cost limit is left. It is then not worth looking for smaller
+    /// transactions.
     fn is_nearly_full(&self) -> bool {
         let Limits { block_bytes, block_cost, .. } = self.limits;
         !self.all.with(block_bytes / 50, block_cost / 50).fits(&self.limits, 1)

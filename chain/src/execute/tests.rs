@@ -1,4 +1,5 @@
-//! Blocks end to end: invalid blocks and transactions, payments, and equal results of building and executing.
+//! End-to-end tests of blocks. They cover invalid blocks and transactions, payments, and that building and executing a
+//! block give the same result.
 
 use crate::{
     AccountId, AxonInfo, Block, BlockError, Body, Call, CallError, Certificate, DevOptions, Event, Evidence,
@@ -309,7 +310,7 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
     let all =
         balance(&chain, "//Bob").saturating_sub(fee(pay("//Eve", Tao::ZERO))).saturating_sub(Tao::new(499));
     let transaction = signed(&chain, "//Bob", pay("//new", all));
-    // An account other than Bob must get the fee.
+    // Skip a block, so that //Bob is not the proposer and does not get his own fee back.
     chain.produce(Vec::new());
     let before = issuance::issuance(&chain.state).total;
     let (_, outcome) = chain.produce(vec![transaction]);
@@ -317,7 +318,8 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
     assert_eq!(balance(&chain, "//Bob"), Tao::ZERO);
     assert_eq!(balance(&chain, "//new"), all);
     let after = issuance::issuance(&chain.state).total;
-    // One TAO was emitted; rounding and Bob's dust destroyed a little of it.
+    // The block emitted one TAO. The issuance grew by slightly less, because of rounding and because Bob's remaining
+    // 499 RAO were destroyed.
     let gone = before.saturating_add(Tao::whole(1)).saturating_sub(after).units();
     assert!((499..510).contains(&gone), "{gone}");
     let sum =
@@ -327,7 +329,8 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
 
 #[test]
 fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
-    /// Counts how often a proposer would check a transaction, and offers none.
+    /// A fake mempool that asks `may_fit` 3,000 times about the same transaction, and counts how often the answer is
+    /// yes. It never returns a transaction.
     struct Checks(Transaction, usize);
     impl super::Waiting for Checks {
         fn next(&mut self, _: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
@@ -336,7 +339,8 @@ fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
         }
     }
     let (mut chain, hotkey) = (chain(), account("//val-a"));
-    // Both get the base fee of `burn_alpha`. That does not cover the entries of a coldkey with many hotkeys.
+    // Both accounts get enough TAO for the base fee of `burn_alpha`. //many owns many hotkeys, which makes the call
+    // cost more than that.
     for who in ["//few", "//many"] {
         chain.produce(vec![signed(&chain, "//Alice", pay(who, Tao::new(200_000)))]);
     }
@@ -345,7 +349,8 @@ fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
     });
     let burn = Call::BurnAlpha { hotkey, netuid: 1, amount: Alpha::whole(1) };
     let costly = Call::UnstakeAll { hotkey, min_received: Tao::ZERO };
-    // A check costs 100 units, and 4 for each of the 223 hotkeys and 2 subnets. The call itself never runs.
+    // The proposer can spend 250,000 units on fee checks, and a check normally costs 100 units. For //many it costs
+    // 1,000 units: 4 more for each of 223 hotkeys and 2 subnets. The call itself never runs.
     for (signer, call, expected) in [
         ("//no-tao", &burn, 2_500),
         ("//no-tao", &costly, 2_500),

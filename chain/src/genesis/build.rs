@@ -2,10 +2,11 @@
 //!
 //! Rules:
 //! 1. A hotkey belongs to the first coldkey that the genesis lists with it.
-//! 2. The TAO of a pool, and the TAO staked on root, is in the account of the subnet. Staked alpha counts in the
-//!    subnet's `alpha_out`.
+//! 2. Each subnet's account holds the TAO of its pool. Root's account holds the TAO that is staked on root. Staked
+//!    alpha counts in the subnet's `alpha_out`.
 //! 3. A started subnet emits from the first block on. Its moving price starts at the price of its pool.
-//! 4. A subnet with a history on another network starts from that history instead ([`super::history`]).
+//! 4. A subnet that is copied from another network takes these starting values from its history instead
+//!    ([`super::history`]).
 
 use super::{Genesis, GenesisError, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing};
 use crate::{
@@ -30,11 +31,11 @@ use taonet_subnets::{
     pool::Pool,
 };
 
-/// The maximum number of characters of a network's name, which is part of file names and of every handshake.
+/// The maximum number of characters in a network's name. The name is used in file names and in every handshake.
 const MAX_ID: usize = 64;
 
 impl Genesis {
-    /// Block 0 and its whole state.
+    /// Builds block 0. Returns its head and its whole state.
     ///
     /// # Errors
     /// The first field with an invalid value.
@@ -160,7 +161,8 @@ impl Genesis {
         for (index, subnet) in self.subnets.iter().enumerate() {
             subnet.add(state, &format!("subnets[{index}]"), self.height)?;
         }
-        // In a subnet with a history, the owner hotkey may belong to another coldkey. `own` leaves such a hotkey alone.
+        // In a copied subnet, the owner hotkey may already belong to a coldkey other than the subnet's owner. `own`
+        // does not change an existing owner.
         self.subnets.iter().for_each(|subnet| stakes::own(state, &subnet.owner_hotkey, &subnet.owner));
         Ok(())
     }
@@ -188,7 +190,7 @@ impl GenesisSubnet {
     fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64) -> Result<(), GenesisError> {
         let has_index = Mechanism { netuid: self.netuid, number: 0 }.index().is_some();
         if self.netuid == ROOT || !has_index || subnets::exists(state, self.netuid) {
-            let sentence = format!("the netuid {} is root's, used twice, or above 4095", self.netuid);
+            let sentence = format!("the netuid {} is 0 (root), used twice, or above 4095", self.netuid);
             let remedy = "Give each subnet its own number from 1 to 4095.";
             return Err(GenesisError::new(format!("{field}.netuid"), sentence, remedy));
         }
@@ -295,7 +297,7 @@ fn set_owner(
 ) -> Result<(), GenesisError> {
     if !stakes::is_new_or_owned(state, hotkey, coldkey) || accounts::is_subnet_account(hotkey) {
         let sentence = format!("the hotkey {hotkey} already belongs to another coldkey, or to a subnet");
-        return Err(GenesisError::new(field, sentence, "Name each hotkey with one coldkey."));
+        return Err(GenesisError::new(field, sentence, "Give each hotkey only one coldkey."));
     }
     stakes::own(state, hotkey, coldkey);
     Ok(())
@@ -315,7 +317,7 @@ fn set_params(
         };
         let value = param.parse(text).filter(|value| param.who != Who::Constant && param.allows(*value));
         if !value.is_some_and(|value| set(param, value)) {
-            let remedy = "Give a value in its range, and parameters of the network under [params].";
+            let remedy = "Use a value in the parameter's range. Network parameters belong under [params].";
             return Err(GenesisError::new(field, format!("invalid value {text}"), remedy));
         }
     }
@@ -356,7 +358,7 @@ mod tests {
         Genesis::localnet("local".to_owned(), 2)
     }
 
-    /// The dev network with a history of one neuron.
+    /// The dev genesis, with a default history for the neuron `uid`.
     fn with_history(uid: usize) -> Genesis {
         let mut genesis = dev();
         genesis.subnets[0].neurons[uid].history = Some(NeuronHistory::default());
@@ -393,7 +395,7 @@ mod tests {
         for (index, hash) in hashes.iter().enumerate() {
             assert!(!hashes[..index].contains(hash), "{index}");
         }
-        // A field that was added later does not change networks that omit it.
+        // The optional fields after `subnets` add no bytes when they are unset, so they do not change the hash.
         let bytes = borsh::to_vec(&dev()).expect("memory does not fail");
         assert!(bytes.ends_with(&borsh::to_vec(&dev().subnets).expect("memory does not fail")));
     }
@@ -406,7 +408,7 @@ mod tests {
         assert_eq!(chain.head.state_root, chain.tree.root());
         assert_eq!(accounts::balance(&chain.state, &account("//Alice")), Tao::whole(1_000_000));
         assert_eq!(accounts::balance(&chain.state, &account("//Four")), Tao::whole(100_000));
-        // The ten accounts, the pool and root's stake.
+        // The issuance is the sum of the ten dev accounts, the TAO in the pool, and the root stake.
         assert_eq!(issuance::issuance(&chain.state).total, Tao::whole(1_900_000 + 5_000 + 100_000));
         let subnet = query::subnet(&chain.state, 1).expect("the dev subnet");
         assert_eq!((subnet.name.as_str(), subnet.neurons, subnet.epochs.next_block), ("tour", 8, Some(20)));
@@ -461,7 +463,7 @@ mod tests {
         let owner = GenesisAccount { account: account("//Bob"), balance: Tao::whole(10_000) };
         let mut chain = MemoryChain::new(&Genesis { accounts: vec![owner], ..localnet() }).expect("builds");
         let hotkey = account("//hotkey");
-        // A tool waits for one block more than the delay.
+        // Client tools wait one block longer than `start_call_delay`.
         let delay = params::network(&chain.state).start_call_delay + 1;
         let made = |chain: &mut MemoryChain, call| {
             let transaction = signed(chain, "//Bob", call);

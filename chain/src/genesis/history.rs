@@ -3,9 +3,9 @@
 //!
 //! Rules:
 //! 1. A subnet or a neuron without a history is new. A field that is left out has its default.
-//! 2. Heights are those of the other network, because the new chain starts at that network's last height
-//!    ([`Genesis::height`]). So ages, activity and the time of the next epoch stay what they were.
-//! 3. Only the first mechanism of a subnet is continued.
+//! 2. The new chain starts at the other network's last height ([`Genesis::height`]), so all block numbers are copied
+//!    unchanged. This preserves the ages and the activity of neurons, and the time of the next epoch.
+//! 3. Only the first mechanism of a subnet is copied.
 
 use super::{
     DevOptions, Genesis, GenesisAccount, GenesisError, GenesisNeuron, GenesisRootStake, GenesisSubnet,
@@ -37,14 +37,14 @@ use taonet_subnets::{
     yuma::Row,
 };
 
-/// Parameters of a development network that the public network does not have.
+/// Parameters that the public network does not have. They keep their values from the development preset.
 const OWN_PARAMS: [&str; 3] = ["era_length", "min_authorities", "jail_blocks"];
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Defines a part of a genesis. Fields with their defaults are left out of the file.
+/// Defines structs for the genesis file. A field that has its default value is not written to the file.
 macro_rules! history {
     ($($(#[$doc:meta])* $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })*) => {$(
         $(#[$doc])*
@@ -72,16 +72,16 @@ history! {
         /// The moving average of its price.
         #[serde(with = "fixed")]
         moving_price: I96F32,
-        /// The weight of TAO in its pool, in units of 10^-18; 0 if the pool has never traded.
+        /// The weight of the TAO reserve in its weighted pool, in units of 10^-18; 0 if the pool has never traded.
         quote_weight: u64,
         /// The fraction of the last epoch's incentive that was withheld from the owner's miners.
         #[serde(with = "fixed")]
         miner_burned: I96F32,
-        /// The alpha outside the pool that the listed stakes do not include: pending alpha, burned alpha, and the stake
-        /// of unlisted accounts.
+        /// The alpha outside the pool, apart from the stakes that the genesis lists. It consists of pending emission,
+        /// burned alpha, and the stake of unlisted accounts.
         #[serde(serialize_with = "decimal")]
         other_alpha: Alpha,
-        /// The part of `other_alpha` that waits for the epoch, in base units.
+        /// The part of `other_alpha` that the next epoch will pay out, in base units.
         pending: Pending,
         /// The counters of its epochs.
         clock: Clock,
@@ -89,8 +89,9 @@ history! {
         identity: Option<SubnetIdentity>,
         /// The links by which parents lend stake weight to children. Each child's parents keep the order of this list.
         children: Vec<GenesisChild>,
-        /// Stakers own shares of a hotkey's stake, and rounding can inflate the number of shares per unit of stake.
-        /// This is the number with which each hotkey starts; 0 if it is not inflated.
+        /// The initial number of shares per base unit of stake, for every hotkey. Stakers own shares of a hotkey's
+        /// total stake, and rounding on the other network can have raised this ratio above 1. Use 0 if that has not
+        /// happened.
         shares_per_unit: u64,
     }
 
@@ -103,7 +104,7 @@ history! {
         last_update: u64,
         /// Whether it set weights recently enough to be active.
         active: bool,
-        /// Its share in all stake.
+        /// Its share of the subnet's total stake weight.
         stake_weight: u16,
         /// Its consensus weight.
         consensus: u16,
@@ -111,13 +112,13 @@ history! {
         incentive: u16,
         /// Its share of the validators' emission.
         dividends: u16,
-        /// How much of its weights the consensus supports.
+        /// Its validator trust: how closely its weights agree with the consensus.
         validator_trust: u16,
         /// Its emission in the last epoch, in base units of alpha.
         emission: u64,
-        /// The part of dividends that its owner keeps, in 65,535ths, if it was ever set.
+        /// Its delegate take, in 65,535ths; `None` if the take was never set.
         take: Option<u16>,
-        /// The part of its parents' dividends that it keeps, in 65,535ths.
+        /// Its childkey take, in 65,535ths.
         childkey_take: u16,
         /// Its weights: pairs of UID and value.
         weights: Row,
@@ -125,23 +126,23 @@ history! {
         bonds: Row,
     }
 
-    /// A part of the stake weight of a hotkey, lent to another hotkey.
+    /// A link by which a parent hotkey lends part of its stake weight to a child hotkey.
     GenesisChild {
         /// The hotkey that lends.
         parent: AccountId,
         /// The coldkey that owns the parent.
         coldkey: AccountId,
-        /// The part of dividends that the parent's owner keeps, in 65,535ths, if it was ever set.
+        /// The parent's delegate take, in 65,535ths; `None` if the take was never set.
         take: Option<u16>,
         /// The hotkey that borrows the stake weight.
         child: AccountId,
-        /// The lent part; 2^64 - 1 is everything.
+        /// The fraction that is lent; `u64::MAX` is 100%.
         #[serde(with = "text")]
         proportion: u64,
     }
 }
 
-/// Numbers with 32 fraction bits, as decimals.
+/// Serializes a fixed-point number with 32 fraction bits as a decimal string.
 mod fixed {
     use super::*;
 
@@ -157,7 +158,7 @@ mod fixed {
     }
 }
 
-/// Numbers that are too large for TOML, as text.
+/// Serializes a `u64` as a string, because it can be too large for a TOML integer.
 mod text {
     use super::*;
 
@@ -243,7 +244,7 @@ impl GenesisNeuron {
             emission: history.emission,
         };
         epochs::put_slot(state, netuid, uid, &slot);
-        // The index of the first mechanism is the netuid.
+        // Weights and bonds are stored by mechanism index. For the first mechanism, that index equals the netuid.
         epochs::set_weights(state, netuid, uid, &history.weights);
         epochs::set_bonds(state, netuid, uid, &history.bonds);
         restore_take(state, &self.hotkey, history.take);
@@ -265,7 +266,7 @@ fn restore_take(state: &mut Overlay<'_>, hotkey: &AccountId, take: Option<u16>) 
 pub struct Continued {
     /// The last height of the other network.
     pub height: u64,
-    /// The TAO that exists there.
+    /// The total TAO issuance of the other network.
     pub issuance: Tao,
     /// Its parameters.
     pub params: NetworkParams,
@@ -277,7 +278,8 @@ pub struct Continued {
 
 impl Genesis {
     /// A development network that continues another one. The development accounts, including those of the official SDK,
-    /// have some TAO. The rest of the other network's issuance is burned, so that the block emission is the same.
+    /// have some TAO. The rest of the other network's issuance goes to the burn account. Both networks then have the
+    /// same issuance, and therefore the same block emission.
     pub fn continuing(id: String, other: Continued) -> Genesis {
         let mut genesis = Genesis::dev(DevOptions { id, ..DevOptions::default() });
         genesis.height = other.height;
@@ -317,7 +319,7 @@ pub fn changed(
 ) -> ParamTexts {
     let text = |param: &Param| {
         let value = value(param.id)?.clamp(param.min, param.max);
-        // If the decimal form of a value is rounded, the raw integer is written instead.
+        // If the decimal form would lose precision, the raw integer is written instead.
         let shown = Some(param.show(value)).filter(|text| param.parse(text) == Some(value));
         let text = ParamText(shown.unwrap_or_else(|| value.to_string()));
         (usual(param.id) != Some(value)).then(|| (param.name.to_owned(), text))

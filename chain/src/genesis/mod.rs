@@ -4,9 +4,9 @@
 //! 1. A genesis is plain data in TOML. Its hash identifies the network.
 //! 2. The state of block 0 depends only on the genesis: the same genesis gives the same root everywhere.
 //! 3. The issuance at block 0 is the sum of all balances, including those of subnet accounts.
-//! 4. An invalid genesis is rejected with the field, the reason, and the remedy.
-//! 5. There are three presets: [`Genesis::dev`] has a subnet that works from block 1, [`Genesis::mainnet`] has none,
-//!    and [`Genesis::localnet`] has what the tests of the official SDK expect.
+//! 4. The error for an invalid genesis names the field, the reason, and the remedy.
+//! 5. There are three presets. [`Genesis::dev`] has a subnet that works from block 1. [`Genesis::mainnet`] has no
+//!    subnets. [`Genesis::localnet`] has the setup that the tests of the official Bittensor SDK expect.
 //! 6. A network can continue from the state of another network. Its genesis then has that network's last height and the
 //!    [`history`] of its subnets. The genesis hash covers height and histories only if they are present.
 
@@ -27,8 +27,8 @@ use taonet_subnets::amount::{Alpha, Tao};
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use presets::{DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, DevOptions, MainnetOptions};
 
-/// The start of a network. An amount in quotes, such as `"1.5"`, is in TAO or alpha. An integer without quotes is in
-/// base units, such as RAO.
+/// The initial configuration and state of a network. An amount in quotes, such as `"1.5"`, is in TAO or alpha. An
+/// integer without quotes is in base units, such as RAO.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Genesis {
@@ -37,7 +37,7 @@ pub struct Genesis {
     /// Whether this is a development network, which allows development calls and loopback axons.
     #[serde(default)]
     pub dev: bool,
-    /// The timestamp of block 0 in milliseconds since the Unix epoch; with 0, the clock starts with block 1.
+    /// The timestamp of block 0 in milliseconds since the Unix epoch. If it is 0, block 1 sets the starting time.
     #[serde(default)]
     pub timestamp_ms: u64,
     /// The height of the genesis; the first block is one higher. A height above 0 means that the network continues
@@ -56,7 +56,7 @@ pub struct Genesis {
     #[serde(default)]
     pub limits: Limits,
     /// The authorities in the order in which they propose. In stake mode they are the first candidates, and need stake
-    /// on root; an authority for which no coldkey is listed owns itself.
+    /// on root. If the genesis lists no coldkey for such an authority, the authority becomes its own owner.
     pub authorities: Vec<GenesisAuthority>,
     /// Parameters of the network that differ from the defaults.
     #[serde(default)]
@@ -73,12 +73,12 @@ pub struct Genesis {
     /// Subnets.
     #[serde(default)]
     pub subnets: Vec<GenesisSubnet>,
-    /// The owner of root; by default it has none. The hash covers this field only where it is set.
+    /// The owner of root. By default, root has no owner. The genesis hash covers this field only if it is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(serialize_with = "if_set")]
     pub root_owner: Option<GenesisOwner>,
     /// The chain id of Ethereum transactions; 0 switches contracts off. By default only development networks have a
-    /// chain id. The hash covers this field only where it is set.
+    /// chain id. The genesis hash covers this field only if it is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(serialize_with = "if_set")]
     pub chain_id: Option<u64>,
@@ -111,7 +111,7 @@ pub struct Timing {
     pub max_drift_ms: u64,
     /// The timeout for a proposal in round 0.
     pub propose_ms: u64,
-    /// The timeout for further votes in round 0.
+    /// The prevote timeout and the precommit timeout in round 0.
     pub vote_ms: u64,
     /// The time that each further round adds to the timeouts.
     pub round_step_ms: u64,
@@ -209,8 +209,9 @@ impl<'de> Deserialize<'de> for ParamText {
 pub struct GenesisRoot {
     /// Its parameters.
     pub params: ParamTexts,
-    /// Its stakes. The hotkey of each stake needs an owner. Neurons and owner hotkeys of subnets have an owner, and so
-    /// do authorities in stake mode. A hotkey that stakes to itself becomes its own owner.
+    /// Its stakes. The hotkey of each stake needs an owner. Neurons and the owner hotkeys of subnets already have an
+    /// owner, as do authorities in stake mode. If a stake names the same account as hotkey and coldkey, that account
+    /// becomes its own owner.
     pub stakes: Vec<GenesisRootStake>,
 }
 

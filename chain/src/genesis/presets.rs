@@ -15,15 +15,15 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// The options for a development network.
 #[derive(Clone, Debug)]
 pub struct DevOptions {
-    /// The name of the network. Networks with different names are separate.
+    /// The name of the network. Different names give different genesis hashes, and so separate networks.
     pub id: String,
-    /// The number of authorities, 1 to 128. Their keys are [`DevOptions::authority_uri`].
+    /// The number of authorities, 1 to 128. [`DevOptions::authority_uri`] gives their keys.
     pub authorities: u16,
-    /// The timestamp of block 0; with 0, the clock starts with block 1.
+    /// The timestamp of block 0. If it is 0, block 1 sets the starting time.
     pub timestamp_ms: u64,
     /// Blocks between two epochs of a subnet.
     pub tempo: u16,
-    /// How authorities are chosen. In stake mode each has a different root stake.
+    /// How authorities are chosen. In stake mode, each authority gets a different amount of root stake.
     pub consensus: ConsensusMode,
 }
 
@@ -37,16 +37,16 @@ pub const DEV_VALIDATORS: [(&str, &str, u64, u64); 3] = [
 /// The nominator of the dev subnet: coldkey, hotkey, and staked alpha.
 pub const DEV_NOMINATOR: (&str, &str, u64) = ("//Two", "//val-b", 1_000);
 
-/// The miners of the dev subnet, by UID from 3: hotkey and coldkey.
+/// The hotkey and the coldkey of each miner of the dev subnet. The miners have the UIDs 3 to 7.
 pub const DEV_MINERS: [(&str, &str); 5] =
     [("//m1", "//Two"), ("//m2", "//Three"), ("//m3", "//Four"), ("//m4", "//Dave"), ("//m5", "//Eve")];
 
 /// The netuid of the dev subnet.
 pub const DEV_NETUID: u16 = 1;
 
-/// The pool of the dev subnet: whole TAO and whole alpha. It is so small that each block moves the price visibly. The
-/// price is above 1, because root stakers earn dividends only while the moving prices of all subnets sum to more than
-/// 1.
+/// The reserves of the dev subnet's pool, in whole TAO and whole alpha. The pool is small, so that each block moves the
+/// price visibly. The price is above 1 so that root stakers earn dividends. They earn only while the sum of all
+/// subnets' moving prices is above 1.
 const DEV_POOL: (u64, u64) = (5_000, 4_000);
 
 impl Default for DevOptions {
@@ -62,8 +62,8 @@ impl Default for DevOptions {
 }
 
 impl DevOptions {
-    /// The secret URI of the authority with this index: `//Bob //Charlie //Dave //Eve`, then `//authority//4` and so
-    /// on.
+    /// The secret URI of the authority with this index: `//Bob`, `//Charlie`, `//Dave`, `//Eve`, then `//authority//4`
+    /// and so on.
     pub fn authority_uri(index: u16) -> String {
         match DEV_ACCOUNTS.get(usize::from(index) + 1) {
             Some(&uri) if index < 4 => uri.to_owned(),
@@ -136,9 +136,9 @@ impl Genesis {
     ///
     /// Deviations:
     /// - New subnets get TAO emission without a decision of governance, as they did when those tests were written.
-    /// - A new subnet can be started only after four blocks. The tests start a subnet, register a neuron and stake, and
-    ///   then expect that the first epoch has run. On the public network, more blocks pass between these transactions,
-    ///   because finality takes longer there.
+    /// - A new subnet can be started only after four blocks. The tests start a subnet, register a neuron, add stake,
+    ///   and then expect that the first epoch has run. On subtensor, enough blocks pass during these steps because
+    ///   finality is slower. Here the delay makes up for the missing blocks.
     /// - The price of a registration falls more slowly, because the tests expect to pay nearly the initial price.
     pub fn localnet(id: String, authorities: u16) -> Genesis {
         let account = |(index, uri): (usize, &&str)| GenesisAccount {
@@ -170,7 +170,7 @@ impl Genesis {
             ]),
             new_subnet: texts([
                 ("tempo", 10),
-                // As close as possible to 5,000 blocks, the activity cutoff when those tests were written.
+                // The SDK's tests assume an activity cutoff of 5,000 blocks. This factor comes as close as allowed.
                 ("activity_cutoff_factor", 50_000),
                 ("burn_half_life", 1_000),
                 ("initial_burn", 100_000_000),
@@ -263,7 +263,7 @@ fn dev_subnet() -> GenesisSubnet {
     }
 }
 
-/// A subnet that was never started. Nobody has the key of its owner, who is also its only neuron.
+/// A subnet that was never started. Its owner and its only neuron are both the burn account, which has no key.
 fn localnet_subnet() -> GenesisSubnet {
     let (hotkey, coldkey) = (BURN_ACCOUNT, BURN_ACCOUNT);
     GenesisSubnet {
@@ -298,6 +298,6 @@ fn sr25519_account(uri: &str) -> AccountId {
 
 /// The account of a development URI.
 fn dev_account(uri: &str) -> AccountId {
-    // The URIs of the presets are constants that parse; a test builds every preset.
+    // This cannot fail: the presets use only constant, valid URIs, and a test builds every preset.
     Keypair::from_uri(uri).map(|key| key.account()).unwrap_or_default()
 }

@@ -2,7 +2,8 @@
 //!
 //! Rules:
 //! 1. An account exists while it holds at least the existential deposit of 500 RAO.
-//! 2. An account that is left with less is removed. Its remaining balance is destroyed, which lowers the issuance.
+//! 2. If a payment leaves an account with less than this deposit, the account is removed. Its remaining balance is
+//!    destroyed, which lowers the issuance.
 //! 3. A payment that would leave its receiver below the deposit fails. A payment of 0 always succeeds and does nothing.
 //! 4. All TAO is in accounts: each subnet, root included, has a keyless account that holds the TAO staked there.
 //! 5. A nonce remains when its account is removed, so that no transaction is executed twice.
@@ -33,7 +34,7 @@ pub const BURN_ACCOUNT: AccountId = AccountId([0; 32]);
 /// The first bytes of a subnet's account. The netuid follows, big endian; the rest is zero.
 const SUBNET_ACCOUNT_PREFIX: &[u8; 14] = b"taonet/subnet/";
 
-/// The first byte of the raw keys of balances.
+/// The first byte of every state key that holds a balance.
 pub const BALANCES_PREFIX: u8 = BALANCES.prefix();
 
 /// The keyless account of a subnet.
@@ -71,7 +72,7 @@ pub fn balance_key(account: &AccountId) -> Vec<u8> {
     BALANCES.raw_key(account)
 }
 
-/// The balance in a raw value of the state; zero for no value, `None` if the value is invalid.
+/// Decodes a balance from a raw state value. Returns zero if `value` is `None`, and `None` if the bytes are invalid.
 pub fn balance_of_value(value: Option<&[u8]>) -> Option<Tao> {
     value.map_or(Some(Tao::ZERO), |value| borsh::from_slice(value).ok())
 }
@@ -92,8 +93,8 @@ pub(crate) fn count_transaction(state: &mut Overlay<'_>, account: &AccountId) {
     NONCES.put(state, account, &next);
 }
 
-/// Removes the nonce of a destroyed contract. This allows no replay, because a contract cannot have signed
-/// transactions.
+/// Removes the nonce of a destroyed contract. A contract has no key and never signed a transaction, so there is nothing
+/// to replay.
 pub(crate) fn forget_contract(state: &mut Overlay<'_>, account: &AccountId) {
     NONCES.remove(state, account);
 }
@@ -119,8 +120,8 @@ pub(crate) fn transfer(
     Ok(())
 }
 
-/// Credits an account with TAO that the caller has minted or withdrawn. Fails with `BelowMinimum` if that would leave
-/// the account below the deposit.
+/// Credits an account with TAO that the caller has minted or withdrawn. Fails with `BelowMinimum` if the new balance
+/// would still be below the existential deposit.
 pub(crate) fn deposit(state: &mut Overlay<'_>, to: &AccountId, amount: Tao) -> Result<(), CallError> {
     if !amount.is_zero() {
         let credited = credited(state, to, amount)?;
@@ -129,16 +130,16 @@ pub(crate) fn deposit(state: &mut Overlay<'_>, to: &AccountId, amount: Tao) -> R
     Ok(())
 }
 
-/// Gives a fee to the author of a block. The fee is destroyed if it would leave the author below the existential
-/// deposit.
+/// Gives a fee to the author of a block. The fee is destroyed instead if the author's balance would still be below the
+/// existential deposit.
 pub(crate) fn pay_fee(state: &mut Overlay<'_>, author: Option<AccountId>, fee: Tao) {
     if deposit(state, &author.unwrap_or(BURN_ACCOUNT), fee).is_err() {
         issuance::destroy(state, fee);
     }
 }
 
-/// Takes `amount` from an account; the caller must deposit it elsewhere or destroy it. Fails with
-/// `InsufficientBalance`.
+/// Takes `amount` from an account; the caller must deposit it elsewhere or destroy it. Fails with `InsufficientBalance`
+/// if the account has less.
 pub(crate) fn withdraw(state: &mut Overlay<'_>, from: &AccountId, amount: Tao) -> Result<(), CallError> {
     let left = balance(state, from).checked_sub(amount).ok_or(CallError::InsufficientBalance)?;
     settle(state, from, left);

@@ -2,42 +2,45 @@
 //!
 //! Rules for choosing:
 //! 1. In authority mode governance appoints a list. In stake mode the candidates with most TAO staked on root are
-//!    elected; the power of each is its root stake in RAO. The genesis chooses the mode, and governance can change
-//!    it.
+//!    elected; the voting power of each authority is its root stake in RAO. The genesis chooses the mode, and
+//!    governance can change it.
 //! 2. An era has `era_length` blocks. Its last block chooses the next authority set. This happens after the block's
-//!    evidence is processed, and before the block step and the transactions. The new set decides blocks from the next
-//!    height on. Only two changes do not wait for the next era: jail, and a list that governance appoints in authority
+//!    evidence is processed, and before the block's emission and transactions. The new set decides blocks from the next
+//!    height on. Only two changes take effect sooner: jailing an authority, and appointing a new list in authority
 //!    mode.
-//! 3. An election takes at most `max_authorities` candidates: those with the most root stake that are not jailed.
-//!    Candidates with equal stake are ordered by account. A candidate must have joined by the middle of the era. The
-//!    election counts each candidate's lowest stake during the era, so that nobody is elected with stake borrowed for
-//!    one block. This stake must reach `authority_min_stake`.
-//! 4. If fewer than `min_authorities` are elected, or all appointed authorities are jailed, the set and the mode do not
-//!    change.
+//! 3. An election ignores jailed candidates. Of the others, it takes the `max_authorities` candidates with the most
+//!    root stake. Candidates with equal stake are ordered by account. A candidate must have joined by the middle of the
+//!    era. The election counts each candidate's lowest stake during the era, so that nobody is elected with stake
+//!    borrowed for one block. This stake must reach `authority_min_stake`.
+//! 4. The set and the mode stay the same if fewer than `min_authorities` candidates qualify, or if all appointed
+//!    authorities are jailed.
 //! 5. A hotkey can become a candidate in either mode. When the list of candidates is full, a newcomer with more root
-//!    stake replaces the candidate with the least.
+//!    stake replaces the candidate with the least root stake.
 //! 6. A *term* is a range of heights in which an account is an authority. A term is stored until misbehavior during it
 //!    can no longer be punished.
 //!
 //! Rules for double signing:
-//! 7. Evidence is valid if it is inside the evidence window, proves misbehavior, and is about an account that was an
-//!    authority at its height. One punishment covers all misbehavior of the authority up to the block of the
-//!    punishment.
-//! 8. The authority leaves the set at once. After `jail_blocks` it can ask to be freed, and can then be chosen again.
-//!    The last remaining authority is never jailed, because a network without authorities could never be repaired.
-//! 9. The authority loses `jail_burn` of its free balance. In stake mode, the coldkey that owns the authority also
-//!    loses the fraction `jail_burn_share` of its own root stake with the authority. Both are 0 by default. Nominators
-//!    lose nothing: they do not run the node.
-//! 10. Stake that could be burned cannot be moved ([`is_slashable`]): from the election until the authority's
-//!     misbehavior can no longer be punished.
+//! 7. Evidence is valid if it proves misbehavior and is at most `evidence_window` blocks old. The accused must have
+//!    been an authority at the height of the misbehavior. One punishment settles all earlier misbehavior of that
+//!    authority.
+//! 8. A punished authority is jailed, and leaves the set immediately. After `jail_blocks` it can ask to be freed, and
+//!    can then be chosen again. The last remaining authority is never jailed, because a network without authorities
+//!    could never be repaired.
+//! 9. Up to `jail_burn` TAO of the authority's free balance is burned. In stake mode, the authority's owner is slashed
+//!    too: the fraction `jail_burn_share` of the owner's root stake with the authority is burned. Both parameters are 0
+//!    by default. Nominators lose nothing: they do not run the node.
+//! 10. The owner cannot move this stake while it could be slashed ([`is_slashable`]). That period starts at the
+//!     election, and ends `evidence_window` blocks after the authority's term.
 //!
 //! Rules for missed slots:
-//! 11. The slot of a height belongs to the proposer of round 0. It is missed if another authority built the block.
-//! 12. Only slots missed in a row count. After `max_missed_slots` the authority is jailed, but only if the other
-//!     authorities have more than two thirds of the era's initial power. A missed slot does not prove that the
-//!     authority was absent: a third of the power can reject a proposer's blocks. Because of the bound of two thirds,
-//!     such a minority cannot become a quorum by jailing the others. It would need four ninths of the power, and with
-//!     that much it could stop the network anyway.
+//! 11. Each height is the *slot* of its round-0 proposer. That proposer misses its slot if another authority builds the
+//!     block.
+//! 12. An authority is jailed after it misses `max_missed_slots` of its slots in a row. But the remaining authorities
+//!     must keep more than two thirds of the power with which the era started.
+//!
+//! This condition is needed because a missed slot does not prove absence. Attackers with a third of the power can
+//! reject the blocks of honest proposers, and so get them jailed. With the condition, attackers need `2/3 * 2/3 = 4/9`
+//! of the power to become a quorum this way. With that much power they could halt the network anyway.
 //! 13. While `max_missed_slots` is 0, nothing is counted.
 //!
 //! Deviation: the public network has only an appointed list of authorities. It has no elections, eras or jail.
@@ -68,19 +71,20 @@ pub use crate::event::JailCause;
 
 tables! {
     AUTHORITIES: Table<(), AuthoritySet> = 2, "The authorities that decide the next height.";
-    OFFENSES: Table<AuthorityId, u64> = 3, "The height up to which the offenses of an authority are punished.";
+    OFFENSES: Table<AuthorityId, u64> = 3, "The block in which each authority was last punished.";
     APPOINTED: Table<(), AuthoritySet> = 130, "The authorities that governance appointed.";
     ERA: Table<(), Era> = 131, "The era, and the mode in which authorities are chosen.";
     CANDIDATES: Table<AccountId, Candidate> = 132, "The candidates for authority.";
     TERMS: Table<(AuthorityId, u64), u64> = 133, "The terms of authorities: their first and last height.";
     JAIL: Table<AuthorityId, JailTerm> = 134, "Jailed authorities.";
-    MISSED_SLOTS: Table<AuthorityId, u32> = 135, "Slots missed in a row, where they are counted.";
+    MISSED_SLOTS: Table<AuthorityId, u32> = 135, "How many slots each authority has missed in a row.";
 }
 
-/// The maximum number of candidates: four times the largest set, and few enough to read all of them in a block.
+/// The maximum number of candidates. It is four times the maximum number of authorities, and small enough that a block
+/// can read all candidates.
 pub const MAX_CANDIDATES: usize = 512;
 
-/// The last height of a term that has not ended.
+/// A term that has not ended stores this value as its last height.
 const OPEN: u64 = u64::MAX;
 
 /// The era of the next block.
@@ -179,8 +183,8 @@ pub(crate) fn init(
     Ok(set)
 }
 
-/// Replaces the appointed list in block `number` and frees its members. In stake mode the list is used when authority
-/// mode returns.
+/// Replaces the appointed list in block `number`, and releases its members from jail. In stake mode, the list has no
+/// effect until the network switches back to authority mode.
 pub(crate) fn appoint(state: &mut Overlay<'_>, number: u64, list: &AuthoritySet) {
     APPOINTED.put(state, &(), list);
     list.iter().for_each(|authority| free(state, &authority.id));
@@ -226,8 +230,8 @@ pub(crate) fn remove_candidate(state: &mut Overlay<'_>, hotkey: &AccountId) {
     CANDIDATES.remove(state, hotkey);
 }
 
-/// Handles a hotkey swap. The candidacy of the old hotkey ends, because its node still has the old key. A jail term is
-/// copied to the new hotkey, because the stake moves there.
+/// Handles a hotkey swap. The candidacy ends instead of moving to the new hotkey, because the candidate's node still
+/// signs with the old key. If the old hotkey is jailed, the new hotkey is jailed too, because it receives the stake.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     remove_candidate(state, old);
     if let Some(jail_term) = jail_term(state, old) {
@@ -235,8 +239,8 @@ pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, old: &AccountId, new: &Accoun
     }
 }
 
-/// In the last block of an era, chooses the authorities of the next one and forgets what can no longer be punished.
-/// Misbehavior can be punished for `evidence_window` blocks.
+/// Runs in every block, and updates the lowest stake of each candidate. In the last block of an era, it also chooses
+/// the next authorities. It then removes the terms and punishments that are more than `evidence_window` blocks old.
 pub(crate) fn end_era(state: &mut Overlay<'_>, number: u64, evidence_window: u64) -> Vec<Event> {
     update_least_stakes(state, false);
     let era = era(state);
@@ -274,7 +278,8 @@ pub(crate) fn end_era(state: &mut Overlay<'_>, number: u64, evidence_window: u64
     events
 }
 
-/// Updates the lowest stake of each candidate in this era. When an era begins, it is reset to the current stake.
+/// Updates the lowest stake of each candidate in this era. If `era_begins` is true, resets that value to the
+/// candidate's current stake.
 fn update_least_stakes(state: &mut Overlay<'_>, era_begins: bool) {
     let changed: Vec<_> = CANDIDATES
         .iter(state)
@@ -314,7 +319,7 @@ fn install(state: &mut Overlay<'_>, number: u64, set: &AuthoritySet) {
     for left in before.iter().filter(|authority| set.power(&authority.id) == 0) {
         let open = TERMS.iter_from(state, &left.id).find(|(_, last)| *last == OPEN);
         match open {
-            // A term that would end before its first height is removed.
+            // This account leaves the set before it has decided any block, so its term is removed.
             Some((key, _)) if key.1 > number => TERMS.remove(state, &key),
             Some((key, _)) => TERMS.put(state, &key, &number),
             None => {}
@@ -393,8 +398,8 @@ pub(crate) fn is_punishable(
     is_recent && is_new && served(state, &accused, height) && evidence.verify(network)
 }
 
-/// Whether the root stake of a coldkey with a hotkey must stay in block `now`, because it may be burned for messages
-/// that the hotkey signed as an authority.
+/// Whether the root stake of `coldkey` with `hotkey` could still be slashed in block `now`, for misbehavior of `hotkey`
+/// as an authority. Such stake must not move.
 pub(crate) fn is_slashable(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId, now: u64) -> bool {
     params::network(state).jail_burn_share > 0
         && era(state).mode == ConsensusMode::Stake
@@ -420,8 +425,8 @@ pub(crate) fn punish(
     Event::AuthorityJailed(AuthorityJailed { authority, cause, height, until, burned })
 }
 
-/// Counts a missed slot if the proposer of round 0 did not build this block. Returns the event if that proposer is
-/// jailed.
+/// Counts a missed slot if the proposer of round 0 did not build this block. If this gets that proposer jailed, returns
+/// the event.
 pub(crate) fn note_proposer(state: &mut Overlay<'_>, genesis: &Hash, block: &BlockContext) -> Option<Event> {
     let limit = params::network(state).max_missed_slots;
     let author = block.author.filter(|_| limit > 0)?;

@@ -8,7 +8,7 @@ use crate::{
 };
 
 tables! {
-    RECENT_BLOCKS: Table<u8, Hash> = 24, "The hashes of the last 256 blocks, by the last byte of the height.";
+    RECENT_BLOCKS: Table<u8, Hash> = 24, "The hashes of the last 256 blocks, keyed by `height % 256`.";
 }
 
 /// The number of blocks whose hash is known.

@@ -1,7 +1,7 @@
 //! Payment channels: TAO that a customer has put aside for one miner on one subnet. The public network has none.
 //!
 //! Rules:
-//! 1. The TAO is in an account without a key. The payer fills it with an ordinary transfer.
+//! 1. Each channel has a keyless account that holds its TAO. The payer funds this account with an ordinary transfer.
 //! 2. A [`Voucher`] states the total that the payer owes since the first use of the channel.
 //! 3. The collected total never decreases, not even when the channel is closed or its subnet is dissolved. So a voucher
 //!    pays only once.
@@ -17,10 +17,11 @@ use taonet_subnets::amount::Tao;
 
 tables! {
     CHANNELS: Table<(AccountId, u16, AccountId), (Tao, Option<u64>)> = 120,
-        "By payee, subnet and payer: the collected total of a payment channel, and the end of its notice period.";
+        "The collected total and the end of the notice period of each channel, keyed by payee, subnet and payer.";
 }
 
-/// The shortest notice period, in blocks, for subnets with a very short tempo.
+/// The minimum notice period, in blocks. A payer who closes a channel must wait for the notice period, so that the
+/// payee can still collect. The period is normally two tempos.
 const MIN_NOTICE: u64 = 20;
 
 /// The two parties and the subnet of a channel. The payee is the hotkey of a miner.
@@ -38,8 +39,8 @@ impl Channel {
         AccountId(Hash::of_value(Domain::CHANNEL, self).0)
     }
 
-    /// The total that the payee has collected and, if the channel is closing, the first block in which the payer can
-    /// withdraw the rest.
+    /// Returns the total that the payee has collected. If the channel is closing, also returns the first block in which
+    /// the payer can withdraw the rest.
     pub fn read(&self, state: &dyn StateRead) -> (Tao, Option<u64>) {
         let (collected, closes_at) = CHANNELS.read(state, &(self.payee, self.netuid, self.payer));
         let after_safe_mode = |block: u64| match safe_mode(state).until {
@@ -64,7 +65,7 @@ impl Channel {
         borsh::to_vec(&(genesis, branch, self, total, question)).unwrap_or_default()
     }
 
-    /// Whether the payer signed a voucher for this channel on this network.
+    /// Whether the payer signed `voucher` for this channel on this network.
     pub fn verifies(&self, genesis: Hash, voucher: &Voucher) -> bool {
         let bytes = self.signed_bytes(genesis, voucher.branch, voucher.total, voucher.question);
         self.payer.verify(Domain::VOUCHER, &bytes, &voucher.signature)

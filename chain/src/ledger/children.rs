@@ -3,15 +3,16 @@
 //! Rules:
 //! 1. A hotkey lends fractions of its stake weight to at most five children. The fractions sum to at most 1. A hotkey
 //!    cannot be its own child, and none of its children can be its parent.
-//! 2. A request for children waits for a cool-down, so that nobody can move stake weight to another hotkey in every
-//!    block.
+//! 2. `set_children` creates a *request*, which is granted only after a cool-down. So nobody can move stake weight to a
+//!    different hotkey in every block.
 //! 3. A child keeps a part of the dividends that its parents' stake earns. This part is the childkey take.
 //! 4. Lent stake counts in epochs and for dividends. Its ownership does not change.
 //! 5. Each link between a parent and a child is stored under both hotkeys. The order of the parents affects how
-//!    dividends are shared. A new parent comes last, but the parents of a hotkey are sorted when its own children
-//!    change (matches subtensor).
-//! 6. Granting requests and sharing dividends happen in the block step, where nobody pays for the work. So the number
-//!    of parents and of requests is bounded. In a full list a hotkey with more stake replaces the one with the least.
+//!    dividends are shared. A new parent is appended to the child's list of parents. When a hotkey changes its own
+//!    children, its list of parents is sorted by account (matches subtensor).
+//! 6. Requests are granted and dividends are shared outside any transaction, so nobody pays a fee for that work. The
+//!    lists of parents and of requests are therefore bounded. If a list is full, a newcomer with more stake replaces
+//!    the hotkey with the least stake.
 
 use super::{params, stakes, subnets, subnets::ROOT};
 use crate::{
@@ -38,7 +39,7 @@ tables! {
     NO_AUTO_PARENT: Table<AccountId, ()> = 106, "The root validators that do not lend to new subnets.";
 }
 
-/// The lent fraction, 2^64 - 1 for everything, and the hotkey at the other end.
+/// One end of a parent-child link: the fraction that is lent (`u64::MAX` is 100%), and the other hotkey.
 pub type Link = (u64, AccountId);
 
 /// The maximum number of children of a hotkey on a subnet.
@@ -55,7 +56,8 @@ pub const MAX_PENDING: usize = 256;
 pub struct Pending {
     /// The requested children.
     pub children: Vec<Link>,
-    /// The last block of the cool-down. The request is granted when the subnet's first epoch after that block is due.
+    /// The last block of the cool-down. After this block, the request is granted as soon as the subnet's next epoch is
+    /// due.
     pub cool_down: u64,
 }
 
@@ -91,7 +93,7 @@ pub fn min_take(state: &dyn StateRead, netuid: u16) -> u16 {
     params::network(state).childkey_take_min.max(params::subnet(state, netuid).min_childkey_take)
 }
 
-/// The part of its parents' dividends that a hotkey keeps, in 65,535ths.
+/// The childkey take of a hotkey (rule 3), in 65,535ths.
 pub fn take(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u16 {
     CHILDKEY_TAKES.read(state, &(netuid, *hotkey)).max(min_take(state, netuid))
 }
@@ -106,7 +108,7 @@ pub fn take_set_at(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u6
     CHILDKEY_TAKE_SET_AT.read(state, &(netuid, *hotkey))
 }
 
-/// Whether a root validator becomes a parent in every new subnet, which is the default.
+/// Whether a root validator automatically becomes a parent of the owner hotkey of every new subnet. By default it does.
 pub fn lends_to_new_subnets(state: &dyn StateRead, hotkey: &AccountId) -> bool {
     !NO_AUTO_PARENT.contains(state, hotkey)
 }
@@ -131,7 +133,7 @@ pub fn stake_weight(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u
     stake::total(alpha.units(), root.units(), params::network(state).tao_weight).to_u64()
 }
 
-/// Whether all stake with a hotkey, over all subnets at present prices, reaches the threshold for having children.
+/// Whether a hotkey has enough stake to have children. Its stake on all subnets counts, valued at current prices.
 pub(crate) fn reaches_threshold(state: &dyn StateRead, hotkey: &AccountId) -> bool {
     let threshold = params::network(state).stake_threshold;
     // The threshold is checked first: it is usually 0, and computing the worth reads every subnet.
@@ -154,9 +156,11 @@ pub(crate) fn check(
     ensure(!lends_back, CallError::ChildParentInconsistency)
 }
 
-/// Requests children for `hotkey` in block `now`. They are set after the cool-down, or at once while the subnet's token
-/// is not traded. If the list of requests is full and `hotkey` has too little stake to replace another request, the
-/// call fails. But a request to remove all children does not fail in that case: it takes effect at once.
+/// Requests children for `hotkey` in block `now`. The request is granted after the cool-down, or immediately if
+/// `subtoken_enabled` is off.
+///
+/// Fails if the list of requests is full and `hotkey` has too little stake to replace another request. A request to
+/// remove all children is an exception: instead of failing, it takes effect immediately.
 pub(crate) fn request(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -176,8 +180,8 @@ pub(crate) fn request(
     Ok(Some(Event::SetChildrenScheduled { hotkey: *hotkey, netuid, block: cool_down, children }))
 }
 
-/// Grants those requests on a subnet that have finished their cool-down by block `now`. Requests that became
-/// inconsistent are dropped.
+/// Grants those requests on a subnet that have finished their cool-down by block `now`. A request that is no longer
+/// valid is dropped.
 pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Vec<Event> {
     let is_started = params::subnet(state, netuid).subtoken_enabled;
     let due: Vec<_> = requests(state, netuid).filter(|(_, one)| one.cool_down < now || !is_started).collect();
@@ -218,12 +222,12 @@ pub(crate) fn set_take_set_at(state: &mut Overlay<'_>, netuid: u16, hotkey: &Acc
     CHILDKEY_TAKE_SET_AT.put(state, &(netuid, *hotkey), &now);
 }
 
-/// Sets whether a root validator becomes a parent in every new subnet.
+/// Sets the value that [`lends_to_new_subnets`] returns.
 pub(crate) fn set_lends_to_new_subnets(state: &mut Overlay<'_>, hotkey: &AccountId, lends: bool) {
     NO_AUTO_PARENT.set(state, hotkey, !lends);
 }
 
-/// Drops the requests of a hotkey on all subnets if its stake is below the threshold; to be called after an unstake.
+/// Drops the requests of a hotkey on all subnets if its stake is below `stake_threshold`. Call this after an unstake.
 pub(crate) fn forget_pending_below_threshold(state: &mut Overlay<'_>, hotkey: &AccountId) {
     if !reaches_threshold(state, hotkey) {
         for netuid in subnets::netuids(state) {
@@ -242,8 +246,8 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     CHILDKEY_TAKE_SET_AT.clear(state, &netuid);
 }
 
-/// Forgets the first `most` entries of each kind on a subnet that is being dissolved; returns whether there may be
-/// more.
+/// Removes up to `most` entries per table for a subnet that is being dissolved. Returns whether more entries may
+/// remain.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     let lending: Vec<AccountId> =
         CHILDREN.iter_from(state, &netuid).take(most).map(|((_, hotkey), _)| hotkey).collect();
@@ -254,10 +258,12 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
         | CHILDKEY_TAKE_SET_AT.clear_some(state, &netuid, most)
 }
 
-/// Moves everything of a swapped hotkey on a subnet to the new one: links, requests that it made or that name it, the
-/// take, and the blocks of its last changes. On root, the choice whether it lends to new subnets moves too. The
-/// existing links of `new` are replaced. Requests that become inconsistent are dropped later. Fails with `InvalidChild`
-/// if `new` is a child or a parent of `old`.
+/// Moves the child key data on a subnet from `old` to `new`, for a hotkey swap. This data consists of the links, the
+/// childkey take, and the rate limit timers. Requests that `old` made, or that name `old` as a child, are updated too.
+/// On root, the setting [`lends_to_new_subnets`] also moves.
+///
+/// The existing links of `new` are replaced. A request that becomes invalid is dropped when it is due. Fails with
+/// `InvalidChild` if `new` is a child or a parent of `old`.
 pub(crate) fn rename(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -289,7 +295,7 @@ fn contains(links: &[Link], hotkey: &AccountId) -> bool {
     links.iter().any(|(_, other)| other == hotkey)
 }
 
-/// The links by hotkey, ascending.
+/// The links, sorted by hotkey.
 fn sorted(links: &[Link]) -> Vec<Link> {
     let by_hotkey: BTreeMap<AccountId, u64> = links.iter().map(|(part, hotkey)| (*hotkey, *part)).collect();
     by_hotkey.into_iter().map(|(hotkey, part)| (part, hotkey)).collect()
@@ -328,8 +334,8 @@ fn relink_side(
     near.put_or_remove(state, &(netuid, *hotkey), &links);
 }
 
-/// The one of `hotkeys` with the least stake, provided that `newcomer` has more. All stake counts, whether it is lent
-/// or not.
+/// Returns the hotkey in `hotkeys` with the least stake, provided that `newcomer` has more stake. Each hotkey's own
+/// stake counts, including any part that it lends.
 fn weaker(
     state: &dyn StateRead,
     netuid: u16,
@@ -356,8 +362,8 @@ fn make_room_for_request(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
     true
 }
 
-/// Makes room for `hotkey` among the parents of its new children; returns whether all of them have room. If not,
-/// nothing changes.
+/// Makes room for `hotkey` in each new child's list of parents. Returns false, and changes nothing, if any of these
+/// lists stays full.
 fn make_room_for_parent(
     state: &mut Overlay<'_>,
     netuid: u16,

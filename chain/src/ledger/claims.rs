@@ -2,19 +2,20 @@
 //!
 //! Rules:
 //! 1. Each (hotkey, subnet) has a rate: the dividends per unit of root stake. It only grows.
-//! 2. Each (subnet, hotkey, coldkey) has a watermark: the part that the staker cannot claim, because that part was
-//!    claimed already or was earned before the stake was there. A staker is owed its root stake times the rate, minus
-//!    the watermark. When the stake changes, the watermark is adjusted so that the owed amount stays the same. A
-//!    watermark is stored from its first change on, even if it is 0.
-//! 3. Claimed alpha is sold for root stake or kept as stake, as the coldkey chose ([`RootClaimType`]).
-//! 4. Coldkeys with root stake are in a numbered list of *claimants*. Each block selects a few claimants and claims for
-//!    them. A coldkey is added when it stakes to root or makes a call about claims. It is removed when it unstakes its
-//!    last root stake, and the last claimant then takes its number. Each block also scans a few of all stakes, to add
-//!    coldkeys that received root stake by a transfer.
+//! 2. Each (subnet, hotkey, coldkey) has a *watermark*. A staker is owed `root_stake * rate - watermark`. The watermark
+//!    excludes dividends that the staker has already claimed, and dividends that were earned before it staked. When the
+//!    stake changes, the watermark is adjusted so that the owed amount stays the same. Once a watermark has been
+//!    written, it stays in the state even if it is 0.
+//! 3. Each coldkey chooses whether its claimed alpha is sold for root stake or kept as alpha stake ([`RootClaimType`]).
+//! 4. Coldkeys with root stake are in a numbered list of *claimants*. Each block selects a few claimants and claims
+//!    their dividends automatically. A coldkey is added when it stakes to root, or calls `claim_root` or
+//!    `set_root_claim_type`. It is removed when it unstakes its last root stake, and the last claimant then takes its
+//!    number. Receiving root stake from another coldkey does not always add the receiver. To find such coldkeys, each
+//!    block scans a few stakes.
 //! 5. Unclaimed dividends of a dissolved subnet are lost.
-//! 6. As on the public network, unstaking loses a part of the unclaimed dividends, one failing sale stops all claims of
-//!    a coldkey, and accounts without stake can fill the list of claimants. If `payout_rule` is `fair`, none of these
-//!    three things happens.
+//! 6. By default, three flaws of the public network are reproduced. Unstaking loses a part of the unclaimed dividends.
+//!    One failing sale stops all claims of a coldkey. Accounts without stake can fill the list of claimants. Setting
+//!    `payout_rule` to `fair` fixes all three.
 
 mod pay;
 
@@ -44,7 +45,7 @@ tables! {
     CLAIMANTS: Table<u64, AccountId> = 83, "The coldkeys with automatic claims, numbered without gaps.";
     CLAIMANT_INDICES: Table<AccountId, u64> = 84, "The number of a coldkey in that list.";
     CLAIMANT_COUNT: Table<(), u64> = 85, "The length of that list.";
-    CLAIMANT_SWEEP: Table<(), SharePlace> = 86, "The last share that the search for claimants looked at.";
+    CLAIMANT_SWEEP: Table<(), SharePlace> = 86, "The last stake that the scan for claimants has visited.";
 }
 
 pub use crate::call::RootClaimType;
@@ -68,12 +69,12 @@ pub fn rates(state: &dyn StateRead, hotkey: &AccountId) -> Vec<(u16, I96F32)> {
     ROOT_RATES.iter_from(state, hotkey).map(|((_, netuid), rate)| (netuid, rate)).collect()
 }
 
-/// All rates: hotkey and subnet, ascending.
+/// All rates, sorted by hotkey and subnet.
 pub fn all_rates(state: &dyn StateRead) -> Vec<((AccountId, u16), I96F32)> {
     ROOT_RATES.iter(state).collect()
 }
 
-/// All watermarks: subnet, hotkey and coldkey, ascending.
+/// All watermarks, sorted by subnet, hotkey and coldkey.
 pub fn all_claimed(state: &dyn StateRead) -> Vec<(ShareKey, i128)> {
     ROOT_CLAIMED.iter(state).collect()
 }
@@ -90,7 +91,7 @@ pub fn owed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &Ac
     Alpha::new(claims::owed(rate, stake, claimed(state, netuid, hotkey, coldkey)).to_u64())
 }
 
-/// The unclaimed root dividends of a subnet over all hotkeys, rounded down for each staker.
+/// The total unclaimed root dividends of a subnet. Each staker's amount is rounded down before it is added.
 pub fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
     let hotkeys = ROOT_RATES.iter(state).map(|(key, _)| key).filter(|(_, subnet)| *subnet == netuid);
     hotkeys.fold(Alpha::ZERO, |sum, (hotkey, _)| {
@@ -99,9 +100,9 @@ pub fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
     })
 }
 
-/// The coldkeys that unstaked from a hotkey and are still owed dividends. They exist only if `payout_rule` is `fair`.
-/// The iterator has one item for each watermark that it reads, so that callers can count the work. The item is `None`
-/// if the watermark does not belong to such a coldkey.
+/// The coldkeys that unstaked from a hotkey and are still owed dividends. Such coldkeys exist only if `payout_rule` is
+/// `fair`. The iterator has one item for each watermark that it reads, so that callers can count the work. The item is
+/// `None` if the watermark does not belong to such a coldkey.
 pub(crate) fn former_stakers(
     state: &dyn StateRead,
     hotkey: &AccountId,
@@ -129,12 +130,12 @@ pub fn claimed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: 
     ROOT_CLAIMED.read(state, &(netuid, *hotkey, *coldkey))
 }
 
-/// Credits alpha of a subnet to the root stakers of a hotkey. An amount above their root stake would make the rate far
-/// too high, so the hotkey's owner gets the whole amount as stake instead. If `payout_rule` is `fair`, the owner gets
-/// only the part that exceeds the root stake.
+/// Credits alpha of a subnet to the root stakers of a hotkey. If `amount` exceeds their total root stake, it would
+/// raise the rate by more than 1, which is not allowed. The hotkey's owner then gets the whole amount as stake instead.
+/// If `payout_rule` is `fair`, the owner gets only the part that exceeds the root stake.
 pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
     let rate = ROOT_RATES.read(state, &(*hotkey, netuid));
-    // Most neurons earn nothing. Crediting 0 does not need their stake, which saves a read.
+    // For most neurons `amount` is 0. The root stake does not matter then, so it is not read.
     let root_stake = if amount.is_zero() { Tao::ZERO } else { root_stake(state, hotkey) };
     let most = Alpha::new(root_stake.units());
     let credited = if amount > most && params::network(state).pays_fairly() { most } else { amount };
@@ -168,14 +169,14 @@ pub(crate) fn move_rates(state: &mut Overlay<'_>, from: &AccountId, to: &Account
     }
 }
 
-/// Adds the watermarks of the stake `from` to those of `to`, and removes the watermarks of `from`. Each stake is a
-/// hotkey and a coldkey.
+/// Adds the watermarks of the stake `from` to those of `to`, and removes the watermarks of `from`. Both arguments are
+/// pairs of hotkey and coldkey.
 pub(crate) fn move_watermarks(
     state: &mut Overlay<'_>,
     from: (&AccountId, &AccountId),
     to: (&AccountId, &AccountId),
 ) {
-    // There are watermarks only where there is a rate.
+    // A watermark exists only on subnets on which the hotkey has a rate.
     for (netuid, _) in rates(state, from.0) {
         let key = (netuid, *from.0, *from.1);
         if let Some(moved) = ROOT_CLAIMED.get(state, &key) {
@@ -231,7 +232,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     ROOT_CLAIMED.clear(state, &netuid);
 }
 
-/// Removes the first `most` watermarks of a subnet whose rates were already removed; returns whether there may be more.
+/// Removes up to `most` watermarks of a subnet, and returns whether more may remain. Call [`forget_rates`] first.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     ROOT_CLAIMED.clear_some(state, &netuid, most)
 }
@@ -255,8 +256,8 @@ pub(crate) fn enter(state: &mut Overlay<'_>, coldkey: &AccountId) {
     }
 }
 
-/// Adds a coldkey that made a call about claims. If `payout_rule` is `fair`, the coldkey is added only if it has root
-/// stake.
+/// Adds a coldkey to the claimants after it has called `claim_root` or `set_root_claim_type`. If `payout_rule` is
+/// `fair`, the coldkey is added only if it has root stake.
 pub(crate) fn enter_by_call(state: &mut Overlay<'_>, coldkey: &AccountId) {
     if !params::network(state).pays_fairly() || has_root_stake(state, coldkey) {
         enter(state, coldkey);
@@ -316,7 +317,7 @@ mod tests {
         AccountId([number; 32])
     }
 
-    /// The list by index, which must have no gaps and no one twice.
+    /// Returns the claimants in order, and checks that the list has no gaps or duplicates.
     fn listed(state: &dyn StateRead) -> Vec<AccountId> {
         let list: Vec<_> =
             (0..claimants(state)).map(|index| claimant(state, index).expect("no gap")).collect();
@@ -358,13 +359,13 @@ mod tests {
     fn the_sweep_goes_round_thirty_shares_at_a_time() {
         let base = MemoryState::default();
         let mut state = Overlay::new(&base);
-        // Forty on root, then thirty on a subnet: seventy shares, so three sweeps make a round.
+        // There are 40 stakes on root and 30 on a subnet. A sweep visits 30 stakes, so a full pass takes three sweeps.
         (0..40).for_each(|number| stakes::increase(&mut state, ROOT, &HOT, &cold(number), Alpha::new(1)));
         (100..130).for_each(|number| stakes::increase(&mut state, 1, &HOT, &cold(number), Alpha::new(1)));
         let seen = [30, 40, 40, 41].map(|count| {
             sweep(&mut state);
             if claimants(&state) == 40 {
-                // Somebody new in front of the cursor waits for the next round.
+                // This new stake sorts before the cursor, so only the next pass finds it.
                 stakes::increase(&mut state, ROOT, &AccountId([0; 32]), &cold(200), Alpha::new(1));
             }
             (claimants(&state), count)
@@ -393,7 +394,7 @@ mod tests {
         stakes::increase(&mut state, ROOT, &HOT, &cold(2), Alpha::new(1_000));
         credit(&mut state, 1, &HOT, Alpha::new(1));
         root_stake_added(&mut state, &HOT, &cold(3), Tao::new(999));
-        assert_eq!(all_claimed(&state), [((1, HOT, cold(3)), 0)], "999 thousandths are less than a unit");
+        assert_eq!(all_claimed(&state), [((1, HOT, cold(3)), 0)], "0.999 units round down to 0");
         root_stake_added(&mut state, &HOT, &cold(3), Tao::new(3_000));
         root_stake_removed(&mut state, &HOT, &cold(2), Tao::new(1_000));
         assert_eq!(all_claimed(&state), [((1, HOT, cold(2)), 0), ((1, HOT, cold(3)), 2)]);

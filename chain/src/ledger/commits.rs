@@ -1,13 +1,15 @@
 //! Committed weights that are not revealed yet (yuma.md sections 10.3 and 10.4).
 //!
 //! Rules:
-//! 1. Like weights, commits are stored under the *index* that identifies a mechanism of a subnet (see `epochs.rs`). A
-//!    hotkey has at most [`MAX_OPEN_COMMITS`] commits by hash.
-//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). If the subnet's next epoch is due in that block but
-//!    was deferred, the commit already belongs to that next epoch.
-//! 3. Timelocked commits are stored in one list per epoch, in the order of their arrival. One more entry records which
-//!    lists exist, so that a block with nothing to open reads one key.
-//! 4. A validator's weights do not count for neurons that registered after its oldest open commit ([`oldest_open`]).
+//! 1. A commit is either a *hash commit*, which the validator reveals later, or a *timelocked commit*, which the chain
+//!    decrypts. Like weights, commits are stored by *index*, a number that identifies one mechanism of one subnet (see
+//!    `epochs.rs`). A hotkey has at most [`MAX_OPEN_COMMITS`] hash commits.
+//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). Sometimes an epoch is due in a block but is deferred
+//!    to a later block. A commit in that block then counts as if the epoch had already run.
+//! 3. Timelocked commits are stored in one list per epoch, in the order of their arrival. The table `WAITING` records
+//!    which lists exist. So a block that has nothing to decrypt reads only that one key.
+//! 4. If a neuron registered after a validator's oldest unrevealed commit ([`oldest_open`]), the epoch ignores that
+//!    validator's weight for the neuron.
 
 use super::{neurons::Neuron, params, subnets};
 use crate::{
@@ -27,7 +29,7 @@ tables! {
 
 pub use taonet_subnets::yuma::submission::MAX_OPEN_COMMITS;
 
-/// A commit by hash.
+/// A hash commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HashCommit {
     /// The hash of the weights and their salt.
@@ -45,7 +47,7 @@ impl HashCommit {
     }
 }
 
-/// A timelocked commit. Its sealed bytes are stored apart, because they are read only once.
+/// A timelocked commit. Its sealed (encrypted) bytes are stored separately, because they are read only once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Timelocked {
     /// The validator.
@@ -64,7 +66,7 @@ pub fn now_epoch(state: &dyn StateRead, netuid: u16, block: u64) -> u64 {
     clock.counters(params::subnet(state, netuid).tempo).epoch_of_transactions(block)
 }
 
-/// The commits by hash of a hotkey in a mechanism, oldest first.
+/// The hash commits of a hotkey in a mechanism, oldest first.
 pub fn by_hash(state: &dyn StateRead, index: u16, hotkey: &AccountId) -> Vec<HashCommit> {
     HASH_COMMITS.read(state, &(index, *hotkey))
 }
@@ -84,12 +86,13 @@ pub fn waiting(state: &dyn StateRead) -> BTreeSet<(u16, u64)> {
     WAITING.read(state, &())
 }
 
-/// The epochs that the set `waiting` lists for the mechanism with this index, ascending.
+/// The epochs in `waiting` that belong to the mechanism `index`, in ascending order.
 pub(crate) fn epochs_of(waiting: &BTreeSet<(u16, u64)>, index: u16) -> impl Iterator<Item = u64> + '_ {
     waiting.range((index, 0)..=(index, u64::MAX)).map(|(_, epoch)| *epoch)
 }
 
-/// The block of each neuron's oldest commit that can still be revealed, in a mechanism whose epoch counter is `epoch`.
+/// For each neuron, the block of its oldest commit that can still be revealed. `epoch` is the subnet's current epoch
+/// number.
 pub fn oldest_open(
     state: &dyn StateRead,
     index: u16,
@@ -98,7 +101,8 @@ pub fn oldest_open(
     reveal_period: u64,
 ) -> BTreeMap<AccountId, u64> {
     let mut times = BTreeMap::<AccountId, (Vec<CommitTime>, Vec<CommitTime>)>::new();
-    // A commit stays when its hotkey is deregistered, so the table can be much longer than the list of neurons.
+    // A commit stays when its hotkey is deregistered, so the table can be much longer than the list of neurons. It is
+    // therefore read by hotkey instead of being scanned.
     if HASH_COMMITS.iter_from(state, &index).next().is_some() {
         for Neuron { hotkey, .. } in neurons {
             let (hashed, _) = times.entry(*hotkey).or_default();
@@ -154,7 +158,7 @@ fn put_timelocked(state: &mut Overlay<'_>, index: u16, epoch: u64, all: &Vec<Tim
     }
 }
 
-/// Stores the commits by hash of a hotkey.
+/// Stores the hash commits of a hotkey.
 pub(crate) fn put_by_hash(
     state: &mut Overlay<'_>,
     index: u16,

@@ -1,4 +1,4 @@
-//! The code and the storage of contracts. Their balances and nonces are those of [`accounts`](super::accounts).
+//! The code and the storage of contracts. Their balances and nonces are stored in [`accounts`](super::accounts).
 
 use super::params;
 use crate::{
@@ -10,8 +10,8 @@ use crate::{
 tables! {
     CHAIN_ID: Table<(), u64> = 160, "The chain id of Ethereum transactions, if the genesis names one.";
     CODES: Table<Address, Vec<u8>> = 161, "The code of each contract.";
-    CODE_INFO: Table<Address, (u64, Hash)> = 162, "The length and the hash of that code, which cost less to read.";
-    CONTRACT_STORAGE: Table<(Address, Hash), Hash> = 163, "The words that contracts store, except zeros.";
+    CODE_INFO: Table<Address, (u64, Hash)> = 162, "The length and the hash of each contract's code.";
+    CONTRACT_STORAGE: Table<(Address, Hash), Hash> = 163, "The non-zero storage words of each contract.";
 }
 
 /// The chain id; `None` if contracts are switched off.

@@ -1,13 +1,13 @@
 //! Weights, bonds, and the results of epochs (yuma.md sections 3, 8 and 11).
 //!
 //! Rules:
-//! 1. The epochs of a subnet are one pure function, [`yuma::mechanisms::epochs`]. This file reads its input and
-//!    stores its output.
-//! 2. Each row of weights or bonds, and each vector of results, is stored as one value. Its key begins with the netuid,
-//!    or with the index of a mechanism if each mechanism has its own data. The index of the first mechanism is the
-//!    netuid.
-//! 3. A new neuron starts with nothing. The weights that validators set for the previous neuron with its UID are set to
-//!    zero.
+//! 1. The pure function [`yuma::mechanisms::epochs`] computes an epoch for all mechanisms of a subnet. This file reads
+//!    its input and stores its output.
+//! 2. Each row of weights or bonds, and each vector of results, is stored as one value. Some data exists once per
+//!    subnet, and is keyed by netuid. Other data exists once per mechanism, and is keyed by the mechanism's *index*.
+//!    For a subnet's first mechanism, the index equals the netuid.
+//! 3. A new neuron starts without weights, bonds or scores. If it reuses a UID, the weights that validators set for
+//!    that UID are zeroed.
 //! 4. When a subnet is trimmed to fewer neurons, everything that is stored by UID moves to the neuron's new UID.
 
 use super::{children, commits, neurons, params, subnets};
@@ -30,15 +30,15 @@ tables! {
     INCENTIVE: Table<u16, Vec<u16>> = 53, "The share of each miner in the last epoch, by index.";
     ACTIVE: Table<u16, Vec<bool>> = 54, "Which neurons set weights recently enough to count.";
     PERMITS: Table<u16, Vec<bool>> = 55, "Which neurons have a validator permit.";
-    STAKE_WEIGHT: Table<u16, Vec<u16>> = 56, "The share of each neuron in all stake.";
+    STAKE_WEIGHT: Table<u16, Vec<u16>> = 56, "Each neuron's share of the total stake weight.";
     CONSENSUS: Table<u16, Vec<u16>> = 57, "The consensus weight of each neuron.";
     DIVIDENDS: Table<u16, Vec<u16>> = 58, "The share of each validator in the last epoch.";
-    VALIDATOR_TRUST: Table<u16, Vec<u16>> = 59, "How much of each validator's row the consensus supports.";
+    VALIDATOR_TRUST: Table<u16, Vec<u16>> = 59, "How closely each validator's weights agree with the consensus.";
     EMISSION: Table<u16, Vec<u64>> = 60, "What the last epoch emitted to each neuron: the score for pruning.";
     MECHANISM_SPLITS: Table<u16, Vec<u16>> = 61, "How mechanisms share the emission, if not evenly.";
 }
 
-/// A mechanism: one of the separate competitions of a subnet.
+/// An incentive mechanism of a subnet. Each mechanism has its own weights and bonds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mechanism {
     /// The subnet.
@@ -48,8 +48,8 @@ pub struct Mechanism {
 }
 
 impl Mechanism {
-    /// The index under which its weights, bonds, incentive, last updates and commits are stored; `None` if there can
-    /// be no such mechanism.
+    /// The storage key of this mechanism's weights, bonds, incentive, last updates and commits; `None` if `netuid` or
+    /// `number` is out of range.
     pub fn index(self) -> Option<u16> {
         mechanisms::storage_index(self.number, self.netuid)
     }
@@ -59,7 +59,7 @@ impl Mechanism {
 /// Shares are in 65,535ths.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Vectors {
-    /// The block in which weights were last set, or the slot was assigned.
+    /// The block in which the neuron last set weights. For a new neuron, the block of its registration.
     pub last_update: Vec<u64>,
     /// Each neuron's share of the miners' emission.
     pub incentive: Vec<u16>,
@@ -67,13 +67,13 @@ pub struct Vectors {
     pub active: Vec<bool>,
     /// Whether the neuron has a validator permit.
     pub permits: Vec<bool>,
-    /// The share of each neuron in all stake.
+    /// Each neuron's share of the total stake weight.
     pub stake_weight: Vec<u16>,
     /// The consensus weight of each neuron.
     pub consensus: Vec<u16>,
     /// Each neuron's share of the validators' emission.
     pub dividends: Vec<u16>,
-    /// How much of each validator's weights the consensus supports.
+    /// How closely each validator's weights agree with the consensus.
     pub validator_trust: Vec<u16>,
     /// The alpha emitted to each neuron. In a full subnet, this score decides which neuron is replaced.
     pub emission: Vec<u64>,
@@ -105,8 +105,9 @@ pub struct Earnings {
     pub dividend: u64,
 }
 
-/// A function that takes a netuid, a block number and the alpha to distribute, runs the subnet's epoch, and returns the
-/// earnings by UID. The block step takes this function as a parameter, so that recorded epochs can be replayed.
+/// A function that runs a subnet's epoch, and returns the earnings by UID. Its arguments are the state, the netuid, the
+/// block number, and the alpha to distribute. Block execution takes this function as a parameter, so that recorded
+/// epochs can be replayed.
 pub type EpochFunction<'f> = dyn Fn(&mut Overlay<'_>, u16, u64, Alpha) -> Vec<Earnings> + 'f;
 
 /// The results of the last epoch of a subnet.
@@ -137,7 +138,7 @@ pub fn indices(state: &dyn StateRead, netuid: u16) -> impl Iterator<Item = u16> 
     (0..count).filter_map(move |number| Mechanism { netuid, number }.index())
 }
 
-/// The shares of a subnet's mechanisms in its emission, in 65,535ths; `None` if the shares are even.
+/// Each mechanism's share of the subnet's emission, in 65,535ths; `None` if the shares are equal.
 pub fn split(state: &dyn StateRead, netuid: u16) -> Option<Vec<u16>> {
     MECHANISM_SPLITS.get(state, &netuid)
 }
@@ -172,8 +173,8 @@ pub fn emission(state: &dyn StateRead, netuid: u16) -> Vec<u64> {
     EMISSION.read(state, &netuid)
 }
 
-/// The input of an epoch in the next block: the subnet, and for each mechanism the ballots (the weights and bonds of
-/// each neuron).
+/// Reads the input for an epoch in the next block. Returns the subnet's data, and a list of ballots for each mechanism.
+/// A *ballot* holds the weights and bonds of one neuron.
 pub fn epoch_input(state: &dyn StateRead, netuid: u16) -> (yuma::Subnet, Vec<Vec<Ballot>>) {
     let permits = PERMITS.read(state, &netuid);
     let all = neurons::neurons(state, netuid);
@@ -218,7 +219,7 @@ fn ballots(state: &dyn StateRead, netuid: u16, index: u16, all: &[neurons::Neuro
     all.iter().zip(rows).enumerate().map(ballot).collect()
 }
 
-/// The rows of the first `count` neurons in a mechanism, by UID. They are adjacent, so one scan reads them.
+/// The rows of the first `count` neurons in a mechanism, by UID. Their keys are adjacent, so one scan reads them all.
 fn rows(table: &Table<(u16, u16), Row>, state: &dyn StateRead, index: u16, count: usize) -> Vec<Row> {
     let mut rows = vec![Row::new(); count];
     for ((_, uid), row) in table.iter_from(state, &index) {
@@ -293,7 +294,7 @@ pub(crate) fn set_last_update(state: &mut Overlay<'_>, index: u16, uid: u16, blo
     set_slot(&LAST_UPDATE, state, index, uid, block);
 }
 
-/// Stores the shares of the mechanisms in the emission; `None` makes them even.
+/// Stores each mechanism's share of the emission; `None` means equal shares.
 pub(crate) fn set_split(state: &mut Overlay<'_>, netuid: u16, split: Option<&[u16]>) {
     match split {
         Some(parts) => MECHANISM_SPLITS.put(state, &netuid, &parts.to_vec()),

@@ -3,9 +3,9 @@
 //! Rules:
 //! 1. Exactly one account governs. It is either an ordinary key or [`HOLDERS`], the account of the token holders, which
 //!    acts only through accepted proposals.
-//! 2. The *guardian* is a key that can veto proposals and enter safe mode. The state stores the block in which the
-//!    guardian's term ends, and the block in which safe mode ends. So the term and safe mode expire by themselves,
-//!    without a call.
+//! 2. The *guardian* is a key that can veto proposals and enter *safe mode*, an emergency pause of the calls that move
+//!    value. The state stores the block in which the guardian's term ends, and the block in which safe mode ends. So
+//!    the term and safe mode expire by themselves, without a call.
 
 use crate::{
     crypto::AccountId,
@@ -17,7 +17,7 @@ use taonet_subnets::amount::Tao;
 tables! {
     GOVERNANCE: Table<(), Governance> = 140, "Who governs, and the guardian.";
     SAFE_MODE: Table<(), SafeMode> = 141, "The current or the last safe mode.";
-    SAFE_MODE_TIPS: Table<AccountId, (u64, Tao)> = 148, "The start of a safe mode, and an account's tips in it.";
+    SAFE_MODE_TIPS: Table<AccountId, (u64, Tao)> = 148, "The first block of a safe mode, and an account's tips since.";
 }
 
 /// The account of all holders. Its bytes are neither an ed25519 nor an sr25519 public key, so no signature is valid.
@@ -33,7 +33,7 @@ pub struct Governance {
     pub account: AccountId,
     /// The account to which governance is offered.
     pub successor: Option<AccountId>,
-    /// The last guardian, and the first block after its term.
+    /// The most recently appointed guardian, and the first block after its term. The term may already have ended.
     pub guardian: Option<(AccountId, u64)>,
 }
 
@@ -44,7 +44,7 @@ impl Governance {
     }
 }
 
-/// The blocks of a safe mode; both are 0 if there has been none.
+/// The range of blocks of a safe mode. Both fields are 0 if the network has never been in safe mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SafeMode {
     /// The block in which it was entered or last extended.

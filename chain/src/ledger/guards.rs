@@ -1,16 +1,19 @@
 //! Guards: the daily limit and the rescuer that the owner of a coldkey has chosen. The public network has none.
 //!
 //! Rules:
-//! 1. The limit caps the outflow in any `guard_period` blocks. An amount that leaves the coldkey counts against the
-//!    limit for one period. That period starts at the next multiple of a 24th of `guard_period`.
-//! 2. The *rescuer* is a second key that can freeze the coldkey. Lowering the limit and naming a first rescuer apply at
-//!    once. Every other change waits for `coldkey_swap_delay` blocks, and a later change replaces a waiting change.
-//! 3. The outflow of a call is measured by comparing the state before and after it, so that the guard covers every
-//!    call. The outflow is the decrease of the coldkey's TAO, free or staked on root, plus the decrease of its alpha on
-//!    each subnet. The proceeds of a trade are not subtracted from the outflow, because a thief who has the coldkey may
-//!    also control the pool.
-//! 4. Alpha is valued at the highest of its current price, its moving price, and its price at each time that the guard
-//!    was set. A thief can quickly lower only the current price.
+//! 1. The limit caps the value that leaves the coldkey (the *outflow*) within any `guard_period` blocks. This file
+//!    calls that period a *day*, and a 24th of it an *hour*. An amount counts against the limit until one day after the
+//!    next full hour.
+//! 2. The *rescuer* is a second key that can freeze the coldkey. Two changes apply immediately: lowering the limit, and
+//!    naming a rescuer if there is none yet. Every other change is pending for `coldkey_swap_delay` blocks. A new
+//!    change replaces the pending change.
+//! 3. The outflow of a call is measured by comparing the state before and after it, so that the guard covers every kind
+//!    of call. The outflow is the decrease in the coldkey's TAO plus the decrease in its alpha on each subnet. TAO
+//!    counts whether it is free or staked on root. The proceeds of a trade do not offset the outflow, because a thief
+//!    could manipulate the pool and profit from the trade.
+//! 4. Alpha is valued at the highest of three prices: the current price, the moving price, and the highest price
+//!    recorded when the guard was set or changed. A thief could crash the current price to move more alpha within the
+//!    limit, but cannot quickly lower the other two prices.
 
 use super::{
     accounts, params,
@@ -37,8 +40,8 @@ tables! {
     GUARD_PRICES: Table<AccountId, Vec<(u16, U64F64)>> = 147, "The price of each subnet when a guard was set.";
 }
 
-/// The maximum number of sums in which a guard records its outflow: one for each hour of the last day, and one for the
-/// current hour.
+/// The maximum length of `Guard::spent`. A guard stores one sum of outflows for each hour of the last day, and one for
+/// the current hour.
 const MAX_SUMS: u64 = 25;
 
 /// The settings that the owner of a coldkey chooses. The default is no guard.
@@ -55,9 +58,9 @@ pub struct GuardTerms {
 pub struct Guard {
     /// The terms that apply now.
     pub terms: GuardTerms,
-    /// Looser terms, and the block from which they apply.
+    /// A pending change that loosens the guard, and the block from which it applies.
     pub pending: Option<(GuardTerms, u64)>,
-    /// The amounts that have left, each with the first block in which it no longer counts.
+    /// The recent outflows. Each amount is paired with the block in which it stops counting against the limit.
     spent: Vec<(Tao, u64)>,
 }
 
@@ -119,7 +122,7 @@ pub(crate) fn remove(state: &mut Overlay<'_>, coldkey: &AccountId) {
     GUARD_PRICES.remove(state, coldkey);
 }
 
-/// Counts an amount that has left a coldkey, if it has a limit.
+/// Records an outflow of `amount`. Does nothing if the coldkey has no daily limit.
 pub(crate) fn spend(state: &mut Overlay<'_>, coldkey: &AccountId, amount: Tao, now: u64) {
     let mut guard = guard(state, coldkey, now);
     if guard.terms.daily.is_none() || amount.is_zero() {
@@ -136,7 +139,7 @@ pub(crate) fn spend(state: &mut Overlay<'_>, coldkey: &AccountId, amount: Tao, n
     GUARDS.put(state, coldkey, &guard);
 }
 
-/// The value in TAO that a coldkey's guard counts for these amounts of alpha, each given with its netuid (rule 4).
+/// Converts amounts of alpha to TAO, at the prices of rule 4. Each amount is paired with its netuid.
 pub(crate) fn worth(
     state: &dyn StateRead,
     coldkey: &AccountId,

@@ -2,10 +2,11 @@
 //! section 2).
 //!
 //! Rules:
-//! 1. An identity is text for people. Every field is bounded in bytes, because setting an identity costs only the fee
-//!    of a call.
+//! 1. An identity is human-readable text. Every field has a size limit, because the only cost of storing an identity is
+//!    the fee of one call.
 //! 2. A registered hotkey can publish a few fields on its subnet. A commitment replaces the previous one.
-//! 3. The bytes that a hotkey publishes in an epoch are limited. Even an empty commitment uses up some of these bytes.
+//! 3. A hotkey can publish only a limited number of bytes in each epoch. Even an empty commitment counts against that
+//!    limit.
 //!
 //! Deviation: there are no timelocked commitment fields.
 
@@ -32,7 +33,7 @@ pub const MAX_SHORT_TEXT: usize = 256;
 /// The maximum number of bytes of a description or a link in an identity.
 pub const MAX_LONG_TEXT: usize = 1_024;
 
-/// The maximum number of characters of a subnet's name that are shown.
+/// A subnet's name is cut to this many characters for display.
 const MAX_SHOWN_NAME: usize = 32;
 
 /// The maximum number of fields of a commitment.
@@ -66,7 +67,7 @@ fn are_within(bytes: usize, texts: &[&String]) -> bool {
 }
 
 impl Field {
-    /// The number of bytes that it publishes.
+    /// The number of bytes that this field publishes.
     pub fn size(&self) -> usize {
         match self {
             Field::Raw(bytes) => bytes.len(),
@@ -104,8 +105,8 @@ pub fn subnet_identity(state: &dyn StateRead, netuid: u16) -> Option<SubnetIdent
     SUBNET_IDENTITIES.get(state, &netuid)
 }
 
-/// The name of a subnet on one line: the name in its identity, or else the name that it was created with; empty if
-/// there is no subnet.
+/// The name of a subnet, as a single line. This is the name in the subnet's identity if there is one, and otherwise the
+/// name given at creation. Returns an empty string if the subnet does not exist.
 pub fn subnet_name(state: &dyn StateRead, netuid: u16) -> String {
     let own = subnet_identity(state, netuid).unwrap_or_default().subnet_name;
     let own: String = own.trim().chars().filter(|one| !one.is_control()).take(MAX_SHOWN_NAME).collect();
@@ -117,7 +118,7 @@ pub fn commitment(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Opt
     COMMITMENTS.get(state, &(netuid, *hotkey))
 }
 
-/// The commitments of all hotkeys on a subnet, ascending.
+/// The commitments of all hotkeys on a subnet, sorted by hotkey.
 pub fn commitments(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Commitment)> {
     COMMITMENTS.iter_from(state, &netuid).map(|((_, hotkey), commitment)| (hotkey, commitment)).collect()
 }
@@ -162,12 +163,12 @@ pub(crate) fn rename(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new:
     COMMITMENT_SPACE.rename(state, &(netuid, *old), &(netuid, *new));
 }
 
-/// Forgets the first `most` commitments of a subnet that is being dissolved; returns whether there may be more.
+/// Removes the first `most` commitments of a subnet that is being dissolved. Returns whether more may be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     COMMITMENTS.clear_some(state, &netuid, most) | COMMITMENT_SPACE.clear_some(state, &netuid, most)
 }
 
-/// Forgets the identity of a dissolved subnet and the commitments there; returns whether it had an identity.
+/// Removes the identity and all commitments of a dissolved subnet. Returns whether the subnet had an identity.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) -> bool {
     COMMITMENTS.clear(state, &netuid);
     COMMITMENT_SPACE.clear(state, &netuid);

@@ -1,27 +1,29 @@
 //! The invariants of the state, which hold after every block (economics.md section 5).
 //!
 //! Rules:
-//! 1. All TAO that exists is in accounts, and it is never more than the cap.
+//! 1. All TAO that exists is in accounts, and the total never exceeds the supply cap.
 //! 2. Every subnet's account holds at least the TAO reserve of its pool. On root, one alpha is one TAO.
-//! 3. A subnet's `alpha_out` covers the staked, pending and unclaimed alpha, and the protocol's alpha. The exception is
-//!    alpha that was paid to stakers but also counted as recycled, because of the parameter `ck_burn` (see
-//!    `step/payout.rs`).
-//! 4. The stakes with a hotkey sum to the value of its share pool, up to rounding. The sum can be a few units higher
-//!    after nearly all stakers have left a large pool. It can be lower by the shares that former stakers gave up (see
-//!    `share_pool.rs`).
-//! 5. The UIDs of a subnet have no gaps, and the index from hotkeys to UIDs matches them. Every vector of an epoch has
-//!    an entry for each slot.
+//! 3. A subnet's `alpha_out` (the alpha outside its pool) is at least the sum of the staked, pending and unclaimed
+//!    alpha and the protocol's alpha. There is one exception: the parameter `ck_burn` subtracts some alpha from
+//!    `alpha_out` although stakers received that alpha (see `step/payout.rs`).
+//! 4. The stakes with a hotkey sum to the value of its share pool, up to rounding. The sum can be a few base units
+//!    higher after nearly all stakers have left a large pool. The sum can also be lower, because stakers who leave may
+//!    abandon a small part of their value in the pool (see `share_pool.rs`).
+//! 5. The UIDs of a subnet have no gaps, and the index from hotkeys to UIDs matches them. Every result vector of an
+//!    epoch has one entry per UID.
 //! 6. An account holds at least the existential deposit.
-//! 7. A coldkey's list of owned hotkeys matches the table of owners. A parent hotkey and its child hotkey store the
-//!    same link between them. The index of locks and the list of claimants agree with their tables.
+//! 7. A coldkey's list of owned hotkeys matches the table of owners. The link between a parent hotkey and a child
+//!    hotkey is stored at both ends, and the two copies agree. The index of locks matches the locks, and the index of
+//!    root claimants matches the list of claimants.
 //! 8. Every entry with a netuid in its key belongs to an existing subnet, except the entries that a dissolution keeps
 //!    (registration.md section 9).
-//! 9. The authorities are exactly the accounts whose term as an authority has not ended, and none of them is jailed.
+//! 9. An account is in the authority set if and only if its term of office is still open. No account in the set is
+//!    jailed.
 //! 10. The agenda (the list of proposals) names exactly the stored proposals. The vote totals of an open proposal match
-//!     the votes of its voters. Governance is never offered to the account that already governs. A count of the
-//!     holders' voting power is scheduled if and only if governance is offered to the holders.
+//!     the votes of its voters. Governance is never offered to the account that already governs. A recount of the token
+//!     holders' voting power is scheduled if and only if governance is on offer to the holders.
 //!
-//! The checks read every table completely. Tests run them after calls, and simulations after every height.
+//! The checks read every table completely. Tests run them after calls, and simulations run them after every block.
 
 use super::{
     accounts::{self, EXISTENTIAL_DEPOSIT},
@@ -236,7 +238,7 @@ fn vectors_fit(state: &dyn StateRead, netuid: u16, slots: usize) -> bool {
     lengths.into_iter().chain(by_mechanism).all(|length| length == slots)
 }
 
-/// Links that parent and child store differently.
+/// Finds the links whose copy at the parent differs from the copy at the child.
 fn link_violations(state: &dyn StateRead) -> Vec<Violation> {
     let mut found = Vec::new();
     for (near, far) in [(&CHILDREN, &PARENTS), (&PARENTS, &CHILDREN)] {
@@ -287,8 +289,8 @@ fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
     found
 }
 
-/// Whether the table with this prefix may keep entries of a dissolved subnet. The entries that may stay are those that
-/// the next subnet with this netuid inherits, and the shares of empty pools.
+/// Whether the table with this prefix may keep entries of a dissolved subnet. Two kinds of entries may stay: entries
+/// that the next subnet with this netuid inherits, and shares in empty pools.
 fn outlives(state: &dyn StateRead, prefix: u8, netuid: u16) -> bool {
     let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), CHANNELS.prefix()];
     let shares = [STAKE_POOLS.prefix(), STAKE_SHARES.prefix(), SHARE_ORDER.prefix()];

@@ -1,8 +1,9 @@
 //! The issuance of TAO: the only place where TAO is created or destroyed (emission.md section 1).
 //!
 //! Rules:
-//! 1. Minting never raises the issuance above [`MAX_SUPPLY`]; a larger amount is reduced to what can still be minted.
-//! 2. Destroyed (*recycled*) TAO lowers the issuance, so that it can be emitted again.
+//! 1. Minting never raises the issuance above [`MAX_SUPPLY`]. A request for more mints only the amount that is still
+//!    available.
+//! 2. Destroyed (*recycled*) TAO lowers the issuance, so the same amount can be emitted again.
 //! 3. At all times the issuance is the sum of all balances.
 
 use crate::state::{Overlay, StateRead, table::tables};
@@ -18,7 +19,8 @@ tables! {
 pub struct Issuance {
     /// All TAO that exists.
     pub total: Tao,
-    /// The TAO that counts as staked (pools.md section 8). It includes fees, so it is not the sum of the reserves.
+    /// The TAO that counts as staked (pools.md section 8). This total includes trading fees, so it differs from the sum
+    /// of the pools' TAO reserves.
     pub staked: Tao,
     /// The emission of the last block.
     pub block_emission: Tao,
@@ -36,7 +38,7 @@ fn update(state: &mut Overlay<'_>, change: impl FnOnce(&mut Issuance)) {
     ISSUANCE.put(state, &(), &totals);
 }
 
-/// Creates up to `amount`; returns what was created.
+/// Creates up to `amount` TAO, and returns the amount created.
 pub(crate) fn mint(state: &mut Overlay<'_>, amount: Tao) -> Tao {
     let total = issuance(state).total;
     let minted = amount.min(Tao::new(MAX_SUPPLY).saturating_sub(total));

@@ -2,19 +2,19 @@
 //!
 //! Rules:
 //! 1. A coldkey has at most one lock on a subnet, for one hotkey. The locked alpha is the lock's *mass*, and the
-//!    coldkey cannot unstake it. Over time the lock gives the hotkey *conviction*, a weight that counts for the
-//!    ownership of the subnet.
-//! 2. A lock decays, unless its coldkey has chosen to make its locks on that subnet *perpetual*. That choice remains
-//!    after the lock has ended.
+//!    coldkey cannot unstake it. Over time the hotkey gains *conviction* from the lock. The hotkey with the most
+//!    conviction can take over the subnet.
+//! 2. A lock decays over time, unless the coldkey has chosen *perpetual* locks on that subnet. This choice is stored
+//!    separately and outlasts the lock.
 //! 3. Before a lock changes, it is *rolled*: its mass and conviction are updated to the current block. A lock that has
 //!    decayed to almost nothing (dust) is removed.
-//! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Locked stake keeps its lock and
-//!    its part of the conviction. A transfer of locked stake fails if the receiver has a lock for another hotkey, or
-//!    does not accept locked alpha.
+//! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Locked stake stays locked, and
+//!    takes a proportional part of the conviction along. A transfer of locked stake fails if the receiver has a lock
+//!    for another hotkey, or does not accept locked alpha.
 //! 5. When a hotkey or a coldkey is swapped, its locks move to the new key.
 //! 6. The module `sums` keeps the sum of all locks for each hotkey.
-//! 7. A lock for a subnet's owner hotkey has its full conviction at once. Root is the exception, because conviction on
-//!    root is voting power in governance.
+//! 7. A lock for a subnet's owner hotkey gets its full conviction immediately. This does not apply on root, where
+//!    conviction is voting power in governance.
 
 mod sums;
 
@@ -37,15 +37,15 @@ use taonet_subnets::{
     locks::{Lock, LockTerms},
 };
 
-// The mode of a lock says whether it is perpetual.
+// The *mode* in a key is 0 for decaying locks and 1 for perpetual locks.
 tables! {
     LOCKS: Table<(u16, AccountId), HotkeyLock> = 90, "The lock of each coldkey.", counted;
     LOCKERS: Table<(u16, AccountId, AccountId), ()> = 91, "An index of the locks, by hotkey and coldkey.", counted;
     PERPETUAL_LOCKS: Table<(u16, AccountId), ()> = 92, "The coldkeys whose locks do not decay.", counted;
-    ACCEPT_LOCKED_ALPHA: Table<AccountId, ()> = 93, "The coldkeys that accept stake with the lock of others.";
+    ACCEPT_LOCKED_ALPHA: Table<AccountId, ()> = 93, "The coldkeys that accept locked stake from others.";
     HOTKEY_LOCKS: Table<(u16, AccountId, u8), Lock> = 94, "The sum of the locks for a hotkey, by mode.", counted;
     OWNER_LOCKS: Table<(u16, u8), Lock> = 95, "The sum of the locks for the subnet owner's hotkey, by mode.", counted;
-    LOCK_ORDER: Table<(u16, u64, (AccountId, u8)), ()> = 96, "The sums for hotkeys, the largest first.", counted;
+    LOCK_ORDER: Table<(u16, u64, (AccountId, u8)), ()> = 96, "An index of HOTKEY_LOCKS, largest first.", counted;
 }
 
 /// The lock of a coldkey on a subnet, with its hotkey.
@@ -67,19 +67,19 @@ fn class(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool
     Class { netuid, hotkey: *hotkey, terms: terms(state, netuid, hotkey, perpetual) }
 }
 
-/// How a lock for a hotkey changes with time.
+/// The terms that determine how a lock for this hotkey changes over time.
 pub(super) fn terms(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool) -> LockTerms {
     let network = params::network(state);
     let (unlock, maturity) = (network.unlock_rate, network.maturity_rate);
     LockTerms { unlock, maturity, perpetual, owner: owner_hotkey(state, netuid) == Some(*hotkey) }
 }
 
-/// The subnet's owner hotkey, whose locks have their full conviction at once; `None` on root.
+/// The subnet's owner hotkey, or `None` on root. Locks for this hotkey get their full conviction immediately.
 fn owner_hotkey(state: &dyn StateRead, netuid: u16) -> Option<AccountId> {
     subnets::subnet(state, netuid).filter(|_| netuid != ROOT)?.owner_hotkey
 }
 
-/// The class of a lock of `coldkey` for `hotkey`.
+/// The [`Class`] of the lock that `coldkey` holds for `hotkey`.
 fn class_of(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, hotkey: &AccountId) -> Class {
     class(state, netuid, hotkey, is_perpetual(state, netuid, coldkey))
 }
@@ -107,8 +107,8 @@ pub fn lock(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> Option<(
     LOCKS.get(state, &(netuid, *coldkey)).map(|held| (held.hotkey, held.lock))
 }
 
-/// The lock of a coldkey on a subnet in block `now`, with its hotkey. Its mass and conviction are 0 if only dust is
-/// left.
+/// The lock of a coldkey on a subnet in block `now`, with its hotkey. The lock's mass and conviction are 0 if only dust
+/// is left.
 pub fn lock_at(
     state: &dyn StateRead,
     netuid: u16,
@@ -119,12 +119,12 @@ pub fn lock_at(
     Some((hotkey, lock.rolled(now, &class_of(state, netuid, coldkey, &hotkey).terms)))
 }
 
-/// All locks on a subnet as of their last change: coldkey, hotkey and lock, ascending.
+/// All locks on a subnet as `(coldkey, hotkey, lock)`, sorted by coldkey. Each lock has the values of its last change.
 pub fn locks(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, AccountId, Lock)> {
     LOCKS.iter_from(state, &netuid).map(|((_, coldkey), held)| (coldkey, held.hotkey, held.lock)).collect()
 }
 
-/// The coldkeys that locked for a hotkey on a subnet, ascending.
+/// The coldkeys that hold a lock for this hotkey on a subnet, in ascending order.
 pub(crate) fn lockers(
     state: &dyn StateRead,
     netuid: u16,
@@ -133,7 +133,7 @@ pub(crate) fn lockers(
     LOCKERS.iter_from(state, &(netuid, *hotkey)).map(|((.., coldkey), ())| coldkey)
 }
 
-/// Whether the locks of a coldkey on a subnet do not decay.
+/// Whether a coldkey has chosen perpetual locks on a subnet.
 pub fn is_perpetual(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> bool {
     PERPETUAL_LOCKS.contains(state, &(netuid, *coldkey))
 }
@@ -159,12 +159,13 @@ pub fn total_alpha(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> A
     stakes::staking_hotkeys(state, coldkey).into_iter().map(stake).fold(Alpha::ZERO, Alpha::saturating_add)
 }
 
-/// The alpha of a coldkey on a subnet that is not locked.
+/// The unlocked alpha of a coldkey on a subnet.
 pub fn available(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, now: u64) -> Alpha {
     total_alpha(state, netuid, coldkey).saturating_sub(locked(state, netuid, coldkey, now))
 }
 
-/// The unlocked part of `stake`, which is the amount of one of the coldkey's stakes on this subnet.
+/// Returns how much of `stake` is unlocked. `stake` is the alpha that the coldkey has staked with one hotkey on this
+/// subnet.
 pub(crate) fn available_of(
     state: &dyn StateRead,
     netuid: u16,
@@ -172,7 +173,7 @@ pub(crate) fn available_of(
     stake: Alpha,
     now: u64,
 ) -> Alpha {
-    // Summing all stakes of the coldkey is necessary only if it has a lock.
+    // If the coldkey has no lock, there is no need to sum all its stakes.
     match locked(state, netuid, coldkey, now).is_zero() {
         true => stake,
         false => stake.min(available(state, netuid, coldkey, now)),
@@ -201,7 +202,7 @@ pub(crate) fn roll(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, no
     put(state, netuid, coldkey, &hotkey, after);
 }
 
-/// Adds to a coldkey's lock for a hotkey, or starts it.
+/// Adds `amount` to a coldkey's lock for a hotkey. Creates the lock if there is none.
 pub(crate) fn add(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -222,7 +223,7 @@ pub(crate) fn add(
     Ok(())
 }
 
-/// Lowers a coldkey's lock by an amount that was removed from its stake, and its conviction in proportion.
+/// Lowers a coldkey's lock by `amount`, which was removed from the coldkey's stake. The conviction falls in proportion.
 pub(crate) fn reduce(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, amount: Alpha, now: u64) {
     roll(state, netuid, coldkey, now);
     let Some((hotkey, before)) = lock(state, netuid, coldkey) else { return };
@@ -241,7 +242,7 @@ pub(crate) fn reduce(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, 
 }
 
 /// Moves a coldkey's lock to another hotkey. The conviction is lost if the two hotkeys have different owners. Returns
-/// the former hotkey; `None` without a lock.
+/// the former hotkey, or `None` if the coldkey has no lock.
 pub(crate) fn redirect(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -286,8 +287,8 @@ pub(crate) fn set_accepts_locked_alpha(state: &mut Overlay<'_>, coldkey: &Accoun
     ACCEPT_LOCKED_ALPHA.set(state, coldkey, accepts);
 }
 
-/// Moves the locked part of a transfer of `amount` alpha between two coldkeys on a subnet. Call this before the stake
-/// moves.
+/// Prepares a transfer of `amount` alpha between two coldkeys: if part of the amount is locked, moves that part of the
+/// lock to the receiver. Call this before the stake moves.
 pub(crate) fn transfer(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -321,7 +322,7 @@ pub(crate) fn transfer(
     Ok(())
 }
 
-/// Checks that the new coldkey of a swap accepts locked alpha, if the old coldkey has any.
+/// If the old coldkey of a swap has locked alpha, checks that the new coldkey accepts locked alpha.
 pub(crate) fn check_swap(
     state: &dyn StateRead,
     old: &AccountId,
@@ -332,9 +333,10 @@ pub(crate) fn check_swap(
     ensure(is_accepted, CallError::AccountRejectsLockedAlpha)
 }
 
-/// Moves all locks of a swapped coldkey to the new one, together with the choice of whether they are perpetual. If both
-/// coldkeys have a lock on a subnet, the locks are merged, and the larger lock determines the hotkey and whether the
-/// merged lock is perpetual. Otherwise an attacker could choose both by giving the new coldkey a tiny lock.
+/// Moves all locks of a swapped coldkey to the new coldkey, each with its mode (decaying or perpetual). If both
+/// coldkeys have a lock on a subnet, the two locks are merged. The merged lock takes its hotkey and its mode from the
+/// larger lock. If the new coldkey's lock always won, an attacker could dictate the hotkey and the mode by giving the
+/// new coldkey a tiny lock.
 pub(crate) fn swap_coldkey(
     state: &mut Overlay<'_>,
     old: &AccountId,
@@ -366,7 +368,7 @@ pub(crate) fn swap_coldkey(
     Ok(())
 }
 
-/// Merges a lock into the existing lock of `coldkey`, or stores it if the coldkey has none.
+/// Merges a lock into the existing lock of `coldkey`. If there is no existing lock, stores the given lock.
 fn join(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -381,8 +383,8 @@ fn join(
     sums::add(state, &class, &joined);
 }
 
-/// Moves all locks for a swapped hotkey on a subnet to the new one. If the old hotkey is the subnet's owner hotkey, the
-/// moved locks already get the terms of locks for the owner hotkey. Call this before the subnet's owner hotkey changes.
+/// Moves all locks for a swapped hotkey on a subnet to the new hotkey. If `old` is the subnet's owner hotkey, this
+/// function treats `new` as the owner hotkey too. Call it before the subnet's owner hotkey changes.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     let lockers: Vec<AccountId> = lockers(state, netuid, old).collect();
     let before = class(state, netuid, old, false);
@@ -396,7 +398,7 @@ pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId,
     sums::rename(state, &before, &after, now);
 }
 
-/// Forgets all locks of a dissolved subnet, and which coldkeys chose perpetual locks there.
+/// Removes all locks of a dissolved subnet, and the coldkeys' choices of perpetual locks on that subnet.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     LOCKS.clear(state, &netuid);
     LOCKERS.clear(state, &netuid);
@@ -404,8 +406,8 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     sums::forget_subnet(state, netuid);
 }
 
-/// Forgets the first `most` entries of each kind on a subnet that is being dissolved; returns whether there may be
-/// more.
+/// Removes up to `most` entries from each lock table, for a subnet that is being dissolved. Returns whether more may be
+/// left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     let first: Vec<_> = LOCKS.iter_from(state, &netuid).take(most).collect();
     let is_full = first.len() == most;
@@ -416,7 +418,7 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
     is_full | PERPETUAL_LOCKS.clear_some(state, &netuid, most) | sums::forget_some(state, netuid, most)
 }
 
-/// Stores the lock of a coldkey; dust is removed.
+/// Stores the lock of a coldkey, or removes the lock if only dust is left.
 fn put(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, hotkey: &AccountId, lock: Lock) {
     if netuid == ROOT {
         proposals::remember_lock(state, coldkey);

@@ -2,10 +2,13 @@
 //!
 //! Rules:
 //! 1. Each module declares its tables at the top, and only that module writes them. [`keys`] lists all tables.
-//! 2. The number of a table never changes: it is the first byte of its keys, and the state root depends on it.
-//! 3. A table marked `counted` has entries for accounts on a subnet. Dissolving the subnet costs a fee for each entry.
-//! 4. Each vector of an epoch is stored as one value. All data of a subnet that changes in every block is one value
-//!    too. So an empty block writes at most two keys per subnet: that data and the balance of the subnet's account.
+//! 2. The number of a table never changes. The number is the first byte of the table's keys, so the state root depends
+//!    on it.
+//! 3. A table marked `counted` holds per-account entries of a subnet. The fee for dissolving the subnet grows with the
+//!    number of these entries.
+//! 4. Each result vector of an epoch is stored as one value. The subnet data that changes in every block is also stored
+//!    as one value. An empty block therefore writes at most two keys per subnet: that data, and the balance of the
+//!    subnet's account.
 
 pub mod accounts;
 pub mod authorities;

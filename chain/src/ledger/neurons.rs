@@ -4,7 +4,7 @@
 //! Rules:
 //! 1. The UIDs of a subnet are 0 to n-1, without gaps. A hotkey holds at most one slot of a subnet.
 //! 2. A new neuron inherits nothing from the neuron that it replaces. The replaced hotkey keeps its stake.
-//! 3. The addresses that a hotkey has published are removed when it loses its slot. In a hotkey swap they move to the
+//! 3. When a hotkey loses its slot, its published addresses are removed. In a hotkey swap, the addresses move to the
 //!    new hotkey.
 
 use crate::{
@@ -40,10 +40,10 @@ pub struct Axon {
     pub block: u64,
 }
 
-/// The published Prometheus metrics of a hotkey.
+/// The Prometheus endpoint that a hotkey has published.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Prometheus {
-    /// Their address.
+    /// Its address.
     pub info: PrometheusInfo,
     /// The block in which it was published.
     pub block: u64,
@@ -52,7 +52,7 @@ pub struct Prometheus {
 /// The certificate of an axon.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Certificate {
-    /// The algorithm; the software of miners defines the numbers.
+    /// The number of the algorithm. The miners' software defines what each number means.
     pub algorithm: u8,
     /// The public key, at most 64 bytes.
     pub public_key: Vec<u8>,
@@ -82,7 +82,7 @@ pub fn uid(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<u16
     UIDS.get(state, &(*hotkey, netuid))
 }
 
-/// The slots of a hotkey on all subnets: netuid and UID, ascending.
+/// The slots of a hotkey on all subnets, as `(netuid, uid)`, sorted by netuid.
 pub fn registrations(state: &dyn StateRead, hotkey: &AccountId) -> Vec<(u16, u16)> {
     UIDS.iter_from(state, hotkey).map(|((_, netuid), uid)| (netuid, uid)).collect()
 }
@@ -92,7 +92,7 @@ pub fn axon(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<Ax
     AXONS.get(state, &(netuid, *hotkey))
 }
 
-/// The Prometheus metrics of a hotkey on a subnet.
+/// The Prometheus endpoint of a hotkey on a subnet.
 pub fn prometheus(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<Prometheus> {
     PROMETHEUS.get(state, &(netuid, *hotkey))
 }
@@ -105,7 +105,7 @@ pub fn certificate(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Op
 /// Gives a new slot to a hotkey and returns its UID.
 pub(super) fn append(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, block: u64) -> u16 {
     let mut all = neurons(state, netuid);
-    // Slots are limited far below 65,536.
+    // A subnet has far fewer than 65,536 slots, so the UID always fits.
     let uid = u16::try_from(all.len()).unwrap_or(u16::MAX);
     all.push(Neuron { hotkey: *hotkey, registered_at: block });
     put(state, netuid, &all, uid, hotkey);
@@ -122,7 +122,7 @@ pub(super) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &A
     }
 }
 
-/// Keeps the neurons with these UIDs, which must be ascending, and renumbers them; removes the others.
+/// Removes all neurons whose UID is not in `kept`, and renumbers the remaining neurons. `kept` must be sorted.
 pub(super) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     let before = neurons(state, netuid);
     for (uid, neuron) in (0..).zip(&before) {
@@ -179,7 +179,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     NEURONS.remove(state, &netuid);
 }
 
-/// Forgets a hotkey that loses its slot.
+/// Removes the UID, the addresses and the certificate of a hotkey that loses its slot.
 fn forget(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     UIDS.remove(state, &(*hotkey, netuid));
     AXONS.remove(state, &(netuid, *hotkey));

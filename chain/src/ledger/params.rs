@@ -1,4 +1,4 @@
-//! The settings of the genesis, the values of all parameters, and when owners last changed them.
+//! The genesis settings, the values of all parameters, and the blocks in which subnet owners last changed them.
 
 use super::{governance::HOLDERS, subnets, subnets::ROOT};
 use crate::{
@@ -14,7 +14,7 @@ use std::fmt;
 use taonet_subnets::amount::Tao;
 
 tables! {
-    SETTINGS: Table<(), Settings> = 1, "What the genesis fixed: identity, limits, fees.";
+    SETTINGS: Table<(), Settings> = 1, "The fixed settings from the genesis.";
     NETWORK_PARAMS: Table<(), NetworkParams> = 20, "The parameters of the network.";
     SUBNET_PARAMS: Table<u16, SubnetParams> = 21, "The parameters of each subnet.";
     OWNER_CLOCKS: Table<(u16, u16), u64> = 22, "When the owner of a subnet last changed a parameter.", counted;
@@ -34,7 +34,7 @@ pub(crate) const TRIGGER: ParamId = ParamId(902);
 /// The key in `OWNER_CLOCKS` for changes of the emission split among mechanisms.
 pub(crate) const SPLIT: ParamId = ParamId(903);
 
-/// What the genesis fixes for the life of a network.
+/// The settings that come from the genesis and never change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Settings {
     /// The genesis hash.
@@ -48,8 +48,8 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// The gas that all contracts of a block can spend on execution. It corresponds to a quarter of the slot time,
-    /// because the other nodes can execute the block only after the proposer has executed it, and several nodes may
+    /// The total gas that contracts can spend on execution in one block. The limit corresponds to a quarter of the slot
+    /// time. This leaves time for the proposer and then the other nodes to execute the block, even if several nodes
     /// share a core. A slot below 250 ms counts as 250 ms, so that ordinary contracts run on every network.
     pub fn execution_gas(&self) -> u64 {
         let micros = self.slot_ms.max(250).saturating_mul(1_000) / 4;
@@ -63,13 +63,13 @@ impl Settings {
 pub struct Limits {
     /// The maximum number of bytes of transactions in a block.
     pub block_bytes: u64,
-    /// The maximum cost of calls in a block ([`crate::call`]). A block may exceed it by the extra cost of the state
-    /// entries that its last call moves (see `calls/entries.rs`).
+    /// The maximum total cost of the calls in a block ([`crate::call`]). Some calls have an extra cost for each state
+    /// entry that they move (see `calls/entries.rs`). The extra cost of the last call may take a block over this limit.
     pub block_cost: u64,
     /// The fee for one unit of cost.
     #[serde(serialize_with = "decimal")]
     pub fee_per_cost: Tao,
-    /// For how many blocks the misbehavior of an authority can be punished.
+    /// The number of blocks during which an authority can still be punished for a misbehavior.
     pub evidence_window: u64,
     /// The balance that a punished authority loses.
     #[serde(serialize_with = "decimal")]
@@ -101,7 +101,7 @@ impl Default for Limits {
     }
 }
 
-/// Serializes an amount as whole units in decimal text: the form of genesis files, which people read.
+/// Serializes an amount as decimal text in whole tokens, such as `"1.5"`. Genesis files use this readable form.
 pub(crate) fn decimal<S: Serializer>(amount: &impl fmt::Display, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(amount.to_string().trim_end_matches('0').trim_end_matches('.'))
 }
@@ -126,9 +126,9 @@ pub fn new_subnet(state: &dyn StateRead) -> SubnetParams {
     NEW_SUBNET.get(state, &()).unwrap_or_else(SubnetParams::fresh)
 }
 
-/// Whether a subnet is so close to its epoch that its parameters are frozen for `origin`. A governance proposal of the
-/// token holders is exempt: it has been public for days, and otherwise the subnet's owner could make it fail by moving
-/// the epoch.
+/// Whether a subnet is so close to its epoch that its parameters are frozen for `origin`. Governance proposals of the
+/// token holders are exempt, because they have been public for days. Without the exemption, a subnet's owner could make
+/// a proposal fail by moving the epoch.
 pub(crate) fn is_frozen(state: &dyn StateRead, origin: &AccountId, netuid: u16, now: u64) -> bool {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     let window = u64::from(network(state).admin_freeze_window);
@@ -141,7 +141,8 @@ pub(crate) const fn has_waited(last: u64, now: u64, interval: u64) -> bool {
     last == 0 || now.saturating_sub(last) >= interval
 }
 
-/// Checks that the owner of a subnet has waited long enough since it last changed the parameter `clock`.
+/// Checks the owner's rate limit. `clock` identifies the parameter or action, and `rate` says how long the owner must
+/// wait between two changes.
 pub(crate) fn check_owner_rate(
     state: &dyn StateRead,
     netuid: u16,
@@ -176,12 +177,12 @@ pub(crate) fn put_new_subnet(state: &mut Overlay<'_>, params: &SubnetParams) {
     NEW_SUBNET.put(state, &(), params);
 }
 
-/// Stores the block of an owner's change.
+/// Records that the owner changed the parameter `clock` in block `now`.
 pub(crate) fn set_owner_clock(state: &mut Overlay<'_>, netuid: u16, clock: ParamId, now: u64) {
     OWNER_CLOCKS.put(state, &(netuid, clock.0), &now);
 }
 
-/// Forgets the parameters of a dissolved subnet, and when its owner last changed them.
+/// Removes the parameters of a dissolved subnet, and the records of its owner's last changes.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     SUBNET_PARAMS.remove(state, &netuid);
     OWNER_CLOCKS.clear(state, &netuid);

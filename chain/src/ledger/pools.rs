@@ -1,10 +1,10 @@
-//! Trades with a subnet's pool, and how they are accounted for (pools.md section 8, staking.md sections 3 and 4).
+//! Trades with a subnet's pool, and their bookkeeping (pools.md section 8, staking.md sections 3 and 4).
 //!
 //! Rules:
-//! 1. A buy raises `alpha_out`, the alpha outside the pool, by the bought alpha. All TAO that the buyer pays, including
-//!    the fee, counts as staked and as volume (matches subtensor).
-//! 2. A sale lowers `alpha_out` by the sold alpha. The proceeds of the sale are subtracted from the total of staked
-//!    TAO, and count as volume.
+//! 1. `alpha_out` is the alpha outside the pool. A buy adds the bought alpha to `alpha_out`. All TAO that the buyer
+//!    pays, including the fee, counts as staked and as volume (matches subtensor).
+//! 2. A sale subtracts the sold alpha from `alpha_out`. The proceeds of the sale are subtracted from the total of
+//!    staked TAO, and count as volume.
 //! 3. The pool's TAO is in the subnet's account. A buyer's TAO moves there before the trade, and a seller is paid from
 //!    there.
 //! 4. TAO that the pool does not accept stays with the coldkey, except for a few RAO of rounding.
@@ -52,7 +52,8 @@ pub(crate) struct Position {
 pub(crate) struct Terms {
     /// The price at which the trade stops, in RAO per whole alpha.
     pub(crate) limit: u64,
-    /// Whether the pool's fee is due. Stake that moves between subnets pays it once.
+    /// Whether the pool's fee is due. A move of stake between subnets consists of two trades, but only one of them pays
+    /// the fee.
     pub(crate) with_fee: bool,
 }
 
@@ -89,7 +90,7 @@ pub(crate) fn count_buy(subnet: &mut SubnetState, amount: Tao, bought: Alpha) {
     subnet.volume = subnet.volume.saturating_add(amount.units().into());
 }
 
-/// Sells alpha. The TAO stays in the subnet's account until it is paid.
+/// Sells alpha. The TAO stays in the subnet's account until the caller pays it out.
 pub(crate) fn sell(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -147,13 +148,13 @@ pub(crate) fn stake_into_subnet(
     Ok((alpha_out, Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee }))
 }
 
-/// The part of `amount` that a pool accepts. If the part that the pool does not accept is below the existential
-/// deposit, that part counts as rounding and also goes to the subnet (matches subtensor). A pool cannot pay out all its
-/// alpha, because its price would then be 0 and limit prices would no longer work.
+/// Returns how much of `amount` the pool accepts. If the remainder is below the existential deposit, it counts as
+/// rounding and goes to the subnet too (matches subtensor). Fails if the trade would take all alpha out of the pool:
+/// the price would then be 0, and limit prices would stop working.
 fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Result<Tao, CallError> {
     let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let Ok(trade) = pool.quote_buy(amount, terms.limit, terms.fee_rate(state, netuid)) else {
-        // The trade itself returns the error.
+        // The real trade will fail in the same way and report the error.
         return Ok(amount);
     };
     let is_emptied = pool.mechanism == Mechanism::Dynamic && trade.paid_out >= pool.alpha;
@@ -163,8 +164,8 @@ fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Re
     Ok(if is_rounding { amount } else { accepted })
 }
 
-/// Turns stake into TAO of its coldkey; returns the TAO. The caller must have checked the trade. This function fails
-/// only for reasons that appear during the trade itself.
+/// Sells stake, pays the TAO to the stake's coldkey, and returns the amount paid. The caller must have checked the
+/// trade. This function fails only for reasons that appear during the trade itself.
 pub(crate) fn unstake_from_subnet(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -213,8 +214,8 @@ fn unstake(
     Ok(trade)
 }
 
-/// Sells the alpha fee of a sale for the block's author; returns the TAO. If the block has no author, the alpha is not
-/// sold and belongs to nobody.
+/// Sells the fee of a sale, which is alpha, and pays the TAO to the block's author. Returns the amount paid. If the
+/// block has no author, the alpha is not sold and belongs to nobody.
 fn sell_fee(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -236,7 +237,8 @@ fn pay_author(state: &mut Overlay<'_>, block: &BlockContext, netuid: u16, fee: T
     match block.author {
         Some(author) => accounts::transfer(state, &subnet_account(netuid), &author, fee),
         None => {
-            // A fee that would leave the burn account below the existential deposit stays with the subnet.
+            // The transfer fails if the burn account would end up below the existential deposit. The fee then stays
+            // with the subnet.
             let _ = accounts::transfer(state, &subnet_account(netuid), &accounts::BURN_ACCOUNT, fee);
             Ok(())
         }

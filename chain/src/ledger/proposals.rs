@@ -1,16 +1,16 @@
-//! Proposals of holders, and their votes. The public network has none.
+//! Governance proposals and the votes on them. The public Bittensor network has no such proposals.
 //!
 //! Rules:
-//! 1. The *holders* are the coldkeys that have locked stake on root. The voting power of a holder, its *voice*, is the
-//!    conviction of that lock at the time a proposal is opened. Later changes of the lock do not count for that
-//!    proposal, so no lock can vote twice.
-//! 2. The hotkey of a lock is the holder's *delegate*. The delegate votes with the holder's voice unless the holder
-//!    votes itself.
-//! 3. Opening a proposal stores only the total voice of each of the largest delegates. A holder's own lock is stored
-//!    later: just before the lock changes, or when the holder votes. If the holder's hotkey is not among these
-//!    delegates, its voice is added to the total only when the holder votes.
-//! 4. A holder's stored locks and votes for ended proposals are removed only when something is next stored for that
-//!    holder. So ending a proposal does not read any votes.
+//! 1. The *holders* are the coldkeys that have locked stake on root. A lock gains *conviction* over time. A holder's
+//!    voting power, called its *voice*, is the conviction of its lock when the proposal is opened. Later changes of the
+//!    lock do not affect that proposal, so no lock can vote twice.
+//! 2. Each lock names a hotkey, which is the holder's *delegate*. The delegate votes with the holder's voice, unless
+//!    the holder casts its own vote.
+//! 3. Opening a proposal stores only the largest delegates, each with its total voice. A holder's own lock is stored
+//!    later: just before the lock changes, or when the holder votes. If a holder's delegate is not among the stored
+//!    delegates, the holder's voice counts only once the holder votes.
+//! 4. Ending a proposal does not touch the stored locks and votes. A holder's outdated records are removed the next
+//!    time that something is stored for that holder.
 
 use super::{locks, stakes, subnets::ROOT};
 use crate::{
@@ -26,22 +26,22 @@ use taonet_subnets::{amount::Tao, locks::Lock};
 
 tables! {
     AGENDA: Table<(), Agenda> = 142, "The numbers of the stored proposals, and when their phases end.";
-    PROPOSALS: Table<u32, Proposal> = 143, "The open and the last ended proposals.";
-    PROPOSED_CALLS: Table<u32, Vec<Inner>> = 144, "The calls of each of them.";
+    PROPOSALS: Table<u32, Proposal> = 143, "The open and the recently ended proposals.";
+    PROPOSED_CALLS: Table<u32, Vec<Inner>> = 144, "The calls of each stored proposal.";
     VOTERS: Table<AccountId, BTreeMap<u32, Voter>> = 145, "The lock and the vote of a coldkey for each proposal.";
 }
 
-/// The maximum number of open proposals: few enough for holders to read all of them.
+/// The maximum number of open proposals. The limit is low so that holders can read every proposal.
 pub const MAX_OPEN_PROPOSALS: usize = 16;
 
-/// The maximum number of ended proposals that the state keeps for people to look up.
+/// The maximum number of ended proposals that stay in the state for reference.
 const MAX_ENDED_PROPOSALS: usize = 16;
 
-/// The maximum number of hotkeys that are delegates for a proposal. It equals the number of slots on root.
+/// The maximum number of delegates of a proposal. It equals the number of slots on root.
 pub const MAX_DELEGATES: usize = 64;
 
-/// The list of proposals. Unless the voting or waiting phase of a proposal ends, the block step reads only this list,
-/// and no proposal.
+/// The list of proposals. In most blocks, the block step reads only this list. It reads a proposal only when the
+/// proposal's voting or waiting phase ends.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Agenda {
     /// The number of the newest proposal. Proposals are numbered from 1.
@@ -50,7 +50,8 @@ pub struct Agenda {
     pub open: BTreeMap<u32, u64>,
     /// The ended proposals that are still stored, oldest first.
     pub ended: Vec<u32>,
-    /// While governance is offered to the holders: the block in which their voice is counted again.
+    /// The next block in which the holders' total voice is counted. Set only while governance is on offer to the
+    /// holders.
     pub next_count: Option<u64>,
 }
 
@@ -61,38 +62,39 @@ pub struct Proposal {
     pub proposer: AccountId,
     /// The deposit that the proposer paid.
     pub deposit: Tao,
-    /// The block in which voice is measured.
+    /// The block in which the proposal was opened. All voices are measured in this block.
     pub opened_at: u64,
-    /// The block in which its phase ends, or in which it ended.
+    /// The block in which the current phase ends. For an ended proposal, the block in which it ended.
     pub ends_at: u64,
     /// Its phase, or how it ended.
     pub status: ProposalStatus,
-    /// Whether the guardian has vetoed it.
+    /// Whether the guardian (the account with a right of veto) has vetoed the proposal.
     pub vetoed: bool,
     /// The index and the error of the call that failed.
     pub failure: Option<(u32, CallError)>,
-    /// The voice of the coldkeys that voted themselves: nays, ayes, and votes that were taken back.
+    /// The total voice of the holders that cast their own vote, in this order: nays, ayes, and votes that were taken
+    /// back.
     pub direct: [Tao; 3],
-    /// The [`needed_voice`] when it was opened.
+    /// The value of [`needed_voice`] when the proposal was opened.
     pub needed: Tao,
-    /// The hotkeys that can vote in place of the holders that locked for them.
+    /// The delegates that can vote on this proposal.
     pub delegates: Vec<Delegate>,
 }
 
-/// A hotkey that can vote in place of the holders that locked for it.
+/// A hotkey that can vote on behalf of the holders whose locks name it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Delegate {
     /// The hotkey that the locks name.
     pub hotkey: AccountId,
-    /// Its owner when the proposal was opened. The current owner does not count, because anybody can claim a hotkey
-    /// after it was swapped.
+    /// The hotkey's owner when the proposal was opened. The current owner is ignored, because a hotkey swap leaves the
+    /// old hotkey without an owner, and anybody can then claim it.
     pub owner: Option<AccountId>,
-    /// The total voice of the holders that locked for this hotkey and have not voted themselves.
+    /// The total voice of this delegate's holders, except for holders that cast their own vote.
     pub voice: Tao,
     /// Its vote.
     pub aye: Option<bool>,
-    /// Whether only the owner, and not the hotkey, can change the vote. This is so once the owner has cast the vote
-    /// itself, or was frozen.
+    /// If true, only the owner can change the vote, and the hotkey cannot. Becomes true when the owner casts the vote,
+    /// or when the owner's coldkey is frozen.
     pub only_owner: bool,
 }
 
@@ -132,9 +134,10 @@ impl Proposal {
         &mut self.direct[aye.map_or(2, usize::from)]
     }
 
-    /// Takes the voice of a coldkey away from its vote, or from its delegate.
+    /// Subtracts a holder's voice from the total that currently contains it: a total of direct votes, or the voice of
+    /// the holder's delegate. Returns the holder's voice.
     fn take_voice(&mut self, state: &dyn StateRead, voter: Voter) -> Tao {
-        // A sum of locks is rounded differently from its parts, so it can be a few RAO short.
+        // Because of rounding, a delegate's total can be a few RAO less than the sum of its holders' voices.
         let take = |from: &mut Tao, voice: Tao| {
             let taken = voice.min(*from);
             *from = from.saturating_sub(taken);
@@ -157,31 +160,32 @@ impl Proposal {
         delegated.saturating_add(self.direct[usize::from(aye)])
     }
 
-    /// The total voice of all delegates and of the holders that voted themselves.
+    /// The total voice of all delegates and of the holders that cast their own vote.
     pub fn voice(&self) -> Tao {
         self.direct.into_iter().fold(total(&self.delegates), Tao::saturating_add)
     }
 
-    /// The voice that must vote aye for the proposal to pass: a fifth of the whole voice, or a fifth of `needed` if
-    /// that is more. After a veto, the ayes must also be more than half of the whole voice.
+    /// The minimum voice of the ayes for the proposal to pass: `max(self.voice(), self.needed) / 5`. After a veto, the
+    /// ayes must also exceed `self.voice() / 2`.
     pub fn quorum(&self) -> Tao {
         let voice = self.voice().units();
         let fifth = voice.max(self.needed.units()).div_ceil(5);
         Tao::new(if self.vetoed { fifth.max(voice / 2 + 1) } else { fifth })
     }
 
-    /// Whether it would be accepted now. Nays do not count for the quorum, so a nay never helps a proposal to pass.
+    /// Whether the proposal would pass if the votes were counted now. Nays do not count for the quorum, so a nay never
+    /// helps a proposal to pass.
     pub fn is_passing(&self) -> bool {
         self.votes(true) > self.votes(false) && self.votes(true) >= self.quorum()
     }
 }
 
-/// The voice of some delegates together.
+/// The total voice of the given delegates.
 pub fn total<'a>(delegates: impl IntoIterator<Item = &'a Delegate>) -> Tao {
     delegates.into_iter().fold(Tao::ZERO, |sum, delegate| sum.saturating_add(delegate.voice))
 }
 
-/// The delegates of a proposal that is opened in block `now`.
+/// The delegates that a proposal would have if it were opened in block `now`.
 pub fn delegates(state: &dyn StateRead, now: u64) -> Vec<Delegate> {
     let largest = locks::largest_on_root(state, MAX_DELEGATES, now).into_iter();
     let delegate = |(hotkey, voice)| Delegate {
@@ -200,7 +204,7 @@ pub fn needed_voice(state: &dyn StateRead) -> Tao {
     Tao::new(staked.units().div_ceil(10).max(1))
 }
 
-/// The voice of a coldkey for a proposal that is opened in block `now`.
+/// The voice that a coldkey would have on a proposal opened in block `now`.
 pub fn voice_of(state: &dyn StateRead, coldkey: &AccountId, now: u64) -> Tao {
     Tao::new(locks::lock_at(state, ROOT, coldkey, now).map_or(0, |(_, lock)| lock.conviction.to_u64()))
 }
@@ -278,7 +282,7 @@ pub(super) fn remember_lock(state: &mut Overlay<'_>, coldkey: &AccountId) {
     }
 }
 
-/// Counts or changes the vote of a coldkey on an open proposal; returns its voice.
+/// Records or changes the vote of a coldkey on an open proposal. Returns the coldkey's voice.
 pub(crate) fn vote(
     state: &mut Overlay<'_>,
     (number, mut proposal): (u32, Proposal),
@@ -296,7 +300,7 @@ pub(crate) fn vote(
     Ok(voice)
 }
 
-/// Takes back the votes of a coldkey, and of its delegates, on all open proposals.
+/// Withdraws a coldkey's votes on all open proposals, and the votes of the delegates that the coldkey owns.
 pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
     let mut voters = voters(state, coldkey);
     for (number, mut proposal) in open(state) {
@@ -316,9 +320,10 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
     }
 }
 
-/// Gives the open proposals, the delegates and the votes of a swapped coldkey to the new one, so that a thief of the
-/// old coldkey loses them. If the new coldkey has voted itself, its vote stays and gains the old coldkey's voice.
-/// Otherwise the new coldkey keeps the larger of the two voices, and the smaller voice can no longer vote.
+/// Moves the open proposals, the delegates and the votes of a swapped coldkey to the new coldkey. This takes them away
+/// from anyone who stole the old coldkey. If the new coldkey has already cast its own vote, that vote stays and gains
+/// the old coldkey's voice. Otherwise the new coldkey keeps the larger of the two voices, and the smaller voice is
+/// lost.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let (mut from, mut to) = (voters(state, old), voters(state, new));
     for (number, mut proposal) in open(state) {

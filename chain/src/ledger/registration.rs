@@ -1,15 +1,15 @@
-//! Slots for new neurons: which one they get, how its price moves, and the work that can pay for it (registration.md
-//! sections 2 to 5).
+//! Registration of neurons: the choice of a slot, the price, and payment by proof of work (registration.md sections 2
+//! to 5).
 //!
 //! Rules:
 //! 1. In a full subnet a new neuron replaces the one that earned least. The subnet's owner hotkey is never replaced. If
-//!    the owner hotkey is nevertheless selected for replacement, the new hotkey pays the price but gets no slot
-//!    (matches subtensor).
+//!    the pruning rule picks the owner hotkey anyway, the new hotkey pays the price but gets no slot (matches
+//!    subtensor).
 //! 2. A proof of work is based on the hash of one of the last [`WORK_WINDOW`] blocks. Each proof pays for only one
 //!    registration.
 //!
-//! The state contains the hash of a block only after the next block has started. So a mempool cannot check work on the
-//! newest block, and accepts only work on older blocks.
+//! A block's hash enters the state only when the next block starts. A mempool therefore cannot check a proof of work
+//! that is based on the newest block, and accepts only proofs based on older blocks.
 
 use super::{accounts, blocks, epochs, neurons, params, stakes, subnets, subnets::Registrations};
 use crate::{
@@ -26,7 +26,7 @@ use taonet_subnets::{
 };
 
 tables! {
-    USED_WORK: Table<(u64, Hash), ()> = 87, "The seals of work that have paid for a registration, by block.";
+    USED_WORK: Table<(u64, Hash), ()> = 87, "The hashes of the used proofs of work, by block.";
 }
 
 /// How many of the most recent blocks a proof of work can be based on.
@@ -51,7 +51,7 @@ pub(crate) fn burn_rule(params: &SubnetParams) -> BurnRule {
     }
 }
 
-/// Checks that an account can be a hotkey: it is not the account of a subnet.
+/// Checks that an account may be used as a hotkey. The account of a subnet may not.
 pub(crate) fn check_hotkey(hotkey: &AccountId) -> Result<(), CallError> {
     ensure(!accounts::is_subnet_account(hotkey), CallError::CannotUseSystemAccount)
 }
@@ -82,8 +82,9 @@ pub(crate) fn choose_slot(state: &dyn StateRead, netuid: u16, now: u64) -> Resul
     place.ok_or(CallError::NoNeuronIdAvailable)
 }
 
-/// Returns the data that decides which neuron is pruned (replaced), by UID, and the UIDs of the subnet owner's neurons
-/// that are never pruned.
+/// Returns the two inputs for choosing which neuron to prune (replace). The first lists the emission and the
+/// registration block of each neuron. The second lists the UIDs of the subnet owner's protected neurons, which are
+/// never pruned.
 pub fn pruning_scores(state: &dyn StateRead, netuid: u16) -> (Vec<NeuronSlot>, Vec<u16>) {
     let all = neurons::neurons(state, netuid);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
@@ -105,7 +106,7 @@ pub fn pruning_scores(state: &dyn StateRead, netuid: u16) -> (Vec<NeuronSlot>, V
     (slots, immortal)
 }
 
-/// Gives a slot of a subnet to a hotkey that has none there.
+/// Gives a slot to a hotkey that is not yet registered on this subnet.
 pub(crate) fn register_neuron(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -159,13 +160,14 @@ pub(crate) fn removals(
     (0..).zip(neurons::neurons(state, netuid)).filter(|(uid, _)| is_removed(*uid)).map(event).collect()
 }
 
-/// The hash of block `number`, if block `now` accepts work that is based on it.
+/// Returns the hash of block `number` if a proof of work based on that block is valid in block `now`.
 pub(crate) fn workable(state: &dyn StateRead, number: u64, now: u64) -> Option<Hash> {
     let age = now.checked_sub(number)?;
     if (1..=WORK_WINDOW).contains(&age) { blocks::recent(state, number, now) } else { None }
 }
 
-/// Whether the proof of work with this seal (its hash), based on block `number`, has already paid for a registration.
+/// Whether a proof of work has already paid for a registration. `seal` is the hash of the proof, and `number` is the
+/// block that the proof is based on.
 pub(crate) fn is_used(state: &dyn StateRead, number: u64, seal: &Hash) -> bool {
     USED_WORK.contains(state, &(number, *seal))
 }
@@ -189,7 +191,7 @@ pub(crate) fn append(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, b
     uid
 }
 
-/// Gives an occupied slot to a hotkey, without the weights, bonds and results of its former holder.
+/// Gives an occupied slot to a hotkey. The weights, bonds and epoch results of the former holder are cleared.
 pub(crate) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &AccountId, block: u64) {
     if usize::from(uid) < neurons::count(state, netuid) {
         epochs::forget_slot(state, netuid, uid);
@@ -198,7 +200,8 @@ pub(crate) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &A
     }
 }
 
-/// Keeps the neurons with these ascending UIDs, and renumbers them in all weights, bonds and results.
+/// Removes all neurons whose UID is not in `kept`, which must be sorted. Renumbers the remaining neurons in all
+/// weights, bonds and epoch results.
 pub(crate) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     neurons::keep(state, netuid, kept);
     epochs::renumber(state, netuid, kept);

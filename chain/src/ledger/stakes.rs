@@ -1,16 +1,16 @@
 //! Stake: the owners of hotkeys, and what each coldkey staked with them (staking.md sections 1, 2, 7 and 9).
 //!
 //! Rules:
-//! 1. A hotkey exists once a coldkey owns it. A hotkey can free itself from its owner only if the owner has not used
-//!    it, for example for stake or for a neuron.
+//! 1. A hotkey exists once a coldkey owns it. A hotkey can reject its owner, but only while the owner has not used the
+//!    hotkey (for example, for stake or for a neuron).
 //! 2. Each hotkey has a *share pool* on each subnet, and a stake is a share in that pool. Dividends raise the value of
-//!    the pool and change no share.
+//!    the pool, while the shares stay the same.
 //! 3. Zero shares and empty pools are not stored.
 //! 4. Decreasing a stake by more than its value does nothing, so callers must check the amount first.
-//! 5. A hotkey without a stored *take* (the part of dividends that its owner keeps) has the default take, even if
-//!    `max_delegate_take` is lower.
-//! 6. A coldkey has at most [`MAX_HOTKEYS`] hotkeys, owned or staked to, because unstakes, claims and swaps read all
-//!    of them. Only a coldkey swap can give it more.
+//! 5. A hotkey's *take* is the part of its dividends that its owner keeps. If no take is stored, the default take
+//!    applies, even if `max_delegate_take` is lower than the default.
+//! 6. Each coldkey has a *list of hotkeys*: the hotkeys that it owns or has staked to. Unstaking, claims and swaps read
+//!    the whole list, so the list is limited to [`MAX_HOTKEYS`] entries. Only a coldkey swap can exceed the limit.
 
 use super::{
     neurons, params,
@@ -30,11 +30,11 @@ use taonet_subnets::{
 tables! {
     OWNERS: Table<AccountId, AccountId> = 70, "The coldkey that owns a hotkey.";
     OWNED: Table<(AccountId, AccountId), ()> = 71, "The hotkeys of each coldkey.";
-    STAKING: Table<(AccountId, AccountId), u32> = 72, "The hotkeys to which a coldkey ever staked, numbered.";
+    STAKING: Table<(AccountId, AccountId), u32> = 72, "Each coldkey's list of hotkeys, with sequence numbers.";
     TAKES: Table<AccountId, u16> = 73, "The part of dividends that the owner of a hotkey keeps.";
     STAKE_POOLS: Table<(u16, AccountId), SharePool> = 74, "The share pool of each hotkey.", counted;
     STAKE_SHARES: Table<ShareKey, SafeFloat> = 75, "The share of each staker in a pool.", counted;
-    AUTO_STAKE: Table<(AccountId, u16), AccountId> = 76, "With which hotkey a coldkey's miners stake their incentive.";
+    AUTO_STAKE: Table<(AccountId, u16), AccountId> = 76, "The auto-stake hotkey of a coldkey on a subnet.";
     TAKE_SET_AT: Table<AccountId, u64> = 77, "When the take of a hotkey last changed.";
     SHARE_ORDER: Table<SharePlace, ()> = 78, "An index of all shares, by hotkey, coldkey and subnet.";
     ASSOCIATIONS: Table<(), u32> = 79, "The sequence number of the next entry of STAKING.";
@@ -43,7 +43,8 @@ tables! {
 /// The key of a share: subnet, hotkey, coldkey.
 pub type ShareKey = (u16, AccountId, AccountId);
 
-/// The key of a share in the order in which the public network iterates over shares: hotkey, coldkey, subnet.
+/// The key of a share with its fields reordered: hotkey, coldkey, subnet. The public network iterates over shares in
+/// this order.
 pub type SharePlace = (AccountId, AccountId, u16);
 
 /// The default part of dividends that a hotkey's owner keeps: 18 %, in 65,535ths.
@@ -76,7 +77,7 @@ pub fn take(state: &dyn StateRead, hotkey: &AccountId) -> Option<u16> {
     TAKES.get(state, hotkey)
 }
 
-/// All delegates with their takes, ascending.
+/// All delegates (hotkeys with a stored take) and their takes, sorted by hotkey.
 pub fn takes(state: &dyn StateRead) -> Vec<(AccountId, u16)> {
     TAKES.iter(state).collect()
 }
@@ -86,8 +87,9 @@ pub fn take_set_at(state: &dyn StateRead, hotkey: &AccountId) -> u64 {
     TAKE_SET_AT.read(state, hotkey)
 }
 
-/// The hotkey with which a coldkey's miners on a subnet stake their incentive; `None` if each miner stakes with its own
-/// hotkey. A hotkey without an owner does not count, because nobody could unstake from it.
+/// A coldkey's auto-stake hotkey on a subnet. The incentive of the coldkey's miners is staked with this hotkey. `None`
+/// means that each miner's incentive is staked with the miner's own hotkey. An auto-stake hotkey without an owner is
+/// ignored, because nobody could unstake from it.
 pub fn auto_stake(state: &dyn StateRead, coldkey: &AccountId, netuid: u16) -> Option<AccountId> {
     AUTO_STAKE.get(state, &(*coldkey, netuid)).filter(|hotkey| owner(state, hotkey).is_some())
 }
@@ -102,8 +104,8 @@ pub fn share_pools(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, ShareP
     STAKE_POOLS.iter_from(state, &netuid).map(|((_, hotkey), pool)| (hotkey, pool)).collect()
 }
 
-/// The values of up to `most` share pools of a subnet, starting after the hotkey `after`, or at the first pool for
-/// `None`.
+/// The values of up to `most` share pools of a subnet. The list starts after the hotkey `after`, or at the first pool
+/// if `after` is `None`.
 pub(crate) fn totals_after(
     state: &dyn StateRead,
     netuid: u16,
@@ -118,7 +120,7 @@ pub(crate) fn totals_after(
     }
 }
 
-/// All share pools: subnet and hotkey, ascending.
+/// All share pools, sorted by subnet and hotkey.
 pub fn all_pools(state: &dyn StateRead) -> Vec<((u16, AccountId), SharePool)> {
     STAKE_POOLS.iter(state).collect()
 }
@@ -133,7 +135,7 @@ pub fn hotkey_total(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> A
     share_pool(state, netuid, hotkey).value
 }
 
-/// The stake with a hotkey on all subnets, at their prices. Only the sum is rounded.
+/// The value in TAO of all stake with a hotkey, at each subnet's current price. Only the sum is rounded.
 pub(crate) fn hotkey_worth(state: &dyn StateRead, hotkey: &AccountId) -> Tao {
     let worth = |(netuid, subnet): (u16, SubnetState)| {
         subnet.pool.price().mul(U64F64::from_int(hotkey_total(state, netuid, hotkey).units()))
@@ -180,7 +182,7 @@ pub(crate) fn holders(
     STAKE_SHARES.iter_from(state, &(netuid, *hotkey)).map(|((.., coldkey), _)| coldkey)
 }
 
-/// The first `most` stakes of a subnet: hotkey and coldkey, ascending.
+/// The first `most` stakes of a subnet, as `(hotkey, coldkey)` in ascending order.
 pub(crate) fn first_stakes(state: &dyn StateRead, netuid: u16, most: usize) -> Vec<(AccountId, AccountId)> {
     let shares = STAKE_SHARES.iter_from(state, &netuid).take(most);
     shares.map(|((_, hotkey, coldkey), _)| (hotkey, coldkey)).collect()
@@ -195,13 +197,13 @@ pub fn netuids_of_stake(
     SHARE_ORDER.iter_from(state, &(*hotkey, *coldkey)).map(|((.., netuid), ())| netuid)
 }
 
-/// All stakes with a hotkey, each as its coldkey and subnet, ascending.
+/// All stakes with a hotkey, as `(coldkey, netuid)` in ascending order.
 pub fn nominations(state: &dyn StateRead, hotkey: &AccountId) -> impl Iterator<Item = (AccountId, u16)> {
     SHARE_ORDER.iter_from(state, hotkey).map(|((_, coldkey, netuid), ())| (coldkey, netuid))
 }
 
-/// Up to `count` shares in the order of hotkey, coldkey and subnet, starting after `after`, or at the first share for
-/// `None`.
+/// Up to `count` shares, sorted by hotkey, coldkey and subnet. The list starts after `after`, or at the first share if
+/// `after` is `None`.
 pub fn shares_after(state: &dyn StateRead, after: Option<&SharePlace>, count: usize) -> Vec<SharePlace> {
     let place = |(place, ()): (SharePlace, ())| place;
     match after {
@@ -210,7 +212,7 @@ pub fn shares_after(state: &dyn StateRead, after: Option<&SharePlace>, count: us
     }
 }
 
-/// Whether `coldkey` can use `hotkey`: it is new, or already belongs to the coldkey.
+/// Whether `hotkey` has no owner yet or already belongs to `coldkey`.
 pub fn is_new_or_owned(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -> bool {
     owner(state, hotkey).is_none_or(|owner| owner == *coldkey)
 }
@@ -247,11 +249,11 @@ fn set_owner(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey: &AccountId) {
     note_staking(state, coldkey, hotkey);
 }
 
-/// Adds a hotkey to a coldkey's list of hotkeys, unless the list contains it.
+/// Adds a hotkey to a coldkey's list of hotkeys, unless the hotkey is already listed.
 fn note_staking(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) {
     let key = (*coldkey, *hotkey);
     if !STAKING.contains(state, &key) {
-        // One counter for all coldkeys, which saves searching a list for its highest number.
+        // All coldkeys share one counter. This avoids searching the coldkey's list for its highest number.
         let number = ASSOCIATIONS.read(state, &());
         ASSOCIATIONS.put(state, &(), &number.saturating_add(1));
         STAKING.put(state, &key, &number);
@@ -265,13 +267,13 @@ pub(crate) fn become_delegate(state: &mut Overlay<'_>, hotkey: &AccountId) {
     }
 }
 
-/// Sets the take of a hotkey in a block.
+/// Sets the take of a hotkey, and records the block of the change.
 pub(crate) fn set_take(state: &mut Overlay<'_>, hotkey: &AccountId, take: u16, block: u64) {
     TAKES.put(state, hotkey, &take);
     TAKE_SET_AT.put(state, hotkey, &block);
 }
 
-/// Sets the hotkey with which a coldkey's miners on a subnet stake their incentive.
+/// Sets a coldkey's auto-stake hotkey on a subnet (see [`auto_stake`]).
 pub(crate) fn set_auto_stake(state: &mut Overlay<'_>, coldkey: &AccountId, netuid: u16, hotkey: &AccountId) {
     AUTO_STAKE.put(state, &(*coldkey, netuid), hotkey);
 }
@@ -317,7 +319,7 @@ pub(crate) fn decrease(
     }
 }
 
-/// Takes out the whole stake of a coldkey; returns its worth.
+/// Removes a coldkey's whole stake with a hotkey, and returns the value of that stake.
 pub(crate) fn leave(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Alpha {
     let (mut pool, share) = (share_pool(state, netuid, hotkey), share(state, netuid, hotkey, coldkey));
     let worth = pool.leave(share);
@@ -335,8 +337,8 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
 }
 
 /// What each staker could claim if the subnet were dissolved, as pairs of coldkey and alpha. The pairs are sorted by
-/// hotkey, then by coldkey. A staker whose shares are worth 0 claims one base unit of alpha for each share, unless
-/// `payout_rule` is `fair`. Empty pools are skipped. Both rules match subtensor.
+/// hotkey, then by coldkey. If a staker's shares are worth 0, the staker claims one base unit of alpha per share,
+/// unless `payout_rule` is `fair`. Empty pools are skipped. Both special cases match subtensor.
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
     let (mut claims, is_fair) = (Vec::new(), params::network(state).pays_fairly());
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
@@ -364,7 +366,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     }
 }
 
-/// Removes the first `most` share pools of a subnet that has no stakers left; returns whether there may be more.
+/// Removes the first `most` share pools of a subnet that has no stakers left. Returns whether more pools may remain.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     STAKE_POOLS.clear_some(state, &netuid, most)
 }
@@ -374,7 +376,7 @@ fn put(state: &mut Overlay<'_>, key: ShareKey, pool: &SharePool, share: SafeFloa
     put_share(state, &key, share);
 }
 
-/// Stores a share, and its place in the order of all shares.
+/// Stores a share, and updates the index `SHARE_ORDER`.
 fn put_share(state: &mut Overlay<'_>, key: &ShareKey, share: SafeFloat) {
     let place = (key.1, key.2, key.0);
     if share.is_zero() {
@@ -388,9 +390,9 @@ fn put_share(state: &mut Overlay<'_>, key: &ShareKey, share: SafeFloat) {
     }
 }
 
-/// Adds the new hotkey of a swap to a staker's list of hotkeys, and returns whether the list now contains it.
-/// `replaces` is true for a swap on all subnets: then the new hotkey replaces the old hotkey. Otherwise the new hotkey
-/// is added only if the list is less than half full.
+/// Updates a staker's list of hotkeys after a hotkey swap, and returns whether the list now contains `new`. For a swap
+/// on all subnets, `replaces` is true, and `new` replaces `old` in the list. Otherwise `new` is added only if the list
+/// is less than half full.
 pub(crate) fn follow_swap(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -407,8 +409,8 @@ pub(crate) fn follow_swap(
     true
 }
 
-/// Moves the stakes with a hotkey on a subnet to another hotkey, except for the stakers whose list of hotkeys has no
-/// room for the new hotkey ([`follow_swap`]).
+/// Moves the stakes on a subnet from the hotkey `old` to the hotkey `new`. A stake stays with `old` if the staker's
+/// list of hotkeys has no room for `new` ([`follow_swap`]).
 pub(crate) fn move_stakes(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -426,7 +428,8 @@ pub(crate) fn move_stakes(
         increase(state, netuid, new, &coldkey, value);
         moved = moved.saturating_add(value.units().into());
     }
-    // A dissolution that is still summing the pools must count this alpha exactly once.
+    // The subnet may be dissolving, which sums its pools over several blocks. Correct the running sum, so that the
+    // moved alpha is counted exactly once.
     if let Some(mut dissolution) = dissolution {
         let [left, came] =
             [old, new].map(|hotkey| if Some(*hotkey) <= dissolution.summed_to { moved } else { 0 });
@@ -435,8 +438,9 @@ pub(crate) fn move_stakes(
     }
 }
 
-/// If `old` has a lower take than `new`, gives that take to `new`. The rate limit then counts from the latest change of
-/// either take. Without this, a swap could make the moved stakers pay a higher take without warning.
+/// If `old` has a lower take than `new`, gives that take to `new`. The rate limit on take changes then runs from the
+/// more recent change of the two takes. Without this rule, a swap could raise the take of the moved stakers without
+/// warning.
 pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let taken = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
     let (lower, clock) = (taken(old), take_set_at(state, old).max(take_set_at(state, new)));
@@ -445,8 +449,8 @@ pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountI
     }
 }
 
-/// Moves the owner and the take of a swapped hotkey to the new one. If the new hotkey already has a lower take, it
-/// keeps that take, which was promised to its stakers.
+/// Moves the owner and the take of a swapped hotkey to the new one. If the new hotkey already has a lower take, the
+/// lower take stays, because the new hotkey's stakers rely on it.
 pub(crate) fn rename(state: &mut Overlay<'_>, owner: &AccountId, old: &AccountId, new: &AccountId) {
     OWNERS.remove(state, old);
     OWNED.remove(state, &(*owner, *old));
@@ -473,8 +477,9 @@ pub(crate) fn redirect_auto_stake(state: &mut Overlay<'_>, netuid: u16, old: &Ac
     }
 }
 
-/// Moves all stakes and hotkeys of a coldkey to another one, except for the `staying` hotkeys. The auto-stake hotkeys
-/// move as well, unless the new coldkey already owns hotkeys and so may have chosen its own.
+/// Moves all stakes and hotkeys of a coldkey to another one, except for the `staying` hotkeys. The auto-stake settings
+/// move as well, but only if the new coldkey owns no hotkeys yet. A coldkey that owns hotkeys may already have its own
+/// settings.
 pub(crate) fn replace_coldkey(
     state: &mut Overlay<'_>,
     old: &AccountId,

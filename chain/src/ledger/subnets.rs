@@ -23,11 +23,11 @@ use taonet_subnets::{
 };
 
 tables! {
-    DISSOLUTIONS: Table<u16, Dissolution> = 25, "Subnets that are dissolved over several blocks.";
+    DISSOLUTIONS: Table<u16, Dissolution> = 25, "The subnets that are currently being dissolved.";
     SUBNETS: Table<u16, Subnet> = 30, "The rarely changing part of each subnet.";
     SUBNET_STATES: Table<u16, SubnetState> = 31, "The part of each subnet that changes in every block.";
     CREATION: Table<(), Creation> = 32, "When and at what cost a subnet was last created.";
-    CREATIONS: Table<u16, u64> = 33, "How many subnets have had a netuid.";
+    CREATIONS: Table<u16, u64> = 33, "How many subnets have used each netuid.";
     REMAINS: Table<u16, Remains> = 34, "What the next subnet with a netuid inherits from a dissolved one.";
 }
 
@@ -61,13 +61,15 @@ pub struct SubnetState {
     pub protocol_alpha: Alpha,
     /// The moving average of its price over the last weeks.
     pub moving_price: I96F32,
-    /// The fraction of the last epoch's incentive that was withheld from the owner's miners.
+    /// The fraction of the last epoch's incentive that was not paid out, because the subnet owner's own miners earned
+    /// it.
     pub miner_burned: U96F32,
-    /// Root's share of the subnet after the last block with emission; for display.
+    /// Root's share of the subnet's stake weight, as of the last block with emission. Stored only for display.
     pub root_proportion: U96F32,
-    /// The block after the one in which the owner started the subnet; `None` if the subnet has not been started.
+    /// The first block with emission, which is the block after the owner's start call. `None` if the subnet has not
+    /// been started.
     pub first_emission_block: Option<u64>,
-    /// The alpha that waits for the epoch.
+    /// The alpha that the next epoch will pay out.
     pub pending: Pending,
     /// The emission of the last block.
     pub last: LastBlock,
@@ -77,7 +79,7 @@ pub struct SubnetState {
     pub user_flow: i64,
     /// TAO that the protocol put in, minus what it took out.
     pub protocol_flow: i64,
-    /// The averages of both flows, which are updated only while `share_rule` is `flow`.
+    /// The moving averages of `user_flow` and `protocol_flow`. They are updated only while `share_rule` is `flow`.
     pub flow_averages: FlowAverages,
     /// The counters of its epochs.
     pub clock: Clock,
@@ -90,7 +92,7 @@ pub struct SubnetState {
     pub totals: Totals,
 }
 
-/// The alpha that waits for a subnet's epoch.
+/// The alpha that a subnet's next epoch will pay out.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
@@ -122,13 +124,14 @@ pub struct LastBlock {
     pub alpha_in: Alpha,
     /// Alpha for the participants.
     pub alpha_out: Alpha,
-    /// TAO that did not become liquidity, and with which the protocol bought alpha instead.
+    /// TAO that the protocol spent on buying alpha, instead of adding it to the pool as liquidity.
     pub excess: Tao,
-    /// TAO that root's stakers have received for their dividends since that block's emission.
+    /// TAO that root's stakers have received from the sale of their alpha dividends. The emission of each block resets
+    /// this amount to 0.
     pub root_sold: Tao,
 }
 
-/// The counters of a subnet's epochs, without its tempo. [`Counters`] explains each.
+/// The counters of a subnet's epochs, without its tempo. See [`Counters`] for the meaning of each field.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
@@ -143,7 +146,7 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// The counters with the subnet's tempo.
+    /// Combines these counters with the subnet's tempo.
     pub fn counters(self, tempo: u16) -> Counters {
         let Clock {
             last_epoch_block,
@@ -205,12 +208,13 @@ pub struct Totals {
     pub registrations_paid: Tao,
     /// The number of epochs that ran.
     pub epochs: u64,
-    /// Alpha that was paid but also counted as recycled, because of the parameter `ck_burn` (matches subtensor).
+    /// Alpha that stakers received although it was also counted as recycled. The parameter `ck_burn` causes this double
+    /// counting (matches subtensor).
     pub recycled_and_paid: Alpha,
 }
 
 impl SubnetState {
-    /// Its alpha in the pool and outside.
+    /// All alpha of the subnet, inside and outside the pool.
     pub fn alpha_issuance(&self) -> Alpha {
         self.pool.alpha.saturating_add(self.alpha_out)
     }
@@ -226,7 +230,7 @@ impl SubnetState {
 pub struct Creation {
     /// The block of the last creation by a user; 0 for none.
     pub last_block: u64,
-    /// Its cost; before the first creation, the minimum lock cost.
+    /// The cost of that creation. Before the first creation, this is the minimum lock cost.
     pub last_lock: Tao,
 }
 
@@ -245,9 +249,9 @@ pub struct Dissolution {
 /// subtensor).
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Remains {
-    /// Its parameters, of which the next subnet inherits some.
+    /// The parameters of the dissolved subnet. The next subnet inherits only some of them.
     pub params: SubnetParams,
-    /// Its stored root proportion.
+    /// The last value of [`SubnetState::root_proportion`].
     pub root_proportion: U96F32,
 }
 
@@ -286,7 +290,7 @@ pub fn creation(state: &dyn StateRead) -> Creation {
     CREATION.read(state, &())
 }
 
-/// The number of subnets that have had a netuid.
+/// The number of subnets that have used this netuid so far.
 pub fn creations(state: &dyn StateRead, netuid: u16) -> u64 {
     CREATIONS.read(state, &netuid)
 }
@@ -318,7 +322,7 @@ pub(crate) fn dissolution(state: &dyn StateRead, netuid: u16) -> Option<Dissolut
     DISSOLUTIONS.get(state, &netuid)
 }
 
-/// Whether a subnet is dissolved over several blocks.
+/// Whether a subnet is currently being dissolved.
 pub fn is_dissolving(state: &dyn StateRead, netuid: u16) -> bool {
     DISSOLUTIONS.contains(state, &netuid)
 }
@@ -356,7 +360,7 @@ pub(crate) fn subtract_user_flow(state: &mut Overlay<'_>, netuid: u16, tao: Tao)
     update(state, netuid, |subnet| subnet.user_flow = subnet.user_flow.saturating_sub(signed(tao)));
 }
 
-/// An amount as a signed flow.
+/// Converts an amount to `i64`, the type of the flow counters.
 pub(crate) fn signed(tao: Tao) -> i64 {
     i64::try_from(tao.units()).unwrap_or(i64::MAX)
 }

@@ -1,15 +1,15 @@
 //! Announced swaps of coldkeys, and the times of the last swaps of hotkeys (peripherals.md sections 3 and 4).
 //!
 //! Rules:
-//! 1. A coldkey announces the hash of its successor and must then wait. If a thief made the announcement, the delay
-//!    gives the real owner time to dispute it.
-//! 2. Until the swap the coldkey can only complete, dispute or withdraw the swap. A disputed swap freezes the coldkey
-//!    until governance resets it.
-//! 3. A thief cannot drain the coldkey through fees either: the coldkey's tips are limited, and its calls must succeed
-//!    to enter a block.
-//! 4. Rule 3 has one exception. Before a swap runs, the state entries that it would move are counted (see
-//!    `calls/entries.rs`). A swap that fails after that still enters the block and pays for the counting. Its delay
-//!    then restarts, so that a thief cannot repeat the failing swap.
+//! 1. To swap a coldkey, its owner announces the hash of the new coldkey and then waits for a delay. If a thief made
+//!    the announcement, the delay gives the real owner time to dispute it.
+//! 2. After the announcement, the coldkey can only complete, dispute or withdraw the swap. A dispute freezes the
+//!    coldkey until governance resets the swap.
+//! 3. A thief cannot drain such a coldkey through fees. The coldkey's tips are limited, and its calls enter a block
+//!    only if they succeed.
+//! 4. Rule 3 has one exception. Before a swap runs, the chain counts the state entries that the swap would move (see
+//!    `calls/entries.rs`). If the swap fails after this count, it still enters the block and pays for the counting. The
+//!    delay then restarts, so that a thief cannot keep repeating the failing swap.
 
 use crate::{
     call::Call,
@@ -24,7 +24,7 @@ use taonet_subnets::amount::Tao;
 
 tables! {
     HOTKEY_SWAP_CLOCKS: Table<AccountId, u64> = 37, "When a coldkey last swapped a hotkey.";
-    SUBNET_SWAP_CLOCKS: Table<(u16, AccountId), u64> = 38, "When it last did so on one subnet.", counted;
+    SUBNET_SWAP_CLOCKS: Table<(u16, AccountId), u64> = 38, "The last hotkey swap of a coldkey per subnet.", counted;
     COLDKEY_SWAPS: Table<AccountId, Announcement> = 39, "Announced swaps of coldkeys.";
 }
 
@@ -35,14 +35,13 @@ pub struct Announcement {
     pub new_coldkey_hash: Hash,
     /// The first block in which the swap is possible.
     pub executable_at: u64,
-    /// Whether it is disputed.
+    /// Whether the swap is disputed.
     pub disputed: bool,
-    /// Whether the new coldkey has accepted it.
+    /// Whether the new coldkey has accepted the swap.
     pub accepted: bool,
 }
 
-/// The hash by which a new coldkey is announced: BLAKE2b-256 of the account, which is what the public network's tools
-/// compute.
+/// The hash of the new coldkey in an announcement. It is BLAKE2b-256 of the account, as in the public network's tools.
 pub fn coldkey_hash(coldkey: &AccountId) -> Hash {
     blake2_256(&coldkey.0)
 }
@@ -52,7 +51,7 @@ pub fn announcement(state: &dyn StateRead, coldkey: &AccountId) -> Option<Announ
     COLDKEY_SWAPS.get(state, coldkey)
 }
 
-/// Whether a coldkey is frozen, by a dispute or otherwise.
+/// Whether a coldkey is frozen, either by a dispute or by the call `FreezeColdkey`.
 pub(crate) fn is_frozen(state: &dyn StateRead, coldkey: &AccountId) -> bool {
     announcement(state, coldkey).is_some_and(|pending| pending.disputed)
 }
@@ -79,8 +78,8 @@ pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Cal
     }
 }
 
-/// Checks that the tip of a signer whose swap is announced is at most its fee. Otherwise a thief who is also a block
-/// author could empty the coldkey by the tip of an allowed call.
+/// If the signer has announced a swap, checks that the tip is not higher than the fee. Without this check, a thief who
+/// is also a block author could empty the coldkey by attaching a huge tip to an allowed call.
 pub(crate) fn check_tip(
     state: &dyn StateRead,
     signer: &AccountId,
@@ -126,8 +125,8 @@ pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u
     }
 }
 
-/// Forgets when coldkeys last swapped a hotkey on a subnet that is being dissolved, for the first `most` coldkeys;
-/// returns whether there may be more.
+/// Removes the first `most` records of hotkey swaps on a subnet that is being dissolved. Returns whether more may be
+/// left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most)
 }

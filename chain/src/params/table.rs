@@ -1,6 +1,6 @@
-//! The table of all parameters. An entry has, in this order: number, name, type = default / value in a new subnet,
-//! range, unit, scope, who can set it, whether it is frozen before an epoch, how often the owner can change it, the
-//! error of a value out of range, and its meaning.
+//! The table of all parameters. An entry starts with `number name type = default / value_in_a_new_subnet, range`. Next
+//! come the [`Unit`], the [`Scope`], [`Who`] can set the parameter, the freeze [`Window`] before an epoch, and the
+//! [`Rate`] limit for the owner. The entry ends with the error for an out-of-range value, and a description.
 
 use super::{
     MECHANISMS_RATE, Param, ParamId,
@@ -40,7 +40,7 @@ macro_rules! params {
                 $name { $($field: $new),* }
             }
 
-            /// The value of a parameter; `None` if it is not one of these.
+            /// The value of a parameter; `None` if this struct has no such parameter.
             pub fn get(&self, id: ParamId) -> Option<i128> {
                 match id.0 {
                     $($id => Some(self.$field.to_common()),)*
@@ -48,7 +48,8 @@ macro_rules! params {
                 }
             }
 
-            /// Sets a parameter; false if it is not one of these or the value does not fit its type.
+            /// Sets a parameter. Returns false if this struct has no such parameter, or if the value does not fit the
+            /// parameter's type.
             #[must_use]
             pub fn set(&mut self, id: ParamId, value: i128) -> bool {
                 match id.0 {
@@ -92,25 +93,25 @@ params! {
     1 tempo u16 = 360 / 360, 0..=65_535 Blocks Subnet Owner(360, 50_400), Frozen Blocks(360), TempoOutOfBounds
         "Blocks between two epochs; 0 means that none runs.";
     2 immunity_period u16 = 4_096 / 5_000, 0..=65_535 Blocks Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
-        "For how long after its registration a neuron is hard to replace.";
+        "Blocks after its registration during which a neuron is immune; immune neurons are replaced last.";
     3 max_allowed_uids u16 = 256 / 256, 1..=256 Count Subnet Owner(1, 256), Frozen Setting, ValueNotInBounds
         "The number of neuron slots; at least min_allowed_uids and the current number of neurons.";
     4 min_allowed_uids u16 = 64 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "The lowest allowed max_allowed_uids; it must be below max_allowed_uids and the number of neurons.";
+        "The lower bound for max_allowed_uids. A new bound must be below max_allowed_uids and the neuron count.";
     5 max_allowed_validators u16 = 128 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
         "The number of validator permits; not above max_allowed_uids.";
     6 min_non_immune_uids u16 = 10 / 10, 0..=65_535 Count Subnet Root, Open Free, ValueNotInBounds
-        "While no more neurons than this are past their immunity, immune ones are replaced instead.";
+        "If at most this many neurons are not immune, a registration replaces an immune neuron instead.";
     7 immune_owner_uids_limit u16 = 1 / 1, 1..=10 Count Subnet Owner(1, 10), Frozen Setting, InvalidValue
         "How many of the owner's neurons are never replaced.";
     8 min_allowed_weights u16 = 1_024 / 1, 0..=65_535 Count Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
-        "The minimum number of weights in a row; capped at the number of neurons.";
+        "The minimum number of weights that a validator must set; capped at the number of neurons.";
     9 weights_version_key u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Count Subnet
         Owner(0, 18_446_744_073_709_551_615), Frozen Tempos(5), ValueNotInBounds
         "The minimum version key of weights; 0 accepts any.";
     10 weights_set_rate_limit u64 = 100 / 100, 0..=18_446_744_073_709_551_615 Blocks Subnet
         Root, Open Free, ValueNotInBounds
-        "Blocks that a hotkey waits between two settings of weights.";
+        "Blocks that a hotkey must wait before it sets weights again.";
     11 commit_reveal_enabled bool = true / true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
         "Whether weights are committed first and revealed later.";
     12 activity_cutoff_factor u32 = 13_889 / 13_889, 1_000..=50_000 Thousandths Subnet
@@ -124,15 +125,15 @@ params! {
     15 bonds_penalty u16 = 65_535 / 65_535, 0..=65_535 Part16 Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
         "How much of a validator's weight above the consensus is excluded from its bonds.";
     16 yuma3_enabled bool = false / true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
-        "Which bond formula: off for relative bonds, on for absolute ones.";
+        "Selects the bond formula: off means relative bonds, on means absolute bonds.";
     17 liquid_alpha_enabled bool = false / false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
         "Whether each pair of validator and miner has a bond rate of its own; needs yuma3_enabled.";
     18 alpha_low u16 = 45_875 / 45_875, 1_638..=65_535 Part16 Subnet
         Owner(1_638, 65_535), Frozen Setting, ValueNotInBounds
-        "The lowest bond rate of liquid alpha; not above alpha_high, and only while liquid alpha is on.";
+        "The lowest bond rate of liquid alpha; at most alpha_high. It can be set only while liquid alpha is on.";
     19 alpha_high u16 = 58_982 / 58_982, 1_638..=65_535 Part16 Subnet
         Owner(1_638, 65_535), Frozen Setting, ValueNotInBounds
-        "The highest bond rate of liquid alpha; not below alpha_low, and only while liquid alpha is on.";
+        "The highest bond rate of liquid alpha; at least alpha_low. It can be set only while liquid alpha is on.";
     20 alpha_sigmoid_steepness i16 = 1_000 / 1_000, -32_768..=32_767 Hundredths Subnet Owner(0, 32_767), Frozen Setting,
         ValueNotInBounds "How steeply liquid alpha moves a bond rate from alpha_low to alpha_high.";
     21 min_burn u64 = 500_000 / 500_000, 0..=999_999_999 Rao Subnet
@@ -148,32 +149,32 @@ params! {
         Owner(18_446_744_073_709_551_616, 55_340_232_221_128_654_848), Frozen Setting, InvalidValue
         "The factor by which each registration raises the price.";
     25 registration_allowed bool = true / true, 0..=1 Flag Subnet Root, Open Free, ValueNotInBounds
-        "Whether neurons may register; a subnet that does not allow it emits nothing.";
+        "Whether neurons may register. While this is off, the subnet emits nothing.";
     26 serving_rate_limit u64 = 50 / 50, 0..=18_446_744_073_709_551_615 Blocks Subnet
         Owner(0, 18_446_744_073_709_551_615), Frozen Setting, ValueNotInBounds
-        "Blocks that a hotkey waits between two publications of its axon, or of its Prometheus.";
+        "Blocks that a hotkey must wait before it publishes its axon or its Prometheus address again.";
     27 recycle_withheld bool = false / false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
         "Whether incentive withheld from the owner's own miners is recycled; otherwise it is burned.";
     28 owner_cut_enabled bool = true / true, 0..=1 Flag UserSubnet Owner(0, 1), Frozen Free, ValueNotInBounds
         "Whether the owner gets a cut of the subnet's alpha.";
     29 emission_enabled bool = true / false, 0..=1 Flag UserSubnet Root, Open Free, ValueNotInBounds
-        "Whether the subnet shares in the TAO of each block.";
+        "Whether the subnet gets a share of each block's TAO emission.";
     30 subtoken_enabled bool = false / false, 0..=1 Flag Subnet Root, Frozen Free, ValueNotInBounds
         "Whether the subnet's token can be traded; set by the start call.";
     31 ema_price_halving u64 = 201_600 / 201_600, 0..=18_446_744_073_709_551_615 Blocks Subnet Root, Open Free,
-        ValueNotInBounds "The age of the subnet at which its moving price reaches half of its final speed.";
+        ValueNotInBounds "The subnet's age at which its moving price follows the price at half the final rate.";
     32 fee_rate u16 = 33 / 33, 0..=10_000 Part16 Subnet Root, Open Free, FeeRateTooHigh
         "The fee of a trade in the subnet's pool.";
     33 max_registrations_per_block u16 = 1 / 1, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
         "The limit of registrations per block, on root and on subnets whose registration_rule is interval.";
     34 target_registrations u16 = 2 / 2, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "A third of the limit of registrations per interval, on root and under the registration_rule interval.";
+        "The target of registrations per interval; three times as many are allowed. For root and the interval rule.";
     35 rho u16 = 10 / 10, 0..=65_535 Count Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
-        "The steepness of an earlier consensus; kept for tools, no rule reads it.";
+        "The sigmoid steepness of an earlier consensus. It has no effect and is kept for tools.";
     36 activity_cutoff u16 = 5_000 / 5_000, 360..=65_535 Blocks Subnet Owner(360, 65_535), Frozen Setting,
-        ValueNotInBounds "The earlier form of activity_cutoff_factor; kept for tools, no rule reads it.";
+        ValueNotInBounds "The predecessor of activity_cutoff_factor. It has no effect and is kept for tools.";
     37 bonds_reset_enabled bool = false / false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
-        "Whether a commitment that asks for it clears the bonds to the committing neuron.";
+        "Whether a neuron can clear the bonds to itself by publishing a ResetBonds commitment.";
     38 reveal_period u64 = 1 / 1, 1..=100 Epochs Subnet Owner(1, 100), Frozen Setting, ValueNotInBounds
         "Epochs between the commitment of weights and their reveal.";
     39 transfers_enabled bool = true / true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
@@ -187,29 +188,29 @@ params! {
     43 mechanism_count u8 = 1 / 1, 1..=2 Count Subnet Owner(1, 2), Frozen MECHANISMS_RATE, InvalidValue
         "The number of mechanisms; its product with max_allowed_uids is at most 256.";
     44 initial_burn u64 = 100_000_000 / 1_000_000_000, 0..=21_000_000_000_000_000 Rao Subnet Fixed, Open Free,
-        ValueNotInBounds "The price of a registration when the subnet is created; from there it moves by itself.";
+        ValueNotInBounds "The price of a registration when the subnet is created. It then adjusts automatically.";
     45 difficulty u64 = 10_000_000 / 10_000_000, 0..=18_446_744_073_709_551_615 Count Subnet
         Root, Frozen Free, ValueNotInBounds
-        "The work that a registration by proof of work takes; only where the network allows those.";
+        "The difficulty of a registration by proof of work; used only if pow_registration is on.";
     46 min_difficulty u64 = 10_000_000 / 10_000_000, 0..=18_446_744_073_709_551_615 Count Subnet
         Root, Frozen Free, ValueNotInBounds
-        "The least difficulty; only where the network allows proof of work.";
+        "The minimum difficulty; used only if pow_registration is on.";
     47 max_difficulty u64 = 4_611_686_018_427_387_904 / 4_611_686_018_427_387_904, 0..=18_446_744_073_709_551_615 Count
         Subnet Owner(0, 18_446_744_073_709_551_615), Frozen Setting, ValueNotInBounds
-        "The largest difficulty; only where the network allows proof of work.";
+        "The maximum difficulty; used only if pow_registration is on.";
     48 adjustment_interval u16 = 100 / 100, 0..=65_535 Blocks Subnet Root, Frozen Free, ValueNotInBounds
-        "Blocks between two adjustments of price and difficulty; only under the earlier interval rule.";
+        "Blocks between two adjustments of price and difficulty; used only if registration_rule is interval.";
     49 adjustment_alpha u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Part64 Subnet
         Owner(0, 18_446_744_073_709_551_615), Frozen Setting, ValueNotInBounds
-        "How much of the old price an adjustment keeps; only under the earlier interval rule.";
+        "How much of the old price an adjustment keeps; used only if registration_rule is interval.";
     50 validator_prune_len u64 = 1 / 1, 1..=1 Blocks Subnet Constant, Open Free, ValueNotInBounds
         "A remnant of an earlier consensus; no rule reads it.";
     51 scaling_law_power u16 = 50 / 50, 50..=50 Hundredths Subnet Constant, Open Free, ValueNotInBounds
         "A remnant of an earlier consensus; no rule reads it.";
     52 max_weight_limit u16 = 65_535 / 65_535, 65_535..=65_535 Part16 Subnet Constant, Open Free, ValueNotInBounds
-        "The maximum share of one weight in a row; always the whole row.";
+        "The maximum share of a validator's weights that one neuron can get; always 100 %.";
     53 registration_rule u8 = 0 / 0, 0..=1 RegistrationRule UserSubnet Root, Open Free, ValueNotInBounds
-        "How the price of a registration moves: half_life, or as it did until January 2026, interval.";
+        "The rule for the price of a registration: half_life, or interval (the rule until January 2026).";
 }
 
 params! {
@@ -221,9 +222,9 @@ params! {
     1_002 subnet_owner_cut u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         "The owner's part of a subnet's alpha.";
     1_003 max_delegate_take u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
-        "The largest part of dividends that a validator may choose to keep; a validator without a choice keeps 11,796.";
+        "The highest take (share of dividends) that a validator can set. If it sets none, its take is 11,796.";
     1_004 subnet_moving_alpha u64 = 12_885 / 12_885, 0..=4_294_967_296 Fixed32 Network Root, Open Free, ValueNotInBounds
-        "The weight of one block's price in the moving price of an old subnet.";
+        "The weight of one block's price in a subnet's moving price. Young subnets use a lower weight.";
     1_005 max_epochs_per_block u8 = 2 / 2, 1..=255 Count Network Root, Open Free, ValueNotInBounds
         "How many epochs may run in a block; the others are deferred.";
     1_006 admin_freeze_window u16 = 10 / 10, 0..=65_535 Blocks Network Root, Open Free, ValueNotInBounds
@@ -233,17 +234,17 @@ params! {
     1_008 stake_threshold u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Rao Network Root, Open Free, ValueNotInBounds
         "The minimum stake weight for setting weights.";
     1_009 nominator_min_required_stake u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Millionths Network Root, Open Free,
-        ValueNotInBounds "The minimum value of a nomination, in millionths of min_stake; less is paid out.";
+        ValueNotInBounds "The minimum value of a nomination, in millionths of min_stake. Smaller ones are unstaked.";
     1_010 min_stake u64 = 2_000_000 / 2_000_000, 0..=18_446_744_073_709_551_615 Rao Network
         Fixed, Open Free, ValueNotInBounds
-        "The least that can be staked at once.";
+        "The minimum amount that can be staked at once.";
     1_011 subnet_limit u16 = 128 / 128, 0..=4_095 Count Network Root, Open Free, ValueNotInBounds
         "How many subnets there can be, root not counted.";
     1_012 network_rate_limit u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
         ValueNotInBounds "Blocks between two creations of subnets.";
     1_013 network_min_lock u64 = 1_000_000_000_000 / 1_000_000_000_000, 0..=21_000_000_000_000_000 Rao Network
         Root, Open Free,
-        ValueNotInBounds "The least lock cost of a subnet.";
+        ValueNotInBounds "The minimum lock cost of a subnet.";
     1_014 lock_reduction_interval u64 = 100_800 / 100_800, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free,
         ValueNotInBounds "Blocks in which the lock cost of a subnet falls by the amount that was last paid.";
@@ -253,15 +254,15 @@ params! {
     1_016 start_call_delay u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks between the creation of a subnet and its start.";
     1_017 min_delegate_take u16 = 0 / 0, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
-        "The least part of dividends that a validator may keep.";
+        "The lowest take (share of dividends) that a validator can set.";
     1_018 childkey_take_min u16 = 0 / 0, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         "The minimum childkey take; a subnet may ask for more.";
     1_019 childkey_take_max u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         "The maximum childkey take.";
     1_020 ck_burn u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Part64 Network Root, Open Free, ValueNotInBounds
-        "The part of a parent's dividend that is recycled when it comes through a child of another coldkey.";
+        "The part of a parent hotkey's dividend that is recycled if the child hotkey has a different owner.";
     1_021 existential_deposit u64 = 500 / 500, 500..=500 Rao Network Constant, Open Free, ValueNotInBounds
-        "The least an account may hold; an account left with less is removed and the rest is destroyed.";
+        "The minimum balance. An account that falls below it is removed, and its remaining TAO is destroyed.";
     1_022 tx_rate_limit u64 = 1_000 / 1_000, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
         ValueNotInBounds "Blocks that a coldkey waits between two swaps of its hotkeys.";
     1_023 tx_delegate_take_rate_limit u64 = 216_000 / 216_000, 0..=18_446_744_073_709_551_615 Blocks Network
@@ -280,10 +281,10 @@ params! {
     1_028 maturity_rate u64 = 934_866 / 934_866, 1..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
         ValueNotInBounds "The time constant with which a lock becomes conviction.";
     1_029 coldkey_swap_delay u64 = 36_000 / 36_000, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
-        ValueNotInBounds "Blocks until an announced coldkey swap is possible, or until looser terms of a guard apply.";
+        ValueNotInBounds "Blocks before an announced coldkey swap can run, or a relaxed spending guard applies.";
     1_030 coldkey_swap_reannounce_delay u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free, ValueNotInBounds
-        "Blocks after the first possible swap before another one can be announced.";
+        "Blocks that a coldkey must wait, after its announced swap becomes possible, before it announces another.";
     1_031 key_swap_cost u64 = 100_000_000 / 100_000_000, 0..=21_000_000_000_000_000 Rao Network
         Fixed, Open Free, ValueNotInBounds "What it costs to swap a coldkey, or a hotkey on all subnets.";
     1_032 key_swap_on_subnet_cost u64 = 1_000_000 / 1_000_000, 0..=21_000_000_000_000_000 Rao Network
@@ -291,44 +292,44 @@ params! {
     1_033 hotkey_swap_interval u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
         ValueNotInBounds "Blocks that a coldkey waits between two swaps of its hotkeys on the same subnet.";
     1_034 set_children_rate_limit u64 = 150 / 150, 0..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
-        ValueNotInBounds "Blocks that a hotkey waits between two settings of its children on a subnet.";
+        ValueNotInBounds "Blocks that a hotkey must wait before it changes its children on a subnet again.";
     1_035 owner_hotkey_rate_limit u64 = 50_400 / 50_400, 0..=18_446_744_073_709_551_615 Blocks Network
         Fixed, Open Free, ValueNotInBounds "Blocks between two changes of a subnet's owner hotkey.";
     1_036 trim_rate_limit u64 = 216_000 / 216_000, 0..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
-        ValueNotInBounds "Blocks that an owner waits between two trimmings of a subnet.";
+        ValueNotInBounds "Blocks that an owner must wait before it trims its subnet to fewer neurons again.";
     1_037 flow_cutoff i128 = 0 / 0,
         -387_381_625_547_900_583_936_000_000_000_000_000..=387_381_625_547_900_583_936_000_000_000_000_000 Fixed64
         Network
         Root, Open Free, ValueNotInBounds
-        "The net flow in RAO up to which a subnet gets nothing; only where share_rule is flow.";
+        "A subnet gets no TAO unless its net flow in RAO exceeds this; used only if share_rule is flow.";
     1_038 flow_exponent u128 = 18_446_744_073_709_551_616 / 18_446_744_073_709_551_616,
         18_446_744_073_709_551_616..=36_893_488_147_419_103_232 Fixed64 Network Root, Open Free, InvalidValue
-        "The power to which flows are raised before they are compared; only where share_rule is flow.";
+        "The power to which flows are raised before they are compared; used only if share_rule is flow.";
     1_039 flow_smoothing u64 = 29_597_889_189_277 / 29_597_889_189_277, 0..=18_446_744_073_709_551_615 Part63 Network
         Root, Open Free, ValueNotInBounds
-        "The weight of one block's flow in the averages of flows; only where share_rule is flow.";
+        "The weight of one block's flow in the averages of flows; used only if share_rule is flow.";
     1_040 net_flow_enabled bool = true / true, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether what the protocol put into a subnet is taken off its flow; only where share_rule is flow.";
+        "Whether the protocol's TAO inflow is subtracted from a subnet's flow; used only if share_rule is flow.";
     1_041 network_registration_start_block u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
         ValueNotInBounds "The first block in which users may create subnets.";
     1_042 commitment_space u32 = 3_100 / 3_100, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
         "The bytes of commitments that a hotkey can publish on a subnet in an epoch.";
     1_050 share_rule u8 = 0 / 0, 0..=2 ShareRule Network Root, Open Free, ValueNotInBounds
-        "How subnets share the TAO of a block: price_and_miners, or as it was before, price (2025) or flow (2025/26).";
+        "How subnets share the TAO of a block: price_and_miners (current), price (2025) or flow (2025/26).";
     1_051 injection_rule u8 = 0 / 0, 0..=2 InjectionRule Network Root, Open Free, ValueNotInBounds
-        "The limit of injected alpha: root_proportion, or formerly block_emission (2025) or alpha_emission (2025/26).";
+        "The cap on injected alpha: root_proportion (current), block_emission (2025) or alpha_emission (2025/26).";
     1_052 pow_registration bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether work pays for a registration on subnets whose registration_rule is interval.";
+        "Whether a proof of work can pay for a registration on subnets whose registration_rule is interval.";
     1_053 payout_rule u8 = 0 / 0, 0..=1 PayoutRule Network Root, Open Free, ValueNotInBounds
-        "How dividends and dissolved subnets are paid out: exact, as on the public network, or fair.";
+        "How dividends and dissolved subnets are paid: exact (as on the public network) or fair (without its flaws).";
     1_054 exact_lock_sums bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether the sums of locks are exact, so that conviction cannot be manipulated; off on the public network.";
     1_060 era_length u64 = 7_200 / 7_200, 1..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
-        ValueNotInBounds "Blocks of an era; the last block of an era chooses the authorities of the next era.";
+        ValueNotInBounds "The length of an era. The last block of an era chooses the authorities of the next era.";
     1_061 max_authorities u16 = 64 / 64, 1..=128 Count Network Root, Open Free, ValueNotInBounds
-        "How many candidates an election takes, in stake mode.";
+        "The maximum number of authorities that are elected in stake mode.";
     1_062 min_authorities u16 = 4 / 4, 1..=128 Count Network Root, Open Free, ValueNotInBounds
-        "The minimum number of candidates for an election; four authorities survive the loss of one.";
+        "The minimum number of candidates for an election. With four authorities, the chain survives one failure.";
     1_063 authority_min_stake u64 = 1_000_000_000_000 / 1_000_000_000_000, 1..=21_000_000_000_000_000 Rao Network
         Root, Open Free, ValueNotInBounds "The minimum root stake of a candidate.";
     1_064 jail_blocks u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
@@ -336,19 +337,19 @@ params! {
     1_065 max_missed_slots u32 = 0 / 0, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
         "The number of missed slots in a row that jails an authority; 0 turns this off.";
     1_066 jail_burn_share u16 = 0 / 0, 0..=65_535 Part16 Network Fixed, Open Free, ValueNotInBounds
-        "The part of its owner's root stake that a double signer loses, in stake mode.";
+        "In stake mode, the part of its root stake that the owner of a double-signing authority loses.";
     1_070 voting_period u64 = 50_400 / 50_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks between the opening of a proposal and the first count of its votes.";
     1_071 enactment_period u64 = 14_400 / 14_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
-        "Blocks between the first count and the second, after which a proposal is executed.";
+        "Blocks between the first and the second count of votes. A proposal that passes both is executed.";
     1_072 proposal_deposit u64 = 10_000_000_000 / 10_000_000_000, 500..=10_000_000_000_000 Rao Network
-        Root, Open Free, ValueNotInBounds "What a proposer loses if less than a tenth of the voice votes.";
+        Root, Open Free, ValueNotInBounds "A proposal's deposit; lost if the turnout is below 10 %.";
     1_073 guardian_term u64 = 2_628_000 / 2_628_000, 0..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks for which a new guardian can veto proposals and enter safe mode.";
     1_074 safe_mode_duration u64 = 7_200 / 7_200, 1..=216_000 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks after which safe mode ends by itself.";
     1_075 guard_period u64 = 7_200 / 7_200, 1..=2_628_000 Blocks Network Fixed, Open Free, ValueNotInBounds
-        "Blocks for which an amount counts against the daily limit of a guard.";
+        "Blocks for which a spent amount counts against the daily limit of a coldkey's guard.";
 }
 
 impl NetworkParams {
@@ -358,8 +359,8 @@ impl NetworkParams {
         u64::try_from(product / 1_000_000).unwrap_or(u64::MAX)
     }
 
-    /// Whether `payout_rule` is `fair`: that rule fixes the known ways in which stakers lose dividends or take them
-    /// from others.
+    /// Whether `payout_rule` is `fair`. That rule closes the known loopholes through which stakers lose dividends or
+    /// take the dividends of others.
     pub const fn pays_fairly(&self) -> bool {
         self.payout_rule == 1
     }

@@ -51,9 +51,10 @@ pub struct StakeInfo {
     pub alpha: Alpha,
     /// Its value at the current price.
     pub worth: Tao,
-    /// What a sale of all of it would bring now, after its price impact and the pool's fee.
+    /// The TAO that selling the whole stake would yield now, after the price impact and the pool's fee.
     pub proceeds: Tao,
-    /// The root dividends of this subnet that the account can claim for its root stake with this hotkey.
+    /// The root dividends in this subnet's alpha that the account can claim. The account earned them by staking with
+    /// this hotkey on root.
     pub claimable: Alpha,
 }
 
@@ -96,7 +97,7 @@ pub struct ColdkeyInfo {
     pub coldkey: AccountId,
     /// What happens to its root dividends.
     pub root_claim_type: RootClaimType,
-    /// The hotkeys with which its miners stake what they earn, by subnet.
+    /// Its auto-stake hotkey on each subnet. The earnings of the coldkey's miners are staked with that hotkey.
     pub auto_stakes: Vec<(u16, AccountId)>,
     /// Its locks, by subnet.
     pub locks: Vec<LockInfo>,
@@ -119,11 +120,11 @@ pub struct LockInfo {
     pub hotkey: AccountId,
     /// The locked amount.
     pub mass: Alpha,
-    /// The conviction of the hotkey from this lock, in whole base units of alpha.
+    /// The conviction that this lock gives the hotkey, in base units of alpha, rounded down.
     pub conviction: u64,
-    /// Whether it does not decay.
+    /// Whether the lock is perpetual. A perpetual lock does not decay.
     pub perpetual: bool,
-    /// The stake of the coldkey on the subnet that is not locked.
+    /// The coldkey's unlocked stake on the subnet.
     pub available: Alpha,
 }
 
@@ -167,11 +168,11 @@ pub struct HotkeyInfo {
     pub hotkey: AccountId,
     /// The coldkey that owns it.
     pub owner: Option<AccountId>,
-    /// The part of dividends that its owner keeps; `None` until it is a delegate.
+    /// The part of dividends that the owner keeps; `None` until the hotkey becomes a delegate.
     pub take: Option<u16>,
     /// The block in which the take was last set; 0 for never.
     pub take_set_at: u64,
-    /// Whether it lends its stake weight to the owners of new subnets when it is a root validator.
+    /// Whether the hotkey lends its stake weight to the owners of new subnets. Applies only to root validators.
     pub lends_to_new_subnets: bool,
     /// The subnets on which it has a neuron, stake, children, parents or a commitment.
     pub subnets: Vec<HotkeySubnetInfo>,
@@ -184,21 +185,21 @@ pub struct HotkeySubnetInfo {
     pub netuid: u16,
     /// The UID of its neuron.
     pub uid: Option<u16>,
-    /// The sum of all stakes with it.
+    /// The total stake with the hotkey on this subnet.
     pub stake: Alpha,
-    /// The part that it keeps of the dividends that it earns with the stake weight of its parents.
+    /// The hotkey's commission on the dividends that it earns with its parents' stake weight.
     pub childkey_take: u16,
-    /// The hotkeys to which it lends stake weight, each with the lent proportion (2^64 - 1 is everything).
+    /// The hotkeys to which it lends stake weight, each with the lent proportion (`u64::MAX` means 100 %).
     pub children: Vec<Link>,
     /// The hotkeys that lend stake weight to it.
     pub parents: Vec<Link>,
-    /// The children that it has requested, while that change has not taken effect yet.
+    /// A requested change of children that has not taken effect yet.
     pub pending: Option<Pending>,
     /// Its public commitment.
     pub commitment: Option<Commitment>,
 }
 
-/// A hotkey on one subnet, or on all.
+/// Describes a hotkey on one subnet, or on all subnets if `netuid` is `None`.
 pub fn hotkey(state: &dyn StateRead, hotkey: &AccountId, netuid: Option<u16>) -> HotkeyInfo {
     let netuids = netuid.map_or_else(|| subnets::netuids(state), |netuid| vec![netuid]);
     HotkeyInfo {

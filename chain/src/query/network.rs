@@ -67,7 +67,8 @@ pub fn network(state: &dyn StateRead, height: u64) -> NetworkInfo {
     }
 }
 
-/// A copy of the state in which the issuance has reached the next halving. No account has the added TAO.
+/// A copy of the state in which the issuance has reached the next halving. Only the issuance counter is raised; no
+/// account receives the added TAO.
 pub fn at_next_halving(state: &dyn StateRead) -> Overlay<'_> {
     let (issued, mut later) = (issuance::issuance(state).total, Overlay::new(state));
     let rest = MAX_SUPPLY.checked_shr(halvings(issued.units()).saturating_add(1)).unwrap_or(0);
@@ -88,8 +89,8 @@ pub struct AuthoritiesInfo {
     pub first_block: u64,
     /// Its last block, which chooses the next authorities.
     pub last_block: u64,
-    /// First the authorities in their order. Then the other appointed, candidate and jailed accounts, by descending
-    /// root stake.
+    /// The authorities come first, in the order of the authority set. The other accounts (appointed, candidate or
+    /// jailed) follow, sorted by descending root stake.
     pub accounts: Vec<StandingInfo>,
 }
 
@@ -168,10 +169,10 @@ pub struct ParamInfo {
     pub min: String,
     /// The maximum value.
     pub max: String,
-    /// The accounts that can set it: `owner` (and governance), `root` (governance), `fixed` (by the genesis) or
-    /// `constant`.
+    /// Who can set the parameter: `owner` (the subnet's owner and governance), `root` (governance), `fixed` (only the
+    /// genesis) or `constant` (nobody).
     pub who: &'static str,
-    /// The smallest and the largest value for the owner.
+    /// The smallest and the largest value that the owner may set.
     pub owner_range: Option<(String, String)>,
     /// Whether it is frozen before an epoch, at least for the owner.
     pub frozen: bool,
@@ -181,7 +182,7 @@ pub struct ParamInfo {
     pub doc: &'static str,
 }
 
-/// The parameters of a subnet, or of the network for `None`.
+/// The parameters of a subnet, or the network's parameters if `netuid` is `None`.
 pub fn parameters(state: &dyn StateRead, netuid: Option<u16>) -> Option<Vec<ParamInfo>> {
     let Some(netuid) = netuid else {
         let values = params::network(state);
@@ -219,17 +220,18 @@ fn param_info(param: &Param, value: i128) -> ParamInfo {
     }
 }
 
-/// The maximum number of events, and of changed balances and stakes, that the preview of a proposal lists.
+/// The preview of a proposal lists at most this many events, and at most this many changes of balances and stakes.
 const MAX_PREVIEWED: usize = 200;
 
 /// What the calls of a proposal would do if they were executed in the next block.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Preview {
-    /// The index and the error of the call that would fail; then nothing would change.
+    /// The index and the error of the call that would fail. If a call fails, the proposal changes nothing.
     pub failure: Option<(u32, CallError)>,
-    /// The first events.
+    /// The events, up to `MAX_PREVIEWED`.
     pub events: Vec<Event>,
-    /// The changes of governance, authorities and parameters, and the first changes of balances and stakes.
+    /// All changes of governance, authorities and parameters, followed by up to `MAX_PREVIEWED` changes of balances and
+    /// stakes.
     pub changes: Vec<Change>,
     /// The number of events and changes that are not listed.
     pub omitted: u64,
@@ -244,7 +246,8 @@ pub struct Change {
     pub after: String,
 }
 
-/// What `calls` would do after the block at `height`. It executes them with the real code, and compares the states.
+/// Shows what `calls` would do after the block at `height`. Executes the calls on an overlay, and compares the states
+/// before and after.
 pub fn preview(state: &dyn StateRead, height: u64, calls: &[Inner]) -> Preview {
     let now = height.saturating_add(1);
     let mut trial = Overlay::new(state);

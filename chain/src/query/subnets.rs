@@ -21,7 +21,7 @@ use taonet_subnets::{
     yuma::mechanisms::{WHOLE, split_emission},
 };
 
-/// The maximum number of locks that are listed, which take about 200 kB. The list needs a limit because anybody with
+/// The maximum number of locks in a list. A full list takes about 200 kB. The list needs a limit because anybody with
 /// stake can add a lock.
 pub const MAX_LISTED_LOCKS: usize = 1_000;
 
@@ -30,7 +30,7 @@ pub const MAX_LISTED_LOCKS: usize = 1_000;
 pub struct Price {
     /// RAO per whole alpha, rounded down.
     pub rao: u64,
-    /// The raw integer of the price with 64 fraction bits.
+    /// The price as the raw integer of a fixed-point number with 64 fraction bits.
     #[serde(serialize_with = "as_text")]
     pub bits: u128,
 }
@@ -79,13 +79,14 @@ pub struct SubnetInfo {
     pub epochs: EpochInfo,
     /// Its emission in the last block.
     pub last_block: EmissionInfo,
-    /// The alpha for the next epoch.
+    /// The alpha that the next epoch will pay out.
     pub pending: Pending,
     /// The TAO that the protocol added to the pool since the genesis.
     pub tao_injected: Tao,
-    /// The TAO for which the protocol bought alpha since the genesis.
+    /// The TAO that the protocol has spent on buying alpha since the genesis.
     pub tao_bought: Tao,
-    /// The part of the last epoch's incentive that was withheld from the owner's miners, with 32 fraction bits.
+    /// The fraction of the last epoch's incentive that was not paid out, because the subnet owner's own miners earned
+    /// it. The value is a fixed-point number with 32 fraction bits.
     #[serde(serialize_with = "as_text")]
     pub miner_burned_bits: u128,
 }
@@ -136,7 +137,7 @@ pub struct EmissionInfo {
     pub alpha_in: Alpha,
     /// The alpha for participants.
     pub alpha_out: Alpha,
-    /// The TAO for which the protocol bought alpha.
+    /// The TAO that the protocol spent on buying alpha.
     pub bought: Tao,
 }
 
@@ -235,14 +236,13 @@ pub struct NeuronInfo {
     pub alpha_stake: Alpha,
     /// The TAO staked with it on root.
     pub tao_stake: Tao,
-    /// Its stake weight in whole base units of alpha: its alpha plus its weighted root stake, minus what it lends to
-    /// children, plus what its parents lend to it.
+    /// Its stake weight, in base units of alpha: `alpha + weighted root stake - lent to children + lent by parents`.
     pub stake_weight: u64,
     /// Whether it set weights recently enough to count.
     pub active: bool,
     /// Whether it has a validator permit.
     pub validator_permit: bool,
-    /// How much of its weights the consensus supports.
+    /// The part of its weights that agrees with the consensus.
     pub validator_trust: u16,
     /// Its consensus weight.
     pub consensus: u16,
@@ -250,8 +250,8 @@ pub struct NeuronInfo {
     pub incentive: u16,
     /// Its share of the validators' emission.
     pub dividends: u16,
-    /// The last epoch's emission to it, before takes are deducted and the incentive of the subnet owner's keys is
-    /// withheld.
+    /// Its emission in the last epoch, before any deductions. Takes are deducted later, and the subnet owner's own
+    /// miners do not receive their incentive.
     pub emission: Alpha,
     /// The block in which its weights were last set.
     pub last_update: u64,
@@ -295,7 +295,7 @@ fn neuron_info(
     }
 }
 
-/// The entry of a neuron in a vector of an epoch; the default if the vector has none.
+/// A neuron's entry in one of an epoch's result vectors, or the default value if the entry is missing.
 pub(crate) fn at<T: Copy + Default>(vector: &[T], uid: u16) -> T {
     vector.get(usize::from(uid)).copied().unwrap_or_default()
 }
@@ -319,7 +319,7 @@ pub fn mechanism_weights(state: &dyn StateRead, mechanism: Mechanism) -> Option<
 /// The locks of a subnet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LocksInfo {
-    /// The conviction of each hotkey in whole base units of alpha, highest first.
+    /// The conviction of each hotkey in base units of alpha, highest first.
     pub convictions: Vec<(AccountId, u64)>,
     /// The largest locks, largest first; at most [`MAX_LISTED_LOCKS`].
     pub locks: Vec<LockInfo>,
@@ -341,16 +341,16 @@ pub fn subnet_locks(state: &dyn StateRead, netuid: u16, height: u64) -> Option<L
     Some(LocksInfo { convictions, locks })
 }
 
-/// The open commits of a mechanism.
+/// The unrevealed weight commits of a mechanism.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CommitsInfo {
-    /// The epoch to which commits and reveals of the next block belong.
+    /// The epoch that a commit or reveal in the next block would belong to.
     pub epoch: u64,
     /// The number of epochs between a commit and its reveal.
     pub reveal_period: u64,
-    /// Commits by hash.
+    /// The commits that consist of a hash, which the validator reveals later.
     pub by_hash: Vec<CommitInfo>,
-    /// Timelocked commits, which the chain opens.
+    /// The timelocked commits, which the chain decrypts by itself.
     pub timelocked: Vec<TimelockedInfo>,
 }
 
@@ -380,7 +380,8 @@ pub struct TimelockedInfo {
     pub round: u64,
 }
 
-/// The open commits of a mechanism after the block at `height`, of one hotkey or of all neurons.
+/// The unrevealed commits of a mechanism after the block at `height`. Lists the commits of the hotkey `only`, or of all
+/// neurons if `only` is `None`.
 pub fn open_commits(
     state: &dyn StateRead,
     mechanism: Mechanism,

@@ -1,15 +1,16 @@
-//! How customers pay for answers and how miners accept payments, for the simulator and for real processes.
+//! How customers pay for answers and how miners accept payments. The simulator and real processes share this code.
 //!
 //! Rules:
-//! 1. For each question, a customer signs a *voucher* with the total that it has promised the miner so far: the total
-//!    of its last voucher plus the price. The customer keeps no records: the miner shows the last voucher, and the
-//!    customer checks its own signature on it. So a miner can take at most the price of one question without answering.
+//! 1. For each question, a customer signs a *voucher* that states the total owed to the miner so far. The new total is
+//!    the previous total plus the price. The customer keeps no records: the miner shows the last voucher, and the
+//!    customer verifies its own signature on that voucher. A miner that takes a voucher and does not answer gains only
+//!    the price of one question.
 //! 2. A miner accepts a voucher only if the *channel* (the customer's deposit for this miner) covers it and is not
 //!    closing. So the miner can collect every voucher that it accepts.
-//! 3. A miner collects shortly before each epoch, and at the latest one tempo after a sale.
-//! 4. Customers and miners ignore vouchers of another branch, that is, vouchers signed before a development network was
-//!    reverted.
-//! 5. A miner that buys answers from other miners to serve a customer spends at most what the customer paid.
+//! 3. A miner collects (redeems) its vouchers shortly before each epoch, and at most one tempo after selling an answer.
+//! 4. A development network starts a new *branch* each time it is reverted. Customers and miners ignore vouchers from
+//!    other branches.
+//! 5. A miner may buy answers from other miners to serve a customer. It then spends at most what the customer paid.
 
 use super::Subnet;
 use crate::{
@@ -29,28 +30,27 @@ pub const DEFAULT_PRICE: Tao = Tao::new(1_000_000);
 /// The most that a customer pays for an answer, unless it sets another limit: 0.01 TAO.
 pub const DEFAULT_MAX_PRICE: Tao = Tao::new(10_000_000);
 
-/// What a customer puts into a channel at once: 0.1 TAO.
+/// The minimum amount that a customer deposits when it tops up a channel: 0.1 TAO.
 const DEPOSIT: Tao = Tao::new(100_000_000);
 
 /// How many more miners a customer tries when the best ones do not answer.
 pub const SPARE_MINERS: usize = 2;
 
-/// The maximum number of payers whose last voucher a miner keeps. The vouchers take about a megabyte, and only a payer
-/// who has paid gets an entry.
+/// The maximum number of payers whose last voucher a miner keeps. That many vouchers take about a megabyte. Only a
+/// valid payment creates an entry.
 const MAX_PAYERS: usize = 4_096;
 
 /// A miner collects this many blocks before an epoch.
 const LEAD: u64 = 3;
 
-/// The key with which a neuron pays for answers. Others cannot derive this key's account from the account of the
-/// hotkey.
+/// The key with which a neuron pays for answers. The key is derived from the hotkey's secret, so others cannot link the
+/// two accounts.
 pub fn customer_key(hotkey: &Keypair) -> Keypair {
     Keypair::from_seed(Hash::of_value(Domain::SEED, &("customer", hotkey.seed())).0)
 }
 
-/// The most that a miner spends on each answer that it buys from other miners to answer one question. `orders` is the
-/// number of answers that it buys. `paid` is the price that a customer paid for the question; `None` if a validator
-/// asked it.
+/// The maximum price per answer when a miner buys `orders` answers from other miners in order to answer one question.
+/// `paid` is what the customer paid for that question, or `None` if a validator asked the question.
 pub fn order_budget(paid: Option<Tao>, orders: usize) -> Tao {
     paid.map_or(Tao::MAX, |paid| Tao::new(paid.units() / orders.max(1) as u64))
 }
@@ -67,7 +67,7 @@ pub struct ChannelView {
     pub collected: Tao,
     /// The first block in which the payer can withdraw the balance, if the channel is closing.
     pub closes_at: Option<u64>,
-    /// The fee of collecting.
+    /// The transaction fee for collecting a voucher.
     pub fee: Tao,
 }
 
@@ -88,7 +88,8 @@ impl ChannelView {
         Voucher { branch, total, question, signature: payer.sign(Domain::VOUCHER, &bytes) }
     }
 
-    /// What the payer should put into the channel before it owes `total`; `None` if the channel has enough.
+    /// The amount that the payer should deposit before signing a voucher for `total`; `None` if the channel already
+    /// holds enough.
     pub fn deposit_for(&self, total: Tao) -> Option<Tao> {
         let missing = total.saturating_sub(self.collected).saturating_sub(self.balance);
         (!missing.is_zero()).then_some(missing.max(DEPOSIT))
@@ -112,11 +113,12 @@ impl ChannelView {
 #[derive(Clone, Debug)]
 pub struct Seller {
     price: Tao,
-    /// The shortest tempo that the miner has seen. The miner collects this often, because the notice period of a
-    /// closing channel may be based on that tempo. The initial value is the default tempo, which also applies after the
-    /// subnet is dissolved.
+    /// The shortest tempo that the miner has seen. The miner collects at least once per this many blocks. A payer must
+    /// give two tempos' notice to close a channel, and a running notice period may be based on this tempo. The initial
+    /// value is the default tempo, which also applies after the subnet is dissolved.
     tempo: u64,
-    /// The last voucher of each payer, and the height of the first sale or of the last attempt to collect.
+    /// The last voucher of each payer, with the height of the last attempt to collect. Before the first attempt, this
+    /// is the height of the first sale.
     vouchers: BTreeMap<AccountId, (Voucher, u64)>,
 }
 
@@ -127,8 +129,8 @@ impl Seller {
         Seller { price: price.unwrap_or(DEFAULT_PRICE), tempo, vouchers: BTreeMap::new() }
     }
 
-    /// Returns the price of an answer and the payer's last voucher. The price covers at least the fee of collecting the
-    /// payment.
+    /// Returns the price of an answer and the payer's last voucher. The price is always high enough to cover the fee
+    /// for collecting the payment.
     pub fn offer(&self, view: &ChannelView) -> (Tao, Option<Voucher>) {
         let last = self.vouchers.get(&view.channel.payer).map(|(voucher, _)| *voucher);
         (self.price.max(view.minimum()), last.filter(|last| last.branch == view.branch))
@@ -179,8 +181,8 @@ impl Seller {
         payers
     }
 
-    /// The call that collects what a payer owes. It buys alpha at up to 5 % above `alpha_price`. If nothing can be
-    /// collected, the miner forgets the payer.
+    /// The call that collects what a payer owes. The call converts the payment into alpha, at a price of at most 5 %
+    /// above `alpha_price`. If nothing can be collected, the miner forgets the payer.
     pub fn collect(&mut self, view: &ChannelView, alpha_price: u64) -> Option<Call> {
         let Channel { payer, netuid, .. } = view.channel;
         let can_pay =

@@ -1,9 +1,11 @@
-//! The state in chunks that can be checked one by one, for nodes that join without its history.
+//! Splits the state into chunks that can be verified one by one. A new node downloads these chunks instead of replaying
+//! all blocks.
 //!
 //! Rules:
-//! 1. A chunk is 64 adjacent buckets of the [tree](super::tree): a subtree. Its hash is that of the subtree's root.
-//! 2. The hashes of all chunks give the state root. So a node that has checked these hashes against a certified header
-//!    can check each chunk separately, and knows which peer sent a wrong chunk.
+//! 1. A chunk is a subtree of the [state tree](super::tree) that covers 64 adjacent buckets. The chunk's hash is the
+//!    root of that subtree.
+//! 2. The state root can be computed from the hashes of all chunks. A node first checks these hashes against a
+//!    certified header. It can then verify each chunk separately, and knows which peer sent a wrong chunk.
 
 use super::tree::{DEPTH, Tree, bucket_of, inner, leaf};
 use crate::crypto::{Domain, Hash};
@@ -11,7 +13,7 @@ use crate::crypto::{Domain, Hash};
 /// The number of chunks.
 pub const CHUNKS: usize = 1 << LEVELS;
 
-/// The level of the tree at which the roots of the chunks are.
+/// The depth of the chunks' roots in the tree.
 const LEVELS: usize = 10;
 
 /// The number of buckets of a chunk.
@@ -49,7 +51,7 @@ pub fn root_of(chunks: &[Hash]) -> Option<Hash> {
     (chunks.len() == CHUNKS).then(|| folded(chunks.to_vec()))
 }
 
-/// The root of a whole binary tree above these nodes, whose number is a power of two.
+/// The root of the binary tree that has `nodes` as its leaves. The number of nodes must be a power of two.
 fn folded(mut nodes: Vec<Hash>) -> Hash {
     while nodes.len() > 1 {
         nodes = nodes.as_chunks().0.iter().map(|[left, right]| inner(left, right)).collect();

@@ -1,10 +1,12 @@
 //! The state: ordered keys and values, read through [`StateRead`], changed only through an [`Overlay`].
 //!
 //! Rules:
-//! 1. Reading cannot fail: a store that cannot read must end its process.
-//! 2. Nothing is written in place. An overlay collects the changes of a block, which are stored in one atomic step.
+//! 1. Reading cannot fail: if a store hits a read error, it must terminate the process.
+//! 2. Nothing is written in place. An overlay collects the changes of a block, and these changes are then stored in one
+//!    atomic step.
 //! 3. A failed call changes nothing: [`Overlay::attempt`] reverts everything that was done inside it.
-//! 4. Changes are data ([`Changes`]): the same map feeds the store, the state tree and the undo record.
+//! 4. The changes are a plain map ([`Changes`]). The same map is used to update the store and the state tree, and to
+//!    build the undo record.
 
 pub mod chunks;
 pub mod table;
@@ -24,7 +26,7 @@ pub trait StateRead {
     /// The value of a key.
     fn get(&self, key: &[u8]) -> Option<Vec<u8>>;
 
-    /// [`get`](StateRead::get), without a copy if the value is in memory.
+    /// Like [`get`](StateRead::get), but avoids a copy if the value is in memory.
     fn get_ref(&self, key: &[u8]) -> Option<Cow<'_, [u8]>> {
         self.get(key).map(Cow::Owned)
     }
@@ -34,7 +36,8 @@ pub trait StateRead {
         self.scan_from(prefix, prefix)
     }
 
-    /// The entries of [`scan`](StateRead::scan) whose key is not below `from`. `from` must start with `prefix`.
+    /// The entries of [`scan`](StateRead::scan) whose key is greater than or equal to `from`. `from` must start with
+    /// `prefix`.
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_>;
 }
 
@@ -97,14 +100,16 @@ impl StateRead for MemoryState {
     }
 }
 
-/// A key and its previous entry in the overlay: no change, a removal, or a value.
+/// A key and its previous entry in the overlay. `None` means that the key was unchanged, `Some(None)` that it was
+/// removed, and `Some(Some(_))` that it had a new value.
 type Replaced = (Vec<u8>, Option<Option<Vec<u8>>>);
 
 /// Changes on top of a view.
 pub struct Overlay<'a> {
     base: &'a dyn StateRead,
     changes: Changes,
-    /// The entries of `changes` that writes inside attempts replaced, oldest first; empty outside attempts.
+    /// The undo log of the open attempts. Each write appends the previous entry of `changes`. The log is empty when no
+    /// attempt is open.
     journal: Vec<Replaced>,
     /// The number of open attempts.
     depth: usize,
@@ -126,7 +131,7 @@ impl<'a> Overlay<'a> {
         self.write(key, None);
     }
 
-    /// Everything that was written, even if it changes nothing.
+    /// Returns all writes, including writes that leave a value unchanged.
     pub(crate) fn into_writes(self) -> Changes {
         self.changes
     }
@@ -145,7 +150,7 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    /// Runs `call`; if it fails, all its changes are reverted. Attempts nest.
+    /// Runs `call`; if it fails, all its changes are reverted. Attempts can be nested.
     ///
     /// ```
     /// use taonet_chain::state::{MemoryState, Overlay, StateRead};
@@ -193,8 +198,8 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    /// The changes, without the writes that leave a key as it was, so that the tree and the store get only real
-    /// differences.
+    /// Returns the changes. Writes that leave a value unchanged are dropped, so that the tree and the store do no
+    /// needless work.
     pub fn into_changes(mut self) -> Changes {
         self.changes.retain(|key, value| self.base.get_ref(key).as_deref() != value.as_deref());
         self.changes

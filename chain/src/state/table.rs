@@ -1,8 +1,9 @@
 //! Typed tables over ordered keys.
 //!
 //! Rules:
-//! 1. A table is a one-byte prefix, a key type whose encoding keeps its order, and a borsh value.
-//! 2. Integers in keys are big endian, so that ascending keys are ascending numbers.
+//! 1. A table consists of a one-byte prefix, a key type and a value type. Keys have an order-preserving encoding, and
+//!    values are encoded with borsh.
+//! 2. Integers in keys are big endian, so that the encoded keys sort in numeric order.
 //! 3. A value that does not decode means that the state is corrupt: the process stops.
 
 use super::{Overlay, StateRead};
@@ -99,7 +100,7 @@ impl<A: Key, B: Key, C: Key> Key for (A, B, C) {
     }
 }
 
-/// The raw form of a key of a table, or of its first fields.
+/// Encodes a table's key, or the first fields of a key, behind the table's prefix.
 fn raw_key(prefix: u8, key: &impl Key) -> RawKey {
     let mut raw = RawKey::new();
     raw.push(prefix);
@@ -114,7 +115,7 @@ pub struct Table<K, V> {
 }
 
 impl<K: Key> Table<K, ()> {
-    /// Adds a key to a set, or removes it.
+    /// Treats the table as a set: adds the key if `is_member` is true, and removes the key otherwise.
     pub fn set(&self, state: &mut Overlay<'_>, key: &K, is_member: bool) {
         if is_member { self.put(state, key, &()) } else { self.remove(state, key) }
     }
@@ -189,7 +190,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         self.clear_some(state, start, usize::MAX);
     }
 
-    /// Removes the first `most` entries whose key starts with `start`; returns whether there were that many.
+    /// Removes the first `most` entries whose key starts with `start`. Returns whether the limit was reached.
     pub fn clear_some(&self, state: &mut Overlay<'_>, start: &impl Key, most: usize) -> bool {
         let raw = raw_key(self.prefix, start);
         let keys: Vec<Vec<u8>> = state.scan(&raw).take(most).map(|(key, _)| key).collect();
@@ -249,7 +250,7 @@ pub(crate) struct TableInfo {
     pub(crate) name: &'static str,
     /// Reads the subnet out of a raw key; `None` if the keys belong to no subnet.
     pub(crate) subnet: fn(&[u8]) -> Option<u16>,
-    /// Whether dissolving a subnet costs a fee for each of its entries in this table.
+    /// Whether the fee for dissolving a subnet counts the subnet's entries in this table.
     pub(crate) is_counted: bool,
 }
 
@@ -278,14 +279,15 @@ impl<K: Key, V> Table<K, V> {
 }
 
 impl<K: Key> Keys<K> {
-    /// The keys that start with `start`, which must be the first fields of a key, ascending.
+    /// The keys that start with `start`, in ascending order. `start` must be the first fields of a key.
     pub fn list(&self, state: &dyn StateRead, start: &impl Key) -> Vec<K> {
         let raw = raw_key(self.prefix, start);
         state.scan(&raw).filter_map(|(key, _)| K::decode(&mut key.get(1..)?)).collect()
     }
 }
 
-/// Declares the tables of one file of the [`ledger`](crate::ledger), their list `TABLES`, and their `keys`.
+/// Declares the tables of one file of the [`ledger`](crate::ledger). Also generates the list `TABLES` and the module
+/// `keys`.
 macro_rules! tables {
     (@is) => { false };
     (@is counted) => { true };

@@ -1,4 +1,4 @@
-//! The commitment to the state: a bucket Merkle tree of fixed depth.
+//! The commitment to the state: a Merkle tree of fixed depth whose leaves are buckets of entries.
 //!
 //! Rules:
 //! 1. The first [`DEPTH`] bits of a key's hash are the number of its bucket.
@@ -11,8 +11,8 @@
 //! 5. A proof is the bucket's entries and one sibling per level. A key is proven absent if it is not among these
 //!    entries.
 //!
-//! Known limit: an attacker who searches for keys of one bucket makes that bucket slow. The number of such keys is
-//! limited by the deposits that they cost.
+//! Known limitation: an attacker can search for keys that fall into the same bucket, which makes that bucket slow to
+//! update. Each key costs a deposit, which limits the attack.
 
 use super::{Changes, StateRead};
 use crate::crypto::{Domain, Hash};
@@ -25,20 +25,20 @@ pub const DEPTH: usize = 16;
 
 const BUCKETS: usize = 1 << DEPTH;
 
-/// The maximum number of entries of a valid proof: 8 MiB of hashes. Accounts whose keys fall into one bucket can be
-/// made on purpose, but each costs a fee and the existential deposit.
+/// The maximum number of entries of a valid proof (8 MiB of hashes). An attacker can create accounts that all fall into
+/// one bucket, but pays a fee and the existential deposit for each account.
 pub const MAX_PROOF_ENTRIES: usize = 1 << 17;
 
 /// A key's hash and its value's hash.
 type Entry = (Hash, Hash);
-/// A key's hash and the hash of its new value; `None` if it is removed.
+/// A key's hash and the hash of its new value; `None` if the key is removed.
 type Update = (Hash, Option<Hash>);
 type Bucket = Arc<[Entry]>;
 
 /// The commitment to one state. Copies are cheap and independent.
 #[derive(Clone, Debug)]
 pub struct Tree {
-    /// The nodes of the binary tree. [`place`] gives the position of node `i`. The nodes from `BUCKETS` on are the
+    /// The nodes of the binary tree. [`place`] gives the position of node `i`. The nodes with `i >= BUCKETS` are the
     /// leaves.
     nodes: CowVec<Hash>,
     buckets: CowVec<Bucket>,
@@ -51,12 +51,12 @@ pub struct Delta {
     buckets: Vec<(usize, Bucket)>,
 }
 
-/// A proof that a key has a certain value, or none, in the state with a certain root.
+/// A proof, against a state root, that a key has a certain value or is absent.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Proof {
     /// All entries of the key's bucket, ascending by key hash.
     pub entries: Vec<(Hash, Hash)>,
-    /// The sibling on each level, from the leaf upwards; [`DEPTH`] of them.
+    /// The [`DEPTH`] siblings along the path from the leaf to the root.
     pub siblings: Vec<Hash>,
 }
 
@@ -70,11 +70,11 @@ impl Default for Tree {
 }
 
 impl Tree {
-    /// Builds the tree of a whole state in one scan that keeps only hashes. The result is the same as applying the
-    /// [`Tree::preview`] of all entries to an empty tree.
+    /// Builds the tree of a whole state in one scan, keeping only hashes in memory. The result is the same as applying
+    /// the [`Tree::preview`] of all entries to an empty tree.
     pub fn of(state: &dyn StateRead) -> Tree {
-        // The entries are split into lists by the first byte of the key's hash. So each list can be sorted within the
-        // CPU cache, and is freed after its use.
+        // The entries are split into lists by the first byte of the key's hash. Each list is small enough to be sorted
+        // within the CPU cache, and is freed after use.
         let mut lists = vec![Vec::new(); 256];
         for (key, value) in state.scan(&[]) {
             let update = hashed(&key, Some(&value));
@@ -101,7 +101,7 @@ impl Tree {
         updates.sort_unstable_by(|(a, _), (b, _)| prefix_of(a).cmp(&prefix_of(b)).then_with(|| a.cmp(b)));
         let mut delta = Delta::default();
         delta.nodes.reserve((updates.len() * (DEPTH + 1)).min(2 * BUCKETS));
-        // A key's bucket is the beginning of its hash, so updates in the order of hashes are grouped by bucket.
+        // The first bits of a key's hash select the bucket, so sorting by hash has grouped the updates by bucket.
         for updates in updates.chunk_by(|a, b| bucket_of(&a.0) == bucket_of(&b.0)) {
             let bucket = updates.first().map_or(0, |(key, _)| bucket_of(key));
             let entries = self.updated(bucket, updates);
@@ -172,7 +172,7 @@ impl Tree {
 }
 
 impl Proof {
-    /// Whether it proves that `key` has `value` (`None`: no value) in the state with `root`.
+    /// Whether this proof shows that `key` has `value` in the state with `root`. `None` means that the key is absent.
     pub fn verify(&self, root: &Hash, key: &[u8], value: Option<&[u8]>) -> bool {
         let key = Hash::of(Domain::STATE_KEY, key);
         let value = value.map(|value| Hash::of(Domain::STATE_VALUE, value));
@@ -193,15 +193,15 @@ impl Proof {
     }
 }
 
-/// The position of node `index` in the vector of nodes; `index` must be at least 1. The four levels below a *top* node
-/// are stored together in one chunk of the vector. So a path from the root to a leaf touches four chunks. If the nodes
-/// were stored level by level, it would touch thirteen.
+/// The position of node `index` in the vector of nodes; `index` must be at least 1. The nodes at depths 0, 4, 8 and 12
+/// are *top* nodes. The four levels below a top node are stored together in one chunk of the vector. A path from the
+/// root to a leaf therefore touches four chunks, instead of thirteen in a level-by-level layout.
 pub(super) fn place(index: usize) -> usize {
     let depth = index.ilog2();
     let levels = if depth == 0 { 0 } else { (depth - 1) % 4 + 1 };
     let (top, first) = (index >> levels, 1 << (depth - levels));
-    // The top nodes are those at depths 0, 4, 8 and 12, and each has one chunk. The top nodes at smaller depths than
-    // `top` number 1 + 16 + 256 + .., which is `(first - 1) / 15`.
+    // Each top node has one chunk. `first` is the index of the first node at the depth of `top`. The number of top
+    // nodes at smaller depths is `1 + 16 + 256 + .. = (first - 1) / 15`.
     let chunk = (first - 1) / 15 + (top - first);
     chunk * CHUNK + (1 << levels) + index % (1 << levels)
 }
@@ -231,17 +231,17 @@ pub(super) fn inner(left: &Hash, right: &Hash) -> Hash {
     }
 }
 
-/// The elements of a [`CowVec`] that are copied together.
+/// The number of elements in one chunk of a [`CowVec`].
 pub(super) const CHUNK: usize = 32;
 
-/// The chunks of a [`CowVec`] that are copied together.
+/// The number of chunks in one group of a [`CowVec`].
 const GROUP: usize = 64;
 
 type Chunk<T> = Arc<[T]>;
 type Group<T> = Arc<[Chunk<T>]>;
 
-/// A vector whose copies share what they have in common: chunks of 32 elements, in groups of 64. A copy costs one
-/// pointer per 2,048 elements. A change copies the chunk and the group around it, if another copy shares them.
+/// A copy-on-write vector. The elements are stored in chunks of 32, and the chunks in groups of 64. Cloning the vector
+/// copies one pointer per group. A write copies the affected chunk and its group, if a clone still shares them.
 #[derive(Clone, Debug)]
 struct CowVec<T> {
     groups: Vec<Group<T>>,

@@ -1,13 +1,14 @@
 //! The emission of a block: its TAO, and the alpha of each subnet (emission.md sections 4 to 6 and 10).
 //!
 //! Rules:
-//! 1. First the *terms* of all subnets are computed: how much TAO and alpha each subnet gets. Then they are applied one
-//!    by one in ascending order.
-//! 2. The block's *credit* holds its new TAO. This TAO moves to a subnet's account first, and only then counts in the
-//!    subnet's pool. TAO that cannot be placed, or belongs to no subnet, stays in the credit.
-//! 3. An *injection* puts a subnet's TAO and new alpha into its pool, in three steps. The pool's weights are adjusted
-//!    for the new liquidity. The *excess*, the TAO that does not become liquidity, buys alpha at the old reserves. Then
-//!    the liquidity is added to the reserves.
+//! 1. First the *terms* of all subnets are computed: how much TAO and alpha each subnet gets. Then the terms are
+//!    applied subnet by subnet, in the order of netuids.
+//! 2. The *credit* is the block's new TAO that is not yet in any account. TAO moves from the credit to a subnet's
+//!    account before it is added to the subnet's pool. TAO stays in the credit if the deposit fails or if no subnet is
+//!    entitled to it.
+//! 3. An *injection* puts a subnet's TAO and new alpha into its pool, in three steps. First, the pool's weights are
+//!    adjusted for the new liquidity. Second, the *excess* (the TAO that does not become liquidity) buys alpha while
+//!    the reserves still have their old values. Third, the liquidity is added to the reserves.
 //! 4. After all injections, each subnet's alpha is set aside for its participants.
 //!
 //! The rules of sharing and injecting are parameters, so that earlier blocks of the public network can be replayed:
@@ -102,8 +103,8 @@ fn injection_rule(network: &NetworkParams) -> InjectionRule {
     }
 }
 
-/// For each subnet that emits, adds its TAO flows since the last block to its averages, and resets the flows. Only the
-/// share rule `flow` needs this. Under the other rules, the flows are never reset.
+/// Updates the flow averages of each emitting subnet with the TAO flows since the last block, and resets the flows.
+/// Only the share rule `flow` needs this. Under the other rules, the flows are never reset.
 fn average_flows(live: &mut [LoadedSubnet], network: &NetworkParams) {
     for LoadedSubnet { subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
         let user = std::mem::take(&mut subnet.user_flow);

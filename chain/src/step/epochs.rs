@@ -1,22 +1,23 @@
-//! The schedule of epochs: which subnets run an epoch in this block, the timelocked weights that are opened before it,
-//! and changes of a subnet's owner (emission.md section 7, yuma.md section 10.4, staking.md section 10).
+//! Decides which subnets run an epoch in this block, opens (decrypts) timelocked weights before the epochs, and changes
+//! the owners of subnets (emission.md section 7, yuma.md section 10.4, staking.md section 10).
 //!
 //! Rules for epochs:
-//! 1. Subnets are checked in ascending order. A limited number of epochs runs in a block; the other epochs are deferred
-//!    to the next block. A subnet on which a hotkey holds two slots skips its epoch.
+//! 1. Subnets are checked in ascending order. At most `max_epochs_per_block` epochs run in a block; the other epochs
+//!    are deferred to the next block. A subnet on which a hotkey holds two slots skips its epoch.
 //! 2. Every subnet that runs an epoch takes its pending alpha before any subnet pays out.
-//! 3. When a subnet that is older than a year runs an epoch, it may get a new owner. For that, the sum of all
-//!    *conviction* (the weight that hotkeys gain from locked stake) must reach a tenth of the subnet's `alpha_out`. The
-//!    coldkey of the hotkey with the most conviction becomes the owner; in a tie, the hotkey that sorts last wins. That
-//!    hotkey becomes the owner hotkey, and is registered if it has no slot.
+//! 3. When a subnet that is older than a year runs an epoch, it may get a new owner. Hotkeys gain *conviction* from
+//!    locked stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The
+//!    hotkey with the most conviction then becomes the owner hotkey, and its coldkey becomes the owner. In a tie, the
+//!    hotkey that sorts last wins. The winning hotkey is registered if it has no slot.
 //!
 //! Rules for timelocked weights:
 //! 4. A commit is opened exactly `reveal_period` epochs after the epoch in which it was made. Commits are opened in the
-//!    order of their arrival. Commits from even earlier epochs are removed unopened. So with a period of 1, a commit is
-//!    opened in the block that runs the next epoch, and counts in that epoch. If a subnet's epoch will be deferred, its
-//!    commits wait too.
-//! 5. A commit that is sealed to a round that the beacon has not reached yet waits for the next block. A commit that
-//!    does not open, is malformed, names another hotkey, or fails the checks of weights is removed.
+//!    order of their arrival. For example, with a period of 1, a commit is opened in the block that runs the next
+//!    epoch, and counts in that epoch. Commits that missed their reveal epoch are removed unopened. If a subnet's epoch
+//!    will be deferred, its commits wait too.
+//! 5. Each commit is encrypted for one round of the *beacon*, which publishes one decryption key per block. If the
+//!    beacon has not reached that round yet, the commit waits for the next block. A commit is removed if it cannot be
+//!    decrypted, is malformed, names another hotkey, or contains invalid weights.
 
 use super::LoadedSubnet;
 use crate::{
@@ -45,19 +46,19 @@ use taonet_subnets::{
     },
 };
 
-/// The number of blocks after its creation in which a subnet cannot change its owner: a year of 365.25 days.
+/// A subnet's owner cannot be replaced during this many blocks after the subnet's creation (365.25 days).
 pub(super) const SAFE_BLOCKS: u64 = 2_629_800;
 
-/// The maximum number of timelocked commits that a block opens on subnets that run no epoch in that block. The other
-/// commits wait for the next block. Without this limit, the commits of all subnets could be sealed to one round of the
-/// beacon, and the block of that round would take seconds.
+/// The maximum number of late commits that one block opens. A commit is *late* if it is opened in a block in which its
+/// subnet runs no epoch. Further late commits wait for the next block. Without this limit, the commits of all subnets
+/// could be encrypted for the same beacon round, and that round's block would take seconds.
 const MAX_OPENED_LATE: usize = 256;
 
 /// An owner can change only if the sum of all conviction reaches `alpha_out / QUORUM`.
 const QUORUM: u64 = 10;
 
-/// Decides for every subnet whether its epoch runs; returns the netuids that run an epoch, ascending, each with its
-/// pending alpha.
+/// Decides for every subnet whether its epoch runs. Returns the subnets that run an epoch, sorted by netuid, each with
+/// its pending alpha.
 pub(super) fn run_due_epochs(
     state: &mut Overlay<'_>,
     live: &mut [LoadedSubnet],
@@ -89,7 +90,7 @@ pub(super) fn run_due_epochs(
     (due, events)
 }
 
-/// The subnets whose epoch this block will defer. This runs before the counters are advanced for this block.
+/// The subnets whose epoch will be deferred in this block. Call this before the counters are advanced for this block.
 fn deferred(
     state: &dyn StateRead,
     live: &[LoadedSubnet],
@@ -148,7 +149,7 @@ pub(super) fn change_owner(
     Some(events)
 }
 
-/// Opens the timelocked commits whose time has come.
+/// Opens the timelocked commits that are due.
 pub(super) fn open_timelocked(
     state: &mut Overlay<'_>,
     live: &[LoadedSubnet],
@@ -171,7 +172,7 @@ pub(super) fn open_timelocked(
     events
 }
 
-/// Opens at most `room` commits of a subnet, and subtracts their number from `room`.
+/// Opens at most `room` commits of a subnet, and lowers `room` by the number opened.
 fn open_subnet(
     state: &mut Overlay<'_>,
     LoadedSubnet { netuid, params, subnet }: &LoadedSubnet,

@@ -1,7 +1,7 @@
 //! Observing a block step: where all TAO and alpha go, in more detail than the events show.
 //!
-//! The step reports each action when it happens. Nothing is computed only for the observer. Blocks are made with the
-//! observer `()`, which ignores everything; explanations use a `Vec<StepEvent>`.
+//! The step reports each action when it happens. Nothing is computed only for the observer. Normal block execution uses
+//! the observer `()`, which ignores everything. `taonet explain` collects the actions in a `Vec<StepEvent>`.
 
 use crate::{
     crypto::AccountId,
@@ -21,13 +21,14 @@ use taonet_subnets::{
 pub enum StepEvent {
     /// The TAO of the block was minted.
     Minted(Tao),
-    /// These rules apply to sharing the TAO among subnets, and to injecting alpha with it.
+    /// The rules in force for this block: how the TAO is shared among subnets, and how much alpha is added to their
+    /// pools.
     Ruled { shares: ShareRule, injection: InjectionRule },
-    /// The terms of a subnet were computed from these inputs.
+    /// A subnet's `terms` (the TAO and alpha that it gets) were computed from `candidate` and `input`.
     Offered { netuid: u16, candidate: Candidate, input: TermsInput, terms: Terms },
     /// `tao_in` and `alpha_in` became liquidity. The chain also bought alpha: `spent` is the TAO that it paid, and
-    /// `bought` is the alpha that it got. `refused` is TAO that the pool did not trade, which stays in the subnet's
-    /// account.
+    /// `bought` is the alpha that it got. `refused` is TAO that the pool refused to trade; this TAO stays in the
+    /// subnet's account.
     Placed { netuid: u16, tao_in: Tao, alpha_in: Alpha, spent: Tao, bought: Alpha, refused: Tao },
     /// The alpha of a subnet was set aside for its participants.
     SetAside { netuid: u16, emission: Alpha, accrual: Accrual },
@@ -37,11 +38,11 @@ pub enum StepEvent {
     Took { netuid: u16, pending: Pending },
     /// A child key shared its dividend with the hotkeys that lend it stake.
     Shared { netuid: u16, child: AccountId, parents: Vec<(AccountId, Alpha)>, kept: Alpha, recycled: Alpha },
-    /// A hotkey earned a dividend. `earned` is the dividend after sharing with parents, with the stake that earned it.
-    /// `dividends` is the payment for its alpha and for its root stake.
+    /// A hotkey earned a dividend. `earned` holds the hotkey's stake, and its dividend after sharing with parents.
+    /// `dividends` holds the resulting payments: one for the alpha stake and one for the root stake.
     Earned { netuid: u16, hotkey: AccountId, earned: Earned, dividends: Dividends },
-    /// Alpha was recycled because dividends were shared between keys of different owners. The amount is not taken from
-    /// any payment: all alpha of the epoch is still paid.
+    /// Alpha was counted as recycled, because a child key shared dividends with a parent that has a different owner. No
+    /// payment is reduced by this amount: all alpha of the epoch is still paid.
     Recycled { netuid: u16, amount: Alpha },
     /// Alpha was paid. `hotkey` is the hotkey that earned it, if any.
     Paid { netuid: u16, payment: Payment, hotkey: Option<AccountId>, amount: Alpha },
@@ -53,23 +54,23 @@ pub enum StepEvent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs)]
 pub enum Payment {
-    /// The owner's cut, as stake with the owner's hotkey.
+    /// The subnet owner's cut, paid as stake with the owner's hotkey.
     OwnerCut,
-    /// The incentive of a miner, as stake of its owner.
+    /// The incentive of a miner, paid as stake to the miner's coldkey.
     Incentive,
-    /// Incentive withheld from the subnet owner's own keys: recycled, or burned.
+    /// Incentive that the subnet owner's own hotkeys earned. It is recycled or burned instead of being paid.
     Withheld { recycled: bool },
-    /// A validator's take of its dividends, as stake of its owner.
+    /// A validator's take of its dividends, paid as stake to the validator's coldkey.
     Take,
-    /// Dividends that raise all stake with the validator.
+    /// Dividends that raise the value of every stake with the validator.
     Stakers,
-    /// A validator's take of its root dividends, as stake of its owner.
+    /// A validator's take of its root dividends, paid as stake to the validator's coldkey.
     RootTake,
-    /// Root dividends that root's stakers of the validator can claim.
+    /// Root dividends that the validator's stakers on root can claim.
     RootStakers,
 }
 
-/// Gets the actions of a block step.
+/// Receives the actions of a block step.
 pub trait StepObserver {
     /// Called after each action.
     fn note(&mut self, event: StepEvent);

@@ -3,18 +3,19 @@
 //! Rules, in the order of the payments:
 //! 1. The owner gets the owner's cut, as stake with the owner's hotkey.
 //! 2. A miner's coldkey gets the incentive as stake with the miner's hotkey, or with another hotkey that the coldkey
-//!    chose. The incentive of the subnet owner's own keys is withheld, and recycled or burned.
+//!    chose. The subnet owner's own hotkeys get no incentive: their incentive is recycled or burned.
 //! 3. Validators get their take as stake. The rest of the dividend raises the value of every stake with the validator.
-//!    If the validator has no stakers, its next staker gets that rest (matches subtensor). If `payout_rule` is `fair`,
-//!    the validator's owner gets the rest instead.
-//! 4. The same holds for root dividends, except that the rest becomes claimable by root's stakers of the validator.
+//!    If the validator has no stakers, the rest goes to whoever stakes with the validator next (matches subtensor). If
+//!    `payout_rule` is `fair`, this ownerless rest goes to the validator's owner instead.
+//! 4. Validators also get their take of the root dividends. The validator's stakers on root can claim the rest.
 //!
 //! Rules for child keys (emission.md section 8.2):
-//! 5. The dividend of a hotkey is first shared with its *parents*, the hotkeys that lend it stake weight. The shares
-//!    only determine how the validators' alpha is divided; all of it is paid. But the parameter `ck_burn` counts some
-//!    of the paid alpha as recycled, so stakers can own more alpha than `alpha_out` (matches subtensor).
-//! 6. Neurons without a dividend go through the same payments, with an amount of 0. So every hotkey gets a stored rate
-//!    of root dividends, even if the rate is 0.
+//! 5. The dividend of a hotkey is first shared with its *parents*, the hotkeys that lend it stake weight. This sharing
+//!    only changes the proportions in which the validators' alpha is divided; the full amount is always paid. However,
+//!    the parameter `ck_burn` counts some of the paid alpha as recycled, which lowers `alpha_out`. Stakers can
+//!    therefore own more alpha than `alpha_out` (matches subtensor).
+//! 6. Neurons without a dividend go through the same payments, with an amount of 0. As a side effect, a root dividend
+//!    rate (claimable alpha per TAO of root stake) is stored for every hotkey, even if the rate is 0.
 
 use super::{Payment, StepEvent, StepObserver};
 use crate::{
@@ -43,7 +44,7 @@ use taonet_subnets::{
     fixed::U96F32,
 };
 
-/// Runs the epoch of a subnet on its pending alpha, and pays everybody.
+/// Runs the epoch of a subnet, and pays out the pending alpha.
 pub(super) fn run(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -82,7 +83,7 @@ pub(super) fn run(
 /// Dividends after they were shared with parents.
 #[derive(Debug, Default)]
 pub(super) struct Shared {
-    /// The dividend of each hotkey of the epoch and of their parents.
+    /// The dividends of the subnet's hotkeys and of their parents.
     pub(super) by_hotkey: BTreeMap<AccountId, u64>,
     /// The recycled alpha.
     pub(super) recycled: Alpha,
@@ -109,7 +110,7 @@ pub(super) fn share(
             observer.note(share_one(state, netuid, earned, &parents, &mut shared));
             continue;
         }
-        // Here every parent's share is 0, whatever the stakes.
+        // There is no dividend or no parent, so nothing is shared and the stakes need not be read.
         parents.iter().for_each(|(_, parent)| shared.pay(*parent, 0));
         shared.pay(earned.hotkey, earned.dividend);
     }
@@ -151,7 +152,7 @@ fn share_one(
     StepEvent::Shared { netuid, child: *hotkey, parents, kept: payout.own, recycled: payout.recycled }
 }
 
-/// The payments of each hotkey for its dividend.
+/// Converts each hotkey's dividend into two payments: one for its alpha stake and one for its root stake.
 fn dividends(
     state: &dyn StateRead,
     netuid: u16,
@@ -183,8 +184,8 @@ fn dividends(
     by_hotkey.into_keys().zip(split).collect()
 }
 
-/// Pays the owner's cut. If `owner_cut_auto_lock` is on, the cut is locked. It joins the owner's existing lock, or
-/// starts a lock for the owner hotkey.
+/// Pays the owner's cut. If `owner_cut_auto_lock` is on, the cut is locked. The cut is then added to the owner's
+/// existing lock, or to a new lock for the owner hotkey.
 fn pay_owner(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -204,8 +205,8 @@ fn pay_owner(
     Some(Event::StakeLocked { coldkey, hotkey, netuid, amount })
 }
 
-/// Pays each miner, ascending by hotkey, and withholds the incentive of the owner's keys. Returns an event for each
-/// incentive that was staked with another hotkey.
+/// Pays the miners in the order of their hotkeys, except for the subnet owner's own hotkeys. Returns an event for each
+/// incentive that was staked with an auto-stake hotkey.
 fn pay_miners(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -283,14 +284,14 @@ fn pay_validators(
     for (hotkey, dividend) in dividends {
         let (take, rest) = without_take(state, hotkey, dividend.root);
         pay_take(state, netuid, hotkey, take);
-        // Zero is credited as well: the first credit creates a rate.
+        // Credit even an amount of 0, so that the hotkey gets a stored rate (rule 6).
         claims::credit(state, netuid, hotkey, rest);
         paid(Payment::RootTake, hotkey, take);
         paid(Payment::RootStakers, hotkey, rest);
     }
 }
 
-/// Splits a dividend into its hotkey's take and the rest.
+/// Splits a dividend into the hotkey's take and the rest.
 fn without_take(state: &dyn StateRead, hotkey: &AccountId, dividend: U96F32) -> (Alpha, Alpha) {
     if dividend == U96F32::ZERO {
         return (Alpha::ZERO, Alpha::ZERO);

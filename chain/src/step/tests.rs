@@ -32,7 +32,8 @@ use taonet_subnets::{
     pool::Pool,
 };
 
-/// The weights of one of the validators: all prefer the first miners, each by its own measure.
+/// A transaction that sets a validator's weights. All validators prefer miners with low UIDs, with slightly different
+/// values.
 fn weights(chain: &MemoryChain, validator: usize) -> Transaction {
     let values = (0..5).map(|miner| 1_000 * (5 - miner) + 10 * validator as u16).collect();
     let call = Call::SetWeights { netuid: DEV_NETUID, uids: (3..8).collect(), values, version_key: 0 };
@@ -177,7 +178,7 @@ fn an_empty_block_writes_at_most_two_keys_per_subnet() {
     let mut chain = chain();
     chain.produce(Vec::new());
     let (_, outcome) = chain.produce(Vec::new());
-    // Root and the dev subnet, and the totals of TAO.
+    // Two keys each for root and the dev subnet, plus one key for the TAO issuance.
     assert!(
         outcome.changes.len() <= 2 * 2 + 1,
         "{:?}",
@@ -188,7 +189,7 @@ fn an_empty_block_writes_at_most_two_keys_per_subnet() {
 #[test]
 fn the_owners_incentive_is_withheld_and_lowers_the_share() {
     let mut chain = chain();
-    // Most of the stake scores the owner's hotkey and one miner alike.
+    // Validators with most of the stake give equal weights to the subnet owner's hotkey and to one miner.
     let call = Call::SetWeights { netuid: DEV_NETUID, uids: vec![0, 3], values: vec![1, 1], version_key: 0 };
     let votes = ["//val-a", "//val-b"].map(|validator| signed(&chain, validator, call.clone()));
     chain.produce(votes.to_vec());
@@ -222,7 +223,8 @@ fn epochs_above_the_limit_are_deferred() {
         );
         assert_eq!(violations(&chain.state), []);
     }
-    // Subnets 2 and 3 were created in block 1, which counts as block 0: all three are due in block 20.
+    // Subnets 2 and 3 were created in block 1, but their epoch clocks start at block 0. All three epochs are therefore
+    // due in block 20.
     let expected = [
         Event::EpochDeferred { netuid: 2, from: 20, to: 21 },
         Event::EpochDeferred { netuid: 3, from: 20, to: 21 },
@@ -253,7 +255,7 @@ fn a_replayed_block_has_the_same_outcome_and_its_events_add_up() {
     assert_eq!(epochs_seen, 2);
 }
 
-/// Asserts that all minted TAO and all distributed alpha is accounted for, except dust. Returns the number of epochs
+/// Asserts that all minted TAO and all distributed alpha are accounted for, except dust. Returns the number of epochs
 /// that distributed alpha.
 fn check_notes(notes: &[StepEvent]) -> usize {
     let (mut minted, mut gone, mut taken, mut paid, mut epochs) = (0, 0, 0, 0, 0);
@@ -278,7 +280,8 @@ fn check_notes(notes: &[StepEvent]) -> usize {
 
 #[test]
 fn a_cap_that_is_too_low_starves_the_highest_subnets() {
-    // Seven subnets of a tempo of 3: two epochs a block serve six of them, three serve all.
+    // There are seven subnets with a tempo of 3. A cap of two epochs per block serves only six of them. A cap of three
+    // serves all seven.
     let tempo = 3;
     for (cap, served) in [("2", 6), ("3", 7)] {
         let mut genesis = Genesis::dev(DevOptions { tempo, ..DevOptions::default() });
@@ -316,7 +319,7 @@ fn children_are_set_by_the_first_epoch_slot_after_their_cool_down() {
     let set = |events: &[Event]| events.iter().any(|event| matches!(event, Event::SetChildren { .. }));
     for height in 2..=40 {
         let (_, outcome) = chain.produce(Vec::new());
-        // The cool-down ends in block 19, the next slot is that of block 20.
+        // The cool-down ends in block 19, and the next epoch is due in block 20.
         assert_eq!(set(&outcome.events), height == 20, "block {height}");
         assert_eq!(violations(&chain.state), [], "after block {height}");
     }
@@ -324,7 +327,8 @@ fn children_are_set_by_the_first_epoch_slot_after_their_cool_down() {
     assert_eq!(children::stake_weight(&chain.state, DEV_NETUID, &parent), 0);
 }
 
-/// A dev network with a second subnet; the first has three times its moving price and keeps half of the miners' pay.
+/// A dev network with two subnets. Subnet 1 has three times the moving price of subnet 2, and withholds half of its
+/// miners' incentive.
 fn two_subnets() -> MemoryState {
     let mut base = dev_state();
     let mut state = Overlay::new(&base);
@@ -356,7 +360,7 @@ fn subnet(state: &Overlay<'_>, netuid: u16) -> SubnetState {
     subnets::state_of(state, netuid).expect("it exists")
 }
 
-/// What each of the two subnets got of a block's TAO, in thousandths.
+/// Each subnet's share of the last block's TAO, in thousandths.
 fn thousandths(state: &Overlay<'_>) -> [u64; 2] {
     [1, 2].map(|netuid| {
         let last = subnet(state, netuid).last;
@@ -366,7 +370,8 @@ fn thousandths(state: &Overlay<'_>) -> [u64; 2] {
 
 #[test]
 fn each_rule_of_sharing() {
-    // Prices are 3 to 1, flows are 1 to 4, and the first subnet loses half of its share.
+    // The prices are in the ratio 3:1, and the flows 1:4. Under `price_and_miners`, the price of subnet 1 counts only
+    // half, because half of its incentive is withheld.
     let table = [("price", [750, 250]), ("price_and_miners", [600, 400]), ("flow", [200, 800])];
     let base = two_subnets();
     for (rule, expected) in table {
@@ -401,7 +406,7 @@ fn a_flow_fades_with_the_smoothing() {
     let base = two_subnets();
     let mut state = Overlay::new(&base);
     choose(&mut state, "share_rule", "flow");
-    // A half of each block's flow joins the average.
+    // A smoothing of 2^62 gives each block's flow a weight of one half in the average.
     choose(&mut state, "flow_smoothing", "4611686018427387904");
     choose(&mut state, "net_flow_enabled", "off");
     for (flow, thousand) in [(1_000, 500), (0, 250), (0, 125), (-1_000, -438)] {
@@ -417,10 +422,10 @@ fn a_flow_fades_with_the_smoothing() {
 #[test]
 fn each_rule_of_injecting() {
     let base = two_subnets();
-    // The first subnet gets 0.6 of the block's TAO at a price of 1.25; the second 0.4 at 0.5.
+    // Subnet 1 gets 0.6 TAO and has a price of 1.25. Subnet 2 gets 0.4 TAO and has a price of 0.5.
     let table = [
-        // The price is above the share, so all TAO is injected, with the alpha that matches it at this price. Below:
-        // one alpha, and half a TAO.
+        // Each tuple is `(tao_in, alpha_in, excess)` in thousandths. Both subnets need less than one alpha to match
+        // their TAO, so all TAO is injected and there is no excess.
         ("block_emission", [(600, 480, 0), (400, 800, 0)]),
         ("alpha_emission", [(600, 480, 0), (400, 800, 0)]),
     ];
@@ -437,14 +442,15 @@ fn each_rule_of_injecting() {
     }
 }
 
-/// What becomes of alpha that the chain buys: the excess over what the rule injects.
+/// TAO above the injection limit buys alpha. The rule `block_emission` recycles that alpha, and the later rules keep it
+/// for the protocol.
 #[test]
 fn bought_alpha_left_circulation_under_the_first_rule() {
     let base = two_subnets();
     for (rule, keeps) in [("block_emission", false), ("alpha_emission", true), ("root_proportion", true)] {
         let mut state = Overlay::new(&base);
         choose(&mut state, "injection_rule", rule);
-        // At a tenth of the price, 0.4 TAO would need four alpha, which is above the limit.
+        // Lower the price to 0.05. Matching 0.4 TAO would then take eight alpha, which is above the injection limit.
         subnets::update(&mut state, 2, |subnet| subnet.pool.tao = Tao::whole(400));
         let before = subnet(&state, 2);
         step(&mut state, &block(2));
@@ -485,14 +491,14 @@ fn automatic_claims_read_a_bounded_number_of_dividends() {
     }
     let changes = state.into_changes();
     base.apply(&changes);
-    // The hash draws places 1, 2, 3 and so on.
+    // This hash selects the claimants with the indices 1, 2, 3 and so on.
     let parent = Hash(std::array::from_fn(|at| u8::from(at % 8 == 7)));
     for count in [1, 5, 7] {
         let mut state = Overlay::new(&base);
         let events = claim_automatically(&mut state, &parent, count, &mut ());
         let (claimed, drawn) = (claims::all_claimed(&state).len(), usize::try_from(count).expect("few"));
         let most = MAX_CLAIM_ENTRIES.min(drawn * MAX_CLAIM_ENTRIES / 5);
-        // The last hotkey of each is finished.
+        // Each coldkey may overshoot its limit, because a claim always finishes the hotkey that it has started.
         assert!((most * 9 / 10..=most + 5 * 100).contains(&claimed), "{claimed} for {count}");
         assert_eq!(events.len(), drawn.min(5));
     }

@@ -1,8 +1,8 @@
 //! The cost of each call covers its work, even in a worst-case state.
 //!
-//! Rule: one unit of cost pays for one read or for four entries of a list. Four units pay for one write, because it
-//! also changes the store and the state tree. The test counts reads, so it holds on any computer. `cargo bench --bench
-//! calls` measures the time per unit.
+//! One unit of cost pays for one read, or for four entries of a scan. A write costs four units, because it also changes
+//! the store and the state tree. The test counts operations instead of measuring time, so its result is the same on any
+//! computer. `cargo bench --bench calls` measures the time per unit.
 
 mod world;
 
@@ -17,7 +17,7 @@ use world::{NOW, block, crowded, execute, prepared, rows};
 /// What a write costs.
 const WRITE: u64 = 4;
 
-/// Calls that fail in this state, each for a reason; they have done most of their checks by then.
+/// The calls that are expected to fail in this state, with their errors. They fail only after most of their checks.
 const FAILING: [(&str, &str); 4] = [
     // Proof of work is off and no weights were committed; separate tests cover both.
     ("register", "SubNetRegistrationDisabled"),
@@ -26,10 +26,10 @@ const FAILING: [(&str, &str); 4] = [
     ("unjail_authority", "NotJailed"),
 ];
 
-/// How many entries of a list cost as much as one read.
+/// How many entries of a scan cost as much as one read.
 const ENTRIES: u64 = 4;
 
-/// A state that counts what is read, in entries of lists.
+/// A state that counts reads. A scanned entry counts as 1, and a single read as `ENTRIES`.
 struct Counted<'a> {
     state: &'a MemoryState,
     read: Cell<u64>,
@@ -53,11 +53,11 @@ impl StateRead for Counted<'_> {
     }
 }
 
-/// The names of calls that have no row.
+/// The names of the calls that `rows()` does not cover.
 fn without_row() -> Vec<String> {
     let named: BTreeSet<&str> = rows().iter().map(|row| row.call.name()).collect();
     let all = (0..=u8::MAX).filter_map(|number| {
-        // Enough zero bytes for the longest call, so they decode to the call with this number.
+        // The call's number, followed by enough zero bytes to decode the fields of any call.
         let bytes = [&[number][..], &[0; 512]].concat();
         borsh::BorshDeserialize::deserialize(&mut bytes.as_slice()).ok()
     });

@@ -1,7 +1,7 @@
-//! Every call in a worst-case state, for the test of costs and its benchmark.
+//! A worst-case state and an example of every call. The cost test and the cost benchmark both use them.
 //!
 //! Rules:
-//! 1. The chain's own code builds the state: a genesis, blocks, and calls that anybody may make.
+//! 1. The state is built only by the chain's own code: a genesis, block steps, and ordinary calls.
 //! 2. Every list that a call reads has its maximum length.
 
 use taonet_chain::{
@@ -53,7 +53,7 @@ pub(crate) fn block(number: u64) -> BlockContext {
     BlockContext { number, author: Some(account("//Bob")), parent_hash: Hash([number as u8; 32]) }
 }
 
-/// Executes a call on a view; returns what it changes.
+/// Executes a call without committing it. Returns the result and the number of changed keys.
 pub(crate) fn execute(
     state: &dyn StateRead,
     signer: &AccountId,
@@ -79,7 +79,8 @@ pub(crate) fn prepared(crowded: &MemoryState, row: &Row) -> MemoryState {
     state
 }
 
-/// A dev network with all subnets, all slots of the first one taken, dividends on each, and crowds in every list.
+/// A dev network with the maximum number of subnets, each with root dividends. Subnet 1 has no free slot, and the lists
+/// that calls read are full or nearly full.
 pub(crate) fn crowded() -> MemoryState {
     let mut state = MemoryChain::new(&genesis()).expect("it builds").state;
     // A second validator from which //Ferdie earns root dividends.
@@ -103,7 +104,7 @@ pub(crate) fn crowded() -> MemoryState {
         state.apply(&changes);
     }
     ask_for_children(&mut state, NOW - 1, b'w', MAX_PENDING);
-    // Nearly full lists of hotkeys: a call may need one or two more.
+    // Fill the coldkeys' lists of hotkeys, but leave room for the one or two hotkeys that a call may add.
     for (kind, coldkey) in (b'A'..).zip(["//Alice", "//Two", "//Three", "//Ferdie"]) {
         own_hotkeys(&mut state, coldkey, kind, MAX_HOTKEYS - 4);
     }
@@ -112,7 +113,7 @@ pub(crate) fn crowded() -> MemoryState {
     state
 }
 
-/// Each delegate gets a decaying and a perpetual lock; later lockers have more voice.
+/// Gives each governance delegate one decaying and one perpetual lock on root. The locks grow with the index.
 fn lock_on_root(state: &mut MemoryState) {
     for index in 0..2 * MAX_DELEGATES {
         let (coldkey, hotkey, tao) = (stranger(b'v', index), stranger(b'd', index / 2), 100 + index as u64);
@@ -134,7 +135,7 @@ fn own_hotkeys(state: &mut MemoryState, coldkey: &str, kind: u8, count: usize) {
     }
 }
 
-/// Strangers stake to //val-b on subnet 1 and lock for it, some of them on root as well.
+/// 200 new coldkeys stake with `//val-b` on subnet 1 and lock part of that stake. Fifty of them also stake on root.
 fn nominate(state: &mut MemoryState) {
     let hotkey = account("//val-b");
     for index in 0..200 {
@@ -161,7 +162,7 @@ fn genesis() -> Genesis {
         ("maturity_rate", 10),
     ];
     genesis.params.extend(values.map(|(name, value)| (name.to_owned(), ParamText::from(value))));
-    // Long enough for all subnets to have their turn.
+    // At two epochs per block, this tempo is long enough for all 128 subnets to run their epochs.
     genesis.new_subnet.insert("tempo".to_owned(), ParamText::from(70));
     let first = &mut genesis.subnets[0];
     let nomination = |netuid: u16| GenesisStake {
@@ -188,7 +189,7 @@ fn genesis() -> Genesis {
     genesis
 }
 
-/// Strangers ask to lend to //val-a and //val-b on subnet 1.
+/// `count` new hotkeys request `//val-a` and `//val-b` as their children on subnet 1.
 fn ask_for_children(state: &mut MemoryState, number: u64, kind: u8, count: usize) {
     for index in 0..count {
         let (coldkey, hotkey) = (stranger(kind + 1, index), stranger(kind, index));
@@ -251,7 +252,8 @@ fn proposals() -> Vec<Row> {
     ]
 }
 
-/// The calls of safe mode and guards, and those that move money when a guard measures them.
+/// The calls for safe mode and guards (daily spending limits). Also repeats the calls that move money, this time with a
+/// guard on the signer.
 fn protection() -> Vec<Row> {
     let guard = || Call::SetGuard { daily: Some(Tao::MAX), rescuer: Some(account("//Eve")) };
     let mut rows: Vec<Row> = money().into_iter().chain(moves()).collect();

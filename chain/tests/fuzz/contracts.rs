@@ -1,4 +1,4 @@
-//! Contracts on the ledger: known attacks, then random programs among native calls.
+//! Contracts on the ledger: known attacks, then random programs mixed with native calls.
 
 use super::{
     engine::{Random, damaged, fuzz, one_form},
@@ -54,7 +54,7 @@ fn balance(chain: &MemoryChain, of: Address) -> u64 {
     accounts::balance(&chain.state, &of.account()).units()
 }
 
-/// Code that passes its input on with the opcode `call`, and ends with the opcode `end` and the answer.
+/// Code that forwards its input to `to` with the opcode `call`, then passes the answer to the final opcode `end`.
 fn forward(call: &str, to: Address, end: &str) -> Vec<u8> {
     let value = if matches!(call, "f1" | "f2") { "5f" } else { "" };
     bytes(&format!(
@@ -78,7 +78,8 @@ fn impersonate(chain: &mut MemoryChain, who: Address, call: Call) -> Result<(), 
     native(chain, Call::DevImpersonate { account: who.account(), call: Inner::new(call).expect("ordinary") })
 }
 
-/// Sends a message in a block of its own. Returns its result, gas, reason and the number of its other events.
+/// Sends a message in its own block. Returns the result, the used gas, the revert reason, and the number of events
+/// before the final `EthereumExecuted`.
 fn send(chain: &mut MemoryChain, message: Message) -> (Result<(), CallError>, u64, String, usize) {
     let (_, outcome) = chain.produce(vec![signed(chain, 0, message)]);
     assert_eq!(violations(&chain.state), []);
@@ -330,7 +331,7 @@ fn the_contracts_of_a_block_execute_for_a_quarter_of_its_slot() {
         all.push(by_alice(&chain, Call::Transfer { to: me().account(), amount: Tao::whole(1) }));
         let (block, _) = chain.build(chain.draft(all.clone()));
         assert_eq!(block.transactions, [&all[..fitting], &all[13..]].concat());
-        // A proposer that pretends to have long slots; the settings are table 1.
+        // A dishonest proposer builds the block as if slots were long. The key `[1]` holds the settings.
         let (mut liar, long) = (chain.clone(), Settings { slot_ms: 12_000, ..settings(&chain.state) });
         liar.state.apply(&[(vec![1], borsh::to_vec(&long).ok())].into());
         assert_eq!(chain.apply(&liar.produce(all).0).err(), (fitting < 12).then_some(BlockError::TooMuch));
@@ -340,7 +341,8 @@ fn the_contracts_of_a_block_execute_for_a_quarter_of_its_slot() {
 #[test]
 fn only_code_and_new_words_are_paid_from_the_reservoir() {
     let constructor = |code: &str| Message { gas_limit: 12_500_000, ..message(None, bytes(code)) };
-    // A constructor that returns the longest code, or one byte more, or reverts with as many bytes.
+    // Code that creates a contract. Depending on `end`, its constructor returns code of the maximum length, returns one
+    // byte too many, or reverts with the maximum length.
     let factory = |end: &str| format!("646160{end} 5f52 6005601b5ff0");
     let reads = "5a5450".repeat(1_500);
     for (message, expected) in [
@@ -371,7 +373,7 @@ fn the_bytes_of_input_and_logs_cost_as_much_as_other_bytes() {
     assert!(result.is_ok() && gas >= 60_000 / 4 * GAS_PER_COST, "{result:?} with {gas} gas");
 }
 
-/// A state that counts units of cost as a database needs them: 8 for a read, 1 for a kilobyte or an entry of a list.
+/// A state that counts cost units like a database: 8 per read, and 1 per kilobyte or scanned entry.
 struct Counted<'a>(&'a dyn StateRead, Cell<u64>);
 
 impl StateRead for Counted<'_> {
@@ -466,7 +468,7 @@ fn blocks_without_contracts_read_and_write_the_same_with_and_without_a_chain_id(
     assert!(has_epoch);
 }
 
-/// Calls of all kinds, creations, and any opcode with extreme operands.
+/// A random program made of calls of all kinds, creations, and arbitrary opcodes with extreme operands.
 fn program(random: &mut Random, known: &[Address]) -> Vec<u8> {
     let operands = [
         "5f",
@@ -521,7 +523,7 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
             (start.clone(), [1, 0x800, 0x804, 0x805, 0x805, 0x805, 0x808].map(precompile).to_vec());
         for _ in 0..10 {
             known.push(deploy(&mut chain, &program(random, &known)));
-            // An invalid instruction uses all gas at once. It leaves the other transactions too little room.
+            // The filler burns all its gas with an invalid instruction, leaving too little for the other transactions.
             let burned = execution_gas - random.below(900_000);
             let filler =
                 random.chance(30).then(|| Message { gas_limit: burned, ..message(None, vec![0xfe]) });

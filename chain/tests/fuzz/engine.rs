@@ -1,11 +1,11 @@
-//! Seeded fuzzing on stable Rust: good inputs, damaged in ways that reach deep into a decoder.
+//! Seeded fuzzing on stable Rust. Valid inputs are mutated only slightly, so that they get deep into a decoder.
 //!
 //! Rules:
-//! 1. A case is a function of its seed alone. A test runs the seeds 0, 1, 2 … and prints the one that failed together
-//!    with the command that runs it again.
-//! 2. `TAONET_FUZZ_TIMES=n` multiplies the number of cases (`make fuzz`); `TAONET_FUZZ_SEED=s` starts there, and with
-//!    `TAONET_FUZZ_TIMES=0` runs that seed only.
-//! 3. The tests of all crates include this file, so that "damaged" means the same everywhere.
+//! 1. A case depends only on its seed. A test runs the seeds 0, 1, 2 and so on. If a case fails, the test prints the
+//!    seed and the command that reproduces the failure.
+//! 2. `TAONET_FUZZ_TIMES=n` multiplies the number of cases (`make fuzz`). `TAONET_FUZZ_SEED=s` makes `s` the first
+//!    seed. Together with `TAONET_FUZZ_TIMES=0`, only that seed runs.
+//! 3. The tests of all crates include this file, so that they all mutate inputs in the same way.
 
 #[allow(unreachable_pub, reason = "it is public in the simulator")]
 #[path = "../../../testnet/simulator/src/sim/random.rs"]
@@ -17,7 +17,7 @@ pub(crate) use random::Random;
 const EDGES: [u64; 12] =
     [0, 1, 2, 0x7F, 0xFF, 0x7FFF, 0xFFFF, 0x7FFF_FFFF, 0xFFFF_FFFF, 1 << 40, i64::MAX as u64, u64::MAX];
 
-/// The maximum number of mutations of one input; more would turn it into noise.
+/// The maximum number of mutations of one input. More mutations would turn the input into noise.
 const DAMAGES: u64 = 4;
 
 /// The longest run of bytes that is inserted, removed or repeated at once.
@@ -33,7 +33,7 @@ pub(crate) fn fuzz(quick: u64, mut case: impl FnMut(&mut Random)) {
     }
 }
 
-#[allow(clippy::disallowed_methods, reason = "not the pure crate reads it, but the test around it")]
+#[allow(clippy::disallowed_methods, reason = "only the test reads the environment, not the crate")]
 fn setting(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{name}={text} is not a number")))
@@ -52,7 +52,7 @@ impl Drop for SeedOnPanic {
     }
 }
 
-/// A mutated copy of one of `good`, or rarely random bytes.
+/// A mutated copy of one of the `good` inputs. In 5 % of the cases, returns random bytes instead.
 pub(crate) fn damaged(random: &mut Random, good: &[Vec<u8>]) -> Vec<u8> {
     if random.chance(5) {
         return noise(random);
@@ -87,7 +87,7 @@ fn damage(random: &mut Random, bytes: &mut Vec<u8>, good: &[Vec<u8>]) {
         }
         6 => bytes.truncate(at),
         _ => {
-            // The front of one and the back of another.
+            // Join the start of this input to the end of another input.
             let other = random.pick(good).cloned().unwrap_or_default();
             let from = random.below(other.len() as u64 + 1) as usize;
             bytes.truncate(at);
@@ -132,7 +132,7 @@ fn with_edge(random: &mut Random, text: &str) -> String {
     format!("{}{sign}{edge}{}", &text[..at], &text[after..])
 }
 
-/// A word put somewhere into `text`.
+/// Inserts one of the `words` at a random position in `text`.
 fn with_word(random: &mut Random, text: &str, words: &[&str]) -> String {
     let places: Vec<usize> = text.char_indices().map(|(at, _)| at).collect();
     let at = random.pick(&places).copied().unwrap_or(0);
@@ -140,7 +140,7 @@ fn with_word(random: &mut Random, text: &str, words: &[&str]) -> String {
     format!("{}{word}{}", &text[..at], &text[at..])
 }
 
-/// A decoder never panics and accepts only canonical bytes: a decoded value encodes to its input.
+/// Decodes `bytes`. If that succeeds, asserts that the bytes are canonical: the value must encode to the same bytes.
 #[allow(dead_code, reason = "not every crate has encodings of its own")]
 pub(crate) fn one_form<T: borsh::BorshSerialize + borsh::BorshDeserialize>(bytes: &[u8]) -> Option<T> {
     let value: T = borsh::from_slice(bytes).ok()?;

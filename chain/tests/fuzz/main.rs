@@ -1,10 +1,11 @@
-//! Untrusted inputs of the chain, damaged or random.
+//! Fuzz tests that feed the chain damaged or random untrusted inputs.
 //!
 //! Rules:
-//! 1. Any bytes or text give a value or an error. An accepted value is written exactly as it was read, so that it has
-//!    only one hash.
-//! 2. A signature or proof does not survive a change of its contents.
-//! 3. Any call can be built and executed in a block with the same result. The invariants hold, and nothing panics.
+//! 1. Decoding any bytes or text yields a value or an error. An accepted value encodes back to exactly its input, so
+//!    each value has only one hash.
+//! 2. Changing signed or proven data invalidates the signature or proof.
+//! 3. For any call, building a block and executing that block give the same result. The invariants hold, and nothing
+//!    panics.
 
 mod contracts;
 mod engine;
@@ -33,7 +34,7 @@ fn encoded(values: &[impl BorshSerialize]) -> Vec<Vec<u8>> {
     values.iter().map(|value| borsh::to_vec(value).expect("writing into a vector cannot fail")).collect()
 }
 
-/// Damages the encodings of `good`, and returns those that decode to a different value.
+/// Damages the encodings of `good`. Calls `accepted` with each value that still decodes and is not in `good`.
 fn decoders<T>(good: &[T], mut accepted: impl FnMut(T))
 where
     T: BorshSerialize + BorshDeserialize + PartialEq,
@@ -104,7 +105,8 @@ fn extrinsics() -> Vec<Vec<u8>> {
     let pay = || ([5u8, 3], dest(), Compact(7u64));
     let info =
         Box::new(CommitmentInfo { fields: BoundedVec(vec![Data::Raw(vec![1; 9]), Data::Raw(vec![2; 200])]) });
-    // A transfer, a batch, a parameter and raw storage through Sudo, a commitment, and weights.
+    // In order: a transfer, a batch, a Sudo call that sets a parameter, a Sudo call that writes raw storage, a
+    // commitment, and weights.
     let calls = [
         pay().encode(),
         ([11u8, 2], vec![pay(), pay()]).encode(),
@@ -216,12 +218,13 @@ fn stored_values_decode_or_fail() {
     decoders::<Receipt>(&outcome.receipts, |_| {});
 }
 
-/// Keys with something to lose: coldkeys, and hotkeys of the dev subnet.
+/// Keys that own funds or neurons: some coldkeys, and some hotkeys of the dev subnet.
 const NAMES: [&str; 8] = ["//Alice", "//Bob", "//Two", "//Eve", "//val-a", "//val-b", "//m1", "//m2"];
 
 const CALLS_PER_BLOCK: u64 = 12;
 
-/// Bytes that decode to a call more often than noise: known accounts, small numbers, edges.
+/// A random call. Its bytes are assembled from known accounts, small numbers and edge cases, which decode more often
+/// than pure noise.
 fn random_call(random: &mut Random, accounts: &[AccountId]) -> Call {
     loop {
         let mut bytes = vec![random.bits() as u8];

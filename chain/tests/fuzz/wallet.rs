@@ -1,4 +1,5 @@
-//! A chain with a funded Ethereum key, and the contracts that cost most for their gas; the benchmarks use them too.
+//! A chain with a funded Ethereum key, and the contracts that cause the most work per unit of gas. The benchmarks use
+//! this file too.
 
 use taonet_chain::{
     AccountId, DevOptions, Event, Genesis, Keypair, Sr25519Keypair, Transaction,
@@ -38,13 +39,13 @@ pub(crate) fn raw(nonce: u64, message: Message) -> Vec<u8> {
     contracts::sign(bytes(DEV_KEYS[0].1).try_into().expect("32 bytes"), nonce, message).expect("a key")
 }
 
-/// A transaction whose nonce is `ahead` of the next one.
+/// A signed transaction whose nonce is the account's next nonce plus `ahead`.
 pub(crate) fn signed(chain: &MemoryChain, ahead: u64, message: Message) -> Transaction {
     let nonce = accounts::nonce(&chain.state, &me().account()) + ahead;
     contracts::decode(chain.genesis(), &Default::default(), &raw(nonce, message)).expect("it decodes")
 }
 
-/// The message that deploys code with 100 TAO.
+/// The message that deploys `code` and funds the new contract with 100 TAO.
 pub(crate) fn creation(code: &[u8]) -> Message {
     let input = [&bytes(&format!("61{:04x} 80 600a 5f 39 5f f3", code.len())), code].concat();
     Message { gas_limit: 6_000_000, value: contracts::wei(Tao::whole(100)), ..message(None, input) }
@@ -67,7 +68,8 @@ pub(crate) fn input(signature: &str, words: &[[u8; 32]]) -> Vec<u8> {
 
 /// Programs that use all their gas: name, code and input.
 pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
-    // It stops if it was not called by a key. Then the input is in memory, and three long numbers are on the stack.
+    // The common prologue. It stops unless the caller is the transaction's sender. It then copies the input to memory
+    // and pushes three large numbers onto the stack.
     let start = format!(
         "32 33 14 6007 57 00 5b 36 5f 5f 37 70{} 7f{} 7f{}",
         "e7".repeat(17),
@@ -130,9 +132,10 @@ pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
     all
 }
 
-/// Those of [`worst_contracts`] that are more than one loop.
+/// The programs of [`worst_contracts`] that do not follow the common pattern of a prologue and one loop.
 fn whole_programs() -> Vec<(&'static str, String)> {
-    // With more than a million gas it ends just before its gas does, so nodes must store what it made.
+    // Given more than a million gas, this loop stops just before the gas runs out. The call then succeeds, and nodes
+    // must store its results.
     let kept = |body: &str| format!("5a 620f4240 11 5b {body} 80 61c350 5a 11 17 6006 57");
     vec![
         // The callee fills or returns 32 KiB of new memory.
@@ -142,7 +145,8 @@ fn whole_programs() -> Vec<(&'static str, String)> {
         ("kept words", kept("5a 43 6020 1b 5a 01 55")),
         ("kept logs", kept("5f5fa0")),
         ("kept accounts", kept("5f5f5f5f 64e8d4a51000 43 6020 1b 5a 01 5a f1 50")),
-        // The reservoir pays for 43,008 bytes of code.
+        // Creates 43,008 bytes of code, which the *reservoir* (gas that is set aside for new code and storage) pays
+        // for.
         (
             "new code, then jumpdest",
             format!("646154005ff3 5f52 6005601b5ff0 6005601b5ff0 {} 6014 56", "5b".repeat(64)),

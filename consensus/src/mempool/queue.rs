@@ -10,12 +10,12 @@ pub(super) struct Entry {
     pub(super) id: Hash,
     /// The bytes that the transaction takes in memory.
     pub(super) size: usize,
-    /// The tip in RAO per 1,024 bytes. It counts as 0 for free calls: validators have no TAO for tips, so other free
-    /// calls must not get ahead of theirs by tipping.
+    /// The tip in RAO per 1,024 bytes. Always 0 for free calls (calls without a fee). Validators have no TAO for tips,
+    /// so tips would let other free calls get ahead of the validators' calls.
     pub(super) tip_per_kib: u64,
-    /// Whether it is a small free call of a neuron, which a full pool keeps (rule 8 of the mempool).
+    /// Whether this is a neuron's small free call, which is protected from eviction (rule 8 of the mempool).
     pub(super) is_protected: bool,
-    /// Whether a block with enough room would take the transaction before it expires, so that its tip is really paid.
+    /// Whether the transaction is likely to enter a block and really pay its tip (rule 10 of the mempool).
     pub(super) will_pay: bool,
     /// The height at which it arrived.
     pub(super) arrived: u64,
@@ -37,7 +37,7 @@ impl Entry {
         self.transaction.body.nonce
     }
 
-    /// Whether this freeze replaces the freeze `old` (rule 9 of the mempool).
+    /// For two transactions that both freeze their signer: whether `self` may replace `old` (rule 9 of the mempool).
     pub(super) fn is_better_freeze(&self, old: &Entry) -> bool {
         let (new, waiting) = (&self.transaction.body, &old.transaction.body);
         if new.valid_until == u64::MAX && waiting.valid_until < u64::MAX {
@@ -46,18 +46,18 @@ impl Entry {
         new.valid_until >= waiting.valid_until && self.outbids(old)
     }
 
-    /// Whether its tip is at least a tenth and at least one RAO higher than that of `old`.
+    /// Whether this entry's tip exceeds the tip of `old` by at least 10 %, and by at least one RAO.
     pub(super) fn outbids(&self, old: &Entry) -> bool {
         let (tip, old) = (self.transaction.body.tip.units(), old.transaction.body.tip.units());
         tip > old && tip - old >= old / 10
     }
 }
 
-/// The value of an account's waiting transactions. In a full pool, the account with the lowest rank loses its last
-/// transaction.
+/// The priority of an account in a full pool. The account with the lowest rank loses its last transaction. Ranks are
+/// compared field by field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
-    /// Whether no nonce is missing. Transactions after a gap cannot enter a block, so their tips cost nothing.
+    /// Whether no nonce is missing. Transactions after a gap cannot enter a block, so their tips would never be paid.
     is_gapless: bool,
     /// Whether the account's only transaction is a small free call of a neuron.
     is_protected: bool,
@@ -79,7 +79,8 @@ impl Rank {
         let tip_per_kib = waiting.clone().map(|entry| entry.tip_per_kib).min()?;
         let will_pay = waiting.clone().all(|entry| entry.will_pay);
         let (count, account, last_nonce) = (waiting.count(), last.account(), last.nonce());
-        // The queue has no used nonces, so counting is enough to find a gap.
+        // All nonces in the queue are at least `next`. So there is no gap if the queue has `last_nonce - next + 1`
+        // entries.
         let is_gapless =
             last_nonce.checked_sub(next).is_some_and(|gap| gap.saturating_add(1) == count as u64);
         let is_protected = count == 1 && last.is_protected;
@@ -94,9 +95,9 @@ impl Rank {
         })
     }
 
-    /// Whether this account's last transaction is removed to make room for a new transaction, whose account would then
-    /// have the rank `other`. With equal tips, this happens only if this account keeps at least as many transactions as
-    /// the other account.
+    /// Whether this account's last transaction should be evicted for a new transaction. `other` is the rank that the
+    /// new transaction's account would have. With equal tips, the eviction must leave this account with at least as
+    /// many transactions as the other account.
     pub(super) fn gives_way_to(&self, other: &Rank) -> bool {
         let value =
             |rank: &Rank| (rank.is_gapless, rank.is_protected, rank.will_pay, rank.tip_per_kib, rank.count);
@@ -104,17 +105,15 @@ impl Rank {
     }
 }
 
-/// A transaction that a block could take next; the greatest is the best.
+/// A candidate for the next transaction of a block. The candidate that compares greatest is taken first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Next {
-    /// For a neuron's free call that goes before all tips (rule 8 of the mempool), the number of blocks by which it is
-    /// overdue. For all other transactions, 0.
+    /// The number of blocks by which a protected call is overdue (rule 8 of the mempool); 0 for all other transactions.
     pub(super) overdue: u64,
     pub(super) tip_per_kib: u64,
-    /// How many transactions of its account come before it.
+    /// The number of earlier transactions of the same account in this block.
     pub(super) position: Reverse<u64>,
-    /// The later of two heights: when the transaction arrived, and the height after its account's last executed
-    /// transaction.
+    /// The height at which the transaction began to wait: `max(Entry::arrived, Queue::settled)`.
     pub(super) waits_since: Reverse<u64>,
     pub(super) account: AccountId,
     pub(super) nonce: u64,
@@ -123,7 +122,7 @@ pub(super) struct Next {
 /// The waiting transactions of one account.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
-    /// By nonce.
+    /// The transactions, by nonce.
     pub(super) entries: BTreeMap<u64, Entry>,
     /// The account's next nonce, as far as the pool knows.
     pub(super) next: u64,
@@ -131,7 +130,7 @@ pub(super) struct Queue {
     pub(super) checked: u64,
     /// The height after the last block with a transaction of the account; 0 if unknown.
     pub(super) settled: u64,
-    /// Its rank after the last change; `None` if nothing waits.
+    /// The account's rank after the last change; `None` if nothing waits.
     pub(super) rank: Option<Rank>,
 }
 

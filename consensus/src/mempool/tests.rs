@@ -62,7 +62,7 @@ fn a_block_is_offered_the_best_tips_in_the_order_of_nonces() {
     for (account, nonce, tip) in [(0, 0, 10), (0, 1, 900), (1, 0, 500), (2, 1, 10_000), (3, 0, 5)] {
         pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is good");
     }
-    // Account 2 misses nonce 0; account 0 must spend its small tip before its large one.
+    // Account 2 lacks nonce 0. Account 0's transaction with the small tip must precede the one with the large tip.
     assert_eq!(tips(&offered(&mut pool, &state, 1)), [(500, 0), (10, 0), (900, 1), (5, 0)]);
     assert_eq!(pool.len(), 5, "offering takes nothing out");
 }
@@ -122,7 +122,7 @@ fn among_equal_tips_the_earlier_transaction_goes_first() {
     }
 }
 
-/// The transactions as (account, nonce), with accounts as [`transfer`] counts them.
+/// The transactions as `(account, nonce)`, where `account` is the index that [`transfer`] takes.
 fn places(genesis: &Genesis, transactions: &[Transaction]) -> Vec<(usize, u64)> {
     let accounts: Vec<AccountId> = (0..3).map(|index| transfer(genesis, index, 0, 0).body.signer).collect();
     let place = |transaction: &Transaction| {
@@ -132,7 +132,7 @@ fn places(genesis: &Genesis, transactions: &[Transaction]) -> Vec<(usize, u64)> 
     transactions.iter().map(place).collect()
 }
 
-/// A rule, the (account, nonce, tip) that wait, and the (account, nonce) that a block is offered.
+/// A test case: its name, the waiting `(account, nonce, tip)`, and the expected order as `(account, nonce)`.
 type Turns<'a> = (&'a str, &'a [(usize, u64, u64)], &'a [(usize, u64)]);
 
 #[test]
@@ -299,7 +299,7 @@ fn transactions_per_account_are_limited() {
     assert_eq!(pool.next_nonce(&state, &signer), MAX_PER_ACCOUNT as u64);
 }
 
-/// A rule, the (account, nonce, tip) that fill the pool of four, a newcomer, and which of them leaves for it, if any.
+/// A test case: its name, four waiting `(account, nonce, tip)`, the new transaction, and the evicted transaction.
 type Evicted<'a> = (&'a str, [(usize, u64, u64); 4], (usize, u64, u64), Option<(usize, u64)>);
 
 #[test]
@@ -356,7 +356,7 @@ fn nobody_leaves_for_nothing() {
     for (account, tip) in [(0, 100), (1, 900), (2, 900), (3, 900)] {
         pool.insert(&state, 1, transfer(&genesis, account, 0, tip)).expect("there is room");
     }
-    // It ranks above the first transaction, but evicting that one does not free enough room.
+    // The long transaction outranks only the first transaction, and evicting that one frees too little room.
     let long = long(&genesis, 4, 600);
     assert!(long.size() > 2 * small);
     assert_eq!(pool.insert(&state, 1, long), Err(MempoolError::Full));
@@ -387,7 +387,7 @@ fn a_nonce_used_in_a_block_closes_a_gap() {
     for (account, nonce) in [(0, 1), (1, 0)] {
         pool.insert(&state, 1, transfer(&genesis, account, nonce, 500)).expect("there is room");
     }
-    // The missing one came in a block without ever waiting here.
+    // The transaction with the missing nonce arrives in a block, without ever having been in this pool.
     pool.settle([&transfer(&genesis, 0, 0, 0)], 2);
     assert_eq!(pool.insert(&state, 2, transfer(&genesis, 2, 0, 500)), Err(MempoolError::Full));
 }
@@ -429,7 +429,7 @@ fn the_balance_must_cover_all_waiting_tips() {
         let refused = matches!(result, Err(MempoolError::Invalid(InvalidTransaction::CannotPayFee { .. })));
         assert_eq!((result.is_ok(), refused), (is_backed, !is_backed), "{nonce}, {tip}: {result:?}");
     }
-    // The second half can tip for another nonce once the first promise is gone.
+    // Once the first transaction has left the pool, its tip no longer counts against the balance.
     pool.settle([&transfer(&genesis, 0, 0, 0)], 2);
     pool.insert(&state, 2, transfer(&genesis, 0, 2, 1_000_000)).expect("it can be paid");
 }
@@ -528,7 +528,7 @@ fn replaces(pool: &Mempool, entry: &Entry) -> bool {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
-    /// As in the model, a full pool refuses or evicts only the lowest rank.
+    /// A full pool refuses or evicts only transactions of the account that `worth` ranks lowest.
     #[test]
     fn eviction_is_fair(steps in prop::collection::vec((0usize..6, 0u64..5, 0u64..4), 1..60)) {
         let (genesis, state) = ledger();
@@ -694,7 +694,7 @@ fn a_transaction_that_expires_at_once_cancels_no_other() {
     }
 }
 
-/// A network, and a call of //Ferdie that with its entries costs a whole block.
+/// A genesis, and a hotkey swap by `//Ferdie` that moves so many stakes that it fills a whole block.
 fn with_large_swap() -> (Genesis, Call) {
     let (mut genesis, hotkey) = (ledger().0, Keypair::from_uri("//val-b").expect("a URI").account());
     let stake = |byte| GenesisStake { hotkey, coldkey: AccountId([byte; 32]), alpha: Alpha::whole(1) };

@@ -22,7 +22,7 @@ use taonet_chain::{
     ledger::params::settings,
 };
 
-/// The data of the height in progress, which is dropped when the height ends.
+/// The data of the height in progress. It is dropped when the height ends.
 #[derive(Debug)]
 pub(super) struct CurrentHeight {
     pub(super) agreement: Agreement,
@@ -30,9 +30,9 @@ pub(super) struct CurrentHeight {
     pub(super) blocks: BTreeMap<BlockId, Candidate>,
     /// Proposals that arrived before this height and are not handled yet.
     pub(super) early_proposals: VecDeque<ProposedBlock>,
-    /// The latest verified vote of each authority for a round far ahead. These votes are neither logged nor forwarded
-    /// until authorities with more than a third of the power are in the same round: otherwise one authority could fill
-    /// all disks with votes.
+    /// The latest verified vote of each authority for a round far ahead. These votes are not logged or forwarded until
+    /// authorities with more than a third of the power have reached the same round. Without this rule, a single
+    /// authority could fill every node's disk with votes.
     pub(super) future_votes: BTreeMap<AuthorityId, (Vote, Time)>,
     /// When the previous block was committed at this node.
     pub(super) entered: Time,
@@ -64,8 +64,8 @@ impl CurrentHeight {
         self.blocks.get(id).map(|candidate| &candidate.block)
     }
 
-    /// Whether the signature of a transaction was checked as part of a valid block. Under load, a proposal often
-    /// overtakes the gossip of its transactions.
+    /// Whether a transaction's signature was already checked as part of a valid block. Under load, a proposal often
+    /// arrives before the gossip messages with its transactions.
     pub(super) fn has_checked(&self, transaction: &Hash) -> bool {
         self.blocks.values().any(|candidate| candidate.checked.contains(transaction))
     }
@@ -93,8 +93,8 @@ impl<S: Store> Replica<S> {
         match entry {
             LogEntry::Observing => {}
             LogEntry::Joined => {
-                // This entry must be durable. It may be all that lets the node vote after a restart, when
-                // `Config::trust_empty` may no longer be set.
+                // Sync this entry to disk. After a restart `Config::trust_empty` may be off, and then only this entry
+                // shows that the node may vote.
                 self.must_sync = true;
                 self.guard = DoubleSignGuard::MayVote;
                 self.current.agreement.join(self.me);
@@ -120,7 +120,8 @@ impl<S: Store> Replica<S> {
         id
     }
 
-    /// Passes an input to the agreement and carries out its outputs. Our own messages come back as inputs.
+    /// Passes an input to the agreement and carries out its outputs. The votes and proposals that this node signs are
+    /// fed back as further inputs.
     pub(super) fn feed(&mut self, input: Input) {
         let mut inputs = VecDeque::from([input]);
         let mut outputs = Vec::new();
@@ -187,7 +188,7 @@ impl<S: Store> Replica<S> {
         });
     }
 
-    /// Builds the requested block, unless its round is over.
+    /// Builds the block that the agreement requested, unless the round has moved on.
     pub(super) fn build(&mut self) {
         let Some(round) = self.current.to_build.take() else { return };
         let agreement = &self.current.agreement;
@@ -255,7 +256,7 @@ impl<S: Store> Replica<S> {
     pub(super) fn commit(&mut self, value: BlockId) {
         let received = self.current.certificate.take();
         let is_received = received.is_some();
-        // The agreement decides only blocks that this node has and that are certified.
+        // Neither lookup can fail: the agreement decides a block only if this node has the block and a certificate.
         let certificate = received.or_else(|| self.current.agreement.certificate());
         let candidate = self.current.blocks.remove(&value);
         let (Some(Candidate { block, result, .. }), Some(certificate)) = (candidate, certificate) else {
@@ -264,7 +265,7 @@ impl<S: Store> Replica<S> {
         if self.config.trust.is_some_and(|(height, id)| height == self.height() && id != value) {
             return self.halt(BlockError::NotTrusted);
         }
-        // After a crash the block is known, but its outcome is not.
+        // After a crash, the log restores the block but not its outcome, so the block is executed again.
         let outcome = match result.unwrap_or_else(|| self.outcome_of(&block)) {
             Ok(outcome) => outcome,
             Err(reason) => return self.halt(reason),
@@ -273,8 +274,8 @@ impl<S: Store> Replica<S> {
         let (guard, log) = self.next_guard(&head);
         let block = CommittedBlock { block, certificate };
         self.chain.store.commit(&block, &outcome, &log);
-        // A series of received or mined blocks is synced only once, at its end: after a crash they can be requested or
-        // mined again.
+        // A series of received or mined blocks is synced only once, at the end. Blocks lost in a crash can be requested
+        // or mined again.
         self.must_sync |= self.received.is_none() && !self.mining;
         self.chain.tree.apply(outcome.delta);
         let committed = Arc::new(Committed {
@@ -288,7 +289,7 @@ impl<S: Store> Replica<S> {
         self.enter(head, guard, Some(&committed.block.block), is_received);
     }
 
-    /// Reports that the authorities decided a block which is invalid at this node.
+    /// Reports that the authorities decided a block that this node considers invalid.
     pub(super) fn halt(&mut self, reason: BlockError) {
         self.received = None;
         self.outgoing.push(Outgoing::Halted { height: self.height(), reason });

@@ -1,21 +1,22 @@
-//! Development networks: when heights start, what time it is, and building blocks without waiting.
+//! Controls for development networks: when heights start, how the clock is shifted, and how blocks are mined on demand.
 //!
 //! Rules:
 //! 1. *Start.* A height starts when its slot has come and [`Production`] permits it. By default, every height is
-//!    permitted. With [`Production::Manual`] a command raises the last permitted height. With [`Production::Instant`] a
-//!    height starts as soon as there is a valid transaction, or another node has started that height. No timeout runs
-//!    before the start, so a network can wait for hours.
-//! 2. *Clock.* The time is the system time plus an offset. If a block was mined, or received with its certificate, and
-//!    has a later timestamp, the node sets its clock forward to that timestamp. So one node can mine a day of blocks in
-//!    seconds, and the others follow as soon as they have the blocks. A block that the node decided by voting does not
-//!    change the clock: otherwise one proposer with a fast clock would make all clocks fast.
-//! 3. *Mining.* A node is *held* while no height may start. A held node with the keys of a quorum can build block after
-//!    block at full speed. These blocks are executed like all others, stamped one slot apart, and signed by a quorum,
-//!    so other nodes see no difference. The store is synced only after the last block. If another held node gets these
-//!    blocks from an authority, it checks only the last certificate of each response, because the hash of the last
-//!    block covers the earlier blocks. That node still executes every block.
-//! 4. The settings are stored and survive a crash. Networks that are not marked as development networks in their
-//!    genesis ignore all of this, and use the system time.
+//!    permitted. With [`Production::Manual`], heights are permitted only up to a limit, which a developer's command
+//!    raises. With [`Production::Instant`], a height starts as soon as a valid transaction is waiting or another node
+//!    has started that height. No timeout runs before the start, so a network can wait for hours.
+//! 2. *Clock.* A node's time is the system time plus an offset. When the node mines a block or fetches a decided block,
+//!    it moves its clock forward to the block's timestamp if that is later. One node can therefore mine a day's worth
+//!    of blocks in seconds, and the other nodes' clocks jump ahead once they have these blocks. A block that the node
+//!    decided by voting does not move the clock. If it did, one proposer with a fast clock would push all clocks ahead.
+//! 3. *Mining.* A node is *held* while manual production does not permit the next height. A held node that has the keys
+//!    of a quorum can *mine*: it builds block after block at full speed. Mined blocks are executed normally, have
+//!    timestamps one slot apart, and are signed by a quorum. Other nodes therefore cannot tell them from ordinary
+//!    blocks. The store is synced only after the last block. When a held node fetches blocks from an authority, it
+//!    checks only the last certificate of each response, because the last block's hash covers the earlier blocks. It
+//!    still executes every block.
+//! 4. The settings are stored and survive a crash. All of this applies only if the genesis marks the network as a
+//!    development network. Other networks use the system time.
 
 use super::Replica;
 use crate::{
@@ -107,8 +108,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Mines one block (rule 3) in a step of its own. Call [`Replica::finish_mining`] after the last block of a series.
-    /// On an error nothing has changed.
+    /// Mines one block (rule 3). The call counts as a separate step of the replica. Call [`Replica::finish_mining`]
+    /// after the last block of a series. If an error is returned, nothing has changed.
     pub fn mine(&mut self, wall: Time, keys: &[DevKey], out: &mut Vec<Outgoing>) -> Result<(), MiningError> {
         self.check_mining(keys)?;
         self.advance_clock(wall);

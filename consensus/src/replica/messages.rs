@@ -2,11 +2,11 @@
 //!
 //! Rules:
 //! 1. Cheap checks come first and signatures last. Nothing is kept or logged before its signature is verified.
-//! 2. Messages for the next height are kept, but only for its rounds 0 and 1, which is enough for a peer that is a
-//!    little faster. These messages are not forwarded, because the authorities of that height are not known yet.
-//! 3. One vote per authority, kind and round is kept, and one proposal per authority and round. Until the authorities
-//!    of the next height are known, the replica assumes that they are the same as the current authorities. A proposal
-//!    is dropped if its author turns out not to be the proposer.
+//! 2. Messages for the next height are kept, but only for rounds 0 and 1. That is enough to handle peers that are
+//!    slightly ahead. These messages are not forwarded, because the authorities of that height are not known yet.
+//! 3. For the next height, the replica keeps at most one prevote, one precommit and one proposal per authority and
+//!    round. Until the authorities of the next height are known, the replica assumes that they are the same as the
+//!    current authorities. A proposal is dropped if its author turns out not to be the proposer.
 
 use super::Replica;
 use crate::{
@@ -58,7 +58,8 @@ impl<S: Store> Replica<S> {
     }
 
     fn add_to_mempool(&mut self, transaction: Transaction) -> Result<(), MempoolError> {
-        // No block would take this transaction, so it could displace others with a tip that it never pays.
+        // This extrinsic was signed for a block that is not in our chain, so no block would accept it now. In the
+        // mempool, it could displace other transactions with a tip that it never pays.
         if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.contradicts(&self.chain.head)) {
             return Err(MempoolError::Invalid(InvalidTransaction::UnknownBlock));
         }
@@ -106,11 +107,13 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Keeps a vote for a round far ahead. Once authorities with more than a third of the power are in the same round,
-    /// at least one of them is honest. Then the agreement gets their votes (line 55 of the Tendermint paper).
+    /// Keeps a vote for a round far ahead. When authorities with more than a third of the power have voted in that
+    /// round, at least one of them is honest. Their votes are then passed to the agreement, which skips to that round
+    /// (line 55 of the Tendermint paper).
     fn on_future_vote(&mut self, vote: Vote) -> Acceptance {
         let round = vote.round;
-        // An authority could sign votes for any number of rounds, so only one of its votes is verified per heartbeat.
+        // An authority could sign votes for any number of rounds, so verify at most one such vote per authority and
+        // heartbeat.
         let heartbeat = timing::heartbeat(&self.config.timing);
         let is_enough =
             |(known, at): &(Vote, Time)| known.round >= round || self.now < at.saturating_add(heartbeat);
@@ -144,11 +147,13 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Handles the response to our status: votes of our round, and of the sender's round if that is later.
+    /// Handles the votes that a peer sent in response to our status. They belong to our round, or to the peer's round
+    /// if the peer is ahead.
     fn on_votes(&mut self, votes: Vec<Vote>) -> Acceptance {
         let rounds: BTreeSet<u32> = votes.iter().map(|vote| vote.round).collect();
         if rounds.len() > 2 {
-            // One authority can sign votes for any number of rounds, and each signature would have to be verified.
+            // An honest peer sends at most two rounds. Without this limit, one authority could make us verify votes for
+            // any number of rounds.
             return Acceptance::Reject(Misbehavior::Votes);
         }
         let mut result = Acceptance::Ignore;
@@ -193,8 +198,8 @@ impl<S: Store> Replica<S> {
             return Acceptance::Ignore;
         }
         match self.check_proposal(&proposed) {
-            // The polka has no quorum among the current authorities, but may have one among those of the next height.
-            // So the sender is not blamed.
+            // The attached prevotes are not a quorum of the current authorities, but the next height may have different
+            // authorities. So the sender is not penalized.
             Err(Misbehavior::Proposal) if is_consistent(&proposed) => {}
             Err(misbehavior) => return Acceptance::Reject(misbehavior),
             Ok(()) => drop(self.next.proposals.insert(key, proposed)),

@@ -1,14 +1,14 @@
-//! Replaces the state by a snapshot from a peer (see [`crate::snapshot`]).
+//! Replaces the state with a snapshot from a peer (see [`crate::snapshot`]).
 //!
 //! Rules:
-//! 1. The node fetches from one peer, the *server*, with one request at a time. A server that misbehaves, does not
-//!    respond, or is [too slow](MIN_BYTES_PER_MS) is abandoned; only the verified chunks are kept. The next peer may
-//!    have the blocks, or offer the same snapshot.
-//! 2. Nothing of a snapshot is stored before its header is verified, and no chunk is stored before its hash is
+//! 1. The node fetches from one peer, the *server*, with one request at a time. If the server misbehaves, does not
+//!    respond, or is [too slow](MIN_BYTES_PER_MS), the node abandons it and keeps only the verified chunks. The next
+//!    peer may still have the blocks, or may offer the same snapshot.
+//! 2. No part of a snapshot is stored before the snapshot's header is verified. No chunk is stored before its hash is
 //!    verified.
 //! 3. The node cannot double sign at the new height, because it has never been at that height.
-//! 4. Installing a snapshot deletes all blocks. So an archive node that has blocks accepts no snapshot. A node also
-//!    abandons the snapshot of a peer that is not an authority, as soon as an authority may have the blocks.
+//! 4. Installing a snapshot deletes all stored blocks, so an archive node that already has blocks refuses snapshots. A
+//!    node also abandons a snapshot from a non-authority as soon as some authority may be able to send the blocks.
 
 use super::{Chain, Replica, messages::NextHeight};
 use crate::{
@@ -25,19 +25,19 @@ use taonet_chain::{AuthoritySetChange, LightChain, LightError, state::tree::Tree
 /// one chunk just before each timeout could delay this node for half an hour.
 const MIN_BYTES_PER_MS: u64 = 64;
 
-/// The time that a server gets in addition to what [`MIN_BYTES_PER_MS`] allows, because its first responses are small,
-/// and this node may be busy for a while.
+/// A grace period on top of the time that [`MIN_BYTES_PER_MS`] allows. The server's first responses are small, and this
+/// node itself may be busy for a while.
 const SLOW_START_MS: Time = 10_000;
 
 /// A snapshot that is being received.
 #[derive(Debug)]
 pub(super) struct Restore {
-    /// When the server was first asked, and how many bytes it has sent since.
+    /// When the server was first asked. `bytes` counts what the server has sent since then.
     since: Time,
     bytes: u64,
     manifest: Box<SnapshotManifest>,
-    /// The light client that follows the changes of authorities up to the snapshot's header; `None` until the trusted
-    /// header has arrived.
+    /// The light client that follows the changes of authorities up to the snapshot's header. If the operator has
+    /// configured a trusted block above our head, this is `None` until that block's header has arrived.
     light: Option<LightChain>,
     /// The height of this node's head when the restore began; `None` if the verification starts at the trusted header
     /// instead.
@@ -52,7 +52,7 @@ pub(super) struct Restore {
 }
 
 /// The next action for a snapshot.
-#[allow(clippy::large_enum_variant)] // it is used at once
+#[allow(clippy::large_enum_variant)] // a value is consumed right away and never stored
 enum Next {
     Request(Message),
     Install,
@@ -69,7 +69,7 @@ impl Restore {
     fn next<S: Store>(&mut self, config: &Config, chain: &mut Chain<S>) -> Next {
         let (height, (trusted, _)) = (self.manifest.height(), config.trust.unwrap_or_default());
         if height <= chain.head.height || self.light.is_none() && height <= trusted {
-            return Next::Abandon; // the node has synchronized without it, or cannot verify it
+            return Next::Abandon; // the snapshot is not newer than our head or the trusted block
         }
         if self.missing.is_none() {
             let Some(light) = &self.light else {
@@ -102,8 +102,8 @@ impl Restore {
         self.set_changes.push(self.manifest.change.clone());
     }
 
-    /// Verifies changes of authorities up to the snapshot's header. Returns `false` if a change is invalid, or if all
-    /// changes were known.
+    /// Verifies changes of authorities up to the snapshot's header. Returns `false` if a change is invalid, or if none
+    /// of the changes is new.
     fn add_set_changes(&mut self, config: &Config, set_changes: Vec<AuthoritySetChange>) -> bool {
         let (end, known) = (self.manifest.height(), self.set_changes.len());
         for set_change in set_changes.into_iter().take_while(|set_change| set_change.height() < end) {
@@ -137,7 +137,7 @@ impl Restore {
             return chunks.into_iter().all(|chunk| self.add_chunk(store, chunk));
         }
         let Ok([piece]) = <[Chunk; 1]>::try_from(chunks) else { return false };
-        // An honest server fills each response. A server that sent many small pieces could delay this node.
+        // Require nearly full pieces, as an honest server sends them. Many small pieces would delay this node.
         let is_full = borsh::object_length(&piece).is_ok_and(|bytes| bytes > MAX_RESPONSE_BYTES / 8 * 7);
         is_full && self.pieces.add(piece.entries, self.chunk_bytes)
     }
@@ -159,7 +159,7 @@ impl Restore {
 }
 
 impl<S: Store> Replica<S> {
-    /// Whether a snapshot is being received. It is abandoned if its server does not respond in time.
+    /// Whether a snapshot is being received. Also abandons the snapshot if the server has not responded in time.
     pub(super) fn is_restoring(&mut self) -> bool {
         if self.restore.is_some() && !self.peers.is_waiting(self.now) {
             self.restore = None;
@@ -269,8 +269,8 @@ impl<S: Store> Replica<S> {
         let Some(Restore { manifest, start, set_changes, .. }) = self.restore.take() else { return };
         let head = manifest.head();
         let (guard, log) = self.next_guard(&head);
-        // Reading all stored changes is expensive, and anybody can send a manifest. So they are read only after the
-        // snapshot is verified.
+        // Reading all stored changes of authorities is expensive, and any peer can offer a snapshot. The changes are
+        // therefore read only now, after the snapshot has been verified.
         let mut all = self.chain.store.authority_set_changes(0, usize::MAX);
         all.retain(|change| Some(change.height()) <= start);
         all.extend(set_changes);

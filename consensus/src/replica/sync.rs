@@ -14,8 +14,8 @@ use taonet_chain::{
     AuthorityId, AuthoritySetChange, CommittedBlock, Network, Vote, VoteKind, state::Changes,
 };
 
-/// When a request makes this node read a block only for its header, the peer's rate limit is charged this many bytes.
-/// This is a sixteenth of the longest block.
+/// The bytes charged against a peer's rate limit when this node must read a whole block only to send the header. This
+/// is a sixteenth of the maximum block size.
 const BLOCK_READ_BYTES: usize = 64 * 1024;
 
 /// Requested blocks that a peer sent. Each step executes one of them.
@@ -71,8 +71,8 @@ impl<S: Store> Replica<S> {
         self.respond(to, Message::Status(status));
     }
 
-    /// Sends a peer at our height the votes and the proposal that it lacks in its round. If we are one round ahead,
-    /// also sends the proposal of our round.
+    /// Helps a peer at our height: sends the votes and the proposal that the peer lacks for its current round. If we
+    /// are one round ahead, also sends the proposal of our round.
     fn repair(&mut self, to: NodeId, status: &Status) {
         let votes = missing_votes(&self.current.agreement, status);
         if !votes.is_empty() {
@@ -110,7 +110,7 @@ impl<S: Store> Replica<S> {
                 self.wake_at(at, Timer::Response { peer: from });
             }
         } else {
-            // To answer this, a whole block is read, however short the answer is.
+            // Answering this kind of request reads a whole block, even if the answer is short.
             let reads_block = matches!(request, Message::FetchAuthoritySetChanges(_));
             if let Some(response) = self.chain.respond(request, self.restore.is_some()) {
                 self.respond(from, response);
@@ -135,7 +135,7 @@ impl<S: Store> Replica<S> {
                 self.on_snapshot(from, first, manifest)
             }
             (Some(_), response) => self.on_restore_response(from, response),
-            (None, _) => Acceptance::Ignore, // it came too late, or was not requested
+            (None, _) => Acceptance::Ignore, // the response came too late, or was not requested
         }
     }
 
@@ -145,8 +145,8 @@ impl<S: Store> Replica<S> {
             return;
         }
         let (height, heartbeat) = (self.height(), timing::heartbeat(&self.config.timing));
-        // During the first heartbeat interval of a height, this node will probably decide the block without help. So it
-        // then asks only peers that are at least two heights ahead.
+        // During the first heartbeat interval of a height, this node will probably decide the block without help. In
+        // that interval, ask only peers that are at least two heights ahead.
         let is_early = self.now < self.current.entered.saturating_add(heartbeat);
         let lead = if is_early && !self.is_held() { 2 } else { 1 };
         if let Some(peer) = self.peers.request_blocks(height, lead, self.now, &self.chain.head.authorities) {
@@ -163,8 +163,8 @@ impl<S: Store> Replica<S> {
             self.request_blocks();
             return Acceptance::Reject(Misbehavior::Block);
         }
-        // If the last certificate proves all blocks, the other certificates are stored unchecked. So this shortcut is
-        // only for blocks mined on development networks.
+        // As a shortcut, only the last certificate may be checked. The other certificates are then stored unchecked, so
+        // the shortcut is allowed only for blocks mined on development networks.
         let are_mined = self.is_held() && self.chain.head.authorities.power(&from) > 0;
         let is_proven = are_mined && self.last_proves_all(&blocks);
         self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven });
@@ -182,12 +182,12 @@ impl<S: Store> Replica<S> {
             && certificate.verify(&self.config.network, authorities).is_ok()
     }
 
-    /// Executes the next received block. After the last one, makes all of them durable and requests more.
+    /// Executes the next received block. After the last block, syncs the store and requests more blocks.
     pub(super) fn take_block(&mut self) {
         let height = self.height();
         let Some(received) = &mut self.received else { return };
         let (from, is_proven) = (received.from, received.is_proven);
-        // This node may have decided some of them itself in the meantime.
+        // Skip the blocks that this node has decided by itself in the meantime.
         let next = received.blocks.find(|next| next.block.header.height >= height);
         let is_wrong = next.is_some_and(|next| !self.apply_block(next, is_proven));
         let is_last = self.received.as_ref().is_none_or(|received| received.blocks.len() == 0);
@@ -207,15 +207,16 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Decides a received block. Returns `false` if it is invalid. If it has a valid certificate but cannot be
-    /// executed, the fault is at this node and not at the sender.
+    /// Decides a received block. Returns `false` if the peer sent an invalid block. If the certificate is valid but the
+    /// execution fails, the fault lies with this node, so the node halts and the function returns `true`.
     fn apply_block(
         &mut self,
         CommittedBlock { block, certificate }: CommittedBlock,
         is_proven: bool,
     ) -> bool {
         let id = block.id();
-        // An incomplete block must not replace a known block with the same id.
+        // The id covers only the header. Check the body too, so that a wrong body cannot replace a known block with
+        // this id.
         let fits = (certificate.height, certificate.value) == (self.height(), id) && block.is_whole();
         let is_certified = || certificate.verify(&self.config.network, &self.chain.head.authorities).is_ok();
         if !fits || !(is_proven || is_certified()) {
@@ -253,7 +254,8 @@ pub(super) fn status_of(network: Network, agreement: &Agreement) -> Status {
     }
 }
 
-/// The votes that a peer at our height lacks: those of the peer's round, and those of our round if ours is later.
+/// The votes that a peer at our height lacks for its round. If our round is later, also includes all our votes of that
+/// round.
 pub(super) fn missing_votes(agreement: &Agreement, status: &Status) -> Vec<Vote> {
     let mut missing = Vec::new();
     for (kind, known) in [(VoteKind::Prevote, status.prevotes), (VoteKind::Precommit, status.precommits)] {
@@ -317,7 +319,7 @@ impl<S: Store> Chain<S> {
     }
 
     /// The manifest of a snapshot after the block at `height`, and the changes that turn the current state into that
-    /// snapshot. `None` if the block, or the undo record of a later block, is not stored any more.
+    /// snapshot. Returns `None` if the store no longer has that block, or lacks the undo record of a later block.
     fn compose(&self, height: u64) -> Option<(SnapshotManifest, Changes)> {
         let set_change = self.change_at(height)?;
         let mut differences = Changes::new();
@@ -333,7 +335,7 @@ impl<S: Store> Chain<S> {
         manifest.has_valid_hashes().then_some((manifest, differences))
     }
 
-    /// The header of a stored block, with the authorities after it.
+    /// The header of a stored block, with the authorities of the next height.
     fn change_at(&self, height: u64) -> Option<AuthoritySetChange> {
         let certified = (&self.store.block(height)?).into();
         Some(AuthoritySetChange {
@@ -342,8 +344,8 @@ impl<S: Store> Chain<S> {
         })
     }
 
-    /// The header at `height`, if it is stored, and the changes of authorities after it. `None` if this node started
-    /// from a later snapshot and so does not know all these changes.
+    /// All changes of authorities after `height`, preceded by the header at `height` if that header is stored. Returns
+    /// `None` if this node started from a later snapshot and therefore lacks some of these changes.
     fn changes_from(&self, height: u64) -> Option<Vec<AuthoritySetChange>> {
         let knows_all =
             |first: &&AuthoritySetChange| first.height() <= height || is_first(&first.certified.header);

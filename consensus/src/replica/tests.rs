@@ -1,4 +1,4 @@
-//! One replica among authorities whose keys the tests hold.
+//! Helpers for testing a single replica. The tests hold the keys of all other authorities and play their parts.
 
 mod agreement;
 mod fuzz;
@@ -22,7 +22,7 @@ use taonet_subnets::amount::Tao;
 
 const NOW: Time = 1_700_000_000_000;
 
-/// A network's keys and one replica of it.
+/// One replica, with the keys of all authorities of its network.
 struct TestReplica {
     genesis: Genesis,
     network: Network,
@@ -33,14 +33,14 @@ struct TestReplica {
 }
 
 impl TestReplica {
-    /// The replica is authority `me` of `count`, or an observer if there is no such authority.
+    /// Creates a network of `count` authorities. The replica is authority `me`, or an observer if `me == count`.
     fn new(count: u16, me: usize) -> TestReplica {
         let genesis = Genesis::dev(DevOptions { authorities: count, ..DevOptions::default() });
         let (head, changes) = genesis.build().expect("a preset");
         TestReplica::with(count, me, MemoryStore::new(head, &changes, 100), None)
     }
 
-    /// The same with a store that is not empty, and a block that its operator trusts.
+    /// Like `new`, but with the given store, and optionally with a block that the operator trusts.
     fn with(count: u16, me: usize, store: MemoryStore, trust: Option<(u64, Hash)>) -> TestReplica {
         let genesis = Genesis::dev(DevOptions { authorities: count, ..DevOptions::default() });
         let network = Network { genesis: genesis.hash(), branch: 0 };
@@ -61,7 +61,7 @@ impl TestReplica {
         TestReplica { genesis, network, keys, replica, now: NOW, out }
     }
 
-    /// The others say that they are at height 1, and the height starts.
+    /// Like `new`, but the other authorities have reported height 1, and that height has started.
     fn started(count: u16, me: usize) -> TestReplica {
         let mut node = TestReplica::new(count, me);
         for other in (0..usize::from(count)).filter(|other| *other != me) {
@@ -76,7 +76,7 @@ impl TestReplica {
         self.keys[index].account()
     }
 
-    /// Afterwards `out` contains only the output of this step.
+    /// Runs one step. Afterwards `out` contains only the output of this step.
     fn step(&mut self, incoming: Incoming) -> &[Outgoing] {
         self.out.clear();
         self.replica.step(self.now, incoming, &mut self.out);
@@ -216,7 +216,7 @@ fn work(node: &mut TestReplica) -> Vec<Outgoing> {
     all
 }
 
-/// A node that has just learned that authority 1 is at `height` and asked it for blocks.
+/// A node that has just learned that authority 1 is at `height` and has requested blocks from that authority.
 fn behind(height: u64) -> TestReplica {
     let mut node = TestReplica::new(4, 0);
     node.step(Incoming::Connected(node.id(1)));
@@ -242,7 +242,7 @@ impl Chain {
         Chain::of(Genesis::dev(DevOptions { authorities, ..DevOptions::default() }), history)
     }
 
-    /// One authority and nothing else: blocks cost next to nothing.
+    /// A chain with one authority and no subnets, so that blocks are very cheap to build.
     fn bare(history: u64) -> Chain {
         let account = Chain::key(0).account();
         Chain::of(
@@ -279,7 +279,7 @@ impl Chain {
         }
     }
 
-    /// The key of authority `index`; those beyond the genesis can become authorities later.
+    /// The key of authority `index`. Keys that are not in the genesis can become authorities later.
     fn key(index: u16) -> Keypair {
         Keypair::from_uri(&DevOptions::authority_uri(index)).expect("a constant")
     }
@@ -322,7 +322,7 @@ impl Chain {
         (0..blocks).map(|_| self.grow(Vec::new())).collect()
     }
 
-    /// One more block, after which these authorities decide, with equal power.
+    /// Decides one more block, which replaces the authority set with these authorities, all with equal power.
     fn replace_authorities(&mut self, authorities: &[u16]) -> CommittedBlock {
         let authorities =
             authorities.iter().map(|index| Authority { id: Chain::key(*index).account(), power: 1 });
@@ -363,7 +363,7 @@ struct Exchange {
 }
 
 impl Exchange {
-    /// One node per store; none of them is an authority, so the chain stays as long as it is.
+    /// Creates one node per store. None of the nodes is an authority, so the chain does not grow.
     fn of(stores: impl IntoIterator<Item = MemoryStore>, chain: &Chain) -> Exchange {
         let now = 1_700_000_000_000;
         let mut exchange = Exchange { nodes: Vec::new(), now, queue: BTreeMap::new(), added: 0 };

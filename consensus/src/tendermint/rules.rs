@@ -1,4 +1,5 @@
-//! The clauses of Algorithm 1, in the order in which they are tried.
+//! The clauses of Algorithm 1 in the Tendermint paper (arXiv 1807.04938). A comment such as L55 refers to line 55 of
+//! that algorithm. `fire` shows the order in which the clauses are tried.
 
 use super::{Agreement, Output, Step, ValidValue, Validity, Window};
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,7 +9,7 @@ impl Agreement {
     /// Executes the first clause that applies; `false` if none does.
     pub(super) fn fire(&mut self, out: &mut Vec<Output>) -> bool {
         if self.upon_commit(out) {
-            return true; // L49: others may decide before the height starts here
+            return true; // L49: a node can decide even before it has started the height
         }
         self.step != Step::Waiting
             && (self.upon_higher_round(out)       // L55
@@ -40,7 +41,7 @@ impl Agreement {
         }
     }
 
-    /// Moves the votes whose rounds the window now covers from `beyond` into the window, where they are counted.
+    /// Moves votes from `beyond` into the window once the window covers their round, so that they are counted.
     fn recall_beyond(&mut self, out: &mut Vec<Output>) {
         let now = self.round;
         self.beyond.retain(|_, vote| vote.round > now || Window::covers(now, vote.round));
@@ -63,7 +64,7 @@ impl Agreement {
         }
     }
 
-    // L22, L28: a proposal for the current round, while waiting for one.
+    // L22, L28: the node is in the propose step and has a proposal for the current round.
     fn upon_proposal(&mut self, out: &mut Vec<Output>) -> bool {
         if self.step != Step::Propose {
             return false;
@@ -93,7 +94,7 @@ impl Agreement {
         (validity != Validity::Invalid && free).then_some(value) // L30, L32
     }
 
-    // L28: 2f + 1 prevotes for `value` in an earlier round, seen here or carried by a proposal.
+    // L28: 2f + 1 prevotes for `value` in an earlier round, either received directly or attached to a proposal.
     fn has_polka(&self, round: u32, value: BlockId) -> bool {
         let carried = self.window.get(self.round).is_some_and(|now| now.justified.contains(&(round, value)));
         let power =

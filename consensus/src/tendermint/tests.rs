@@ -1,5 +1,6 @@
-//! Every clause of the paper, by its line. Four authorities of equal power; at height 4 authority `r mod 4` proposes
-//! round `r`. Unless a test says otherwise we are authority 3, so rounds 0 to 2 belong to others.
+//! Tests for every clause of the Tendermint paper. A test's name starts with the clause's line number. There are four
+//! authorities of equal power, and authority `r % 4` proposes in round `r`. Unless a test says otherwise, we are
+//! authority 3, so other authorities propose in rounds 0 to 2.
 
 use super::*;
 use taonet_chain::{AccountId, Signature};
@@ -257,9 +258,9 @@ fn l28_a_late_stamp_does_not_matter_once_it_had_a_polka() {
 
 #[test]
 fn hidden_lock_is_released_by_the_polka_that_the_proposal_carries() {
-    // Authority 0 voted twice in round 0: B to us, A to the holder of the lock. We hold 0's vote for B, so counting
-    // votes alone we could never confirm the polka for A. No other authority is locked, so refusing A again would stall
-    // us.
+    // Authority 0 voted twice in round 0: it sent us a prevote for B, and sent the next proposer a prevote for A. We
+    // counted the vote for B, so our own count can never show a polka for A. Without the polka in the proposal, we
+    // would never prevote for A, and the chain would stall.
     let mut node = Node::started(3).given([
         prevote(0, 0, Some(B)),
         prevote(1, 0, Some(A)),
@@ -503,7 +504,7 @@ fn memory_is_bounded_whatever_comes() {
     let mut node = Node::started(3);
     for round in (0..5_000).chain(u32::MAX - 100..=u32::MAX) {
         for voter in [0, 1, 2] {
-            // Each votes in a different round, so that no round is skipped.
+            // Each authority votes in a different round, so that no round is skipped.
             let round = round.saturating_add(u32::from(voter) * 10_000);
             node.when(prevote(voter, round, Some(A)));
             node.when(precommit(voter, round, None));

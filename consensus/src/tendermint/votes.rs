@@ -3,21 +3,23 @@
 //! Rules:
 //! 1. Only the first prevote and the first precommit of an authority in a round are counted.
 //! 2. A second, different vote is not counted. It is returned once, as evidence of a double vote.
-//! 3. Messages are kept for the rounds from [`ROUNDS_BEHIND`] back to [`ROUNDS_AHEAD`] ahead, with at most one vote per
-//!    authority and kind and [`PROPOSALS_PER_ROUND`] proposals per round. This bounds the memory.
+//! 3. Messages are kept from [`ROUNDS_BEHIND`] rounds back to [`ROUNDS_AHEAD`] rounds ahead. Each round holds at most
+//!    [`PROPOSALS_PER_ROUND`] proposals, and one prevote and one precommit per authority. This bounds the memory use.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AuthorityId, AuthoritySet, BlockId, Evidence, Proposal, Vote, VoteKind};
 
-/// How many past rounds are kept. Only precommits matter that far back (L49), and only until some node decides.
-/// Timeouts grow with the round, so these rounds last for minutes.
+/// How many past rounds are kept. Old precommits can still decide a block (L49, that is, line 49 of the algorithm in
+/// the Tendermint paper). They are needed only until some node decides. Timeouts grow with each round, so this many
+/// rounds span minutes.
 pub const ROUNDS_BEHIND: u32 = 16;
 
 /// How many future rounds are kept. Connected nodes are at most a few rounds apart.
 pub const ROUNDS_AHEAD: u32 = 8;
 
-/// Two proposals of a round are kept: either may be decided, and together they are evidence. A third adds nothing.
+/// Two proposals are kept per round. Either of them may be decided, and together they prove that the proposer double
+/// signed. A third proposal would add nothing.
 const PROPOSALS_PER_ROUND: usize = 2;
 
 /// The result of checking a proposed block.
@@ -40,8 +42,8 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    /// Counts a vote with the power of its voter. If the voter has voted differently before, returns that earlier vote,
-    /// but only once per voter.
+    /// Counts a vote with the power of its voter. If the voter has voted differently before, returns that earlier vote
+    /// instead. Each double voter is reported only once.
     pub(super) fn add(&mut self, vote: Vote, power: u64) -> Option<Vote> {
         let Some(first) = self.votes.get(&vote.voter) else {
             *self.powers.entry(vote.value).or_default() += u128::from(power);
@@ -83,7 +85,7 @@ impl Tally {
 pub(super) struct RoundMessages {
     /// At most [`PROPOSALS_PER_ROUND`] proposals, with the validity of their blocks.
     pub(super) proposals: Vec<(Proposal, Validity)>,
-    /// The polkas that proposals of this round carried: their round and value.
+    /// The round and value of each polka that was attached to a proposal of this round.
     pub(super) justified: BTreeSet<(u32, BlockId)>,
     /// The prevotes and the precommits, indexed by [`VoteKind`].
     tallies: [Tally; 2],
@@ -104,7 +106,7 @@ impl RoundMessages {
         &mut self.tallies[kind as usize]
     }
 
-    /// The proposed block with a quorum of votes of one kind, unless it is invalid.
+    /// The proposed block that has a quorum of votes of this `kind`, if any. Invalid blocks are ignored.
     pub(super) fn chosen(&self, kind: VoteKind, authorities: &AuthoritySet) -> Option<BlockId> {
         let valid = self.proposals.iter().filter(|(_, validity)| *validity != Validity::Invalid);
         let mut values = valid.map(|(proposal, _)| proposal.value);

@@ -64,7 +64,7 @@ fn the_next_proposer_is_removed() -> Result<(), Violation> {
 
 #[test]
 fn a_quorum_counts_power_and_not_members() -> Result<(), Violation> {
-    // One authority has five eighths of the power. Neither it nor the other three have a quorum.
+    // One authority has five eighths of the power. It has no quorum by itself, and neither do the other three together.
     let mut world = World::new(Options::calm(4).powers(&[5, 1, 1, 1]), 53)?;
     assert!(world.run_to_height(3, 10_000)?);
     world.crash(0);
@@ -77,10 +77,10 @@ fn a_quorum_counts_power_and_not_members() -> Result<(), Violation> {
     Ok(())
 }
 
-/// Blocks of an era in these tests.
+/// The length of an era (the time between two elections) in these tests, in blocks.
 const ERA: u64 = 8;
 
-/// The node that only follows at first, and whose key nobody has appointed.
+/// The node that starts as an observer. Its key is not an appointed authority.
 const OBSERVER: usize = 4;
 
 fn key(uri: &str) -> Keypair {
@@ -114,14 +114,14 @@ fn submit(world: &mut World, signer: &str, calls: Vec<Call>) -> Result<(), Viola
     Ok(())
 }
 
-/// Makes a hotkey a candidate: its owner claims it, stakes to it, and joins the election.
+/// Makes a hotkey a candidate: `coldkey` claims the hotkey, stakes with it, and enters it in the election.
 fn stand(world: &mut World, coldkey: &str, hotkey: AccountId, tao: u64) -> Result<(), Violation> {
     let stake = Call::AddStake { hotkey, netuid: 0, amount: Tao::whole(tao) };
     let calls = vec![Call::TryAssociateHotkey { hotkey }, stake, Call::JoinAuthorities { hotkey }];
     submit(world, coldkey, calls)
 }
 
-/// Bob, Charlie, Dave and the observer stand for election, Eve does not; governance asks for it.
+/// Bob, Charlie, Dave and the observer become candidates, but Eve does not. Then governance switches to stake mode.
 fn ask_for_stake_mode(world: &mut World) -> Result<(), Violation> {
     for (uri, tao) in [("//Bob", 28_000), ("//Charlie", 26_000), ("//Dave", 24_000)] {
         stand(world, uri, account(uri), tao)?;
@@ -130,7 +130,7 @@ fn ask_for_stake_mode(world: &mut World) -> Result<(), Violation> {
     submit(world, "//Alice", vec![Call::SetConsensusMode { mode: ConsensusMode::Stake }])
 }
 
-/// The accounts that decide the next height of a node.
+/// The authorities of the next height, as this node sees them.
 fn deciders(world: &World, node: usize) -> Vec<AccountId> {
     let store = world.replica(node).expect("it runs").store();
     authorities(store).iter().map(|one| one.id).collect()
@@ -142,7 +142,7 @@ fn run_to(world: &mut World, height: u64) -> Result<(), Violation> {
     Ok(())
 }
 
-/// Runs until each of these has built a block, which takes a hundred heights at the very most.
+/// Runs until each of the `expected` authorities has built a block. Fails if that takes a hundred heights.
 fn all_build(world: &mut World, expected: &[AccountId]) -> Result<(), Violation> {
     let mut waiting: BTreeSet<AccountId> = expected.iter().copied().collect();
     let end = world.lowest() + 100;
@@ -171,7 +171,7 @@ fn a_network_moves_to_stake_mode_and_back_while_it_runs() -> Result<(), Violatio
             assert_eq!(deciders(&world, node), elected, "node {node}");
         }
     }
-    // Everyone elected makes blocks, the observer among them, and Eve's node follows.
+    // All elected authorities build blocks, including the former observer. Eve's node now only follows the chain.
     run_to(&mut world, ERA + 1)?;
     all_build(&mut world, &elected)?;
     assert!(world.height(3) + 1 >= world.highest());
@@ -189,14 +189,15 @@ fn a_network_moves_to_stake_mode_and_back_while_it_runs() -> Result<(), Violatio
 fn restarts_in_the_middle_of_an_era_and_across_its_end() -> Result<(), Violation> {
     let mut world = world(62)?;
     ask_for_stake_mode(&mut world)?;
-    // One node goes down before the election and comes back after it, when other powers decide.
+    // One node goes down before the election and comes back after it, when the authority set has changed.
     run_to(&mut world, ERA - 2)?;
     world.crash(3);
     run_to(&mut world, ERA + 2)?;
     world.start(3)?;
     run_to(&mut world, ERA + 4)?;
     assert_eq!(deciders(&world, 3), deciders(&world, 0));
-    // Elected nodes are restarted one by one within the era: the others have more than two thirds of the stake.
+    // Elected nodes are restarted one by one within the era. The running nodes always have more than two thirds of the
+    // stake.
     for node in [OBSERVER, 1, 2] {
         world.crash(node);
         let height = world.lowest() + 1;

@@ -24,7 +24,7 @@ use taonet_subnets::amount::Tao;
 /// The height during which nodes die.
 const HEIGHT: u64 = 2;
 
-/// A world in which everyone has decided the height before.
+/// A simulated network in which all nodes have decided the height `HEIGHT - 1`.
 fn world(authorities: u16) -> Result<World, Violation> {
     let mut world = World::new(Options::calm(authorities), 21)?;
     assert!(world.run_to_height(HEIGHT - 1, 5_000)?);
@@ -35,7 +35,7 @@ fn calls(world: &World, node: usize) -> u64 {
     world.replica(node).map_or(0, |replica| replica.store().calls())
 }
 
-/// How many store calls `node` makes until everyone has decided the height.
+/// How many store calls `node` makes until all nodes have decided `HEIGHT`.
 fn calls_of_a_height(authorities: u16, node: usize) -> Result<u64, Violation> {
     let mut world = world(authorities)?;
     let before = calls(&world, node);
@@ -48,9 +48,9 @@ fn blocks(world: &World, node: usize, heights: u64) -> Vec<BlockId> {
     (1..=heights).map(|height| store.block(height).expect("it is kept").block.id()).collect()
 }
 
-/// Crashes `node` at store call `call` of the height. If `again` is above 0, it crashes again at that call after its
-/// restart. Its disk keeps `survive` unsynced operations each time. Everyone must agree in the end. How many operations
-/// were lost.
+/// Crashes `node` at its store call number `call` during `HEIGHT`. If `again` is above 0, the node crashes a second
+/// time, at store call number `again` after its restart. In each crash, the disk keeps `survive` unsynced operations.
+/// Asserts that all nodes agree in the end. Returns the number of operations that the first crash lost.
 fn crash(authorities: u16, node: usize, call: u64, survive: u64, again: u64) -> Result<u64, Violation> {
     let mut world = world(authorities)?;
     world.crash_at_call(node, call, survive);
@@ -142,7 +142,7 @@ fn run(storm: &Storm) -> Report {
     storm.run().unwrap_or_else(|failed| panic!("{failed}"))
 }
 
-/// Hundreds of periods of faults, with four to ten nodes.
+/// A *storm* is a simulation with random faults. This test runs 84 storms, each with four to ten nodes.
 #[test]
 fn storms_break_neither_agreement_nor_progress() {
     let mut all = Report::default();
@@ -155,7 +155,7 @@ fn storms_break_neither_agreement_nor_progress() {
     assert!(all.twins > 15 && all.liars > 40 && all.wiped > 10 && all.punished > 30, "{all:#?}");
 }
 
-/// The same in stake mode, where eras of a few blocks elect whoever has the stake at the time.
+/// Storms in stake mode, where an election by stake takes place every few blocks.
 #[test]
 fn storms_of_elections_break_neither_agreement_nor_progress() {
     let mut all = Report::default();
@@ -166,7 +166,7 @@ fn storms_of_elections_break_neither_agreement_nor_progress() {
     assert!(all.eras > 150 && all.set_changes > 400 && all.punished > 20 && all.snapshots > 10, "{all:#?}");
 }
 
-/// The same constants in every build on every machine: a run depends on nothing but its seed.
+/// A run depends only on its seed, so the digests must be the same in every build and on every machine.
 #[test]
 fn a_seed_has_one_digest() {
     let digests = [1, 2].map(|seed| {
@@ -178,7 +178,7 @@ fn a_seed_has_one_digest() {
     assert_eq!(digests, [0x7d0f_2b02_be7d_df40, 0x61ff_4a56_d174_dd10], "they are {digests:#x?} now");
 }
 
-/// The ledger of a genesis, and the same without an account that holds TAO.
+/// A valid genesis state, and a broken copy from which one funded account was deleted.
 fn ledgers() -> (MemoryState, MemoryState) {
     let genesis = Genesis::dev(DevOptions::default());
     let (_, changes) = genesis.build().expect("a preset");
@@ -206,7 +206,7 @@ fn a_ledger_is_read_once_per_height_and_must_be_sound() {
     assert!(matches!(found, Err(Violation::Ledger { height: 1, broken }) if issuance(broken)), "{found:?}");
 }
 
-/// Each node sees one copy of the twin only.
+/// A *twin* is an authority whose key runs on two nodes. This cuts links so that each node reaches only one of the two.
 fn part_twins(world: &mut World, twin: usize, copy: usize) -> Result<(), Violation> {
     world.rewire_all(|a, b| {
         let meets = |x: usize, y: usize| (a, b) == (x, y) || (b, a) == (x, y);
@@ -222,7 +222,7 @@ fn accused(world: &World) -> Vec<AccountId> {
     all
 }
 
-/// A transaction that only some nodes will ever see makes blocks differ.
+/// Submits a transfer to one node. Nodes that never see the transfer will propose different blocks.
 fn submit_to_one(world: &mut World, node: usize, whole: u64) -> Result<(), Violation> {
     let alice = Keypair::from_uri("//Alice").expect("a constant");
     let call = Call::Transfer { to: world.id(0), amount: Tao::whole(whole) };
@@ -255,7 +255,8 @@ fn a_twin_is_accused_and_punished_and_nobody_else() -> Result<(), Violation> {
 
 #[test]
 fn above_a_third_agreement_may_break_but_not_without_evidence() -> Result<(), Violation> {
-    // Authorities 2 and 3 run twice. 0 hears one copy of each, 1 the other, and both have three of four.
+    // Authorities 2 and 3 each run on two nodes. Authority 0 reaches one copy of each, and authority 1 reaches the
+    // other copies. Both halves of the network therefore have three of the four keys.
     let mut world = World::new(Options::calm(4).twin(2).twin(3), 32)?;
     assert!(world.run_to_height(2, 10_000)?);
     let left = |node: usize| matches!(node, 0 | 2 | 3);
@@ -271,7 +272,8 @@ fn above_a_third_agreement_may_break_but_not_without_evidence() -> Result<(), Vi
     Ok(())
 }
 
-/// Twenty blocks with one Byzantine authority of four. The checks make sure that no honest one is accused.
+/// Runs twenty blocks in which one of four authorities is Byzantine. The simulator checks that no honest authority is
+/// accused.
 fn grows_with(byzantine: Box<dyn MessageFilter>) -> Result<World, Violation> {
     let name = byzantine.name();
     let mut world = World::new(Options::calm(4), 33)?;
@@ -316,11 +318,11 @@ fn a_replayer_proves_nothing_against_those_it_repeats() -> Result<(), Violation>
     Ok(())
 }
 
-/// The length of an era, and of a jail term, which is a little longer.
+/// The length of an era, in blocks. A jail term (`JAIL`) is a little longer.
 const ERA: u64 = 10;
 const JAIL: u64 = 14;
 
-/// The penalty: a tenth of its stake (in 65,535ths) and a part of its balance.
+/// A double signer loses a tenth of its stake (`BURN_SHARE`, in 65,535ths), and `BURN` from its balance.
 const BURN_SHARE: u64 = 6_553;
 const BURN: Tao = Tao::whole(7);
 
@@ -360,7 +362,7 @@ fn funds(world: &World) -> (Tao, u64) {
     (accounts::balance(ledger, &byzantine), stakes::stake(ledger, ROOT, &byzantine, &byzantine).units())
 }
 
-/// Runs until a block of node 0 jails an authority; returns the authority and the cause.
+/// Runs until node 0 commits a block that jails an authority, and returns the event.
 fn jailed(world: &mut World) -> Result<AuthorityJailed, Violation> {
     let jail_term = |world: &World| {
         world.last(0)?.events.iter().find_map(|event| match event {
@@ -390,7 +392,7 @@ fn an_equivocator_is_jailed_burnt_freed_and_elected_again() -> Result<(), Violat
     let (all, (free, staked)) = (deciders(&world), funds(&world));
     assert_eq!((all.len(), all.contains(&byzantine)), (4, true));
 
-    // It double signs; the block that proves it is decided by all four, the next one by three.
+    // The authority double signs. Four authorities decide the block with the evidence, and three decide the next block.
     world.corrupt(BYZANTINE, Box::new(Equivocator));
     let jail_term = jailed(&mut world)?;
     let last = world.last(0).expect("a block").clone();
@@ -407,17 +409,18 @@ fn an_equivocator_is_jailed_burnt_freed_and_elected_again() -> Result<(), Violat
     serves_its_time(&mut world, &jail_term, staked - burnt)
 }
 
-/// The jailed authority follows the chain, asks for its release, is elected with this power, and works as before.
+/// Checks that the jailed authority follows the chain, is released on request, is elected again with `power`, and then
+/// works as before.
 fn serves_its_time(world: &mut World, jail_term: &AuthorityJailed, power: u64) -> Result<(), Violation> {
     let convict = jail_term.authority;
-    // An early release is refused, and the end of an era does not release it.
+    // An early request for release is refused. The end of an era does not release the authority either.
     assert_eq!(ask_for_freedom(world)?.1, Err(CallError::JailNotOver));
     run_to(world, jail_term.until - 1)?;
     assert!(!deciders(world).contains(&convict));
     let (freed, answer) = ask_for_freedom(world)?;
     assert_eq!(answer, Ok(()));
 
-    // The era's last block elects it.
+    // The authority is elected again in the last block of the era.
     let end = (freed + 1).next_multiple_of(ERA);
     while world.height(0) < end {
         assert!(!deciders(world).contains(&convict), "at {}", world.height(0));
@@ -426,7 +429,8 @@ fn serves_its_time(world: &mut World, jail_term: &AuthorityJailed, power: u64) -
     }
     assert_eq!(world.last(0).expect("a block").authorities.power(&convict), power);
 
-    // Without //Dave the others need its vote; and its turn to build comes as well.
+    // Stop `//Dave`, so that the others need the released authority's vote. Then wait until that authority builds a
+    // block.
     run_to(world, end + 1)?;
     world.crash(2);
     let builds = |world: &World| {
@@ -447,7 +451,7 @@ fn an_authority_that_misses_its_slots_is_jailed_without_a_burn_and_returns() -> 
     let expected = (world.id(BYZANTINE), JailCause::MissedSlots, Tao::ZERO);
     assert_eq!((jail_term.authority, jail_term.cause, jail_term.burned), expected);
     assert_eq!(funds(&world), before);
-    // From now on nobody waits for it.
+    // From now on, no round is lost waiting for the jailed authority.
     let height = world.height(0) + 1;
     run_to(&mut world, height + 8)?;
     let rounds = (height..height + 8).map(|height| {

@@ -30,7 +30,7 @@ fn a_node_that_was_offline_for_200_heights_catches_up() -> Result<(), Violation>
     let mut world = World::new(Options::calm(4), 7)?;
     assert!(world.run_to_height(5, 4_000)?);
     world.crash(2);
-    // Its turn to propose costs a timeout every fourth height.
+    // The offline node is the proposer at every fourth height, which costs a timeout each time.
     assert!(world.run_to_height(205, 200 * 700)?, "three nodes are at {}", world.lowest());
     world.start(2)?;
     assert!(world.height(2) < 10);
@@ -72,7 +72,7 @@ fn an_observer_follows_from_genesis() -> Result<(), Violation> {
 
 #[test]
 fn exactly_one_third_silent_stops_the_chain_and_its_return_resumes_it() -> Result<(), Violation> {
-    // One of three, two of six, and one authority of power two among four of power one: a third each time.
+    // In each case, the silent authorities have exactly a third of the power.
     for (powers, silent) in [(&[1, 1, 1][..], &[2][..]), (&[1; 6], &[1, 4]), (&[1, 1, 1, 1, 2], &[4])] {
         let mut world = World::new(Options::calm(powers.len() as u16).powers(powers), 10)?;
         assert!(world.run_to_height(5, 10_000)?, "{powers:?}");
@@ -92,7 +92,8 @@ fn exactly_one_third_silent_stops_the_chain_and_its_return_resumes_it() -> Resul
     Ok(())
 }
 
-/// A quorum of nodes that never lost data makes progress from block 1 on, even if one joins late while another fails.
+/// Three of four nodes keep the chain going, even if one of them joins late just as another node fails. This requires
+/// that the late node has never lost its data.
 #[test]
 fn a_late_newcomer_makes_up_for_one_that_fails() -> Result<(), Violation> {
     let goes_on = |is_new: bool, height: u64, failing: usize| -> Result<bool, Violation> {
@@ -152,7 +153,7 @@ fn a_wiped_node_observes_before_it_votes_again() -> Result<(), Violation> {
 
 #[test]
 fn a_wiped_node_that_restarts_still_observes() -> Result<(), Violation> {
-    // The others are out of reach, so it must not vote however often it is restarted.
+    // The wiped node is cut off from the others, so it must not vote, no matter how often it restarts.
     let mut world = World::new(Options::calm(4), 12)?;
     assert!(world.run_to_height(10, 10 * SLOT_MS + 4_000)?);
     world.crash(1);
@@ -232,7 +233,7 @@ fn a_replica_opened_from_the_log_is_the_same() -> Result<(), Violation> {
     Ok(())
 }
 
-/// The limit of a development network.
+/// The maximum clock drift that a development network allows.
 const DRIFT_MS: i64 = 5_000;
 
 /// Runs sixteen blocks while authority 1 has a wrong clock, and returns how many it proposed.
@@ -268,7 +269,8 @@ fn a_wrong_clock_harms_only_its_own_node() -> Result<(), Violation> {
 fn a_timestamp_in_the_future_delays_nobody() -> Result<(), Violation> {
     let mut world = World::new(Options::calm(4), 63)?;
     world.set_skew(1, DRIFT_MS);
-    // Each fourth block is stamped five seconds ahead; thirty blocks take eight.
+    // Every fourth block has a timestamp five seconds in the future. Thirty blocks should still take only about eight
+    // seconds.
     assert!(world.run_to_height(30, 10_000)?, "at {}", world.lowest());
     Ok(())
 }
@@ -284,13 +286,13 @@ fn stamps_are_a_slot_or_more_apart_whatever_the_clocks_say() -> Result<(), Viola
     Ok(())
 }
 
-/// How far behind "far" is.
+/// The number of blocks that a node lacks when it is "far" behind.
 const FAR: u64 = 2_000;
 
-/// And "very far".
+/// The number of blocks that a node lacks when it is "very far" behind.
 const VERY_FAR: u64 = 10_000;
 
-/// A chain of one authority (node 0) with two followers, the second of which (node 2) was away since genesis.
+/// A chain with one authority (node 0) and two observers. Node 2 has been offline since the genesis.
 fn far_ahead(height: u64) -> Result<World, Violation> {
     let mut world = World::new(Options::calm(1).observers(2).history(height + 1_000), 41)?;
     world.crash(2);
@@ -335,7 +337,7 @@ fn a_node_with_only_a_byzantine_peer_accepts_only_certified_blocks() -> Result<(
     world.cut(0, 2)?;
     world.cut(2, 0)?;
     world.start(2)?;
-    // The checks compare every block with the decided one. It may not get far.
+    // Node 2 may make little progress here. The simulator checks that every block it accepts is the decided block.
     world.run_for(30_000)?;
     world.heal()?;
     assert!(world.run_until(120_000, |world| world.height(2) >= FAR)?, "{}", world.height(2));
@@ -366,7 +368,7 @@ fn a_node_joins_at_every_moment_of_a_round() -> Result<(), Violation> {
 fn a_node_that_is_one_behind_gets_the_one_block() -> Result<(), Violation> {
     let mut world = World::new(Options::calm(4), 43)?;
     assert!(world.run_to_height(5, 5_000)?);
-    // It misses one height, and is connected again before the next starts.
+    // Node 3 misses one height, and is reconnected before the next height starts.
     (0..3).try_for_each(|other| world.cut(other, 3))?;
     let missed = world.height(3) + 1;
     assert!(world.run_until(2_000, |world| (0..3).all(|node| world.height(node) == missed))?);
@@ -384,7 +386,7 @@ fn a_new_authority_joins_at_height_0_and_votes_when_it_may() -> Result<(), Viola
     world.wipe(2);
     world.start(2)?;
     assert!(world.run_until(5_000, |world| world.height(2) + 1 >= world.highest())?);
-    // With one of the others gone its vote is needed.
+    // Once node 0 is stopped, the chain needs the vote of node 2.
     world.run_for(2_000)?;
     world.crash(0);
     let goal = world.highest() + 4;
@@ -395,10 +397,10 @@ fn a_new_authority_joins_at_height_0_and_votes_when_it_may() -> Result<(), Viola
 /// How many blocks each node keeps: fewer than the newcomer lacks.
 const KEPT: u64 = 60;
 
-/// The node that was offline since genesis. Node 0 makes the blocks, and those in between are Byzantine.
+/// The node that was offline since genesis. Node 0 makes the blocks, and nodes 1 and 2 are Byzantine.
 const NEWCOMER: usize = 3;
 
-/// A chain whose first blocks nobody has any more.
+/// A chain whose first blocks all nodes have pruned.
 fn grown(seed: u64) -> Result<World, Violation> {
     let mut world = World::new(Options::calm(1).observers(3).history(KEPT), seed)?;
     world.crash(NEWCOMER);
@@ -411,7 +413,7 @@ fn root(world: &World, node: usize) -> Option<Hash> {
     world.replica(node).map(|replica| replica.tree().root())
 }
 
-/// The checks compare every snapshot that is installed, and every block, with what was decided.
+/// The simulator compares every installed snapshot and every block with the decided chain.
 #[test]
 fn a_new_node_synchronizes_among_byzantine_peers_and_blames_them() -> Result<(), Violation> {
     let (mut blamed, mut from_byzantine) = (0, 0);
@@ -420,7 +422,7 @@ fn a_new_node_synchronizes_among_byzantine_peers_and_blames_them() -> Result<(),
         world.cut(0, NEWCOMER)?;
         world.cut(NEWCOMER, 0)?;
         world.start(NEWCOMER)?;
-        // While it has only Byzantine peers, some of their responses may be correct by chance.
+        // While the newcomer has only Byzantine peers, some of their responses may be correct by chance.
         world.run_for(30_000)?;
         from_byzantine += world.checks().snapshots();
         world.heal()?;

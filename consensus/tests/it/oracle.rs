@@ -1,11 +1,12 @@
-//! Our agreement against an independent implementation of the same paper, `arc-malachitebft-core-driver`.
+//! Compares our Tendermint state machine with an independent implementation, `arc-malachitebft-core-driver`.
 //!
-//! Both get the same random inputs: valid and invalid proposals with and without an earlier round, votes and double
-//! votes up to eight rounds ahead, timeouts. They must vote, propose and decide alike, in the same order.
+//! Both get the same random inputs. These are valid and invalid proposals (with and without a valid round), votes and
+//! double votes up to eight rounds ahead, and timeouts. Both must produce the same votes, proposals and decisions, in
+//! the same order.
 //!
 //! The comparison ignores two intended differences. Their driver starts a prevote timer even when it precommits nil at
-//! once. It also reports the round in which it noticed a decision, while we report the round of the proposal. Double
-//! *proposals* are left out: they keep them all, we keep two.
+//! once. It also reports the round in which it noticed a decision, while we report the round of the proposal. The
+//! inputs contain no conflicting *proposals*, because their driver keeps all of them and we keep only two.
 //!
 //! The second half of this file has the types that their driver needs. Nothing is signed.
 
@@ -36,7 +37,7 @@ enum Event {
     Timeout { round: u32, step: Step },
 }
 
-/// What both sides answer.
+/// An output of either implementation, in a common form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Answer {
     ProposedBlock { round: u32, value: u8, valid_round: Option<u32> },
@@ -54,7 +55,7 @@ fn both_answer_alike() {
     assert!(answers > RUNS as usize, "too few answers were compared: {answers}");
 }
 
-/// One height with random inputs; gives the number of answers compared.
+/// Runs one height with random inputs, and returns the number of compared answers.
 fn run(seed: u64, count: u8) -> usize {
     let mut random = Random::new(seed);
     let me = random.below(u64::from(count)) as u8;
@@ -87,13 +88,13 @@ fn random_event(random: &mut Random, me: u8, count: u8, now: u32) -> Event {
         2 => now + random.below(8) as u32,
         _ => now,
     };
-    // Each round has a favourite, so that quorums happen, for different values in different rounds.
+    // Most messages of a round name the same value, so that quorums form. That value alternates between rounds.
     let favourite = 1 + (round % 2) as u8;
     let value = if random.chance(70) { favourite } else { 1 + random.below(3) as u8 };
     match random.below(10) {
         0 | 1 => {
             let earlier = round > 0 && random.chance(50);
-            // Only rounds that we still remember; a real proposal carries its proof anyway.
+            // Pick only rounds whose prevotes we still store, because these test proposals carry no polka.
             let valid_round = earlier.then(|| round - 1 - random.below(u64::from(round.min(8))) as u32);
             Event::Propose { round, value, valid_round, valid: random.chance(85) }
         }
@@ -115,7 +116,7 @@ fn proposer(count: u8, round: u32) -> u8 {
     ((HEIGHT + u64::from(round)) % u64::from(count)) as u8
 }
 
-/// What an authority proposes when it is free to choose.
+/// The value that an authority proposes if it has no valid value from an earlier round.
 fn own_value(round: u32) -> u8 {
     1 + (round % 3) as u8
 }

@@ -1,4 +1,4 @@
-//! The published vectors byte for byte, each error, and the memory for replays.
+//! Tests of `btauth/1`: the published test vectors, each kind of error, and the protection against replays.
 
 use super::*;
 use serde::Deserialize;
@@ -60,7 +60,7 @@ fn bob() -> AccountId {
     Keypair::from_seed([2; 32]).account()
 }
 
-/// Bob's verdict about a request of Alice after `spoil` changed its headers.
+/// Alice signs a request, `spoil` changes its headers, and Bob verifies it. Returns Bob's result.
 fn verdict(
     nonce: u64,
     spoil: impl FnOnce(&mut BTreeMap<&'static str, String>),
@@ -122,7 +122,7 @@ fn the_nonce_must_be_recent() {
     assert_eq!(early, Err(AuthError::Early(2_000)));
 }
 
-/// The signature of SDK 11.3 with its sr25519 key of `//Alice`.
+/// A signature that version 11.3 of the Bittensor SDK made with the sr25519 key `//Alice`.
 const SR25519_SIGNATURE: &str = "0x601c3a2f173dd0b5ff5286503f96400328399947011c935106602c46aa0e1f74\
     f8e4011a014ed955090aeab33e3e886bc5fdd4250b562e5115532c58ce893487";
 
@@ -220,7 +220,7 @@ fn fuzzed_headers_are_refused() {
             found.map(|(_, value)| value.as_str())
         };
         let outcome = Verifier::new(bob()).verify(&request, header, NOW);
-        // Hex digits may be written in both cases.
+        // A change of case alone is harmless, because hex digits may be in upper or lower case.
         if changed[place].1.to_lowercase() != headers[place].1.to_lowercase() {
             assert!(outcome.is_err(), "{:?}", changed[place]);
         }

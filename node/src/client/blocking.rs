@@ -2,10 +2,10 @@
 //! command-line tools, not for servers.
 //!
 //! Rules:
-//! 1. Each entry is fetched only once. Entries are fetched in pages, because a caller that reads one entry usually
-//!    reads the next ones too.
-//! 2. [`StateRead`] cannot fail. After its first failure a [`PastState`] returns nothing and keeps the error. Call
-//!    [`PastState::finish`] before you trust the result.
+//! 1. Each entry of the state is fetched only once. Entries are fetched in pages, because a caller that reads one entry
+//!    usually reads the next ones too.
+//! 2. The methods of [`StateRead`] cannot return errors. So after a request has failed, a [`PastState`] stores the
+//!    error and fetches nothing more. Call [`PastState::finish`] before you trust the result.
 
 use super::{Access, Client, RawBlock};
 use crate::{api_error::ApiError, proto};
@@ -59,7 +59,8 @@ pub struct PastState<'p> {
     failure: RefCell<Option<ApiError>>,
 }
 
-/// The fetched entries, and the key ranges that were fetched completely, as a map from start to end.
+/// The fetched entries, and the key ranges that were fetched completely. `ranges` maps the start of each range to its
+/// end.
 #[derive(Default)]
 struct Known {
     entries: BTreeMap<Vec<u8>, Vec<u8>>,
@@ -147,7 +148,7 @@ impl StateRead for PastState<'_> {
     }
 }
 
-/// The first key after all those that begin with `prefix`; `None` if there is none.
+/// The smallest key that is greater than every key with this prefix; `None` if there is no such key.
 fn after(prefix: &[u8]) -> Option<Vec<u8>> {
     let last = prefix.iter().rposition(|&byte| byte != u8::MAX)?;
     let mut end = prefix[..=last].to_vec();

@@ -1,13 +1,13 @@
 //! A light client: it trusts no node, and verifies every answer against a certified header.
 //!
 //! Rules:
-//! 1. It starts from a genesis file, or from a block that its user trusts, and follows the changes of authorities from
-//!    there ([`taonet_chain::light`]).
+//! 1. The client starts from a genesis file or a trusted block, and follows the changes of the authority set from there
+//!    ([`taonet_chain::light`]).
 //! 2. Every value comes with a header, a certificate and a proof. All three are verified.
 //! 3. If an answer cannot be verified, the error is `NotBelieved`, and the user should ask another node.
-//! 4. A development network that was reverted to a checkpoint continues on a new branch, where older signatures do not
-//!    count. So the client cannot follow that branch from the genesis (the error `TakenBack`), but it can start from a
-//!    trusted block that was made after the revert.
+//! 4. A development network can be reverted to a checkpoint. It then continues on a new *branch*, on which the
+//!    signatures from before the revert are invalid. A client that starts from the genesis therefore fails with the
+//!    error `TakenBack`. It must start from a trusted block that was made after the revert.
 //!
 //! A node can still be behind, or hide new blocks. Check the height and the time of the header.
 
@@ -44,7 +44,7 @@ fn reverted(branch: u32) -> ApiError {
 /// A value of the state, or its absence, with a valid proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VerifiedValue {
-    /// The header of the block after which the value holds.
+    /// The header of the block whose state root the proof was checked against.
     pub header: Header,
     /// The raw value; `None` if the key has none.
     pub value: Option<Vec<u8>>,
@@ -54,8 +54,8 @@ pub struct VerifiedValue {
 #[derive(Debug)]
 pub struct LightClient {
     client: Client,
-    /// The authorities at the trusted start and after each later change, by ascending height. The list is empty only
-    /// until the header of the trusted block is fetched.
+    /// The known authority sets by ascending height: the set at the genesis or the trusted block, and then one for each
+    /// change. The list is empty only until the header of the trusted block is fetched.
     known: Vec<LightChain>,
     network: Network,
     trusted: Option<TrustedBlock>,
@@ -76,7 +76,7 @@ impl LightClient {
         LightClient { client, known: Vec::new(), network, trusted: Some(trusted) }
     }
 
-    /// The value of a raw key of the state after a block, by default the last one.
+    /// Reads and verifies the value of a raw state key after the block at `height`. `None` means the last block.
     pub async fn value(&mut self, key: &[u8], height: Option<u64>) -> Result<VerifiedValue, ApiError> {
         let answer = self.client.prove(key, height).await?;
         self.verify(key, height, &answer).await
@@ -107,8 +107,8 @@ impl LightClient {
         Ok(VerifiedValue { header: certified.header, value: answer.value.clone() })
     }
 
-    /// Follows the node to its branch. The client accepts the number of the branch without a proof, because the
-    /// developer of the network chooses it. But the branch must contain the trusted block.
+    /// Switches to the branch that the node reports. The branch number cannot be proven, because the developer who
+    /// reverts the network chooses it. But the branch must contain the trusted block.
     fn switch_branch(&mut self, branch: u32) -> Result<(), ApiError> {
         if branch == self.network.branch {
             return Ok(());
@@ -147,8 +147,8 @@ impl LightClient {
         Err(LightError::OtherAuthorities.into())
     }
 
-    /// Converts the error of a header's verification. On a branch other than 0, an invalid certificate is reported as a
-    /// revert, because it may have been signed before the revert.
+    /// Converts an error from verifying a header. On a branch other than 0, an invalid certificate is reported as
+    /// `TakenBack`, because the certificate may date from before the revert.
     fn header_error(&self, error: LightError) -> ApiError {
         match (error, self.network.branch) {
             (LightError::Certificate(_), branch @ 1..) => reverted(branch),
@@ -156,7 +156,8 @@ impl LightClient {
         }
     }
 
-    /// Fetches changes of authorities from a height on, and applies those before `end`. Returns whether any was new.
+    /// Fetches the authority set changes from the height `from` on, and applies the changes below the height `end`.
+    /// Returns `true` if at least one change was new.
     async fn fetch_changes(&mut self, from: u64, end: u64) -> Result<bool, ApiError> {
         let mut learned = false;
         for bytes in self.client.authority_set_changes(from).await?.changes {

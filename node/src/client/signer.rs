@@ -1,11 +1,15 @@
 //! Signs transactions with one key and submits them.
 //!
-//! The signer asks the node for each nonce, and the node also counts the transactions in its mempool. So a client can
-//! submit many transactions without waiting for blocks, and the nonce of a dropped transaction is used again.
+//! The signer asks the node for each nonce. The node's answer takes the account's transactions in the mempool into
+//! account. So a client can submit many transactions without waiting for blocks. If the mempool drops a transaction,
+//! its nonce is used again.
 //!
-//! When a coldkey freezes itself, the signer instead uses the account's nonce in the state and ignores the mempool, so
-//! that the freeze replaces any transactions that a thief has left in the mempool. Freezes, disputes, votes and vetoes
-//! never expire, because in safe mode they may have to wait long for their turn.
+//! There is one exception. The owner of a stolen coldkey can freeze the coldkey, or dispute its swap. For these calls
+//! the signer takes the nonce from the state and ignores the mempool. The call then replaces any transaction with that
+//! nonce that the thief has left in the mempool.
+//!
+//! Freezes, disputes, votes and vetoes never expire, because they may wait a long time for inclusion while the chain is
+//! in safe mode.
 
 use super::{Client, other_version};
 use crate::{api_error::ApiError, proto};
@@ -21,7 +25,7 @@ pub struct Signer {
     client: Client,
     key: SigningKey,
     tip: Tao,
-    /// Locked from the request for a nonce until the node has the transaction.
+    /// Held while a transaction is signed and submitted, so that two transactions never get the same nonce.
     submitting: Mutex<()>,
 }
 
@@ -82,7 +86,7 @@ impl Signer {
         Ok(Submitted { id, wait_until: transaction.body.valid_from.saturating_add(VALIDITY_BLOCKS) })
     }
 
-    /// Signs `call`, submits it, and waits until it is executed. A call that failed is not an error here: see
+    /// Signs `call`, submits it, and waits until it is executed. Returns `Ok` even if the executed call failed; see
     /// [`proto::ExecutedTransaction::into_result`].
     pub async fn execute(&self, call: Call) -> Result<proto::ExecutedTransaction, ApiError> {
         let submitted = self.submit(call).await?;

@@ -1,13 +1,13 @@
 //! Secrets in a node's directory: its key, the token for clients, and the certificate for TLS.
 //!
 //! The file `never-signed` states that the key in the same directory has signed nothing yet. A node without a
-//! write-ahead log cannot tell whether it is new or has lost its data, so it observes two heights before it votes
-//! ([`taonet_consensus::double_sign_guard`]). With this file, a new node votes immediately:
+//! write-ahead log cannot tell whether it is new or has lost its data, so it normally observes two heights before it
+//! votes ([`taonet_consensus::double_sign_guard`]). With this file, a new node votes immediately:
 //! 1. The program that generates the key for a node creates the file.
-//! 2. The node removes the file before it signs anything. The file is outside the database, so deleting the database
-//!    does not restore it.
-//! 3. If the power fails after the file is removed and before the log is written, the new node observes first. That is
-//!    safe.
+//! 2. The node removes the file before it signs anything. A node whose database is deleted later has no such file, so
+//!    it does not mistake itself for a new node.
+//! 3. If the power fails after the file is removed and before the log is written, the node observes two heights before
+//!    it votes. This is slower, but safe.
 
 use super::{Config, ConfigError, FILE_NAME, NodeFile, TlsSettings, read};
 use std::{
@@ -27,11 +27,11 @@ use tokio_rustls::{
     },
 };
 
-/// The minimum length of a token, in characters. This many hexadecimal digits have 64 bits, too many to guess.
+/// The minimum length of a token, in characters. Sixteen hex digits are 64 bits, which is too much to guess.
 const SHORTEST_TOKEN: usize = 16;
 /// The protocols that TLS negotiates (ALPN): gRPC, and plain HTTP for `/metrics`.
 const PROTOCOLS: [&[u8]; 2] = [b"h2", b"http/1.1"];
-/// The name of the file in a node's directory that states that its key has signed nothing yet.
+/// The name of a marker file in a node's directory. The file exists only while the node's key has signed nothing.
 pub const NEVER_SIGNED: &str = "never-signed";
 
 /// Reads a secret seed of 64 hex digits from a file that only its owner can read.
@@ -52,7 +52,7 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, ConfigError> {
     if text.starts_with('{') {
         return key_of_wallet(&text).ok_or_else(|| {
             let remedy = "name the file `coldkey` of a wallet, or one in its folder `hotkeys`";
-            ConfigError::new(file, "this file has no `privateKey` that fits its `publicKey`", remedy)
+            ConfigError::new(file, "this file has no `privateKey` that matches its `publicKey`", remedy)
         });
     }
     let mut seed = [0; 32];
@@ -93,8 +93,8 @@ pub fn create_never_signed(dir: &Path) -> io::Result<()> {
     fs::write(dir.join(NEVER_SIGNED), text)
 }
 
-/// Whether the key of the node in `dir` is known to have signed nothing. Removes the file `never-signed`, so that only
-/// the first call returns `true`. After an error the node must not sign.
+/// Removes the file `never-signed` from `dir`, and returns whether the file existed. `true` means that the node's key
+/// has signed nothing yet. After an error the node must not sign.
 pub(crate) fn take_never_signed(dir: &Path) -> io::Result<bool> {
     match fs::remove_file(dir.join(NEVER_SIGNED)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
@@ -113,7 +113,8 @@ pub(crate) struct ApiCredentials {
 }
 
 impl Config {
-    /// Reads the files under `[rpc]`, and refuses an unencrypted address beyond loopback (rule 1 of [`super`]).
+    /// Reads the files that the section `[rpc]` names. Fails if the node would listen unencrypted on a non-loopback
+    /// address without `insecure = true` (rule 1 of [`super`]).
     pub(crate) fn api_credentials(&self) -> Result<ApiCredentials, ConfigError> {
         let rpc = &self.settings.rpc;
         let api = rpc.tls.is_none().then_some(("API", rpc.address));

@@ -1,9 +1,10 @@
-//! The time of the replica, and its timers.
+//! The clock and the timers that the driver provides for the replica.
 //!
-//! The computer's clock may be set back, often on all nodes at once, because they run on one computer or use the same
-//! time server. All timers of the replicas would then be late by that much, and the network would stop for hours. So
-//! the node's clock never goes back: it continues from where it is, a tenth slower, until the computer's clock has
-//! caught up.
+//! The computer's clock may be set back. This often hits all nodes at once, because they run on one computer or use the
+//! same time server. If the nodes followed that clock, setting it back by an hour would delay all timers, and stop the
+//! network, for an hour.
+//!
+//! So the node's clock never goes back. Instead it runs 10% slower until the computer's clock has caught up.
 
 use std::{
     collections::{BTreeMap, btree_map::OccupiedEntry},
@@ -11,15 +12,15 @@ use std::{
 };
 use taonet_consensus::{Time, Timer};
 
-/// The node logs a warning if it is further ahead of the computer's clock than this. Time servers make smaller
-/// corrections.
+/// The node logs a warning if its clock is ahead of the computer's clock by more than this. The usual corrections by
+/// time servers are smaller.
 const LOGGED_DIFFERENCE: Duration = Duration::from_secs(2);
 /// The driver's loop wakes up at least this often, because the computer's clock may have been changed while it slept.
 const LONGEST_PAUSE_MS: Time = 1_000;
 
 /// The clock of a node.
 pub(super) struct Clock {
-    /// The last reading of this clock, since the Unix epoch, and the instant of that reading.
+    /// The time since the Unix epoch that this clock last returned. `at` is the instant of that call.
     shown: Duration,
     at: Instant,
     /// Whether this clock was far ahead of the computer's clock at the last reading. If so, the warning has already
@@ -62,7 +63,8 @@ fn wall() -> Duration {
 /// The timers of the replica, the earliest first.
 #[derive(Default)]
 pub(super) struct Timers {
-    /// The second number keeps timers of the same time in the order in which they were added.
+    /// The key is the due time and a sequence number. Timers with the same due time fire in the order in which they
+    /// were added.
     waiting: BTreeMap<(Time, u64), Timer>,
     count: u64,
 }

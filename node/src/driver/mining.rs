@@ -1,10 +1,10 @@
 //! Mines blocks as fast as the node can, until a goal is reached (see [`taonet_consensus::control`]).
 //!
-//! No validator can follow that pace, and its weights would stop counting after the activity cutoff. So the node
-//! repeats the weights of the validators that the client names, in transactions that impersonate these validators.
+//! Subnet validators cannot set weights at that pace, so their weights would expire at the activity cutoff. To prevent
+//! this, the client names validators, and the node resubmits their weights in transactions that impersonate them.
 //!
-//! The node waits for authorities that fall behind, unless they have stopped. Otherwise the node would delete blocks
-//! that those authorities still need, and they would have to skip these blocks with a snapshot.
+//! The node waits for authorities that fall behind, unless they have stopped. Otherwise the node would prune blocks
+//! that those authorities still need, and they could catch up only by snapshot sync.
 
 use super::{Driver, Origin};
 use crate::{
@@ -32,17 +32,17 @@ use tokio::sync::mpsc;
 /// How often progress is reported to the client.
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
-/// After every this many mined blocks, the node checks whether weights must be repeated.
+/// The number of mined blocks between two checks for weights that must be resubmitted.
 const REPEAT_INTERVAL: u64 = 25;
 
 /// How many blocks the mining node may be ahead of another authority: half of the blocks that a node keeps by default.
 const LEAD_BLOCKS: u64 = DEFAULT_HISTORY * BLOCKS_PER_UNDO / 2;
 
-/// An authority counts as stopped after this time without progress. In every preset, this is longer than two heartbeat
-/// intervals.
+/// An authority counts as stopped after this time without progress. Peers report their height in periodic heartbeats.
+/// With every built-in block timing, this time is longer than two heartbeat intervals.
 const STALL_TIME: Duration = Duration::from_secs(5);
 
-/// This many authorities of a development network have keys derived from their number.
+/// The number of development keys for authorities. Each key is derived from the index of its authority.
 const NUMBERED_AUTHORITIES: u16 = 128;
 
 /// The publicly known keys. Every authority of a development network has one of them.
@@ -60,7 +60,8 @@ pub(crate) struct ControlStatus {
     /// The time that the node's clock shows.
     pub(crate) clock_ms: Time,
     pub(crate) head: Head,
-    /// The height in progress; if there is none, the height of the last block.
+    /// The height that consensus is working on. If the next height has not started, this is the height of the last
+    /// block.
     pub(crate) started: u64,
 }
 
@@ -128,13 +129,14 @@ impl Driver {
         Ok(())
     }
 
-    /// Submits the weights that are due to be repeated, in transactions that are valid only for the next block.
+    /// Resubmits the validators' weights if they are due. The transactions are valid only for the next block.
     async fn repeat_weights(&mut self, mining: &Mining) -> Result<(), Error> {
         let (height, genesis) = (self.replica.head().height, settings(self.replica.store()).genesis);
         for &account in &mining.validators {
             let calls = repeated_weights(self.replica.store(), height, &account);
             for call in calls.into_iter().filter_map(Inner::new) {
-                // Each validator gets a separate signing key, so that no nonce of another client is used.
+                // Sign with a separate key for each validator, so that the nonces do not collide with any client's
+                // nonces.
                 let key = Keypair::from_seed(account.0);
                 let (signer, call) = (key.account(), Call::DevImpersonate { account, call });
                 let nonce = self.replica.mempool().next_nonce(self.replica.store(), &signer);
@@ -147,7 +149,7 @@ impl Driver {
                     tip: Tao::ZERO,
                     call,
                 };
-                // The peers get the transaction with its block, so the broadcast is dropped.
+                // Drop the broadcast of the transaction: the peers will receive it as part of the next block.
                 let mut out = Vec::new();
                 self.replica.step(
                     self.clock.now(),
@@ -184,7 +186,7 @@ pub(super) struct Mining {
     keys: Vec<DevKey>,
     until: Until,
     validators: Vec<AccountId>,
-    /// The block emission when mining began. `Until::Halving` is reached when the emission falls below it.
+    /// The block emission at the start of mining. `Until::Halving` is reached when the emission falls below this value.
     emission: Tao,
     blocks: u64,
     epochs: u64,
@@ -208,7 +210,7 @@ impl Mining {
     /// Counts a mined block, and sometimes reports to the client; a slow client misses some reports.
     fn count(&mut self, committed: &Committed, state: &dyn StateRead) {
         self.blocks += 1;
-        // If mining began at block 0, the block emission was still zero. Then the emission of the first block is used.
+        // If mining began at block 0, the block emission was still zero. Use the emission of the first block instead.
         if self.emission.is_zero() {
             self.emission = issuance(state).block_emission;
         }
@@ -223,7 +225,7 @@ impl Mining {
         }
     }
 
-    /// Whether the goal is reached, or the client has left.
+    /// Whether the goal is reached, or the client has disconnected.
     fn is_over(&self, state: &dyn StateRead) -> bool {
         // At least one block is mined.
         let reached = match &self.until {
@@ -237,7 +239,7 @@ impl Mining {
     /// Sends the last report.
     async fn finish(self, last: Option<&Committed>) {
         if let Some(committed) = last {
-            // The client may have left.
+            // The client may have disconnected.
             let _ = self.client.send(self.progress(committed, true)).await;
         }
     }

@@ -1,5 +1,6 @@
-//! The chain as a miner, validator or customer sees it: new blocks, one subnet, and calls. [`RoleArgs`] names the
-//! nodes, the key and the subnet.
+//! Access to the chain for the *roles*: miners, validators, and customers who buy answers from miners. A role follows
+//! new blocks, reads the state of its subnet, and submits calls. [`RoleArgs`] selects the nodes, the key and the
+//! subnet.
 //!
 //! [`Chain`] is a trait, so that tests can run the roles against a simulated chain.
 
@@ -22,12 +23,13 @@ use taonet_chain::{
 use taonet_subnets::{amount::Tao, neurons::PublishedWeights};
 use tokio::time::Instant;
 
-/// The first pause after the connection to the node was lost. It doubles up to [`LONGEST_PAUSE`] until the node is
-/// back.
+/// The delay before the first attempt to reconnect to the node. The delay doubles after each failed attempt, up to
+/// [`LONGEST_PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 /// The longest pause between two attempts to reach the node.
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
-/// How long a node may take to answer a read. Otherwise a role would wait forever for a node that is suspended.
+/// How long a node may take to answer a read. Without this timeout, a role would wait forever for a node that is
+/// suspended.
 const READ_TIME: Duration = Duration::from_secs(5);
 
 /// The last block.
@@ -57,7 +59,7 @@ pub(crate) trait Chain {
     /// Whether this is a development network.
     fn is_dev(&self) -> impl Future<Output = Result<bool, ApiError>>;
 
-    /// The public key of a round of the network's beacon.
+    /// The public key for timelock encryption to one round of the network's randomness beacon.
     fn round_key(&self, round: u64) -> impl Future<Output = Result<[u8; 32], ApiError>>;
 
     /// The netuids and names of all subnets except root, the oldest first.
@@ -66,10 +68,10 @@ pub(crate) trait Chain {
     /// The current state of a payment channel.
     fn channel(&self, channel: Channel) -> impl Future<Output = Result<ChannelView, ApiError>>;
 
-    /// Transfers TAO of the payer into a channel, and returns the height of the block with the transfer.
+    /// Transfers TAO from the payer into a payment channel, and returns the height of the block with the transfer.
     fn deposit(&self, channel: Channel, amount: Tao) -> impl Future<Output = Result<u64, ApiError>>;
 
-    /// Signs a call and waits until it is executed. A call that fails is an error.
+    /// Signs a call and waits until it is executed. Returns an error if the call fails.
     fn execute(&self, call: Call) -> impl Future<Output = Result<(), ApiError>>;
 }
 
@@ -86,8 +88,8 @@ impl<'c, C: Chain> HeadFollower<'c, C> {
         HeadFollower { chain, blocks: None, pause: FIRST_PAUSE, resume_at: Instant::now() }
     }
 
-    /// Waits for the next block, and reconnects if necessary. Skips blocks that a busy role missed. It is safe to
-    /// cancel this and to call it again.
+    /// Waits for the next block, and reconnects if necessary. If several blocks have arrived since the last call,
+    /// returns only the newest. This method is cancel safe.
     pub(crate) async fn next(&mut self) -> Head {
         loop {
             match self.attempt().await {
@@ -119,10 +121,10 @@ impl<'c, C: Chain> HeadFollower<'c, C> {
     }
 }
 
-/// The chain of real nodes. One node is in use at a time. Each new stream of blocks switches to the first node that
-/// answers, so a role continues as long as one node can be reached.
+/// A [`Chain`] that talks to real nodes over gRPC, one node at a time. Each call of [`Chain::watch`] switches to the
+/// first node that answers, so a role keeps working as long as any node is reachable.
 pub(super) struct GrpcChain {
-    /// Each node with the signer of calls and the signer of deposits.
+    /// For each node: the client, the signer for calls, and the signer for deposits.
     nodes: Vec<(Client, Signer, Signer)>,
     in_use: Cell<usize>,
 }
@@ -190,7 +192,7 @@ impl Chain for GrpcChain {
         Ok(in_time(self.client()?.status()).await?.dev)
     }
 
-    /// The keys of the local beacon are derived from the genesis hash.
+    /// This network has its own beacon, whose keys are derived from the genesis hash.
     async fn round_key(&self, round: u64) -> Result<[u8; 32], ApiError> {
         let status = in_time(self.client()?.status()).await?;
         Ok(beacon::round_key(&hash(&status.genesis)?, round))
@@ -290,7 +292,7 @@ fn neuron(neuron: &proto::Neuron) -> Result<Neuron, ApiError> {
     })
 }
 
-/// The address of an axon; `None` if the published one is invalid.
+/// The address of an axon; `None` if the published IP address or port is invalid.
 fn address(axon: &proto::Axon) -> Option<SocketAddr> {
     let ip: IpAddr = axon.ip.parse().ok()?;
     let port = u16::try_from(axon.port).ok().filter(|port| *port != 0)?;
@@ -324,18 +326,18 @@ pub struct RoleArgs {
 
 static NAMES: OnceLock<fn(&AccountId) -> Option<&'static str>> = OnceLock::new();
 
-/// Sets the function that gives accounts their names in the logs and errors of this process. Only the first call
-/// counts.
+/// Sets the function that looks up account names for the logs and errors of this process. Only the first call has an
+/// effect.
 pub fn use_names(name_of: fn(&AccountId) -> Option<&'static str>) {
     NAMES.get_or_init(|| name_of);
 }
 
-/// The name of an account, or else its address.
+/// The name of an account, or its address if it has no name.
 pub(super) fn name(account: &AccountId) -> String {
     NAMES.get().and_then(|name_of| name_of(account)).map_or_else(|| account.to_string(), str::to_owned)
 }
 
-/// Loads the key and prepares the connections that the arguments name. The nodes do not have to be running yet.
+/// Loads the key, and creates a client for each node in `args`. The nodes do not have to be running yet.
 pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Error> {
     let key = match args.key_file.to_str().filter(|text| text.starts_with("//") && !args.key_file.is_file()) {
         Some(uri) => Keypair::from_uri(uri).map_err(|error| invalid(error, "Use a URI such as //Alice."))?,
@@ -346,7 +348,8 @@ pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcCha
     Ok((key, chain))
 }
 
-/// The name of a subnet, which selects the built-in task. Waits until a node answers and the subnet exists.
+/// Reads the name of a subnet. The name determines which built-in task a miner or validator works on. Waits until a
+/// node answers and the subnet exists.
 pub(super) async fn subnet_name(chain: &GrpcChain, netuid: u16) -> String {
     let mut follower = HeadFollower::new(chain);
     loop {
@@ -359,7 +362,7 @@ pub(super) async fn subnet_name(chain: &GrpcChain, netuid: u16) -> String {
     }
 }
 
-/// The error of an argument that is invalid.
+/// The error for an invalid argument.
 pub(super) fn invalid(sentence: impl std::fmt::Display, remedy: &str) -> Error {
     Error::Access(ApiError::invalid(sentence, remedy))
 }

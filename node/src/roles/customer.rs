@@ -1,12 +1,15 @@
-//! A customer buys answers from miners. `taonet ask`, the gateway, paying validators and buying miners all use it.
+//! A customer buys answers from miners. `taonet ask` and the gateway use this module. So do validators that pay for
+//! answers, and miners that buy from other miners.
 //!
 //! Rules:
-//! 1. It asks the miners with the highest incentive. If a miner does not answer, the customer asks the next miner, but
-//!    at most [`SPARE_MINERS`] extra miners.
-//! 2. It fills a payment channel when the channel has too little TAO, and waits for the block with that transfer.
-//! 3. It signs one voucher for each miner and question, and never signs a second voucher after a refusal. So it pays at
-//!    most the price of one question for an answer that does not come.
-//! 4. It accepts an answer only with the miner's signature.
+//! 1. The customer asks the miners with the highest incentive. If a miner does not answer, the customer asks the next
+//!    miner. It tries at most [`SPARE_MINERS`] extra miners.
+//! 2. The customer pays through a payment channel. If the channel has too little TAO, the customer makes a deposit and
+//!    waits until the deposit is in a block.
+//! 3. A payment is a *voucher*: the signed total that the miner may collect from the channel. The customer signs one
+//!    voucher per miner and question, and does not sign another if the miner refuses it. So a missing answer costs at
+//!    most the price of one question.
+//! 4. The customer accepts an answer only if the miner has signed it.
 
 use super::{
     chain::{self, Chain, GrpcChain, Neuron},
@@ -46,24 +49,24 @@ pub struct Purchase {
     pub netuid: u16,
     pub uid: Uid,
     pub hotkey: AccountId,
-    /// The miner's incentive, in 65,535ths.
+    /// The miner's incentive, where `u16::MAX` means 100%.
     pub incentive: u16,
     /// The TAO that the customer deposited into the channel before this purchase.
     pub deposit: Tao,
     /// What the customer paid; zero if it sent no voucher.
     pub price: Tao,
     pub voucher: Option<Voucher>,
-    /// The label of the miner's method.
+    /// The name of the method that the miner claims to have used.
     pub method: String,
-    /// The answer, or else the reason why there is none.
+    /// The answer. If there is no answer, `error` has the reason.
     pub answer: Option<Value>,
     pub error: Option<String>,
-    /// The miner's signature of the voucher and its reply.
+    /// The miner's signature over the voucher and the reply.
     pub signature: Option<Signature>,
 }
 
 impl Purchase {
-    /// The beliefs in the answer; none if it is missing or invalid.
+    /// Parses the answer as beliefs, which are weighted guesses. The list is empty if the answer is missing or invalid.
     pub fn beliefs(&self) -> Vec<Belief> {
         self.answer.as_ref().and_then(|json| Beliefs::read_answer(&json.to_string()).ok()).unwrap_or_default()
     }
@@ -74,17 +77,19 @@ pub(super) struct Customer<'c, C> {
     pub(super) chain: &'c C,
     key: Keypair,
     max_price: Tao,
-    /// Locked while a miner buys an answer, because each voucher includes the total of the previous voucher.
+    /// Held during a purchase. Purchases must not overlap, because each voucher adds to the total of the previous
+    /// voucher.
     buying: Mutex<Suppliers>,
 }
 
 impl<'c, C: Chain> Customer<'c, C> {
-    /// The customer through which the neuron with this hotkey buys answers. Its key is derived from the hotkey.
+    /// Creates the customer that buys answers for a neuron. The customer's key is derived from the neuron's hotkey.
     pub(super) fn of_neuron(chain: &'c C, hotkey: &Keypair) -> Self {
         Customer { chain, key: customer_key(hotkey), max_price: DEFAULT_MAX_PRICE, buying: Mutex::default() }
     }
 
-    /// Buys one answer for the miner with the hotkey `buyer`. This takes at most `time`, and costs at most `budget`.
+    /// Buys one answer on behalf of the miner with the hotkey `buyer`. This takes at most `time`, and costs at most
+    /// `budget`.
     pub(super) async fn supply(
         &self,
         buyer: AccountId,
@@ -158,7 +163,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         limit: Tao,
         purchase: &mut Purchase,
     ) -> Result<(), String> {
-        // The miner sees the challenge only with the payment.
+        // Ask for the price without the challenge. The challenge is sent later, together with the payment.
         let blank = json!(Question { challenge: Value::Null, ..question.clone() }).to_string();
         let offer = Offer::read(&post(miner, Vec::new(), &blank, question.timeout()).await?)?;
         if offer.price > limit {
@@ -192,8 +197,8 @@ impl<'c, C: Chain> Customer<'c, C> {
     }
 }
 
-/// The subnet with this netuid, or else the only subnet with this name. Names are not unique, because any owner can
-/// choose any name.
+/// Finds a subnet by its netuid or name. Fails if several subnets have the name, which can happen because owners choose
+/// names freely.
 fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiError> {
     let fits = |(netuid, name): &&(u16, String)| wanted.parse().map_or(name == wanted, |n: u16| n == *netuid);
     if subnets.iter().filter(fits).count() > 1 {
@@ -208,8 +213,9 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
     })
 }
 
-/// The subnets from which a miner buys, by name. If two subnets have the same name, a miner cannot ask a user which
-/// subnet is meant. So the miner takes the oldest, and stays with its choice if another subnet takes that name later.
+/// Maps names to the netuids of the subnets from which a miner buys. Two subnets may have the same name, and a miner
+/// cannot ask a user which one is meant. So the miner picks the oldest subnet, and keeps that choice even if another
+/// subnet takes the name later.
 #[derive(Default)]
 struct Suppliers(BTreeMap<String, u16>);
 
@@ -230,7 +236,7 @@ pub struct BuyerArgs {
     /// Buy the answers of this many miners of each subnet, the best first
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=16))]
     pub miners: u8,
-    /// Skip miners that want more TAO for an answer
+    /// Skip miners that charge more than this for an answer
     #[arg(long, value_name = "TAO", default_value_t = DEFAULT_MAX_PRICE)]
     pub max_price: Tao,
 }
@@ -243,12 +249,13 @@ pub struct Market {
 }
 
 impl Market {
-    /// The market of a node's network, in which `key` pays.
+    /// Creates a market on the network of `client`. The account of `key` pays for the answers.
     pub fn new(client: Client, key: Keypair, args: BuyerArgs) -> Market {
         Market { chain: GrpcChain::with_payer(vec![client], &key, &key), key, args }
     }
 
-    /// The netuids and names of the subnets in a list such as `3+2`, or on a development network `see+hear`.
+    /// Resolves a list of netuids, such as `3+2`, to pairs of netuid and name. On a development network the list may
+    /// also contain names, such as `see+hear`.
     pub async fn subnets(&self, list: &str) -> Result<Vec<(u16, String)>, ApiError> {
         let (all, mut found) = (self.chain.names().await?, Vec::new());
         for wanted in list.split('+') {
@@ -278,9 +285,10 @@ impl Market {
         customer.buy(order, self.args.miners.into(), None, Tao::MAX, super::protocol::MAX_WORK_TIME).await
     }
 
-    /// Buys beliefs from subnets, and combines them. The beliefs of one subnet's miners are averaged, weighted by
-    /// incentive, and the averages of different subnets are multiplied. With several subnets, an input has one part for
-    /// each of them, with spaces between the parts.
+    /// Buys beliefs (weighted guesses) from subnets, and combines them. Within a subnet, the miners' beliefs are
+    /// averaged, weighted by incentive. The averages of the subnets are then multiplied.
+    ///
+    /// If there are several subnets, each input must have one part per subnet, separated by spaces.
     pub async fn beliefs(
         &self,
         subnets: &[(u16, String)],
@@ -300,7 +308,7 @@ impl Market {
         let purchases = try_join_all(orders.iter().map(|order| self.buy(order))).await?;
         let mut combined = vec![Belief::default(); questions.len()];
         for (index, purchases) in purchases.iter().enumerate() {
-            // One is added to each incentive, so that all miners count the same before the first epoch.
+            // Add 1 to each incentive. Before the first epoch all incentives are 0, and all miners then count equally.
             let answers: Vec<_> =
                 purchases.iter().map(|one| (one.beliefs(), u32::from(one.incentive) + 1)).collect();
             for (at, belief) in combined.iter_mut().enumerate() {

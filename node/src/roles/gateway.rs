@@ -1,10 +1,11 @@
 //! `taonet gateway`: serves the chat-completions API, so that any client of that API can buy answers from a [`Market`].
 //!
 //! Rules:
-//! 1. The `model` is a subnet, or several joined with `+`. The last message of the user is the input.
-//! 2. The reply is the best guess. The extra field `taonet` has the whole belief and the purchases.
-//! 3. Every request spends TAO. So the gateway refuses web pages of other sites, and needs an API key to listen beyond
-//!    loopback.
+//! 1. The field `model` names a subnet, or several subnets joined with `+`. The user's last message is the input.
+//! 2. The miners return weighted guesses, and the reply is the best guess. The extra field `taonet` lists all guesses
+//!    and the purchases.
+//! 3. Every request spends TAO. So the gateway refuses requests from pages of other websites, and listens on a
+//!    non-loopback address only if it has an API key.
 
 use super::{
     chain::Chain,
@@ -23,17 +24,18 @@ use taonet_chain::Code;
 use taonet_subnets::neurons::beliefs::Question;
 use tokio::{net::TcpListener, sync::Mutex};
 
-/// How long a request may take: enough to wait for earlier requests, for the block with a deposit, and for several
-/// miners that time out.
+/// The time limit for a request. A request may have to wait for earlier requests, for a deposit to get into a block,
+/// and for several miners that time out.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
 /// A gateway that is bound to its address.
 pub struct Gateway {
-    /// Locked during a purchase, because each voucher includes the total of the previous voucher.
+    /// Held during a purchase. Purchases must not overlap, because each payment is signed as a running total that
+    /// builds on the previous payment.
     market: Mutex<Market>,
     guard: Guard,
     listener: TcpListener,
-    /// The address that it listens on.
+    /// The address that the gateway listens on.
     pub address: SocketAddr,
 }
 
@@ -117,7 +119,7 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
     })
 }
 
-/// The text of the user's last message, which is a string or a list of parts.
+/// The text of the user's last message. The content of a message is either a string or a list of parts.
 fn last_message(request: &Value) -> Option<String> {
     let message = request["messages"].as_array()?.iter().rfind(|message| message["role"] == "user")?;
     match &message["content"] {

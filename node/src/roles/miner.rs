@@ -1,10 +1,11 @@
 //! `taonet miner`: publishes its address on chain, answers validators, and sells answers to customers.
 //!
-//! Two tasks run on one thread: the [`server`] answers, and [`follow`] tells it each new state of the subnet,
-//! publishes the address, and collects payments.
+//! Two tasks run on one thread. The [`server`] answers requests. [`follow`] passes each new state of the subnet to the
+//! server, publishes the address, and collects payments.
 //!
-//! A miner whose policy is offline publishes nothing, and immediately answers that it is busy. To validators this looks
-//! like a closed port, but they do not have to wait for a timeout.
+//! A policy (`--policy`) can make the miner simulate an outage. The miner then publishes nothing, and answers every
+//! question at once with a "busy" error. For validators the effect is like a closed port, and they do not have to wait
+//! for a timeout.
 
 mod model;
 mod server;
@@ -36,11 +37,11 @@ pub struct MinerArgs {
     /// The arguments of every role.
     #[command(flatten)]
     pub role: RoleArgs,
-    /// A method of the subnet's task, such as sides for text, nearest for see, or two-opt for tour.
+    /// How to solve the subnet's task, such as `sides` (subnet `text`), `nearest` (`see`) or `two-opt` (`tour`).
     #[arg(long, env = "TAONET_METHOD", value_name = "METHOD")]
     pub method: Option<String>,
     /// Answer with your own model instead: a server with the chat-completions interface, such as
-    /// http://127.0.0.1:11434/v1. It gets OPENAI_API_KEY if that is set.
+    /// http://127.0.0.1:11434/v1. If OPENAI_API_KEY is set, it is sent to that server.
     #[arg(long, value_name = "URL", value_parser = base_url)]
     pub endpoint: Option<String>,
     /// The name of the model on that server. Without --endpoint, the server is OPENAI_BASE_URL.
@@ -53,7 +54,7 @@ pub struct MinerArgs {
     /// The address to listen on; port 0 takes a free port.
     #[arg(long, env = "TAONET_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0")]
     pub listen: SocketAddr,
-    /// The address to publish, if validators reach this miner at another address than it listens on.
+    /// The address to publish, if validators cannot reach this miner at the address of --listen.
     #[arg(long, env = "TAONET_EXTERNAL", value_name = "ADDRESS")]
     pub external: Option<SocketAddr>,
 }
@@ -67,8 +68,8 @@ fn base_url(text: &str) -> Result<String, &'static str> {
 }
 
 impl MinerArgs {
-    /// Returns the miner's policy with the method filled in, and the source of the miner's answers. `subnet` is the
-    /// name of the subnet.
+    /// Returns the miner's policy, and the source from which the miner gets its answers. If the policy names no method,
+    /// one is filled in. `subnet` is the name of the subnet.
     fn source(self, subnet: &str, task: Option<AnyTask>) -> Result<(MinerPolicy, Source), Error> {
         let MinerArgs { mut policy, method, endpoint, model, .. } = self;
         if endpoint.is_some() || model.is_some() {
@@ -120,10 +121,10 @@ pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &S
     tokio::join!(protocol::serve(&listener, protocol::CONNECTION_TIME, handle), follow(chain, server));
 }
 
-/// Tells the server each new state of the subnet, publishes its address, and collects its payments.
+/// Passes each new state of the subnet to the server, publishes the miner's address, and collects the miner's payments.
 async fn follow<C: Chain>(chain: &C, server: &Server) {
-    /// The maximum number of payments that are being collected at once: half of the transactions that one account can
-    /// have in the mempool.
+    /// The maximum number of payments that are collected concurrently. Each needs a transaction, and the mempool holds
+    /// at most twice this many transactions per account.
     const MAX_COLLECTIONS: usize = 32;
     let (mut follower, mut due) = (HeadFollower::new(chain), VecDeque::new());
     let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
@@ -137,8 +138,8 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
                         log_incentive(&new, server);
                     }
                     subnet = new;
-                    // The validators' free answers are renewed after the time in which an honest validator asks five
-                    // rounds: one tempo, but at most 250 blocks.
+                    // Renew the validators' quotas of free answers once per tempo, and at least every 250 blocks. An
+                    // honest validator asks five rounds of questions in that time.
                     if renewed_at.is_none_or(|at| subnet.height.abs_diff(at) >= subnet.tempo.min(250))
                         && let Ok(validators) = chain.rows(server.netuid).await
                     {

@@ -1,4 +1,5 @@
-//! The roles in a subnet as processes: `taonet miner`, `taonet validator`, and the customers of miners.
+//! The programs that take part in a subnet, called *roles*: `taonet miner`, `taonet validator`, and the customers of
+//! miners.
 //!
 //! ```text
 //!             gRPC: blocks, metagraph, calls                    gRPC
@@ -9,13 +10,14 @@
 //! ```
 //!
 //! Rules:
-//! 1. A role uses only gRPC and HTTP, like any third-party program. Flags or variables name its nodes, its key file of
-//!    mode 0600 and its subnet (`TAONET_RPC`, `TAONET_KEY_FILE`, `TAONET_NETUID`), and the credentials for the nodes
-//!    (`TAONET_TOKEN`, `TAONET_CA`).
+//! 1. A role uses only gRPC and HTTP, like any third-party program. It is configured by flags or environment variables.
+//!    These select the nodes (`TAONET_RPC`), the key file (`TAONET_KEY_FILE`, mode 0600) and the subnet
+//!    (`TAONET_NETUID`). `TAONET_TOKEN` and `TAONET_CA` are the credentials for the nodes.
 //! 2. The pure state machines in [`taonet_subnets::neurons`] make all decisions. This module adds the clock, the key
 //!    and the network.
 //! 3. A role that cannot reach its node uses the next node in its list, or waits. A stop signal ends the process
-//!    immediately. Errors have a remedy and an exit code: 1 failed, 75 port in use, 78 wrong settings.
+//!    immediately. Each error says what to try. The exit code is 75 if a port is in use, 78 for wrong settings, and 1
+//!    for other failures.
 
 pub(crate) mod chain;
 mod customer;
@@ -42,14 +44,14 @@ use crate::{
 use std::process::ExitCode;
 use taonet_subnets::neurons::registry::AnyTask;
 
-/// Runs a miner until it is stopped. `access` has the credentials for all its nodes. Without a `task`, it works on
-/// the built-in task of its subnet.
+/// Runs a miner until it is stopped. `access` holds the credentials for all nodes. If `task` is `None`, the miner works
+/// on the built-in task of its subnet.
 pub fn run_miner(args: MinerArgs, access: &Access, task: Option<AnyTask>) -> ExitCode {
     run(miner::run(args, access, task))
 }
 
-/// Runs a validator until it is stopped. `access` has the credentials for all its nodes. Without a `task`, it works on
-/// the built-in task of its subnet.
+/// Runs a validator until it is stopped. `access` holds the credentials for all nodes. If `task` is `None`, the
+/// validator works on the built-in task of its subnet.
 pub fn run_validator(args: ValidatorArgs, access: &Access, task: Option<AnyTask>) -> ExitCode {
     run(validator::run(args, access, task))
 }
@@ -72,7 +74,7 @@ enum Role {
 }
 
 /// The `main` function for a subnet that is written in Rust. It offers the commands `miner` and `validator`, which work
-/// like those of `taonet`, but on the author's task. Pass [`std::env::args`] as `args`.
+/// like `taonet miner` and `taonet validator` but use the given `task`. Pass [`std::env::args`] as `args`.
 pub fn run_neuron(task: impl Into<AnyTask>, args: impl IntoIterator<Item = String>) -> ExitCode {
     let CommandLine { role, access } = clap::Parser::parse_from(args);
     match role {
@@ -81,7 +83,7 @@ pub fn run_neuron(task: impl Into<AnyTask>, args: impl IntoIterator<Item = Strin
     }
 }
 
-/// Runs a role on a runtime with one thread until it fails or a stop signal arrives.
+/// Runs a role on a single-threaded runtime, until the role fails or a stop signal arrives.
 fn run(role: impl Future<Output = Result<(), Error>>) -> ExitCode {
     init_logging(DEFAULT_LOG, LogFormat::Short);
     exit_code(run_until_stopped(role))

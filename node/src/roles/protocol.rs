@@ -1,4 +1,4 @@
-//! The HTTP protocol of miners: `POST /forward` with one JSON object each way.
+//! The HTTP protocol of miners: `POST /forward` with one JSON object as the request and one as the response.
 //!
 //! ```text
 //! ▶ {"task":"tour","netuid":1,"round":12,"timeout_ms":750,"challenge":[[3,7],[40,2],...]}
@@ -6,12 +6,12 @@
 //! ◀ 4xx/5xx {"error":"no_permit","message":"..."}
 //! ```
 //!
-//! The task defines the JSON of the challenge and of the answer. The method is only a label for people; scores do not
-//! depend on it.
+//! The task defines the JSON of the challenge and of the answer. The field `method` names the miner's algorithm for
+//! human readers, and does not affect scores.
 //!
-//! A validator signs its request ([`crate::btauth`]). A customer pays instead: it gets an [`Offer`] with status 402,
-//! and asks again with a [`Payment`]. The headers and the fields of the offer are named as in the x402 payment
-//! protocol.
+//! A validator signs its request ([`crate::btauth`]). A customer pays instead of signing. Its first request gets an
+//! [`Offer`] with status 402, and it then repeats the request with a [`Payment`]. The headers and the fields of the
+//! offer are named as in the x402 payment protocol.
 
 use super::chain::Neuron;
 use crate::connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect};
@@ -51,12 +51,12 @@ const MAX_LABEL: usize = 24;
 /// The maximum number of open connections: four for each of the 64 validators that a subnet can have by default. At
 /// this limit, a new connection replaces the connection that has been idle longest.
 const MAX_CONNECTIONS: usize = 256;
-/// The maximum number of connections from one address. Several validators may run at that address. To take all
-/// connections, a client needs eight addresses.
+/// The maximum number of connections from one address. The limit leaves room for several validators behind one address.
+/// An attacker needs eight addresses to occupy all connections.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
 /// The maximum length of the headers of a request.
 const MAX_HEADER_BYTES: usize = 16 * 1024;
-/// How long headers may take. Validators send them immediately.
+/// The time limit for receiving the headers of a request. Validators send their headers immediately.
 const HEADER_TIME: Duration = Duration::from_secs(2);
 /// How long a connection may stay open, even if it is in use. Validators open a new connection for every round.
 pub(super) const CONNECTION_TIME: Duration = Duration::from_secs(15);
@@ -106,14 +106,14 @@ impl Question {
 /// A miner's answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Reply {
-    /// How the answer was found, for people.
+    /// The name of the miner's algorithm, for human readers.
     #[serde(default)]
     pub(super) method: String,
     pub(super) answer: Value,
 }
 
 impl Reply {
-    /// The answer in a response, or the reason why there is none.
+    /// Parses the answer from a response. The error says why the response contains no answer.
     pub(super) fn read(response: &Response<Bytes>) -> Result<Reply, String> {
         if !response.status().is_success() {
             return Err(refusal(response));
@@ -134,7 +134,8 @@ fn refusal(response: &Response<Bytes>) -> String {
     format!("refused with status {}: {message}", response.status().as_u16())
 }
 
-/// The price of an answer, and the last voucher that the miner has from this payer.
+/// The price of an answer, and the last voucher that the miner received from this payer. A voucher is the signed total
+/// of all payments through a payment channel.
 pub(super) struct Offer {
     pub(super) price: Tao,
     pub(super) last: Option<Voucher>,
@@ -167,11 +168,11 @@ impl Offer {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Payment {
     pub(super) voucher: Voucher,
-    /// The height of a block after which the channel holds enough TAO for the voucher.
+    /// A block height at which the payment channel holds enough TAO to cover the voucher.
     pub(super) height: u64,
 }
 
-/// The proof that a miner gave this reply for this voucher.
+/// A miner's signature over a voucher and the reply that the voucher paid for.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Receipt {
     pub(super) signature: Signature,
@@ -221,7 +222,7 @@ impl IntoResponse for ErrorReply {
     }
 }
 
-/// A request, and where its response goes.
+/// A request, and the channel for its response.
 type Job = (HttpRequest, oneshot::Sender<Response>);
 
 /// Serves HTTP forever. Each connection carries one request, and is closed after `time` at the latest. `handle` runs in
@@ -242,8 +243,8 @@ pub(crate) async fn serve(
     tokio::join!(handling, receive(listener, time, jobs));
 }
 
-/// Protects the connection of a request: while the returned permit exists, no new connection replaces it. Anybody can
-/// connect to a miner, so only authenticated or paid requests are protected.
+/// Keeps the connection of a request from being closed to make room for a new connection, as long as the returned
+/// permit exists. Anybody can connect to a miner, so call this only for authenticated or paid requests.
 pub(crate) fn protect(request: &HttpRequest) -> Option<RequestPermit> {
     request.extensions().get::<Arc<Connection>>().and_then(Connection::begin_request)
 }
@@ -302,8 +303,8 @@ pub(super) async fn post(
     exchange(request, Body::from(body.to_owned()), time, MAX_BODY_BYTES).await
 }
 
-/// Sends JSON to the URL of `request` on a new connection. Returns the response, or the reason why there is none. A
-/// body of more than `longest` bytes is an error.
+/// Sends JSON to the URL of `request` on a new connection. Returns the response, or an error message. A response body
+/// of more than `longest` bytes is an error.
 pub(super) async fn exchange(
     request: request::Builder,
     body: Body,
@@ -328,20 +329,21 @@ pub(super) async fn exchange(
     result.map_err(|error: Box<dyn Error + Send + Sync>| root_cause(&*error))
 }
 
-/// The innermost cause of an error, which usually says the most.
+/// The innermost cause of an error, which is usually the most informative.
 fn root_cause(error: &dyn Error) -> String {
     error.source().map_or_else(|| error.to_string(), root_cause)
 }
 
-/// Whether the address of a miner may be used. Development networks allow any address, other networks only a global
-/// address.
+/// Whether the address of a miner may be used. Development networks allow any address. Other networks allow only
+/// globally reachable addresses.
 pub(crate) fn may_connect(miner: &Neuron, is_dev: bool) -> bool {
     miner.axon.is_some_and(|axon| is_dev || is_global(axon.ip()))
 }
 
-/// Whether an address is globally reachable, by the IANA registries of special addresses. A neuron can publish any
-/// address, including an address that only the validator can reach, such as one in the validator's private network or
-/// the metadata service of its cloud.
+/// Whether an address is globally reachable, according to the IANA registries of special-purpose addresses.
+///
+/// This check prevents server-side request forgery. A neuron can publish any address. It could direct a validator to
+/// the validator's own private network, or to the metadata service of a cloud provider.
 fn is_global(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(address) => is_global_v4(address),

@@ -1,4 +1,5 @@
-//! The roles against a simulated chain with real HTTP on loopback, and their start and failover with real nodes.
+//! Tests of miners, validators and customers. Most tests use a simulated chain, with real HTTP on loopback. The tests
+//! of startup and failover use real nodes.
 
 mod market;
 mod questions;
@@ -39,27 +40,27 @@ use tokio::{
 
 const NETUID: u16 = 1;
 
-/// The version that the subnet requires of weights.
+/// The weights version key that the subnet requires.
 const VERSION: u64 = 7;
 
-/// The identity of the network.
+/// The genesis hash of the simulated network.
 const GENESIS: Hash = Hash([9; 32]);
 
-/// A simulated network that executes calls at once. Tests make its blocks.
+/// A simulated network that executes calls at once. It produces a block only when a test calls [`World::block`].
 struct World {
     subnet: Mutex<Subnet>,
-    /// For how many epochs weights are hidden, if at all.
+    /// The commit-reveal period in epochs; `None` if commit-reveal is off.
     reveal_period: Mutex<Option<u64>>,
     /// The visible weights of other validators.
     rows: Mutex<Vec<PublishedWeights>>,
-    /// Whether this is not a development network.
+    /// `true` for a public network, `false` for a development network.
     is_public: Mutex<bool>,
     heads: watch::Sender<Head>,
     calls: mpsc::UnboundedSender<(AccountId, Call)>,
 }
 
 impl World {
-    /// A world with these neurons, and the calls that it executes.
+    /// Returns a world with these neurons, and a receiver for the calls that the world executes.
     fn new(neurons: Vec<Neuron>) -> (Arc<World>, mpsc::UnboundedReceiver<(AccountId, Call)>) {
         let (calls, called) = mpsc::unbounded_channel();
         let subnet = Subnet { tempo: 20, next_epoch: 20, neurons, ..Subnet::default() };
@@ -94,7 +95,7 @@ impl World {
     }
 }
 
-/// The world as one hotkey uses it.
+/// A [`Chain`] on top of the world, whose calls come from the hotkey `me`.
 struct View {
     world: Arc<World>,
     me: AccountId,
@@ -105,7 +106,7 @@ impl Chain for View {
 
     async fn watch(&self) -> Result<Self::Blocks, ApiError> {
         let mut heads = self.world.heads.subscribe();
-        // A block before the subscription counts, too, so that no test depends on the order.
+        // Also deliver the latest existing block, so that a test may commit a block before or after subscribing.
         if heads.borrow().height > 0 {
             heads.mark_changed();
         }
@@ -256,7 +257,8 @@ async fn a_new_stream_begins_with_the_last_block() {
 
 const TOKEN: &str = "0123456789abcdef";
 
-/// A node of its own network, which distinguishes it from another one.
+/// Starts the only node of the network `network`. Tests tell two nodes apart by giving them different networks. If
+/// `locked` is set, the node requires TLS and a token.
 async fn node(dir: &Path, network: &str, locked: bool) -> Handle {
     let genesis = Genesis::dev(DevOptions { id: network.into(), authorities: 1, ..DevOptions::default() });
     let mut settings = NodeFile::default();

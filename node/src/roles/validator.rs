@@ -1,12 +1,13 @@
 //! `taonet validator`: asks all miners, scores their answers, and sets weights.
 //!
-//! The [`ValidatorLoop`] feeds blocks, answers and results into the pure state machine and carries out its actions:
-//! questions go out over HTTP, weights over gRPC, encrypted where the subnet uses commit-reveal. The scores
-//! of all miners and their reasons are at `/scores`, as one JSON object.
+//! The [`ValidatorLoop`] feeds blocks, answers and call results into the pure state machine [`ValidatorRole`], and
+//! carries out the resulting actions. It sends questions over HTTP and weights over gRPC. If the subnet uses
+//! commit-reveal, the weights are encrypted. The page `/scores` shows the score of each miner and the reason for it, as
+//! JSON.
 //!
-//! In some rounds, if its policy says so (`pays:N`), the validator buys answers like a customer. If a purchase fails,
-//! the validator asks again with a signed request, as in any other round, because other customers can keep a miner
-//! busy.
+//! With the policy `pays:N`, the validator buys the answers in some rounds, like a customer. A purchase can fail just
+//! because other customers keep the miner busy. So after a failed purchase the validator asks again with an ordinary
+//! signed request.
 //!
 //! The validator does not pay miners with zero incentive. Such miners could otherwise collect payments without ever
 //! answering.
@@ -57,19 +58,18 @@ pub struct ValidatorArgs {
     /// The arguments of every role.
     #[command(flatten)]
     pub role: RoleArgs,
-    /// How long miners may take to answer, in milliseconds; well below a tempo.
+    /// How long miners may take to answer, in milliseconds. It should be much shorter than a tempo.
     #[arg(long, env = "TAONET_TIMEOUT_MS", value_name = "MS", default_value_t = 750)]
     pub timeout_ms: u64,
     /// Behavior policy, such as pays:8, noisy, lazy:3, late:1+offline:100..200, copier, self, withhold:50 or
     /// cabal:ADDRESS,ADDRESS.
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", value_parser = policy, default_value = "honest")]
     pub policy: Policy<String>,
-    /// A file with your own questions. Each line is the right answer, a space and the input; for the subnet text, a
-    /// sentence.
+    /// A file with your own questions. Each line has the right answer, a space, and the input. For the subnet `text`,
+    /// each line is just a sentence.
     #[arg(long, env = "TAONET_QUESTIONS", value_name = "FILE")]
     pub questions: Option<PathBuf>,
-    /// The address of the page /scores, which has the score of each miner as JSON; port 0 takes a free port. None by
-    /// default.
+    /// Serve the score of each miner as JSON at this address, under /scores. Port 0 takes a free port. Off by default.
     #[arg(long, env = "TAONET_SCORES", value_name = "ADDRESS")]
     pub scores: Option<SocketAddr>,
 }
@@ -131,7 +131,7 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
     rules: Option<Rules>,
     notes: Notes,
     page: watch::Sender<String>,
-    /// At most one round of questions and one set of weights are in progress. The state machine ensures it.
+    /// At most one round of questions and one set of weights are in progress. The state machine guarantees this limit.
     jobs: FuturesUnordered<LocalBoxFuture<'c, JobResult>>,
 }
 
@@ -214,7 +214,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         }
     }
 
-    /// Keeps the method of a miner, or its error, for the page and the log.
+    /// Records the method that a miner reported, or its error, for `/scores` and the log. Returns the miner's answer.
     fn note(&mut self, response: Response) -> Option<String> {
         match response.result {
             Ok(reply) => {
@@ -298,10 +298,11 @@ async fn weights_call<C: Chain>(
 /// The maximum number of questions in progress: one for each neuron of a subnet of the default size.
 const MAX_IN_PROGRESS: usize = 256;
 /// The maximum number of questions in progress to one axon. A miner accepts only 32 connections from one validator.
-/// Without this limit, neurons could use up these connections by publishing the address of a competitor.
+/// Without this limit, many neurons could publish a competitor's address as their own. The questions for these neurons
+/// would then use up the validator's connections to the competitor.
 const MAX_PER_AXON: usize = 16;
 
-/// The reply of one miner, or the reason why there is none.
+/// The reply of one miner, or an error message.
 pub(super) struct Response {
     uid: u16,
     pub(super) result: Result<Reply, String>,
@@ -377,12 +378,12 @@ impl Notes {
         self.0.insert(uid, Note { method, error: None });
     }
 
-    /// Keeps the error of a miner. The miner controls part of the text, so it is escaped for the log.
+    /// Records the error of a miner. The text is escaped for the log, because the miner controls part of it.
     fn failed(&mut self, uid: Uid, error: &str) {
         self.0.entry(uid).or_default().error = Some(escaped(error, MAX_ERROR));
     }
 
-    /// The method that the miner named last; empty if it never named one.
+    /// The method that the miner reported most recently; empty if the miner never reported a method.
     fn method(&self, uid: Uid) -> &str {
         self.0.get(&uid).map_or("", |note| &note.method)
     }
@@ -405,7 +406,7 @@ struct Page {
     miners: Vec<MinerScore>,
 }
 
-/// What a validator saw of a miner.
+/// A validator's assessment of one miner.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MinerScore {
     /// The miner's UID.
@@ -420,16 +421,16 @@ pub struct MinerScore {
     pub last_score: f64,
     /// The reason for the last score.
     pub why: String,
-    /// Rounds in which the miner was asked.
+    /// The number of rounds in which the miner was asked.
     pub asked: u64,
-    /// Rounds in which its score was above 0.
+    /// The number of rounds in which the miner's score was above 0.
     pub earned: u64,
 }
 
 /// Reads `/scores` of a running validator.
 ///
 /// # Errors
-/// Why there is no such page at the URL.
+/// Returns a message if the page cannot be fetched or parsed.
 pub async fn read_scores(url: &str) -> Result<Vec<MinerScore>, String> {
     let time = Duration::from_secs(2);
     let response = protocol::exchange(http::Request::get(url), Body::empty(), time, MAX_ANSWER_BYTES).await?;
@@ -465,7 +466,7 @@ fn page(
         rounds: role.rounds(),
         miners: role.ratings().iter().map(row).collect(),
     };
-    // Plain JSON values can always be written.
+    // Serializing these fields cannot fail.
     serde_json::to_string(&page).unwrap_or_default()
 }
 

@@ -1,4 +1,4 @@
-//! Answers about blocks and transactions, and streams of blocks without gaps.
+//! Answers queries about blocks and transactions, and serves streams of blocks.
 
 use super::{
     context::{Context, StateReader},
@@ -18,8 +18,8 @@ use taonet_chain::{CommittedBlock, Event, Hash};
 use tokio::sync::watch;
 use tonic::Status;
 
-/// A page of past events ends as soon as this many blocks, receipts and events have been read in total, but never
-/// within a block. Every 64 bytes of a contract's log count as one more event.
+/// The work limit for one page of past events. Each block, receipt and event that is read costs one unit, and contract
+/// logs cost one more unit per 64 bytes. The page ends after the block in which the limit is reached.
 const MAX_SEARCHED: usize = 10_000;
 
 /// A block and its results.
@@ -33,7 +33,7 @@ pub(super) type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send
 
 to_proto! {
     Event => proto::Event: |event| {
-        // The chain serializes an event as its name, with its fields if it has some.
+        // An event serializes as `{"Name": {fields}}`, or as `"Name"` if it has no fields.
         let (name, fields) = match serde_json::to_value(event) {
             Ok(Value::Object(object)) => object.into_iter().next().unwrap_or_default(),
             Ok(Value::String(name)) => (name, Value::Object(Default::default())),
@@ -119,17 +119,17 @@ impl StoredBlock {
     }
 }
 
-/// Why there is no block at a height.
+/// Returns the error that explains why there is no block at `height`.
 fn no_block(view: &View<'_>, height: u64) -> Result<ApiError, ApiError> {
     let last = view.head()?.height;
     let (sentence, remedy) = if height == 0 {
-        ("block 0 is the genesis, which has no block".to_owned(), "Ask for the genesis instead.")
+        ("height 0 is the genesis, which has no stored block".to_owned(), "Ask for the genesis instead.")
     } else if height > last {
         return Ok(future_block(height, last));
     } else {
         (
             format!("block {height} is no longer kept"),
-            "Ask an archive node ([storage] archive = true). A fork has no blocks of the original.",
+            "Ask an archive node ([storage] archive = true). A fork lacks the original network's blocks.",
         )
     };
     Ok(ApiError::not_found(sentence, remedy))
@@ -192,7 +192,7 @@ pub(super) fn head(view: &View<'_>, height: u64) -> Result<proto::Head, ApiError
 }
 
 /// Streams what `pick` returns for each height from `from_height` on, until the client disconnects or the node stops.
-/// Past blocks come as fast as the client takes them, new ones as soon as they are decided.
+/// Past blocks are sent as fast as the client reads them. New blocks are sent as soon as they are decided.
 pub(super) fn follow<T: Send + 'static>(
     context: &Context,
     reader: &Arc<StateReader>,
@@ -222,8 +222,9 @@ pub(super) fn follow<T: Send + 'static>(
     Ok(Box::pin(answers))
 }
 
-/// Streams the newest head each time the chain grows. The stream pauses longer the more blocks it has skipped, so that
-/// clients do not take processor time from nodes that are mining at full speed.
+/// Streams the newest head each time the chain grows. After skipping blocks, the stream pauses for one millisecond per
+/// skipped block, up to a second. This keeps clients from slowing down a development node that produces blocks at full
+/// speed.
 pub(super) fn follow_latest(
     context: &Context,
     reader: &Arc<StateReader>,

@@ -113,7 +113,7 @@ grpc_service! {
             answers.push(answer);
         }
         let mut reply = proto::SubmitTransactionsReply::default();
-        // The last answer is awaited first, so that this task wakes once.
+        // The driver answers in order. Await the last answer first, so that this task is woken only once.
         while let Some(answer) = answers.pop() {
             if let Err(error) = answer.await.map_err(|_| ApiError::stopping())? {
                 reply.refused.insert(answers.len() as u32, ApiError::from(error).to_detail());
@@ -144,7 +144,7 @@ grpc_service! {
     async fn prove_state(service, request: ProveStateRequest) -> proto::ProvenValue {
         let tree = service.context.ask(|reply| Request::StateTree { reply }).await?;
         let tree = tree.ok_or_else(|| {
-            let remedy = "Ask again when there is a block. Block 0 follows from the genesis file.";
+            let remedy = "Ask again when there is a block. The genesis file defines the first state.";
             ApiError::not_found("no block has been decided yet, so nothing can be proven", remedy)
         })?;
         let (history, branch) = (Arc::clone(&service.history), service.context.network.branch);
@@ -176,7 +176,7 @@ impl Service {
                 }
                 (None, _) => {
                     let sentence = format!("the transaction was not executed up to block {until}");
-                    let remedy = "Sign it again with a later validity, and submit it again.";
+                    let remedy = "Sign it again with a new validity period, and submit it.";
                     return Err(ApiError::new(Code::Expired, "NotExecuted", sentence, remedy));
                 }
             }

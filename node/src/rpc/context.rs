@@ -1,12 +1,14 @@
-//! How a client's request reaches the node: it asks the driver ([`Context`]), or reads a snapshot of the database
-//! ([`StateReader`]).
+//! The two ways to serve a client's request: a handler either asks the driver ([`Context`]) or reads a snapshot of the
+//! database ([`StateReader`]).
 //!
-//! Rules for slow reads, which run a contract, try a heavy call, preview a proposal or search logs:
-//! 1. Only one slow read runs at a time, so that one of the API's two concurrent reads stays free for other requests.
-//! 2. Each IP address has at most one read in the queue. So a read waits for at most one read of each other address.
-//! 3. After a long read, the address that requested it must wait for as long as the read took, so that other clients
-//!    can catch up.
-//! 4. Loopback addresses have no limit of their own, as in [`crate::connections`].
+//! Some reads can be slow: running a contract, dry-running an expensive call, previewing a proposal, and searching
+//! logs. Rules for these *slow reads*:
+//! 1. The API runs at most two reads at a time. Only one of them may be slow, so that other requests still get through.
+//! 2. Each IP address has at most one slow read in the queue. So a read waits behind at most one read from each other
+//!    address.
+//! 3. If a read takes at least [`LONG_READ`], its address must then pause for as long as the read took. This gives
+//!    other clients their turn.
+//! 4. Loopback addresses are exempt from the limits per address, as in [`crate::connections`].
 
 use super::{history::History, server};
 use crate::{
@@ -30,16 +32,17 @@ use tokio::{
     time::Instant,
 };
 
-/// The maximum number of reads that wait or run. Each read keeps a request of at most `MAX_REQUEST_BYTES`.
+/// The maximum number of reads that wait or run. This bounds memory, because each read holds a request of up to
+/// `MAX_REQUEST_BYTES`.
 const MAX_READS: usize = 256;
-/// Reads that run at the same time: the other processor cores are for consensus.
+/// The maximum number of reads that run concurrently. It is small, to leave CPU cores for consensus.
 const CONCURRENT_READS: usize = 2;
 /// The maximum number of open streams. A stream reads its next answer only when the client has received the previous
 /// answer.
 const MAX_STREAMS: usize = 256;
 
-/// The maximum number of waiting slow reads. Even if each uses the gas of a full block, all finish within the timeout
-/// of a request.
+/// The maximum number of waiting slow reads. This many reads finish within the request timeout, even if each read uses
+/// the gas of a full block.
 const MAX_SLOW: usize = 48;
 
 /// A read that takes at least this time counts as long. Calls of ordinary contracts take less.
@@ -83,14 +86,19 @@ pub(super) struct Service {
     pub(super) context: Arc<Context>,
     pub(super) reader: Arc<StateReader>,
     pub(super) history: Arc<History>,
-    /// Limits how many places in the driver's queue are taken by requests with several transactions.
+    /// Limits how many slots in the driver's queue `submit_transactions` may occupy.
     pub(super) batch_room: Arc<Semaphore>,
 }
 
-/// Implements a gRPC service. There are three kinds of methods. A `read` method calls a function with a [`View`] and
-/// the request. A `past` method calls a function with the state after the requested block and the request; `, field`
-/// also passes that field of the [`Network`], and `| read_slow` makes it a slow read. An `async fn` gets the service
-/// and the request, and returns its answer or an [`ApiError`].
+/// Implements a gRPC service. There are three kinds of methods.
+///
+/// `read name(Request) -> Reply = f;` calls `f(view, request)` with a [`View`] of the database.
+///
+/// `past name(Request) -> Reply = f;` calls `f(state, request)` with the state after the requested block. With
+/// `= f, field`, that field of the [`Network`] is passed as a third argument. With `= f | read_slow`, the method runs
+/// as a slow read.
+///
+/// An `async fn` gets the service and the request, and returns the reply or an [`ApiError`].
 macro_rules! grpc_service {
     (@$how:ident $($default:ident)?: $reader:expr, $read:expr) => { $reader.$how($read) };
     (
@@ -140,10 +148,10 @@ macro_rules! grpc_service {
 }
 pub(super) use grpc_service;
 
-/// Reads the state for clients. Few reads run at the same time, so that clients never delay consensus, and no read
-/// starts while clients have left too many answers unread.
+/// Reads the state for clients. Only a few reads run at a time, so that clients never delay consensus. No read starts
+/// while too many bytes of earlier answers are still waiting to be sent.
 pub(crate) struct StateReader {
-    /// `None` once the node has stopped: remaining connections must not keep the database open.
+    /// Set to `None` when the node stops, so that lingering connections do not keep the database open.
     reader: Mutex<Option<Reader>>,
     waiting: Semaphore,
     running: Arc<Semaphore>,
@@ -164,7 +172,8 @@ impl StateReader {
         }
     }
 
-    /// Runs `read` on a snapshot. Refuses it if too many reads wait or clients have left too many answers unread.
+    /// Runs `read` on a snapshot. Fails if too many reads are waiting, or if too many bytes of earlier answers have not
+    /// been sent yet.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
@@ -182,7 +191,7 @@ impl StateReader {
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
         let permit = self.slow.enter().await?;
-        // The read keeps the permit, because the read continues if its client disconnects.
+        // Move the permit into the closure, because the read keeps running even if the client disconnects.
         self.read(move |view| {
             let start = Instant::now();
             let answer = read(view);
@@ -192,8 +201,9 @@ impl StateReader {
         .await
     }
 
-    /// Runs `read` on a snapshot, in a thread where it may block, as soon as fewer than [`CONCURRENT_READS`] other
-    /// reads run. Streams call this directly, because [`MAX_STREAMS`] already limits them.
+    /// Waits until fewer than [`CONCURRENT_READS`] reads are running, and then runs `read` on a snapshot, on a blocking
+    /// thread. Streams call this method directly and bypass [`MAX_READS`], because [`MAX_STREAMS`] already limits their
+    /// number.
     pub(crate) async fn read_for_stream<T: Send + 'static>(
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
@@ -216,7 +226,7 @@ impl StateReader {
         let reader = locked(&self.reader).clone().ok_or_else(ApiError::stopping)?;
         let done = tokio::task::spawn_blocking(move || {
             read(&reader);
-            // The permit is dropped last: `close` relies on the reader being dropped before it.
+            // Drop the reader before the permit: `close` assumes that no reader is left once all permits are free.
             drop(reader);
             drop(permit);
         });
@@ -229,7 +239,7 @@ impl StateReader {
     /// Ends all reads. When this returns, the API no longer uses the database.
     pub(crate) async fn close(&self) {
         locked(&self.reader).take();
-        // All permits are free only when nothing reads.
+        // Acquiring all permits waits for the running reads to finish.
         let _all = self.running.acquire_many(CONCURRENT_READS as u32).await;
     }
 
@@ -239,7 +249,7 @@ impl StateReader {
     }
 }
 
-/// Whether the dry run of a call can be a long read. A unit of cost is a microsecond.
+/// Whether the dry run of a call must be treated as a slow read. `Call::cost` is in microseconds.
 pub(super) fn is_slow(call: &Call) -> bool {
     matches!(call, Call::Ethereum { .. })
         || can_have_many_entries(call)

@@ -27,7 +27,7 @@ pub(super) fn hash(text: &str) -> Result<Hash, ApiError> {
     Hash::from_hex(text).ok_or_else(error)
 }
 
-/// The block that a request names in its metadata.
+/// The block height in the metadata of a request, if there is one.
 pub(super) fn height(metadata: &MetadataMap) -> Result<Option<u64>, ApiError> {
     let Some(value) = metadata.get(HEIGHT_HEADER) else { return Ok(None) };
     let height = value.to_str().ok().and_then(|text| text.parse().ok());
@@ -72,7 +72,7 @@ pub(super) fn encoded(value: &impl borsh::BorshSerialize) -> Vec<u8> {
     borsh::to_vec(value).unwrap_or_default()
 }
 
-/// How a value of the chain is written in a message.
+/// Converts a value of the chain to its protobuf representation.
 pub(super) trait ToProto<T> {
     fn to_proto(&self) -> T;
 }
@@ -101,8 +101,8 @@ macro_rules! to_proto {
     };
 }
 
-/// Builds a message. The fields before the `;` are converted from the fields of `$info` with the same names. The fields
-/// after it are set to the given values.
+/// Builds a protobuf message. In `message!(M from info: a, b; c = 1)`, the fields `a` and `b` are converted from
+/// `info.a` and `info.b`, and the field `c` is set to 1.
 macro_rules! message {
     ($Message:ident from $info:ident: $($field:ident),* $(; $($other:ident = $value:expr),*)?) => {
         proto::$Message { $($field: $info.$field.to_proto(),)* $($($other: $value,)*)? }
@@ -134,8 +134,8 @@ fn to_json(value: &impl serde::Serialize) -> String {
     serde_json::to_string(value).unwrap_or_default()
 }
 
-/// Declares [`arguments`] as a table: the arguments that the API shows for each call. `amount.units` converts an
-/// argument, and `mechanism as "mecid"` renames an argument to its name in the public network's tools.
+/// Generates [`arguments`] from a table that lists the arguments that the API shows for each call. `amount.units` shows
+/// the result of `amount.units()`. `mechanism as "mecid"` shows `mechanism` under the name that Bittensor's tools use.
 macro_rules! arguments {
     ($($call:ident { $($field:ident $(. $convert:ident)? $(as $name:literal)?),* } $(= $object:expr)?;)*) => {
         /// The arguments of a call as a JSON object.
@@ -275,7 +275,7 @@ fn inner_calls(calls: &[Inner]) -> Value {
         .collect()
 }
 
-/// A parameter by its name, and its value as people write it.
+/// The name of a parameter and its human-readable value, as JSON.
 fn parameter(netuid: Option<u16>, id: ParamId, value: i128) -> Value {
     let (name, value) = match Param::by_id(id) {
         Some(param) => (param.name.to_owned(), param.show(value)),

@@ -1,9 +1,11 @@
-//! The services `taonet.v1.Development` and `taonet.v1.Links`: control of time and link faults.
+//! The services `taonet.v1.Development` and `taonet.v1.Links`: they control block production and simulated network
+//! faults.
 //!
 //! Rules:
-//! 1. The genesis marks development networks. On all others every request is refused.
-//! 2. For mining and for checkpoints all nodes must be paused. The client must pause them; a node that is not paused
-//!    refuses the request. A revert needs no pause, because votes of the old branch do not count on the new one.
+//! 1. These services refuse every request unless the genesis marks the network as a development network.
+//! 2. Before a client mines blocks or makes a checkpoint, it must pause all nodes. A node that is not paused refuses
+//!    the request. Reverting to a checkpoint needs no pause: the revert starts a new *branch* of the chain, on which
+//!    earlier votes are invalid.
 
 use super::{
     blocks::Answers,
@@ -22,7 +24,7 @@ use taonet_consensus::{MiningError, Production};
 use tokio::sync::mpsc;
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 
-/// The progress reports of mining that are buffered for a slow client. Further reports are dropped, except the final
+/// The number of progress reports that mining buffers for a slow client. Further reports are dropped, except the final
 /// report.
 const STREAM_BUFFER: usize = 4;
 
@@ -199,7 +201,7 @@ fn has_epochs(view: &View<'_>, netuid: u16) -> bool {
     exists && taonet_chain::ledger::params::subnet(view, netuid).tempo > 0
 }
 
-/// Checks that a node that already has the checkpoints `all` can make a new checkpoint called `name`.
+/// Checks that a new checkpoint called `name` can be added to the existing checkpoints `all`.
 fn check_new(all: &[CheckpointInfo], name: &str) -> Result<(), ApiError> {
     if !is_valid_name(name) {
         let sentence = format!("invalid checkpoint name `{}`", quoted(name));

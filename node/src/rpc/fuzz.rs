@@ -1,10 +1,10 @@
 //! Random requests to every method of every service, over a real connection to a running node.
 //!
 //! Rules:
-//! 1. Requests are generated from the description of the API, so that new methods are covered at once. Their fields
-//!    hold existing values, similar ones, and nonsense. Sometimes the bytes are damaged.
-//! 2. Every request gets an answer, or an error with a name and a remedy that does not blame the node. Nothing panics,
-//!    and in the end the node makes blocks as before.
+//! 1. Requests are generated from the description of the API, so that new methods are covered at once. Each field holds
+//!    a value that exists on the node, a slightly changed value, or nonsense. Sometimes the bytes are damaged.
+//! 2. Every request gets an answer or an error. The error has a name and a remedy, and does not report a failure of the
+//!    node itself. Nothing panics, and in the end the node makes blocks as before.
 
 use crate::{
     ApiError, Client, Config, Handle, NodeFile,
@@ -38,14 +38,14 @@ use tonic::{
     transport::{Channel, Endpoint},
 };
 
-/// Errors that would blame the node.
+/// The names of the errors that report a failure of the node itself.
 const UNACCEPTABLE: [&str; 7] =
     ["Broken", "Late", "OtherVersion", "Stopping", "Storage", "Unexpected", "Unreachable"];
 
-/// The longest sentence of an error.
+/// The maximum length of an error message.
 const LONGEST: usize = 1_000;
 
-/// The only node of a network, which is a development network or not.
+/// Starts the only node of a network. `is_dev` makes it a development network.
 async fn node(dir: &Path, is_dev: bool) -> Handle {
     let options = DevOptions { id: "fuzzed".into(), authorities: 1, ..DevOptions::default() };
     let genesis = Genesis { dev: is_dev, ..Genesis::dev(options) };
@@ -56,7 +56,7 @@ async fn node(dir: &Path, is_dev: bool) -> Handle {
     spawn(Config { dir: dir.into(), settings, genesis, key }).await.expect("a node")
 }
 
-/// Existing values, which let requests pass the first checks.
+/// Collects values that exist on the node, so that generated requests get past the first validity checks.
 async fn known(client: &Client) -> Known {
     let status = client.status().await.expect("a status");
     let [alice, bob] = ["//Alice", "//Bob"].map(|uri| Keypair::from_uri(uri).expect("a key"));
@@ -105,7 +105,7 @@ fn every_method_that_older_clients_call_still_exists() {
     }
 }
 
-/// Counts the panics in all threads with a name.
+/// Counts the panics in all threads that are named `threads`.
 fn watch_panics(threads: String) -> Arc<AtomicUsize> {
     let (panics, before) = (Arc::new(AtomicUsize::new(0)), std::panic::take_hook());
     let counted = Arc::clone(&panics);
@@ -151,8 +151,8 @@ fn ask_everything(is_dev: bool) {
     assert_eq!(panics.load(Ordering::Relaxed), 0, "a panic on the way out");
 }
 
-/// Sends a request and waits for the beginning of the answer. If it may wait for a distant block, it is cancelled after
-/// some other requests.
+/// Sends a request and waits for the beginning of the answer. A request to `GetTransaction` may wait for a block far in
+/// the future, so it is cancelled once the node has answered three other requests.
 async fn ask(channel: &Channel, client: &Client, path: &str, request: Vec<u8>) -> Result<(), Status> {
     let mut raw = Grpc::new(channel.clone());
     raw.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
@@ -235,7 +235,7 @@ struct Api {
     messages: BTreeMap<String, DescriptorProto>,
 }
 
-/// Existing values of a node.
+/// Values that exist on the node, such as hashes, accounts and signed transactions.
 struct Known {
     texts: Vec<String>,
     bytes: Vec<Vec<u8>>,
@@ -269,7 +269,7 @@ impl Api {
         self.messages.insert(name, message.clone());
     }
 
-    /// A message of a type, which is valid in most cases.
+    /// Generates an encoded message of the type `name`. Most of the generated messages are well formed.
     fn request(&self, random: &mut Random, name: &str, known: &Known) -> Vec<u8> {
         let good = self.message(random, name, known, 0);
         if random.chance(15) { damaged(random, &[good]) } else { good }
@@ -328,7 +328,7 @@ impl Api {
     }
 }
 
-/// Mostly small, as heights, subnets and counts are; sometimes anything.
+/// A random number. Half are small, like real heights, netuids and counts; the rest are arbitrary or extreme.
 fn number(random: &mut Random) -> u64 {
     match random.below(6) {
         0 => random.bits(),
@@ -354,7 +354,7 @@ fn some_bytes(random: &mut Random, known: &Known) -> Vec<u8> {
     }
 }
 
-/// Bytes with their length before them.
+/// Appends `content` to `bytes`, prefixed with its length.
 fn run(content: &[u8], bytes: &mut Vec<u8>) {
     varint(content.len() as u64, bytes);
     bytes.extend(content);

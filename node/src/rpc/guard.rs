@@ -1,15 +1,15 @@
 //! Checks that a request has the token, and does not come from a web page.
 //!
 //! Rules:
-//! 1. The token is checked first, also for `/metrics`. Hashes are compared, so that the time of the comparison reveals
-//!    nothing about the token.
-//! 2. A browser lets any web page send requests to programs on its user's computer. Therefore the API accepts only
-//!    gRPC and JSON: a page can send these content types only with the server's permission (CORS), which the node never
-//!    gives. A wallet that is an extension of the browser needs no permission.
-//! 3. A page can also point its own host name to this computer, and then needs no permission (DNS rebinding). Therefore
-//!    a node that listens on loopback without a token or TLS must be addressed by IP address or as `localhost`, because
-//!    an attacker's page cannot have such a name. Wherever it listens, a node without a token also refuses requests
-//!    whose `Origin` is another site.
+//! 1. The token is checked first, also for `/metrics`. The guard compares hashes instead of the tokens themselves, to
+//!    prevent timing attacks.
+//! 2. A browser lets any web page send requests to programs on its user's computer. Therefore the API accepts only gRPC
+//!    and JSON. A page can send these content types only with the server's permission (CORS), and the node never gives
+//!    that permission. Wallets still work, because browser extensions do not need the permission.
+//! 3. An attacker can bypass CORS by pointing the page's own host name to this computer (DNS rebinding). Therefore a
+//!    node on loopback without a token or TLS checks the `Host` header. The host must be an IP address or `localhost`,
+//!    and the attacker's domain is neither. In addition, every node without a token refuses requests whose `Origin` is
+//!    another site.
 
 use crate::api_error::ApiError;
 use axum::{
@@ -45,7 +45,8 @@ impl Protocol {
         if is_grpc { Protocol::Grpc } else { Protocol::Http }
     }
 
-    /// The answer to a request that is not served: a gRPC status, or `code` with the text of the error.
+    /// Builds the response to a rejected request. A gRPC client gets a gRPC status. Any other client gets the HTTP
+    /// status `code` and the text of the error.
     pub(super) fn reject(self, error: ApiError, code: StatusCode) -> Response {
         match self {
             Protocol::Grpc => Status::from(error).into_http(),
@@ -79,7 +80,7 @@ impl Guard {
         }
         let only_reads = [Method::GET, Method::HEAD].contains(request.method());
         let is_grpc = Protocol::of(request.headers()) == Protocol::Grpc;
-        // Requests to `/` pass: that path serves Ethereum's JSON-RPC, or explains what this server is.
+        // The path `/` is exempt from this check. It serves Ethereum's JSON-RPC, and a help text for other requests.
         if !is_grpc && !only_reads && request.uri().path() != "/" {
             let remedy = "Send `content-type: application/grpc`, as every gRPC library does.";
             let error =
@@ -102,8 +103,8 @@ impl Guard {
         Ok(())
     }
 
-    /// Checks the first request of a WebSocket connection. A page of any origin can open a WebSocket, so the origin
-    /// must be absent or this computer. Tools that cannot send a header write the token into the path of the URL.
+    /// Checks the first request of a WebSocket connection. CORS does not apply to WebSockets, so the `Origin` header
+    /// must be absent or name this computer. Tools that cannot send a header write the token into the path of the URL.
     pub(crate) fn check_upgrade<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
         let header = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let in_path = format!("{SCHEME}{}", request.uri().path().trim_start_matches('/'));
@@ -128,8 +129,8 @@ impl Guard {
     }
 }
 
-/// The origin of a request, unless it is this computer. Other IP addresses count as foreign, because a page there may
-/// belong to an attacker.
+/// Returns the `Origin` header of a request if it names anything but this computer. Even a plain IP address is foreign,
+/// because an attacker can serve a page from an IP address.
 fn foreign_origin<T>(request: &http::Request<T>) -> Option<&str> {
     let origin = request.headers().get(ORIGIN)?.to_str().unwrap_or_default();
     let is_local = |origin: http::Uri| matches!(origin.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
@@ -145,7 +146,7 @@ fn hashed(token: &str) -> Hash {
     Hash::of(Domain::SEED, token.trim().as_bytes())
 }
 
-/// Whether a request posts JSON, which a page of another site cannot do (rule 2).
+/// Whether a request is a `POST` with JSON content. A page of another site cannot send such a request (rule 2).
 pub(super) fn is_json(request: &Request) -> bool {
     let kind = request.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     request.method() == Method::POST
@@ -153,14 +154,15 @@ pub(super) fn is_json(request: &Request) -> bool {
         && !kind.contains(',')
 }
 
-/// Whether the host in a request is an IP address or `localhost`. A browser always sends a host.
+/// Whether the host in a request is an IP address or `localhost`. A request without a host passes, because it cannot
+/// come from a browser.
 fn is_addressed_locally<T>(request: &http::Request<T>) -> bool {
     let header = request.headers().get(HOST).map(|host| host.to_str().unwrap_or_default().parse());
     let named = request.uri().authority().cloned().map(Ok).or(header);
     named.is_none_or(|authority| authority.is_ok_and(|authority: Authority| is_local_host(authority.host())))
 }
 
-/// Whether a host is an IP address or `localhost`, which DNS rebinding cannot use.
+/// Whether a host is an IP address or `localhost`. DNS rebinding does not work with these hosts.
 fn is_local_host(host: &str) -> bool {
     let host = host.trim_matches(['[', ']']);
     host.eq_ignore_ascii_case("localhost") || host.parse::<IpAddr>().is_ok()
@@ -181,7 +183,7 @@ mod tests {
     use tonic::codegen::Service;
 
     async fn status(is_open: bool, method: &str, path: &str, headers: &[(&str, &str)]) -> u16 {
-        // With a token, `is_open` is false; the token itself is tested below.
+        // `is_open = false` stands for a node with a token. Other tests below check the token itself.
         let guard = Guard::new(None, is_open);
         let mut router =
             Router::new().fallback(any(async || "served")).layer(from_fn_with_state(guard, check));

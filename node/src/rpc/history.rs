@@ -1,12 +1,14 @@
 //! Past states, proofs of the state, and the changes of authorities.
 //!
 //! Rules:
-//! 1. A past state is the current one with the undo records of the later blocks applied.
-//! 2. A client that explains a block reads many pages of one past state. So the merged undo records of a few past
-//!    states are cached, and extended when the chain grows. Only development networks serve states that are more than
-//!    [`MAX_BACK`] blocks old, and only one read at a time may merge more than that number of records.
-//! 3. A page is bounded in entries and in bytes, regardless of the request.
-//! 4. A proof belongs to a certified header. Clients check both ([`taonet_chain::light`]).
+//! 1. Each block has an *undo record* with the old values of the keys that the block changed. A past state is computed
+//!    by applying the undo records of all later blocks to the current state.
+//! 2. A client such as `taonet explain` reads many pages of the same past state. So the merged undo records for a few
+//!    past states are cached, and the cache is extended as the chain grows. Only development networks serve states that
+//!    are more than [`MAX_BACK`] blocks old. Only one read at a time may merge more than [`MAX_BACK`] records.
+//! 3. The number of entries and bytes in a page is limited, whatever the client requests.
+//! 4. Each proof comes with a header and its certificate. Clients verify the certificate and the proof
+//!    ([`taonet_chain::light`]).
 
 use super::convert::encoded;
 use crate::{
@@ -23,17 +25,18 @@ use taonet_chain::{
     state::{Changes, StateRead},
 };
 
-/// How many blocks back the state can be read: as far as a node keeps undo records by default. Merging more records
-/// would delay other reads.
+/// The maximum age of a readable state, in blocks. It equals the number of undo records that a node keeps by default.
+/// Merging more records would delay other reads.
 const MAX_BACK: u64 = DEFAULT_HISTORY;
-/// The number of past states in the cache. A client that explains a block reads the states before and after it, so this
-/// is enough for two such clients at a time.
+/// The number of past states in the cache. `taonet explain` reads the states before and after a block, so the cache is
+/// large enough for two such clients at a time.
 const MAX_KEPT: usize = 4;
 /// The maximum number of entries in a page.
 const MAX_ENTRIES: usize = 4_096;
-/// A page ends with the entry at which its keys and values reach this many bytes.
+/// A page ends as soon as its keys and values add up to this many bytes.
 const MAX_BYTES: usize = 1 << 20;
-/// The maximum number of authority changes in one answer: less than a megabyte, even with the largest sets.
+/// The maximum number of authority changes in one answer. The answer stays below a megabyte, even with the largest
+/// authority sets.
 const MAX_CHANGES: usize = 32;
 
 /// The difference between the state after a block and the current one.
@@ -45,7 +48,7 @@ struct PastState {
     changes: Arc<Changes>,
 }
 
-/// The past states that clients read last.
+/// A cache of the most recently read past states.
 #[derive(Default)]
 pub(crate) struct History {
     /// The most recently read state is at the end.
@@ -107,7 +110,7 @@ impl History {
         }
         for block in past.merged.saturating_add(1)..=last {
             for (key, value) in view.undo(block)?.ok_or_else(|| not_kept(height))? {
-                // The oldest record of a key has the value at `height`.
+                // If several blocks changed a key, the undo record of the oldest block has the value at `height`.
                 changes.entry(key).or_insert(value);
             }
         }
@@ -121,8 +124,8 @@ impl History {
         Ok(changes)
     }
 
-    /// The cached state at `height`, or else the nearest later one. Starting from a later state, fewer undo records
-    /// must be merged. This helps clients that go back epoch by epoch.
+    /// Returns the cached state at `height`, or else the nearest later cached state. Starting from that state takes
+    /// fewer undo records than starting from the current state. This helps clients that step backwards epoch by epoch.
     fn nearest(&self, height: u64, last: u64) -> Option<PastState> {
         let is_usable = |past: &&PastState| past.height >= height && past.merged <= last;
         locked(&self.kept).iter().filter(is_usable).min_by_key(|past| past.height).cloned()
@@ -202,7 +205,7 @@ fn not_kept(height: u64) -> ApiError {
     ApiError::not_found(sentence, remedy)
 }
 
-/// Checks that the state after a block is kept when the last block is `last`.
+/// Checks that `height` is not above `last`, and at most [`MAX_BACK`] blocks below it.
 fn require_kept(height: u64, last: u64) -> Result<(), ApiError> {
     match last.checked_sub(height) {
         None => Err(future_block(height, last)),
@@ -211,7 +214,8 @@ fn require_kept(height: u64, last: u64) -> Result<(), ApiError> {
     }
 }
 
-/// The changes of authorities from a height on. The first entry has the header of that height, if the block is kept.
+/// The changes of authorities from a height on. If the node still has the block at that height, the first entry
+/// contains its header, even if that block changed no authorities.
 pub(super) fn authority_set_changes(
     view: &View<'_>,
     request: &proto::ListAuthoritySetChangesRequest,

@@ -1,13 +1,14 @@
 //! The API of a node: gRPC, the [Ethereum endpoint](crate::ethereum), and the metrics at `/metrics`, on one address.
 //!
 //! Rules:
-//! 1. Each read gets its own snapshot of the database, and so sees the state after exactly one committed block. Only
-//!    the driver has access to the mempool, so the driver accepts transactions and returns an account's next nonce.
-//! 2. A stream keeps neither a snapshot nor a queue of blocks. It remembers the next height and reads that block when
-//!    it exists, so a slow client costs nothing and misses nothing.
-//! 3. Every resource that clients can use is limited: connections and their traffic in [`server`] and
-//!    [`crate::connections`], reads and streams in [`StateReader`]. [`guard`] rejects requests without the token and
-//!    requests from web pages.
+//! 1. Each read gets its own snapshot of the database, and so sees the state after exactly one committed block.
+//!    Submitted transactions and requests for the next nonce go to the driver (the consensus loop) instead, because
+//!    only the driver can access the mempool.
+//! 2. A stream keeps neither a snapshot nor a queue of blocks. The stream only remembers the next height, and reads
+//!    that block once the block exists. So a slow client uses no extra memory and misses no blocks.
+//! 3. Every resource that clients can use is limited. [`server`] and [`crate::connections`] limit connections and
+//!    traffic, and [`StateReader`] limits reads and streams. [`guard`] rejects requests without the token and requests
+//!    from web pages.
 
 mod blocks;
 mod chain;
@@ -47,9 +48,9 @@ use taonet_chain::Code as Kind;
 use tokio::{net::TcpListener, sync::Semaphore};
 use tonic::{Code, Status};
 
-/// The longest answer: a full block with its events as JSON.
+/// The size limit for an answer. It is enough for a full block with its events as JSON.
 pub(crate) const MAX_ANSWER_BYTES: usize = 16 << 20;
-/// The longest request: the longest transaction and its envelope.
+/// The size limit for a request. It is enough for the longest transaction in a gRPC message.
 const MAX_REQUEST_BYTES: usize = 64 * 1024;
 /// The content type of `/metrics`.
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
@@ -113,8 +114,8 @@ async fn router(service: Service, root: MethodRouter) -> Router {
         .route("/", root)
 }
 
-/// Adds a detail to the errors with which the gRPC library rejects a request before the service sees it: a message that
-/// it cannot decode (`INTERNAL`) and one beyond [`MAX_REQUEST_BYTES`] (`OUT_OF_RANGE`).
+/// Converts tonic's own errors to the error format of this API. tonic rejects two kinds of messages before the service
+/// sees them: undecodable messages (`INTERNAL`), and messages longer than [`MAX_REQUEST_BYTES`] (`OUT_OF_RANGE`).
 async fn with_detail(response: Response) -> Response {
     let Some(status) = Status::from_header_map(response.headers()) else { return response };
     let error = match status.code() {

@@ -1,12 +1,12 @@
 //! The HTTP server of the API: TLS, deadlines, and closing unused connections.
 //!
 //! Rules:
-//! 1. The server closes a connection that has no request in progress after the idle time, even if the client sends
-//!    other data. An idle connection is closed earlier if the server needs room for a new connection
+//! 1. A connection is *idle* while it has no request in progress, even if the client sends other data. The server
+//!    closes it after [`IDLE_TIME`]. An idle connection is closed earlier if the server needs room for a new connection
 //!    ([`crate::connections`]). Clients reconnect with their next request.
 //! 2. A connection whose client does not read its answers is closed.
 //! 3. HTTP/2 pings detect clients that disappeared, so that their streams end.
-//! 4. A server with TLS answers plain HTTP only with an error that says so.
+//! 4. A server with TLS answers every plain HTTP request with an error that asks for TLS.
 
 use super::guard::Protocol;
 use crate::{
@@ -51,13 +51,15 @@ use tonic::{Status, codegen::Service};
 /// The maximum number of connections: enough for a few hundred neurons and their tools. At this limit, a new connection
 /// replaces the connection that has been idle longest.
 const MAX_CONNECTIONS: usize = 512;
-/// The limit of connections from one address: enough for a computer with some dozens of neurons and tools. To take all
-/// connections, a client needs sixteen addresses and must keep all of them busy.
+/// The maximum number of connections from one address: enough for a computer with a few dozen neurons and tools. To
+/// occupy all connections, an attacker needs sixteen addresses and must keep every connection busy.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
-/// The limit of requests in progress from one address, streams included: a quarter of the streams that the node allows.
+/// The maximum number of requests in progress from one address, including streams. This is a quarter of the streams
+/// that the node allows.
 const MAX_REQUESTS_PER_ADDRESS: usize = 64;
-/// The maximum total length of the answers that clients have not read; at this limit the node delays further answers.
-/// It is enough for a few of the longest answers, and much less than the memory at which a node refuses new peers.
+/// The maximum total length of the answers that clients have not read yet. At this limit the node delays further
+/// answers. The limit leaves room for a few of the longest answers. It is far below the memory usage at which the node
+/// starts to refuse new peers.
 const MAX_UNREAD_BYTES: usize = 128 << 20;
 /// The maximum total length of the answers that one address has not read: a quarter of [`MAX_UNREAD_BYTES`].
 const MAX_UNREAD_BYTES_PER_ADDRESS: usize = 32 << 20;
@@ -67,24 +69,26 @@ const MAX_REQUESTS_PER_CONNECTION: u32 = 128;
 const MAX_HEADER_BYTES: usize = 16 * 1024;
 /// How long a client may take for the TLS handshake, for its first request, and for the headers of a request in HTTP/1.
 const MAX_HANDSHAKE_TIME: Duration = Duration::from_secs(10);
-/// How long a connection may be idle. Neurons and monitors keep a stream open; other clients soon send a request again.
+/// How long a connection may be idle. This rarely affects clients: neurons and monitors keep a stream open, and other
+/// clients send their next request sooner.
 const IDLE_TIME: Duration = Duration::from_secs(60);
-/// How long a client may take to read a part of an answer. The longest answer is a single part, so a client must read
-/// at least 2 megabits a second.
+/// How long a client may take to read a part of an answer. A part can be a whole answer of 16 MiB, which requires a
+/// rate of about 2 Mbit/s.
 const UNREAD_TIME: Duration = Duration::from_secs(60);
 /// How long a request of at most 64 KiB may take to arrive.
 const REQUEST_TIME: Duration = Duration::from_secs(10);
-/// How long an answer, or the beginning of a stream, may take. A read takes milliseconds once it runs.
+/// How long the node may take to produce an answer or to start a stream. Nearly all of this time is for queueing,
+/// because a database read takes only milliseconds.
 const ANSWER_TIME: Duration = Duration::from_secs(30);
-/// The interval of HTTP/2 pings: the streams of a dead client end within half a minute.
+/// The interval between HTTP/2 pings. With [`PING_TIMEOUT`], the streams of a dead client end within half a minute.
 const PING_INTERVAL: Duration = Duration::from_secs(20);
 /// How long the answer to a ping may take.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long requests in progress may take when the node stops. Streams end immediately.
 const SHUTDOWN_GRACE: Duration = Duration::from_millis(300);
 
-/// The flow-control windows of HTTP/2: room for the longest request on each stream, and for a few such requests on a
-/// connection.
+/// The HTTP/2 flow-control windows of a stream and of a connection. A stream has room for the longest request, and a
+/// connection for a few such requests.
 const WINDOWS: (u32, u32) = (64 * 1024, 256 * 1024);
 
 pub(super) const CONNECTION_LIMITS: Limits = Limits {
@@ -174,7 +178,8 @@ impl Server {
         Ok(())
     }
 
-    /// Serves a connection until the client closes it, is idle or does not read its answers, or the node stops.
+    /// Serves a connection until the client closes it or the node stops. Also closes the connection if it stays idle,
+    /// or if the client does not read its answers.
     async fn serve_http<S>(&self, router: Router, stream: S, connection: &Arc<Connection>)
     where
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
@@ -211,7 +216,7 @@ impl Server {
     }
 }
 
-/// The answer to plain HTTP where the server uses TLS.
+/// The answer to a plain HTTP request if the server requires TLS.
 async fn tls_needed(request: Request) -> Response<Body> {
     let remedy = "Write https:// before its address, and name its certificate with --ca or in TAONET_CA.";
     let sentence = "this node requires TLS";
@@ -329,7 +334,7 @@ mod tests {
     const LONG: Duration = Duration::from_secs(3600);
     /// Short, but not zero.
     const SHORT: Duration = Duration::from_millis(20);
-    /// Each test shortens one of these.
+    /// Timeouts that never expire in a test. Each test shortens the timeout that it checks.
     const PATIENT: Timeouts =
         Timeouts { handshake: LONG, idle: LONG, unread: LONG, request: LONG, answer: LONG };
 
@@ -416,7 +421,7 @@ mod tests {
         let request = GET_AND_GO.replace("quick", "held");
         stream.write_all(request.as_bytes()).await.expect("sent");
         beginning.await.expect("it is in progress");
-        // Another connection is idle for the whole idle time meanwhile.
+        // Let the idle timeout pass, by waiting until the server closes a second, idle connection.
         exchange(&server, "").await;
         finish.send(()).expect("still there");
         let mut answer = String::new();
@@ -456,7 +461,7 @@ mod tests {
         stream.write_all(&[0, 0, headers.len() as u8, 1, 5, 0, 0, 0, 1]).await.expect("sent");
         stream.write_all(&headers).await.expect("sent");
         served.await.expect("no panic");
-        // Its stream ends on its own.
+        // The HTTP/2 stream runs in a separate task. Wait until that task releases the unread bytes.
         limiter.wait_for_room().await;
     }
 
@@ -551,7 +556,7 @@ mod tests {
         server.tls = Some(acceptor());
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("an address");
-        // Nothing at all, and the beginning of a handshake.
+        // One client sends nothing, and another sends only the beginning of a handshake.
         for words in [&[][..], &[TLS_HANDSHAKE, 3, 1]] {
             let mut client = TcpStream::connect(address).await.expect("connected");
             client.write_all(words).await.expect("sent");

@@ -1,4 +1,4 @@
-//! Answers about the state: accounts, subnets, keys, parameters and governance (see [`taonet_chain::query`]).
+//! Answers queries about the state: accounts, subnets, keys, parameters and governance (see [`taonet_chain::query`]).
 
 use super::{
     convert::{self, ToProto, arguments, message, to_proto},
@@ -112,8 +112,8 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
         Ok(events) => (None, events),
         Err(error) => (Some(error), Vec::new()),
     };
-    // The fee is paid before the call is executed, so the balance and the coldkey's daily limit (its guard) must cover
-    // both the fee and the call.
+    // In a block, the fee is paid before the call is executed. So the balance must cover both the fee and the call, and
+    // so must the coldkey's daily spending limit (its *guard*).
     let left = accounts::balance(&state, &body.signer).units();
     let error = error.or_else(|| (left < fee).then_some(CallError::InsufficientBalance));
     let allowed = max_fee(&state, number, body).units();
@@ -157,7 +157,7 @@ pub(super) fn authorities(
 
 pub(super) fn subnets(state: &StateAt<'_>, _: &proto::ListSubnetsRequest) -> Answer<proto::Subnets> {
     let height = state.height;
-    // With the identities of all owners the list would be too long; GetSubnet has them.
+    // Leave out the subnets' identities, which would make the list too long. `GetSubnet` returns the identity.
     let brief = |info| subnet_message(height, &SubnetInfo { identity: None, ..info });
     Ok(proto::Subnets { height, subnets: query::subnets(state).into_iter().map(brief).collect() })
 }
@@ -202,7 +202,7 @@ pub(super) fn metagraph(
     Ok(proto::Metagraph { subnet: Some(subnet), neurons })
 }
 
-/// The rows of all validators that set weights in a mechanism, or the row of one neuron.
+/// The weights in one mechanism: the row of the requested UID, or all non-empty rows if no UID is given.
 pub(super) fn weights(state: &StateAt<'_>, request: &proto::GetWeightsRequest) -> Answer<proto::Weights> {
     let mechanism = convert::mechanism(request.netuid, request.mechanism)?;
     let uid = request.uid.map(convert::uid).transpose()?;
@@ -327,7 +327,7 @@ to_proto! {
     };
 }
 
-/// The first block after the end of safe mode; `None` if safe mode is off in the block after `height`.
+/// The first block in which safe mode is off again; `None` if it is already off in block `height + 1`.
 pub(super) fn safe_mode_until(state: &dyn StateRead, height: u64) -> Option<u64> {
     let safe_mode = governance::safe_mode(state);
     safe_mode.is_on(height.saturating_add(1)).then_some(safe_mode.until)

@@ -1,8 +1,9 @@
-//! The small tables of the state, in memory: a read of RocksDB takes microseconds, and most reads are of these tables.
+//! An in-memory cache for the small tables of the state. Most reads go to these tables, and each read from RocksDB
+//! would take microseconds.
 //!
 //! Rules:
-//! 1. A table is loaded at its first use, completely or not at all. So the cache also answers scans, and reads of keys
-//!    that do not exist.
+//! 1. A table is loaded when it is first used, and is cached either completely or not at all. So the cache can also
+//!    answer scans, and can tell that a key does not exist.
 //! 2. A table that grows beyond [`MAX_CACHED_TABLE_BYTES`] is read from the database until the node restarts.
 
 use std::cell::OnceCell;
@@ -11,7 +12,7 @@ use taonet_chain::state::{MemoryState, chunks::Entry};
 /// The memory limit of a cached table: enough for the pools of 1,028 subnets, or for 7,000 accounts.
 const MAX_CACHED_TABLE_BYTES: usize = 1 << 20;
 
-/// The memory of an entry besides its key and value.
+/// The bytes that an entry needs in addition to its key and value.
 const ENTRY_OVERHEAD: usize = 100;
 
 /// The cached tables, indexed by the first byte of their keys. A table that is too large is `None`.

@@ -6,10 +6,11 @@
 //! | `NAME/about` | [`CheckpointInfo`]                                                             |
 //!
 //! Rules:
-//! 1. A checkpoint is made under another name and then renamed, so it is always complete.
-//! 2. A revert does not change the checkpoint. It makes a new database from it, on a new branch and without the log of
-//!    the height in progress, whose votes belong to the old branch. Then it exchanges the two databases in one step, so
-//!    that the node has one of them even if the power fails.
+//! 1. A checkpoint is written under a temporary name and then renamed, so an incomplete checkpoint is never visible.
+//! 2. A revert does not change the checkpoint. The revert copies the checkpoint's database and starts a new *branch* of
+//!    the chain in the copy. It clears the copy's consensus log, because the votes in that log belong to the old
+//!    branch. Then it swaps the copy with the node's database atomically, so that a power failure leaves one of the two
+//!    intact.
 
 use super::{
     columns::{Column, Database, classify, encode, meta},
@@ -56,7 +57,7 @@ pub(crate) struct Revert {
     pub(crate) name: String,
     /// The number of the new branch.
     pub(crate) branch: u32,
-    /// The offset of the clock from then on.
+    /// The offset of the node's clock from real time after the revert.
     pub(crate) offset_ms: i64,
 }
 
@@ -64,7 +65,7 @@ pub(crate) struct Revert {
 #[derive(Clone, Debug)]
 pub(crate) struct Checkpoints(PathBuf);
 
-/// Whether a checkpoint may have this name. Every file system accepts such a name for a folder.
+/// Whether a checkpoint may have this name. A valid name is safe as a folder name on every file system.
 pub(crate) fn is_valid_name(name: &str) -> bool {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     (1..=MAX_NAME).contains(&name.len()) && name.chars().all(plain)
@@ -92,7 +93,7 @@ impl Checkpoints {
         CheckpointInfo::try_from_slice(&bytes).ok()
     }
 
-    /// Saves the current database as a checkpoint. It replaces one with the same name.
+    /// Saves the current database as a checkpoint. An existing checkpoint with the same name is replaced.
     pub(crate) fn make(&self, view: &View<'_>, info: &CheckpointInfo) -> Result<(), StoreError> {
         let dir = self.0.join(&info.name);
         let unfinished = self.0.join(format!(".{}", info.name));
@@ -104,13 +105,14 @@ impl Checkpoints {
             .map_err(|error| classify(&unfinished, &error))?;
         fs::write(unfinished.join("about"), encode(info))
             .map_err(|error| StoreError::io(&unfinished, error))?;
-        // An exchange keeps one complete checkpoint under the name, also if the node crashes.
+        // Swap atomically, so that a crash leaves either the old or the new checkpoint under this name.
         let flags = if dir.exists() { RenameFlags::EXCHANGE } else { RenameFlags::empty() };
         renameat_with(CWD, &unfinished, CWD, &dir, flags).map_err(|error| StoreError::io(&dir, error))?;
         remove(&unfinished)
     }
 
-    /// Checks that the database of a checkpoint opens. This is done on a copy, because opening writes.
+    /// Checks that the database of a checkpoint opens. The check runs on a copy, because RocksDB modifies a database
+    /// when it opens it.
     pub(crate) fn check(&self, name: &str) -> Result<(), StoreError> {
         let copied = self.0.join(format!(".{name}"));
         remove(&copied)?;
@@ -124,7 +126,8 @@ impl Checkpoints {
         opened
     }
 
-    /// Replaces the closed database `db` by that of a checkpoint. Returns the mempool of the checkpoint.
+    /// Replaces the database `db`, which must be closed, with the database of a checkpoint. Returns the mempool of the
+    /// checkpoint.
     pub(crate) fn restore(&self, db: &Path, revert: &Revert) -> Result<Vec<Transaction>, StoreError> {
         let lock = Arc::new(lock(db)?);
         let info = self
@@ -141,8 +144,8 @@ impl Checkpoints {
     }
 }
 
-/// Puts a database on a new branch and removes the votes from its log (rule 2). The node then starts no height before a
-/// developer's command.
+/// Puts a database on a new branch and removes the votes from its log (rule 2). Block production stays paused until a
+/// developer resumes it.
 fn begin_branch(database: &Database, revert: &Revert) -> Result<(), StoreError> {
     let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
     let mut batch = WriteBatch::default();
@@ -153,7 +156,7 @@ fn begin_branch(database: &Database, revert: &Revert) -> Result<(), StoreError> 
     for sequence in 0..database.entries::<LogEntry>(Column::Log)?.len() as u64 {
         batch.delete_cf(log, sequence.to_be_bytes());
     }
-    // Without this record a node at block 0 would assume that it has lost its log.
+    // Keep the log non-empty. A node at block 0 with an empty log would assume that it has lost its log.
     batch.put_cf(log, 0u64.to_be_bytes(), encode(&LogEntry::Joined));
     database.write(batch)?;
     database.sync()

@@ -10,16 +10,17 @@
 //! | undo    | height                      | [`Changes`](taonet_chain::state::Changes) that undo the block |
 //! | turns   | height                      | changes of authorities |
 //! | snapshot | number of a chunk, `u16` big endian, and raw key | raw value; see `snapshot.rs`         |
-//! | log     | sequence, `u64` big endian  | a record of the height in progress                      |
+//! | log     | sequence, `u64` big endian  | a write-ahead log record for the current height         |
 //! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Head`](taonet_chain::Head) |
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
 //! |         | `snapshot`                  | the manifest, which describes the snapshot |
 //! |         | `pruned`                    | [`Pruned`] |
 //!
 //! Rules:
-//! 1. All values except those of `state` and `snapshot` are borsh.
-//! 2. A value that does not decode is corruption, reported with its column.
-//! 3. The entries of deleted blocks stay in `heights` and `index` until a compaction drops them. Readers ignore them.
+//! 1. All values are encoded with borsh, except in the columns `state` and `snapshot`.
+//! 2. If a value cannot be decoded, the database is reported as corrupt, and the error names the column.
+//! 3. The entries of deleted blocks stay in `heights` and `index` until a compaction drops them. Readers ignore these
+//!    entries.
 
 use crate::error::StoreError;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -32,7 +33,7 @@ use std::{
 };
 use taonet_chain::{CommittedBlock, Event, Receipt};
 
-/// The version of the layout above. It is raised when an existing database cannot be read any more.
+/// The version of the layout above. Increase it with every change that makes existing databases unreadable.
 pub(super) const FORMAT: u32 = 4;
 
 /// A column family.
@@ -90,10 +91,10 @@ pub(super) mod meta {
     pub(in crate::store) const PRUNED: &[u8] = b"pruned";
 }
 
-/// The results of a block besides the changes of the state.
+/// The receipts and events that a block produced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Results {
-    /// One receipt per transaction, in their order.
+    /// One receipt per transaction, in the order of the transactions.
     pub receipts: Vec<Receipt>,
     /// All events, in order.
     pub events: Vec<Event>,
@@ -117,16 +118,17 @@ pub struct Location {
     pub position: u32,
 }
 
-/// Options that limit an iterator to the keys with a prefix. Without them, the iterator would step over all deleted
-/// entries between the prefix and the next existing key, and no fee pays for that work.
+/// Options that limit an iterator to the keys with a prefix. Without this limit, the iterator would go on past the
+/// prefix and skip deleted entries until it finds an existing key. That can be slow, and transaction fees do not cover
+/// the work.
 pub(super) fn within(prefix: &[u8]) -> ReadOptions {
     let mut options = ReadOptions::default();
     options.set_iterate_range(PrefixRange(prefix));
     options
 }
 
-/// The heights of deleted blocks. They form one range, plus at most one more range for each time that the setting
-/// `history` was changed.
+/// The heights of deleted blocks. Usually they form a single range. Each change of the setting `history` can add one
+/// more range.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Pruned(Vec<Range<u64>>);
 
@@ -152,7 +154,8 @@ pub(super) struct Database {
     pub(super) dir: PathBuf,
     /// A copy of `pruned` in the column `meta`. Compactions read it to drop the entries of deleted blocks (rule 3).
     pub(super) pruned: Arc<Mutex<Pruned>>,
-    /// Keeps other processes out while the database is open. The field order closes it last.
+    /// The file lock that keeps other processes from opening the database. It is the last field, so that it is dropped
+    /// after `db`.
     pub(super) _lock: Arc<File>,
 }
 
@@ -207,7 +210,7 @@ impl Database {
         self.db.write(batch).map_err(|error| self.failed(&error))
     }
 
-    /// An error if less than `needed_mib` is free on the disk.
+    /// Returns an error if less than `needed_mib` is free on the disk.
     pub(super) fn require_space(&self, needed_mib: u64) -> Result<(), StoreError> {
         let dir = &self.dir;
         let disk = rustix::fs::statvfs(dir).map_err(|error| StoreError::io(dir, error))?;
@@ -218,7 +221,7 @@ impl Database {
         Err(StoreError::NoSpace { dir: dir.clone(), free_mib, needed_mib })
     }
 
-    /// Everything written so far survives a loss of power once this returns.
+    /// Makes all earlier writes durable, so that they survive a power failure.
     pub(super) fn sync(&self) -> Result<(), StoreError> {
         self.db.flush_wal(true).map_err(|error| self.failed(&error))
     }
@@ -237,7 +240,7 @@ impl Database {
     }
 }
 
-/// Converts a RocksDB error into corruption or an error of the operating system.
+/// Converts a RocksDB error into [`StoreError::Corrupt`] or [`StoreError::Io`].
 pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> StoreError {
     let detail = error.to_string();
     let missing_file = detail.contains("No such file or directory");

@@ -2,20 +2,23 @@
 //!
 //! Rules:
 //! 1. One batch writes the state, the block, its results, the index, the undo record and the head, **and replaces the
-//!    log of the finished height**. So all of these always agree, and a restart needs no repair.
-//! 2. Written data survives a crash of the process immediately, and a power failure after the next `sync`. The replica
-//!    syncs after each block that it decides, and once for many blocks when it catches up.
+//!    consensus write-ahead log of the finished height**. So these are always consistent with each other, and a restart
+//!    needs no repair.
+//! 2. Data survives a crash of the process as soon as it is written. It survives a power failure only after the next
+//!    `sync`. The replica syncs after each block that it decides. While it catches up, it syncs only once for many
+//!    blocks.
 //! 3. The disk must have free space when a node starts and before each commit ([`RocksStore::keep_free`]). If space is
-//!    short, the store fails before it writes. So its log stays intact, and the node can continue later.
+//!    short, the store fails before it writes. So the log stays intact, and the node can continue later.
 //! 4. A store that fails is not used again: [`fatal`] unwinds to the start of the driver's thread, which stops the
-//!    node. Reads of other threads ([`Reader`]) return an error instead and never stop a node.
-//! 5. Only the driver's thread writes, except for the copy of the state for nodes that join ([`snapshot`]).
-//! 6. After [`RocksStore::group_commits`], consecutive blocks share a batch, in which each key of the state is written
-//!    once. The batch is written before anything else uses the database through this store. Until then readers do not
-//!    see these blocks, and a crash loses them.
+//!    node. Other threads read through a [`Reader`], which returns errors instead and never stops the node.
+//! 5. Only the driver's thread writes, except for the thread that copies the state for snapshot sync ([`snapshot`]).
+//! 6. After [`RocksStore::group_commits`], consecutive blocks share a batch. A state key that several of these blocks
+//!    change is written only once. The store writes the batch before any operation that needs the database to be up to
+//!    date. Until then readers do not see these blocks, and a crash loses them.
 //!
-//! The store keeps undo records of the last [`DEFAULT_HISTORY`] blocks, and [`BLOCKS_PER_UNDO`] times as many blocks
-//! with their results, for peers that are behind. An archive keeps everything.
+//! An *undo record* holds the old values of the keys that a block changed. The store keeps the undo records of the last
+//! [`DEFAULT_HISTORY`] blocks. It keeps the blocks and their results [`BLOCKS_PER_UNDO`] times as long, so that lagging
+//! peers can fetch them. An archive node keeps everything.
 
 mod cache;
 mod checkpoint;
@@ -51,16 +54,19 @@ use taonet_consensus::{
     Chunk, Control, LogEntry, Snapshot, SnapshotManifest, Store, store::changes_authorities,
 };
 
-/// Undo records kept by default: those of four minutes with 250 ms blocks, or of three hours with 12 s blocks.
+/// The number of undo records that are kept by default. They cover four minutes of 250 ms blocks, or three hours of 12
+/// s blocks.
 pub const DEFAULT_HISTORY: u64 = 1_000;
-/// A node keeps this many times as many blocks as undo records. Blocks are small, and with the default history a peer
-/// that is 10,000 blocks behind can still catch up block by block.
+/// The number of blocks that a node keeps for each undo record that it keeps. Blocks are small, so this is cheap. With
+/// the default history a peer that is 10,000 blocks behind can still catch up block by block.
 pub const BLOCKS_PER_UNDO: u64 = 12;
-/// The free space that a node needs, in MiB: many times the largest batch with RocksDB's own log and a compaction.
+/// The free disk space that a node requires by default, in MiB. This is many times the space needed to write the
+/// largest batch, including RocksDB's own log and a compaction.
 pub const DEFAULT_FREE_MIB: u64 = 64;
-/// The most blocks that share a batch: a tenth of a second of mining.
+/// The maximum number of blocks in one batch. A development node at full speed produces this many blocks in about a
+/// tenth of a second.
 const MAX_GROUP_BLOCKS: u64 = 512;
-/// The length at which a batch of several blocks is written.
+/// A batch of several blocks is written as soon as it has this many bytes.
 const MAX_GROUP_BYTES: usize = 2 << 20;
 /// If at least this many blocks are deleted at once, they are deleted as a range. A range needs only one write, but
 /// every deleted range slows later reads.
@@ -91,8 +97,8 @@ pub struct RocksStore {
     free_mib: u64,
     /// The snapshot that is being taken, or was taken last.
     copy: Option<StateCopy>,
-    /// Caches the description of the stored snapshot until the snapshot changes. Reading the description checks every
-    /// chunk, and each request of a peer for the snapshot needs it.
+    /// Caches the description of the stored snapshot until the snapshot changes. Every snapshot request from a peer
+    /// needs the description, and building it takes one database read per chunk.
     snapshot: OnceCell<Option<Snapshot>>,
     cache: TableCache,
     /// How many blocks may share a batch.
@@ -104,8 +110,8 @@ pub struct RocksStore {
 #[derive(Default)]
 struct Group {
     blocks: u64,
-    /// The writes of these blocks, except those of the state, the head and the developer's settings. Later blocks
-    /// overwrite these three, so they are added only when the batch is written.
+    /// The writes of these blocks, except for `state`, `control` and the head. Later blocks overwrite those values, so
+    /// only their final versions are added when the batch is written.
     batch: WriteBatch,
     state: Changes,
     control: Option<Control>,
@@ -150,13 +156,13 @@ impl RocksStore {
         }
     }
 
-    /// The database, with all committed blocks.
+    /// Writes the pending blocks, and returns the database.
     fn flushed(&self) -> &Database {
         self.flush();
         &self.database
     }
 
-    /// Sets the free space that the disk must have, in MiB. Fails if it has less.
+    /// Sets the free space that the disk must have, in MiB. Fails if the disk has less.
     pub fn keep_free(&mut self, mib: u64) -> Result<(), StoreError> {
         self.free_mib = mib;
         self.require_space()
@@ -274,7 +280,7 @@ impl RocksStore {
         Ok(())
     }
 
-    /// Deletes the blocks and undo records that the last `count` blocks have made too old.
+    /// Deletes the blocks and undo records that have become too old, now that `count` new blocks were added.
     fn prune(&self, batch: &mut WriteBatch, count: u64) -> Result<(), StoreError> {
         let History::Blocks(kept) = self.history else { return Ok(()) };
         let too_old = |age: u64| {
@@ -360,7 +366,7 @@ impl Store for RocksStore {
     }
 
     fn blocks_from(&self, first: u64) -> impl Iterator<Item = CommittedBlock> {
-        // If the first block was pruned, the range is made empty. Otherwise the iterator would step over all deleted
+        // If the first block was pruned, use an empty range. Otherwise the iterator would step over all deleted
         // entries.
         let end = if self.block(first).is_some() { u64::MAX } else { first };
         let blocks = self.database.blocks(first..end).unwrap_or_else(|error| fatal(error));

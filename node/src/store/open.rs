@@ -1,17 +1,19 @@
 //! Opens a database, or creates it from a genesis.
 //!
 //! Rules:
-//! 1. A new database is created in `<dir>.new`, block 0 included, and renamed when it is complete and on disk. So the
-//!    directory `<dir>` always has a complete database, and a missing file in it means damage.
-//! 2. Only one process can open a database: the file `<dir>.lock` is locked while it is open.
+//! 1. A new database is created in `<dir>.new`, and renamed to `<dir>` once it contains block 0 and is on disk. So
+//!    `<dir>` never holds a half-created database, and any missing file there means that the database is damaged.
+//! 2. Only one process can open a database: the file `<dir>.lock` is locked while the database is open.
 //! 3. Format and genesis are checked before anything else is read.
-//! 4. A power failure can leave an incomplete record at the end of RocksDB's own log. It is dropped, because nothing in
-//!    it was synced. With any other damage the database does not open. RocksDB starts a new log whenever it opens, so a
-//!    database without a log is damaged.
-//! 5. The database needs little memory, because many nodes may run on one laptop. The cache holds blocks, indexes and
-//!    filters; the write buffers of all columns share a budget. Indexes and filters are partitioned: those of a large
-//!    network do not fit into the cache, and each read would load a megabyte of them.
-//! 6. Only functions that exist in RocksDB 7.8 are called, because the Linux distribution's library is used.
+//! 4. A power failure can leave an incomplete record at the end of RocksDB's own log. That record is dropped, which is
+//!    safe because it was never synced. With any other damage the database does not open. RocksDB starts a new log
+//!    whenever it opens, so a database without a log is damaged.
+//! 5. The database needs little memory, because many nodes may run on one laptop. One cache holds RocksDB's data
+//!    blocks, indexes and bloom filters, and the write buffers of all columns share one budget. Indexes and filters are
+//!    partitioned. On a large network they do not fit into the cache, and without partitions each read would load a
+//!    megabyte of index and filter data.
+//! 6. This code calls only functions that exist in RocksDB 7.8, because the node links to the library of the Linux
+//!    distribution.
 
 use super::columns::{Column, Database, FORMAT, Pruned, classify, encode, meta};
 use crate::error::StoreError;
@@ -32,21 +34,24 @@ use taonet_chain::{Genesis, Hash, Head, state::Changes};
 const CACHE_BYTES: usize = 12 << 20;
 /// The write buffers of all columns together, in bytes.
 const BUFFERS_BYTES: usize = 8 << 20;
-/// One write buffer, in bytes. A scan must skip over deleted entries until they are compacted into the last level. Two
-/// buffers and four files of this size fill up before a compaction. When a contract lists stakes, its gas pays for
-/// skipping as many deleted entries as these can hold.
+/// The size of one write buffer, in bytes.
+///
+/// This size bounds the cost of scans. A scan must skip deleted entries until a compaction into the last level drops
+/// them. Up to two buffers and four files of this size accumulate before a compaction starts. The gas for listing
+/// stakes from a contract assumes that all of them are full of deleted entries.
 const BUFFER_BYTES: usize = 1 << 20;
-/// The size of RocksDB's first level for the state, in bytes. Every compaction of new files rewrites that whole level,
-/// because their keys are spread over all of it. With RocksDB's default of 256 MiB, a few blocks would rewrite the
-/// whole state.
+/// The size of RocksDB's first level for the state, in bytes. The keys in new files are spread over the whole key
+/// range, so each compaction of new files rewrites the entire first level. With RocksDB's default of 256 MiB, that
+/// would mean rewriting the whole state every few blocks.
 const STATE_LEVEL_BYTES: u64 = 2 << 20;
-/// The size of the first level for the indexes of blocks and transactions. It can be larger, because nobody scans them.
+/// The size of the first level for the indexes of blocks and transactions. It can be larger than [`STATE_LEVEL_BYTES`],
+/// because these indexes are never scanned.
 const INDEX_LEVEL_BYTES: u64 = 16 << 20;
 /// The maximum size of RocksDB's own log, in bytes. It limits what a restart must read.
 const WAL_BYTES: u64 = 16 << 20;
-/// The unit in which files of blocks, results and undo records are read, in bytes.
+/// RocksDB's block size (its unit of reading) for the columns of blocks, results and undo records, in bytes.
 const HISTORY_BLOCK_BYTES: usize = 32 << 10;
-/// The maximum number of open files, so that many nodes on one machine do not run out of file descriptors.
+/// The maximum number of open files. It is low, so that many nodes on one machine do not run out of file descriptors.
 const OPEN_FILES: i32 = 256;
 
 /// Opens the database in `dir`, or creates it from `genesis`.
@@ -89,8 +94,8 @@ fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), StoreEr
     File::open(parent).and_then(|parent| parent.sync_all()).map_err(io)
 }
 
-/// Checks that RocksDB's own log exists. RocksDB accepts a missing log, and would silently lose the last blocks and
-/// votes.
+/// Checks that RocksDB's own log exists. RocksDB would open a database without its log, and silently lose the last
+/// blocks and votes.
 fn require_log(dir: &Path) -> Result<(), StoreError> {
     let io = |error: io::Error| StoreError::io(dir, error);
     for entry in fs::read_dir(dir).map_err(io)? {
@@ -164,8 +169,8 @@ fn database_options(create: bool) -> Options {
 }
 
 fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) -> Options {
-    // These columns are written in order and mostly read in order. They need no bloom filter, because nobody looks for
-    // missing keys.
+    // These columns are written in order and mostly read in order. They need no bloom filter, because lookups of
+    // missing keys are rare.
     let is_by_height = matches!(column, Column::Blocks | Column::Results | Column::Undo);
     let mut table = BlockBasedOptions::default();
     table.set_block_cache(cache);
@@ -190,7 +195,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     options.set_compression_type(DBCompressionType::Snappy);
     if column == Column::State {
         options.set_max_bytes_for_level_base(STATE_LEVEL_BYTES);
-        // Only the last level drops deleted entries. So the second level is large, and is usually the last.
+        // Only the last level drops deleted entries. Make the second level so large that it is usually the last.
         options.set_max_bytes_for_level_multiplier(128.0);
         options.set_target_file_size_base(STATE_LEVEL_BYTES / 2);
         options.set_target_file_size_multiplier(4);

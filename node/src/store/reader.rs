@@ -1,10 +1,11 @@
-//! Lets threads other than the driver's read the database. Each read has its own snapshot and returns errors.
+//! Read-only access to the database from any thread. Each read uses its own snapshot. A failed read returns an error,
+//! and does not stop the node.
 //!
 //! Rules:
 //! 1. A read sees the database as it was after one block, because it reads everything from one snapshot.
-//! 2. The queries of the crate `chain` read through [`StateRead`], which cannot fail. So where a [`View`] cannot read
-//!    the state, it returns nothing and keeps the first error, and the whole read fails at its end. This way a bad disk
-//!    never causes a wrong answer.
+//! 2. The queries of the crate `chain` read through [`StateRead`], whose methods cannot return errors. If a [`View`]
+//!    cannot read a value, it reports the value as missing and remembers the error. [`Reader::read`] then discards the
+//!    result and returns that error. So a faulty disk never causes a wrong answer.
 
 use super::columns::{Column, Database, Location, Pruned, Results, meta, within};
 use crate::error::StoreError;
@@ -30,7 +31,7 @@ impl Reader {
         Reader { database }
     }
 
-    /// Runs `read` on a snapshot. Fails if any part of it could not be read.
+    /// Runs `read` on a snapshot. Fails if any database access inside `read` failed.
     pub fn read<T, E: From<StoreError>>(&self, read: impl FnOnce(&View<'_>) -> Result<T, E>) -> Result<T, E> {
         let view = View {
             database: &self.database,
@@ -63,7 +64,7 @@ impl View<'_> {
         head.ok_or_else(|| self.database.corrupt(Column::Meta, "the last block is missing"))
     }
 
-    /// The block at a height; `None` for the genesis, and for blocks that are not stored yet or any more.
+    /// The block at a height; `None` for the genesis, for future blocks and for pruned blocks.
     pub fn block(&self, height: u64) -> Result<Option<CommittedBlock>, StoreError> {
         self.value(Column::Blocks, &height.to_be_bytes())
     }

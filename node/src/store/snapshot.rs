@@ -1,15 +1,15 @@
 //! Stores one snapshot beside the state, for nodes that join the network (see [`taonet_consensus::snapshot`]).
 //!
 //! Rules:
-//! 1. The key of an entry is the number of its chunk followed by its key, so that a chunk is one range of the column. A
-//!    number without a key marks a chunk that is complete.
+//! 1. An entry is stored under the number of its chunk followed by its state key, so each chunk is a contiguous range
+//!    of the column. A key that consists of the chunk number alone is a *mark*: it says that the chunk is complete.
 //! 2. The manifest in the column `meta` describes the snapshot. When a node takes a snapshot, it writes the manifest
 //!    last, so that an interrupted snapshot does not count. When a node downloads a snapshot, it writes the manifest
-//!    first; the marks record the progress, and each is written in one batch with its chunk.
-//! 3. A snapshot is taken by its own thread, from the state as it is when [`StateCopy::start`] returns. A large state
-//!    takes minutes, and an authority must not miss its turn meanwhile. The copy bypasses RocksDB's own log, because
-//!    the replica waits whenever that log is synced. Instead, the copy is flushed to disk before the manifest is
-//!    written.
+//!    first, and the marks record the progress. Each mark is written in one batch with its chunk.
+//! 3. A separate thread takes the snapshot, because copying a large state takes minutes and consensus must go on
+//!    meanwhile. The thread copies the state as it is when [`StateCopy::start`] returns. The copy bypasses RocksDB's
+//!    own log: the replica waits for every sync of that log, and the extra data would slow these syncs down. Instead,
+//!    the copy is flushed to disk before the manifest is written.
 //! 4. A snapshot is installed in one batch: state, last block, log and changes of authorities. All stored blocks are
 //!    deleted.
 
@@ -76,7 +76,7 @@ impl RocksStore {
         Ok(entries.filter(|entry| !matches!(entry, Ok((key, _)) if key.is_empty())))
     }
 
-    /// Deletes the snapshot, and begins another one if there is a manifest.
+    /// Deletes the stored snapshot. If `manifest` is given, stores it as the start of a new snapshot.
     pub(super) fn reset_snapshot(&self, manifest: Option<&SnapshotManifest>) -> Result<(), StoreError> {
         let mut batch = WriteBatch::default();
         let column = self.database.column(Column::Meta)?;
@@ -140,8 +140,8 @@ fn key_in(chunk: u16, key: &[u8]) -> Vec<u8> {
     [&chunk.to_be_bytes(), key].concat()
 }
 
-/// A snapshot that is being taken, or is complete. Dropping it stops the thread and waits for it, so that nothing else
-/// writes to the column.
+/// A snapshot that is being taken, or is complete. Dropping this value stops and joins the thread, so that the thread
+/// cannot write to the column afterwards.
 pub(super) struct StateCopy {
     stopped: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
@@ -236,8 +236,8 @@ impl CopyJob {
         if self.stopped.load(Relaxed) { Ok(()) } else { database.put(Column::Meta, meta::SNAPSHOT, manifest) }
     }
 
-    /// Requires room for a whole copy, and for the blocks that are committed meanwhile. A copy must not use up the
-    /// minimum of free disk space, because the node stops below that minimum.
+    /// Checks that the disk has room for a whole copy of the state, and for the blocks that are committed meanwhile.
+    /// The node stops if less than `free_mib` is free, so the copy must leave that much space unused.
     fn require_room(&self) -> Result<(), StoreError> {
         let database = &*self.database;
         let size = database

@@ -1,6 +1,6 @@
-//! The store compared with a chain in memory: commits, damaged files, and snapshots.
+//! Tests that compare a real database with a chain in memory, across commits, damaged files and snapshots.
 //!
-//! Killed processes, power failures and full disks, with a real database.
+//! The tests also cover killed processes, power failures and full disks.
 
 use super::{columns::FORMAT, *};
 use std::{
@@ -97,7 +97,7 @@ fn grouped_blocks_and_cached_tables_read_like_the_state_in_memory() {
     let reader = store.reader();
     store.group_commits();
     let mut most_unwritten = 0;
-    // Table 250 outgrows the cache on the way.
+    // Table 250 becomes too large for the cache during this loop.
     for n in 0..40u8 {
         let (block, mut outcome) = fixture.chain.build(fixture.chain.draft(vec![fixture.transfer()]));
         outcome.changes.extend([(vec![250, n / 3], None), (vec![250, n], Some(vec![n; 60_000]))]);
@@ -333,7 +333,7 @@ fn a_log_that_is_lost_after_a_kill_is_noticed() {
     assert_eq!(error.exit_code(), 74);
 }
 
-/// Copies the files in the state in which a killed process would leave them.
+/// Copies the files of an open database. The copy looks as if the process had been killed.
 fn copy(from: &Path, to: &Path) {
     for entry in fs::read_dir(from).expect("files") {
         let entry = entry.expect("a file");
@@ -360,7 +360,7 @@ fn scramble(path: &Path) {
     fs::write(path, bytes).expect("written");
 }
 
-/// A store with a few blocks, in files of every kind.
+/// A store with a few blocks, some in RocksDB's tables and some still in its log.
 fn filled() -> Fixture {
     let mut fixture = Fixture::new();
     for _ in 0..2 {
@@ -571,7 +571,7 @@ fn changes_of_authorities_are_kept_when_their_blocks_are_deleted() {
     );
 }
 
-/// Tells a child process of this test to write to this directory until it is killed.
+/// If this variable is set, the test runs as the child process: it writes to the named directory until it is killed.
 const WRITER: &str = "TAONET_TEST_WRITER";
 const TEST: &str = "store::tests::a_process_killed_at_any_moment_leaves_whole_blocks";
 
@@ -613,7 +613,7 @@ fn a_process_killed_at_any_moment_leaves_whole_blocks() {
 fn kill_after(blocks: usize, folder: &Path) -> u64 {
     let mut command = Command::new(env::current_exe().expect("this program"));
     command.args(["--exact", TEST, "--nocapture", "--quiet"]).env(WRITER, folder.join("db"));
-    // The writer cannot clean up, so its files are in our folder, which is removed.
+    // A killed writer cannot delete its temporary files, so put them into our folder, which is removed later.
     command.env("TMPDIR", folder).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut writer = Killed(command.spawn().expect("it starts"));
     let lines = BufReader::new(writer.0.stdout.take().expect("piped")).lines();

@@ -1,5 +1,5 @@
-//! The API: its answers, errors and streams, the requests that only development networks accept, and who has access
-//! (the token, TLS, web pages, and many requests at once).
+//! Tests of the API: answers, errors, streams, and the requests that only development networks accept. They also cover
+//! access control (the token, TLS and web pages) and many concurrent requests.
 
 use crate::{Fixture, key, status, transfer};
 use std::{
@@ -172,7 +172,7 @@ async fn an_undecodable_message_is_refused_with_a_detail() {
     let node = fixture.start().await;
     let channel = Endpoint::from_shared(format!("http://{}", node.address())).expect("an address");
     let mut raw = tonic::client::Grpc::new(channel.connect().await.expect("connected"));
-    // The first field is a number here and text there.
+    // Send a `GetBlockRequest` to `GetAccount`. Its first field is a number, but `GetAccount` expects a string.
     let number = GetBlockRequest { block: Some(get_block_request::Block::Height(7)) };
     let long = GetBlockRequest { block: Some(get_block_request::Block::Hash("f".repeat(1 << 17))) };
     let table = [
@@ -424,7 +424,7 @@ fn with_token(fixture: &Fixture, token: &str, mode: u32) -> Config {
     config
 }
 
-/// The answer to a browser.
+/// Sends a `GET` request, as a browser would, and returns the response.
 async fn page(address: &str, path: &str) -> String {
     request(address, &format!("GET {path} HTTP/1.1\r\nhost: localhost")).await
 }

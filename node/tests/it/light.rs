@@ -1,4 +1,4 @@
-//! A light client with a real node, and with false answers of every kind.
+//! Tests of the light client, against a real node and against every kind of forged answer.
 
 use crate::{Fixture, account, balance, key, transfer};
 use taonet_chain::{
@@ -17,7 +17,7 @@ fn genesis() -> Genesis {
     Genesis::dev(DevOptions { id: NETWORK.into(), authorities: 1, ..DevOptions::default() })
 }
 
-/// A call changes the power of the only authority, which changes the set.
+/// Changes the authority set by giving the only authority a new voting power.
 async fn change_authorities(client: &Client, power: u64) {
     let authorities = vec![Authority { id: key(&DevOptions::authority_uri(0)).account(), power }];
     let signer = client.signer(key("//Alice"));
@@ -50,7 +50,7 @@ async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities(
     // A past value is proven too, with the header of its block.
     let then = light.value(&balance_key(&account("//receiver")), Some(before.height)).await.expect("proven");
     assert_eq!((then.value, &then.header), (None, &before));
-    // A client that trusts a block needs nothing before it.
+    // A client that trusts a block needs no earlier blocks.
     let trusted = TrustedBlock { height: before.height, id: before.id() };
     let mut later = LightClient::at_block(client.clone(), genesis().hash(), trusted);
     assert_eq!(later.balance(&account("//receiver")).await.expect("proven").1, Tao::whole(5));
@@ -167,7 +167,7 @@ async fn every_false_answer_is_refused_with_its_reason() {
     node.stop().await.expect("stopped");
 }
 
-/// The test signs the answers as if the network had been reverted.
+/// The network is not really reverted. Instead, the test signs a header for another branch, as a reverted node would.
 #[tokio::test(flavor = "multi_thread")]
 async fn after_a_return_to_a_checkpoint_only_a_block_since_then_can_be_trusted() {
     let fixture = Fixture::new(NETWORK);

@@ -63,7 +63,7 @@ async fn balance(client: &Client, uri: &str) -> u64 {
     client.account(&account(uri)).await.expect("an account").balance
 }
 
-/// The state the node answers with now.
+/// The node's current status.
 async fn status(client: &Client) -> proto::Status {
     client.status().await.expect("a status")
 }

@@ -170,7 +170,7 @@ fn a_missing_or_wrong_genesis_is_named() {
 async fn a_database_with_damaged_tables_does_not_start_a_node() {
     let fixture = Fixture::new("tables");
     for _ in 0..2 {
-        // Starting writes what the last run left in the database's log into tables.
+        // At the second start, RocksDB moves the first run's data from its log into table files.
         let node = fixture.start().await;
         node.client().expect("a client").wait_for_height(2).await.expect("blocks");
         node.stop().await.expect("stopped");
@@ -189,7 +189,7 @@ async fn a_database_with_damaged_tables_does_not_start_a_node() {
     assert_eq!(error.exit_code(), 74);
 }
 
-/// How long blocks may take: much longer than on a busy computer.
+/// The timeout for reaching a height. It is far more than even a busy computer needs.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 fn authority_key(index: u16) -> Keypair {
@@ -237,7 +237,7 @@ async fn a_new_node_votes_at_once_although_the_others_are_ahead() {
     let late = start(&folder).await;
     assert!(!folder.path().join(config::NEVER_SIGNED).exists(), "the key may have signed by now");
     reach(&late, 5).await;
-    // Without one of the three, the late node must vote for a quorum.
+    // Stop one of the first three nodes. Now there is a quorum only if the late node votes.
     nodes.remove(2).stop().await.expect("stopped");
     let ahead = nodes[0].client().expect("a client").status().await.expect("a status").height;
     for node in nodes.iter().chain([&late]) {

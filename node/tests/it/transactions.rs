@@ -1,4 +1,4 @@
-//! Transactions from signing to their block, and everything that can stop them.
+//! Tests of the path of a transaction from signing to its block, and of every reason to refuse it.
 
 use crate::{Fixture, account, balance, key, status, transfer};
 use taonet_chain::{
@@ -60,7 +60,7 @@ async fn the_next_nonce_counts_waiting_transactions() {
     let client = node.client().expect("a client");
     let mut submitted = Vec::new();
     for nonce in 0..5 {
-        // A new signer each time, as when a command is typed again: it knows only what the node says.
+        // Use a new signer each time, as separate commands would. Each signer must get the nonce from the node.
         let transaction = client.signer(key("//Alice")).sign(transfer(1)).await.expect("signed");
         assert_eq!(transaction.body.nonce, nonce);
         let id = client.submit(&transaction).await.expect("taken");
@@ -90,14 +90,14 @@ async fn a_failed_call_costs_its_fee_and_says_why() {
     node.stop().await.expect("stopped");
 }
 
-/// A valid transaction of Alice, after `change` has made it invalid.
+/// Signs a valid transaction as Alice, and then applies `change` to it.
 async fn made_wrong(client: &Client, change: impl FnOnce(&mut Transaction)) -> Transaction {
     let mut transaction = client.signer(key("//Alice")).sign(transfer(1)).await.expect("signed");
     change(&mut transaction);
     transaction
 }
 
-/// Changes what is signed, and signs it again.
+/// Returns a change that modifies the body of a transaction and then signs it again.
 fn resigned(change: impl FnOnce(&mut Body)) -> impl FnOnce(&mut Transaction) {
     |transaction| {
         let mut body = transaction.body.clone();
@@ -178,7 +178,7 @@ async fn a_dropped_transaction_does_not_block_the_later_ones_of_its_signer() {
     client.produce(Production::Manual, horizon).await.expect("held");
     client.wait_for_height(horizon).await.expect("the last block");
     signer.submit(transfer(1)).await.expect("taken");
-    // The mempool checks a free call only when its nonce is the next one.
+    // This fee-free call is invalid. The mempool accepts it for now, and drops it once its nonce is the next one.
     signer.submit(Call::SetCommitment { netuid: 9, fields: Vec::new() }).await.expect("taken");
     let horizon = client.status().await.expect("a status").height + 3;
     client.produce(Production::Manual, horizon).await.expect("held");
@@ -228,7 +228,7 @@ async fn a_dry_run_says_what_would_happen_and_changes_nothing() {
     assert_eq!(bad.error.map(|error| error.name), Some("InsufficientBalance".into()));
     assert_eq!(balance(&client, "//receiver").await, 0);
     assert_eq!(client.prepare(&account("//Alice")).await.expect("a nonce").nonce, 0);
-    // A call that looks at every subnet costs more than its constant, and the forecast says so.
+    // This call reads every subnet, so its fee is more than its fixed part. The forecast includes the extra fee.
     let call = Call::TryAssociateHotkey { hotkey: account("//Alice") };
     let forecast =
         client.dry_run(&signer.sign(call.clone()).await.expect("signed")).await.expect("a forecast");
@@ -242,7 +242,7 @@ async fn a_dry_run_says_what_would_happen_and_changes_nothing() {
 async fn a_contract_has_a_dry_run_and_its_long_logs_end_a_page_of_events() {
     let fixture = Fixture::new("contracts");
     let mut genesis = fixture.config().genesis;
-    // In a shorter slot, contracts have too little execution gas for such a log.
+    // The gas limit depends on the slot time. With a shorter slot, the gas would not suffice for a 640 KiB log.
     genesis.timing.slot_ms = 1_000;
     std::fs::write(fixture.folder.path().join("genesis.toml"), genesis.to_toml()).expect("a genesis file");
     let node = fixture.start().await;

@@ -21,22 +21,22 @@ use libp2p::{
 use taonet_consensus::{MAX_MESSAGE_BYTES, Misbehavior};
 use tokio::{io::AsyncReadExt, net::TcpStream};
 
-/// Gossip frames of a hostile node: far above what honest nodes take.
+/// The hostile node's size limit for gossip frames. It is far above what honest nodes accept.
 const HOSTILE_FRAME: usize = 16 << 20;
 
-/// A node without scruples or limits.
+/// A malicious node, which sends arbitrary bytes and ignores the size limits.
 struct Hostile {
     swarm: Swarm<Behaviour>,
     names: Names,
 }
 
 impl Hostile {
-    /// Connects to `victim` and waits until gossip reaches it.
+    /// Connects to `victim` and waits until the victim has subscribed to both gossip topics.
     async fn against(victim: &Node) -> Hostile {
         Hostile::number(66, victim).await
     }
 
-    /// One of several; each number has another key.
+    /// Like [`Hostile::against`], for tests with several hostile nodes. Each `n` gives a different key.
     async fn number(n: u8, victim: &Node) -> Hostile {
         let key = keypair(&Keypair::from_seed([n; 32])).unwrap();
         let names = Names::of(&NETWORK).unwrap();
@@ -116,7 +116,7 @@ impl Hostile {
     }
 }
 
-/// A victim, an honest peer of it, and a hostile one.
+/// Starts a victim with two peers, one honest and one hostile.
 async fn three_nodes() -> (Node, Node, Hostile) {
     scene_with(Limits::default()).await
 }
@@ -130,7 +130,7 @@ async fn scene_with(limits: Limits) -> (Node, Node, Hostile) {
     (victim, honest, hostile)
 }
 
-/// The victim still hears the honest peer, and nothing else.
+/// Asserts that the next message that the victim receives is a new vote from the honest peer.
 async fn still_hears(victim: &mut Node, honest: &Node) {
     honest.broadcast(&vote(42)).await;
     assert_eq!(victim.expect(&vote(42), Acceptance::Accept).await, honest.id);
@@ -159,7 +159,7 @@ async fn silent_connections_do_not_block_new_peers() {
     }
     let _honest = start(Config { peers: vec![victim.address()], ..config(2) }).await;
     victim.await_peers(1).await;
-    // The oldest is closed to make room, and the newest when its time is over.
+    // The oldest silent connection is closed to make room. The newest is closed when its handshake times out.
     for at in [0, 2 * HANDSHAKES - 1] {
         within(async { while silent[at].read(&mut [0; 64]).await.is_ok_and(|bytes| bytes > 0) {} }).await;
     }
@@ -225,7 +225,7 @@ async fn the_longest_gossip_messages_can_follow_each_other() {
     }
 }
 
-/// They occupy all fetch slots and never respond.
+/// The strangers occupy all fetch slots, by announcing messages and never sending them.
 #[tokio::test]
 async fn silent_strangers_do_not_keep_an_authoritys_proposal_away() {
     let (mut victim, honest, _) = three_nodes().await;
@@ -333,7 +333,7 @@ async fn over_long_direct_frames_get_their_sender_banned() {
     .await;
 }
 
-/// A peer who fetches what was announced finds it, whatever strangers send meanwhile.
+/// An announced proposal can still be fetched after a stranger has sent several long, invalid messages.
 #[tokio::test]
 async fn bodies_of_a_stranger_displace_no_proposal() {
     let (mut victim, _honest, mut hostile) = three_nodes().await;
@@ -368,9 +368,10 @@ async fn bodies_of_a_stranger_displace_no_proposal() {
 
 #[tokio::test]
 async fn announcing_missing_bodies_gets_the_sender_banned() {
-    // An honest peer's cache may have dropped the body, so one such announcement is not an offense.
+    // An honest peer's cache may have dropped the body, so a missing body only counts as useless messages. With a limit
+    // of 1, each missing body becomes a violation.
     let (mut victim, honest, mut hostile) = scene_with(Limits { useless: 1, ..Limits::default() }).await;
-    // Fetches per peer are limited, so the next one starts only when an earlier one has failed.
+    // Fetches per peer are limited, so let each fetch fail before announcing the next message.
     for n in 0..VIOLATIONS {
         let announcement = Announcement { hash: Hash([n as u8; 32]), bytes: GOSSIP_BYTES as u32 + 1 };
         hostile.publish(announcement.payload());
@@ -420,7 +421,7 @@ async fn a_flood_of_useless_messages_gets_its_sender_banned() {
     victim.await_peers(1).await;
     let counted = victim.count("taonet_p2p_offences_total{reason=\"Useless\"}");
     assert_eq!(counted, u64::from(VIOLATIONS));
-    // What had come before the ban may still wait in the lanes.
+    // Messages that arrived before the ban may still be in the event queue, so skip them.
     honest.broadcast(&vote(42)).await;
     while victim.message().await.0 != honest.id {}
 }
@@ -476,7 +477,7 @@ async fn a_banned_peer_cannot_come_back_at_once() {
     }
     hostile.until(|event| matches!(event, SwarmEvent::ConnectionClosed { num_established: 0, .. })).await;
     hostile.swarm.dial(victim.network.listening[0].multiaddr()).unwrap();
-    // The victim closes the link as soon as it knows the key; the dialler may have seen it open for a moment.
+    // The victim closes the connection as soon as it learns the peer's key. The dialer may briefly see it as open.
     hostile
         .until(|event| {
             matches!(event, SwarmEvent::ConnectionClosed { .. } | SwarmEvent::OutgoingConnectionError { .. })

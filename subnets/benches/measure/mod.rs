@@ -1,8 +1,9 @@
-//! Compares the time of a function (the *work*) with that of a reference function (the *yardstick*) in the same run,
-//! and prints the rows of a Markdown table.
+//! Times a function (the *work*) and a reference function (the *yardstick*) in the same run. Prints each comparison as
+//! a row of a Markdown table.
 //!
 //! Rules:
-//! 1. Work and yardstick take turns, so that a busy moment of the computer slows both. Each figure is a median.
+//! 1. The two functions run alternately, so that other load on the computer slows both equally. Each figure is a
+//!    median.
 //! 2. Under callgrind (`make instructions`) the work runs once, and the number of its instructions is printed instead
 //!    of its time.
 
@@ -26,7 +27,7 @@ pub fn callgrind() -> Option<String> {
     env::var("TAONET_CALLGRIND").ok()
 }
 
-/// Prints a row. `ratio` gets the time of the work divided by that of the yardstick, and says it in words.
+/// Prints a row. The closure `ratio` receives `work time / yardstick time` and formats it as text.
 pub fn row<A, B>(name: &str, work: impl Fn() -> A, yardstick: impl Fn() -> B, ratio: impl Fn(f64) -> String) {
     if let Some(file) = callgrind() {
         return println!("| {name} | {} instructions |", instructions(&file, work));
@@ -51,8 +52,9 @@ fn median(mut values: [f64; ROUNDS]) -> f64 {
     values[ROUNDS / 2]
 }
 
-/// Counts the instructions of `work`. Callgrind writes its counts to a numbered file at each call of `getppid`. That
-/// function serves as the marker, because callgrind finds it even in a program without symbols.
+/// Counts the instructions of `work`. Callgrind writes its counts to a numbered file at each call of `getppid`. So the
+/// calls of `parent_id` mark the start and the end of the measurement. A libc function is used as the marker, because
+/// callgrind can find it even in a binary without symbols.
 fn instructions<T>(file: &str, work: impl Fn() -> T) -> String {
     static FILES: AtomicU32 = AtomicU32::new(2);
     black_box(parent_id());

@@ -2,16 +2,16 @@
 //!
 //! Rules:
 //! 1. If no miner earned anything, validators also get the miners' half (8.1).
-//! 2. A hotkey earns a dividend with its own stake, minus what it lent to its children, plus what its parents lent to
-//!    it. Each parent gets its share in proportion to what it contributed, and the child gets the rest. If a parent has
-//!    another owner than the child, the child keeps its take of that parent's share, and the chain may recycle a part
-//!    of the share (8.2).
-//! 3. A dividend has two parts, in proportion to the hotkey's alpha and its weighted root stake. The subnet's pending
-//!    alpha for validators is divided in proportion to the first parts, and its pending alpha for root in proportion to
-//!    the second parts (8.3).
+//! 2. The stake that earns a hotkey's dividend is its own stake, minus the stake lent to its children, plus the stake
+//!    lent by its parents. Each parent gets a share of the dividend in proportion to the stake that it lent, and the
+//!    hotkey keeps the rest. If a parent has a different owner, the hotkey also keeps its childkey take of that
+//!    parent's share, and the chain may recycle a part of that share (8.2).
+//! 3. Each dividend is split into an alpha part and a root part, in proportion to the hotkey's alpha stake and weighted
+//!    root stake. The subnet has accumulated two amounts since the last epoch. The amount for validators is shared in
+//!    proportion to the alpha parts. The amount for root is shared in proportion to the root parts (8.3).
 //! 4. A validator keeps its take of both payments; the rest goes to everyone who staked to it (8.4).
-//! 5. The chain withholds the incentive of the subnet owner's keys. The withheld fraction reduces the subnet's TAO
-//!    emission until the next epoch (8.4).
+//! 5. The chain withholds any miner incentive that the subnet owner's keys earn. The withheld fraction reduces the
+//!    subnet's TAO emission until the next epoch (8.4).
 
 use super::fraction_of_u16;
 use crate::amount::{Alpha, Tao};
@@ -70,7 +70,7 @@ fn by_kind(hotkey: &Earned, tao_weight: U96F32) -> Dividends {
     Dividends { alpha: dividend.sub(root), root }
 }
 
-/// Splits a dividend by the validator's take (in 65,535ths): what it keeps, and what goes to its nominators.
+/// Splits a dividend into the validator's take and the rest, which goes to the nominators. `take` is in 65,535ths.
 pub fn split_take(dividend: U96F32, take: u16) -> (Alpha, Alpha) {
     let kept = fraction_of_u16(take).mul(dividend);
     (Alpha::new(kept.to_u64()), Alpha::new(dividend.sub(kept).to_u64()))
@@ -91,7 +91,7 @@ pub struct HotkeyStake {
 }
 
 impl HotkeyStake {
-    /// What `proportion` of this stake contributes.
+    /// `proportion * (alpha + root * tao_weight)`: the stake weight of a part of this stake.
     fn contribution(self, proportion: U96F32, tao_weight: U96F32) -> U96F32 {
         let alpha = U96F32::from_int(self.alpha.units()).mul(proportion);
         alpha.add(U96F32::from_int(self.root.units()).mul(proportion).mul(tao_weight))
@@ -131,8 +131,8 @@ pub struct SharedDividend {
     pub recycled: Alpha,
 }
 
-/// What a hotkey's own stake contributes, rounded down to base units. The stake that it lends does not count:
-/// `to_children` has the proportion for each child, where 2^64 - 1 means everything.
+/// The stake weight that a hotkey keeps for itself after lending to its children, rounded down to base units.
+/// `to_children` lists the proportion that is lent to each child, where `u64::MAX` means everything.
 pub fn self_contribution(stake: HotkeyStake, to_children: &[u64], tao_weight: U96F32) -> u64 {
     let kept = to_children
         .iter()
@@ -163,7 +163,7 @@ pub fn share_with_parents(dividend: u64, own: u64, parents: &[Parent], terms: &C
     payout
 }
 
-/// Splits a parent's share: what it is paid, what the child takes and what is recycled.
+/// Splits a parent's share into `(paid to the parent, taken by the child, recycled)`.
 fn split_share(share: U96F32, same_owner: bool, terms: &ChildTerms) -> (U96F32, U96F32, U96F32) {
     if same_owner {
         return (share, U96F32::ZERO, U96F32::ZERO);

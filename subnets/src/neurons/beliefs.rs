@@ -1,5 +1,5 @@
-//! The task of the subnets that learn from data: a miner answers each question with a *belief*, which is a probability
-//! for each possible answer.
+//! The task of the machine-learning subnets. A miner answers each question with a *belief*, which is a probability for
+//! each possible answer.
 //!
 //! ```text
 //! ▶ [{"input":"off with her ___","options":["head","life","very"]}, ...]
@@ -7,13 +7,15 @@
 //! ```
 //!
 //! Rules:
-//! 1. The loss of a belief is its squared error (the Brier score): 0 if it is sure and right, 1 if it is empty, 2 if it
-//!    is sure and wrong. The expected loss is lowest for a miner that reports what it believes.
-//! 2. The *baseline* is the simplest method of a subnet. A miner scores by how much less it loses than the baseline on
-//!    the same questions. Other miners do not affect its score. The baseline scores 0, and so does a miner that does no
-//!    better than empty beliefs would.
-//! 3. The difference between the two losses is divided by twice the baseline's mean loss on the whole test set. A miner
-//!    that knows everything scores 0.5 on average, which leaves room for rounds in which the baseline does badly.
+//! 1. The *loss* of a belief is its squared error (the Brier score). The loss is 0 for a certain and right belief, 1
+//!    for an empty belief, and 2 for a certain but wrong belief. A miner minimizes its expected loss by reporting its
+//!    true probabilities.
+//! 2. The *baseline* is the simplest miner of a subnet. A miner's score measures how much lower its loss is than the
+//!    baseline's loss on the same questions. Other miners do not affect the score. A miner scores 0 unless it beats
+//!    both the baseline and an answer of empty beliefs.
+//! 3. The score is `(baseline's loss - miner's loss) / (2 * baseline's mean loss on the whole test set)`. A perfect
+//!    miner therefore scores 0.5 on average. The factor 2 leaves room for higher scores in rounds where the baseline
+//!    does badly.
 //!
 //! [`subnets`] has the built-in subnets with their data and their miners.
 
@@ -27,26 +29,27 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Number, json};
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
-/// The sum of the shares of a belief.
+/// A belief stores its probabilities as integer *shares*, which sum to this number.
 pub const WHOLE: u64 = 65_535;
 
-/// The most questions of a challenge. Five rounds of this size can distinguish a miner with 96 % right answers from a
-/// miner with 98 %.
+/// The maximum number of questions in a challenge. Five challenges of this size are enough to distinguish a miner with
+/// 96 % right answers from a miner with 98 %.
 pub const MAX_QUESTIONS: usize = 64;
 
-/// The most guesses that a belief keeps, so that a full answer fits into one HTTP body.
+/// The maximum number of guesses in a belief, so that a full answer fits into one HTTP body.
 const MAX_GUESSES: usize = 16;
 
-/// What [`Belief::product`] adds to every share, so that one belief cannot rule a guess out.
+/// [`Belief::product`] adds this to every share before it multiplies. Otherwise a share of 0 in one belief would
+/// eliminate that guess.
 const SMOOTHING: u64 = 64;
 
-/// The mark of a missing word.
+/// The placeholder for a missing word.
 pub const GAP: &str = "___";
 
 /// One question.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Question {
-    /// A text, or one hex digit for each measurement.
+    /// Either a text, or numeric data such as pixels, with one hex digit per value.
     pub input: String,
     /// The possible answers; empty if any text is possible.
     #[serde(default)]
@@ -70,13 +73,14 @@ pub fn words(text: &str) -> impl Iterator<Item = &str> {
 
 /// Guesses with shares that sum to [`WHOLE`]. A belief without guesses means "no answer".
 ///
-/// In JSON it is an object of numbers that are not negative. Only their proportions count.
+/// In JSON, a belief is an object that maps guesses to non-negative numbers. Only the ratios of these numbers matter.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "BTreeMap<String, Number>")]
 pub struct Belief(BTreeMap<String, u64>);
 
 impl Belief {
-    /// Shares in proportion to the weights. The weights of equal guesses are added.
+    /// Creates a belief whose shares are proportional to the weights. If a guess occurs several times, its weights are
+    /// added.
     pub fn new<'g>(weights: impl IntoIterator<Item = (&'g str, u64)>) -> Belief {
         let mut sums = BTreeMap::<&str, u128>::new();
         for (guess, weight) in weights.into_iter().filter(|(_, weight)| *weight > 0) {
@@ -90,7 +94,7 @@ impl Belief {
         weights.truncate(MAX_GUESSES);
         let mut total: u128 = weights.iter().map(|(_, weight)| weight).sum();
         let (mut shares, mut left) = (BTreeMap::new(), WHOLE);
-        // The largest weight comes last, and gets what rounding has left.
+        // The largest weight comes last, and receives the rounding remainder.
         for (guess, weight) in weights.into_iter().rev() {
             let share = (weight * u128::from(left) / total) as u64;
             (total, left) = (total - weight, left - share);
@@ -101,7 +105,7 @@ impl Belief {
         Belief(shares)
     }
 
-    /// The belief that is sure of one guess.
+    /// The belief that puts all probability on one guess.
     pub fn sure(guess: &str) -> Belief {
         Belief::new([(guess, 1)])
     }
@@ -127,15 +131,15 @@ impl Belief {
         (wrong.sum::<u64>() + (WHOLE - self.share(truth)).pow(2)) / WHOLE
     }
 
-    /// The weighted mean, which combines the beliefs of miners that saw the same input.
+    /// The weighted mean. Use it to combine the beliefs of miners that saw the same input.
     pub fn mean<'b>(beliefs: impl IntoIterator<Item = (&'b Belief, u32)>) -> Belief {
         Belief::new(beliefs.into_iter().flat_map(|(belief, weight)| {
             belief.shares().map(move |(guess, share)| (guess, share * u64::from(weight)))
         }))
     }
 
-    /// The product of the shares, which combines the beliefs of miners that saw different inputs, such as a picture and
-    /// a sound of one digit.
+    /// The normalized product of the shares. Use it to combine the beliefs of miners that saw different inputs, such as
+    /// a picture and a sound recording of the same digit.
     pub fn product(&self, other: &Belief) -> Belief {
         let guesses = self.0.keys().chain(other.0.keys().filter(|guess| !self.0.contains_key(*guess)));
         let weight = |guess: &str| (self.share(guess) + SMOOTHING) * (other.share(guess) + SMOOTHING);
@@ -164,7 +168,7 @@ fn billionths(number: &Number) -> Option<u64> {
     if exponent < 0 { Some(power.map_or(0, |power| digits / power)) } else { digits.checked_mul(power?) }
 }
 
-/// The task `beliefs`. An answer has one belief for each question; missing ones count as empty.
+/// The task `beliefs`. An answer has one belief for each question; missing beliefs count as empty.
 #[derive(Clone, Copy, Debug)]
 pub struct Beliefs;
 
@@ -231,7 +235,7 @@ struct Judge {
     test_set: Arc<[(Example, u64)]>,
     /// The baseline's mean loss on the test set; at least 1.
     mean_loss: u64,
-    /// The positions of the open round's questions in the test set.
+    /// The questions of the current round, as indices into `test_set`.
     asked: Vec<usize>,
 }
 

@@ -1,8 +1,9 @@
 //! A miner: when it publishes its address, and whose requests it answers.
 //!
 //! Rules:
-//! 1. A miner publishes its address if the chain has no address or a different address for it. The miner tries again
-//!    after [`SERVE_INTERVAL`] blocks at the earliest, because the chain limits how often a neuron may do this.
+//! 1. A miner publishes its address if the chain has no address or a different address for it. The miner waits at least
+//!    [`SERVE_INTERVAL`] blocks before it tries again, because the chain limits how often a neuron may publish its
+//!    address.
 //! 2. A miner answers only hotkeys with a validator permit on the subnet (keys-and-axons.md section 2).
 //! 3. A miner answers at most [`MAX_REQUESTS_PER_BLOCK`] requests per caller and block.
 //! 4. A development chain can return to an earlier height. A miner treats that as a new block, and publishes its
@@ -14,8 +15,8 @@ use std::{collections::BTreeMap, fmt, net::SocketAddr};
 /// Blocks between two attempts to publish an address.
 const SERVE_INTERVAL: u64 = 10;
 
-/// The maximum number of requests of one caller that are answered per block. A validator needs one request, and the
-/// rest allows for retries.
+/// The maximum number of requests per block that a miner answers for one caller. A validator needs only one request;
+/// the limit is higher to allow retries.
 pub const MAX_REQUESTS_PER_BLOCK: u32 = 4;
 
 /// A miner's view of its subnet after a block.
@@ -29,7 +30,7 @@ pub struct MinerView {
     pub published: Option<SocketAddr>,
 }
 
-/// A neuron of the subnet that sends a request.
+/// The neuron that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Caller {
     /// The caller's UID.
@@ -65,7 +66,8 @@ impl fmt::Display for RequestError {
 
 impl std::error::Error for RequestError {}
 
-/// The decisions of a miner. The answers come from its [`task::Miner`](super::task::Miner).
+/// Decides when a miner publishes its address and which requests it accepts. The answers themselves come from a
+/// [`task::Miner`](super::task::Miner).
 #[derive(Clone, Debug)]
 pub struct MinerRole {
     address: SocketAddr,
@@ -97,7 +99,8 @@ impl MinerRole {
         Some(self.address)
     }
 
-    /// Decides whether to answer a request, and counts it. `None` is a caller without a UID.
+    /// Decides whether to answer a request, and counts the request against the caller's limit. `caller` is `None` if
+    /// the sender has no UID.
     pub fn admit(&mut self, caller: Option<Caller>) -> Result<(), RequestError> {
         let caller = caller.ok_or(RequestError::NotRegistered)?;
         if !caller.permit {

@@ -24,7 +24,8 @@
 //! 1. Parts are combined with `+`: `late:1+withhold:20+offline:300..340`. Each part may occur once, and a validator has
 //!    at most one of `honest`, `noisy`, `copier`, `cabal` and `self`.
 //! 2. A policy is plain data without randomness, so simulations and real processes can use the same policies.
-//! 3. The type parameter `K` identifies the members of a cabal: by name in a text, and by hotkey at run time.
+//! 3. A *cabal* is a group of neurons that favor each other. The type parameter `K` identifies its members: it is a
+//!    name in a written policy, and a hotkey at run time.
 
 use std::{collections::BTreeSet, fmt, ops::Range, str::FromStr};
 
@@ -56,15 +57,16 @@ fn write_range(range: &Blocks) -> String {
 pub struct Policy<K = Hotkey> {
     /// The source of the validator's weights.
     pub report: WeightSource<K>,
-    /// The validator asks once in this many tempos; 0 means five times per tempo.
+    /// The number of tempos between two rounds in which the validator queries the miners. The default, 0, means five
+    /// rounds per tempo.
     pub lazy: u64,
     /// The number of epochs by which the validator delays its weights.
     pub late: u64,
     /// The percentage of its weight that the validator gives to the subnet's owner.
     pub withheld: u8,
-    /// The validator asks as a paying customer in every round whose number is a multiple of this; 0 means never.
+    /// If this is `n`, the validator queries the miners as a paying customer in every `n`-th round; 0 means never.
     pub pays: u64,
-    /// When the validator does nothing.
+    /// The blocks during which the validator does nothing.
     pub offline: Option<Blocks>,
 }
 
@@ -97,7 +99,7 @@ impl<K> Policy<K> {
         Policy::default()
     }
 
-    /// The standard behavior with another source of weights.
+    /// The standard behavior with the given source of weights.
     pub fn reporting(report: WeightSource<K>) -> Policy<K> {
         Policy { report, ..Policy::default() }
     }
@@ -139,7 +141,7 @@ impl<K> Policy<K> {
     }
 }
 
-/// The method that a miner uses from a block on.
+/// A miner's switch to `method` at the block `from`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub struct MethodChange {
@@ -156,18 +158,18 @@ pub struct MinerPolicy {
     pub drift: Vec<MethodChange>,
     /// The time that the miner takes for each answer, in milliseconds.
     pub slow_ms: u64,
-    /// The miner skips each question whose number is a multiple of this; 0 means that it skips none.
+    /// If this is `n`, the miner skips every `n`-th question; 0 means that it skips none.
     pub skips: u64,
     /// The price of an answer, if it differs from the default price.
     pub price: Option<Tao>,
     /// The miner's method for paying customers, if it differs from the method for validators.
     pub customers: Option<String>,
-    /// When the miner does nothing.
+    /// The blocks during which the miner does nothing.
     pub offline: Option<Blocks>,
 }
 
 impl MinerPolicy {
-    /// The standard behavior with a method of the task.
+    /// The standard behavior, using the given method.
     pub fn by(method: impl Into<String>) -> MinerPolicy {
         MinerPolicy { method: method.into(), ..MinerPolicy::default() }
     }
@@ -189,7 +191,8 @@ impl MinerPolicy {
         [&self.method].into_iter().chain(later).chain(&self.customers).map(String::as_str)
     }
 
-    /// Whether the miner answers a question within a timeout. Questions are counted from 1.
+    /// Whether the miner answers the question with the number `question` within `timeout_ms`. Questions are counted
+    /// from 1.
     pub fn answers(&self, question: u64, timeout_ms: u64) -> bool {
         let skipped = self.skips > 0 && question.is_multiple_of(self.skips);
         !skipped && self.slow_ms <= timeout_ms
@@ -222,7 +225,8 @@ pub enum TraderAction {
 }
 
 impl TraderPolicy {
-    /// The trade after the block at `height`, for a trader that has staked `alpha` base units on the subnet.
+    /// Returns the trade to make after the block at `height`, if any. `alpha` is the trader's current stake on the
+    /// subnet, in base units.
     pub fn committed(&self, height: u64, alpha: u64) -> Option<TraderAction> {
         if height == self.buys_at {
             return Some(TraderAction::Buy(self.rao));
@@ -255,7 +259,7 @@ fn parts(text: &str) -> impl Iterator<Item = Part<'_>> {
 }
 
 impl Part<'_> {
-    /// Sets a field. Fails if `value` is missing or equals the default of its type, or if an earlier part has already
+    /// Sets a field. Fails if `value` is `None` or the default of its type. Also fails if an earlier part has already
     /// set the field.
     fn set<T: Default + PartialEq>(
         &self,

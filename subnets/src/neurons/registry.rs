@@ -4,11 +4,11 @@
 //! Rules:
 //! 1. A [`TaskRegistry`] belongs to one [`Task`]. Every validator gets its own copy of the judge, and every miner gets
 //!    its own copy of its method. A copy keeps its own state between questions.
-//! 2. Challenges and answers travel as the JSON that real processes exchange, so that a test covers their encoding. An
-//!    answer that cannot be read counts as missing.
+//! 2. Challenges and answers travel as the JSON that real processes exchange, so that simulated tests also exercise the
+//!    encoding. An answer that cannot be read counts as missing.
 //! 3. Judges and methods must be `Clone`, because a checkpoint of the simulator copies them. If they make random
 //!    choices, they must keep their own seeded generator.
-//! 4. The name of a subnet chooses its built-in task ([`AnyTask::of_subnet`]).
+//! 4. The name of a subnet determines which built-in task it runs ([`AnyTask::of_subnet`]).
 
 use super::{
     task::{Miner, Order, Task, Validator, Verdict},
@@ -17,7 +17,7 @@ use super::{
 use crate::ParseError;
 use std::{collections::BTreeMap, marker::PhantomData};
 
-/// Stands for any task, with challenges and answers as JSON strings.
+/// A type-erased task, with challenges and answers as JSON strings.
 #[derive(Clone, Copy, Debug)]
 pub struct Json;
 
@@ -43,13 +43,13 @@ impl Task for Json {
     }
 }
 
-/// A judge of any task.
+/// A type-erased judge.
 pub trait AnyJudge: Validator<Json> + Send {
     /// A copy with the same state.
     fn copy(&self) -> Box<dyn AnyJudge>;
 }
 
-/// A miner of any task.
+/// A type-erased miner.
 pub trait AnyMiner: Send {
     /// [`Miner::orders`] for a challenge in JSON.
     fn orders(&self, challenge: &str) -> Result<Vec<Order>, ParseError>;
@@ -59,7 +59,7 @@ pub trait AnyMiner: Send {
     fn copy(&self) -> Box<dyn AnyMiner>;
 }
 
-/// A judge or a miner of the task `T`, which reads and writes the JSON of that task.
+/// Wraps a judge or a miner of the task `T`, and converts its challenges and answers to and from JSON.
 struct Typed<T, W>(W, PhantomData<fn() -> T>);
 
 impl<T: Task, V: Validator<T>> Validator<Json> for Typed<T, V> {
@@ -125,7 +125,7 @@ impl Clone for Box<dyn AnyMiner> {
     }
 }
 
-/// The judge of a task, and the methods by which miners work on it.
+/// The judge of a task, and the methods that miners can use for the task.
 ///
 /// ```
 /// use taonet_subnets::neurons::registry::TaskRegistry;
@@ -135,7 +135,7 @@ impl Clone for Box<dyn AnyMiner> {
 /// ```
 pub struct TaskRegistry<T>(AnyTask, PhantomData<fn() -> T>);
 
-/// A [`TaskRegistry`] of any task.
+/// A type-erased [`TaskRegistry`].
 #[derive(Clone)]
 pub struct AnyTask {
     name: &'static str,
@@ -189,7 +189,7 @@ impl AnyTask {
         Method::ALL.into_iter().fold(tour, |tour, method| tour.method(method.name(), method)).into()
     }
 
-    /// A copy of the judge of the validator with this name: its own judge if it has one, else the task's judge.
+    /// Returns a copy of the named validator's judge. A validator without its own judge gets the task's judge.
     pub fn judge(&self, validator: &str) -> Box<dyn AnyJudge> {
         self.judges.get(validator).unwrap_or(&self.judge).clone()
     }

@@ -3,14 +3,13 @@
 //! 1. A [`Task`] defines challenges and answers, and the JSON form of both. A [`SerdeTask`] gets the JSON form from
 //!    serde.
 //! 2. A [`Miner`] answers: `forward` turns a challenge into an answer.
-//! 3. A [`Validator`] asks and scores: `forward` creates the challenge of a round, `score` turns all answers of that
-//!    round into one [`Verdict`] each. [`crate::neurons::validator`] turns verdicts into weights, in the same way for
-//!    every task.
+//! 3. A [`Validator`] asks and scores: `forward` creates the challenge of a round, and `score` gives each answer a
+//!    [`Verdict`]. [`crate::neurons::validator`] turns verdicts into weights, in the same way for every task.
 //!
-//! The same traits serve a simulation in one process and real processes that communicate over HTTP. Only a simulation
-//! requires deterministic implementations.
+//! The same traits are used in a single-process simulation and in real processes that communicate over HTTP. Only a
+//! simulation requires deterministic implementations.
 //!
-//! A whole subnet in thirty lines, whose task is to find square roots:
+//! This example is a whole subnet whose task is to find square roots:
 //!
 //! ```
 //! use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict};
@@ -50,8 +49,8 @@ use crate::ParseError;
 use serde::{Serialize, de::DeserializeOwned};
 use std::fmt;
 
-/// The score of an answer, in 65,535ths, like weights: from 0 for a worthless answer to 65,535 for the best possible
-/// one.
+/// The score of an answer. It has the same scale as a weight: from 0 for a worthless answer to 65,535 for the best
+/// possible answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Score(pub u16);
 
@@ -75,7 +74,7 @@ impl fmt::Display for Score {
 pub struct Verdict {
     /// The score.
     pub score: Score,
-    /// The reason, in a few words for people.
+    /// The reason, as a short human-readable text.
     pub why: String,
 }
 
@@ -93,8 +92,9 @@ impl Verdict {
 
 /// The challenges and answers of a subnet.
 ///
-/// The text form is one JSON value, so that miners can be written in any language. Texts come from untrusted peers: the
-/// readers limit the size of what they accept and never panic. Writing and reading again gives an equal value.
+/// The text form is one JSON value, so that miners can be written in any language. The JSON comes from untrusted peers,
+/// so the `read_*` functions must limit the size of their input and must never panic. A value that is written and then
+/// read back must equal the original.
 pub trait Task {
     /// The question of a validator.
     type Challenge;
@@ -109,11 +109,11 @@ pub trait Task {
     fn read_challenge(json: &str) -> Result<Self::Challenge, ParseError>;
     /// The answer as one JSON value.
     fn write_answer(answer: &Self::Answer) -> String;
-    /// Reads an answer. Whether it is correct is decided by [`Validator::score`].
+    /// Reads an answer. This does not check that the answer is correct; [`Validator::score`] does.
     fn read_answer(json: &str) -> Result<Self::Answer, ParseError>;
 }
 
-/// A [`Task`] whose challenges and answers have the JSON form of serde.
+/// A [`Task`] whose challenges and answers are converted to and from JSON by serde.
 pub trait SerdeTask {
     /// The question of a validator.
     type Challenge: Serialize + DeserializeOwned;
@@ -122,7 +122,8 @@ pub trait SerdeTask {
     /// The name of the task: lower-case letters, digits and dashes.
     const NAME: &'static str;
 
-    /// Whether a miner may work on this challenge. Challenges are untrusted, so this should bound the work.
+    /// Whether a miner may work on this challenge. Challenges are untrusted, so this should reject any challenge that
+    /// would take too much work.
     fn is_valid(_challenge: &Self::Challenge) -> bool {
         true
     }
@@ -158,7 +159,7 @@ pub trait Miner<T: Task> {
     /// The miner's answer to `challenge`.
     fn forward(&mut self, challenge: &T::Challenge) -> T::Answer;
 
-    /// What the miner buys from other miners before it answers `challenge`.
+    /// The answers that the miner wants to buy from other miners before it answers `challenge`.
     fn orders(&self, _challenge: &T::Challenge) -> Vec<Order> {
         Vec::new()
     }
@@ -199,11 +200,11 @@ pub trait Validator<T: Task> {
     fn score(&mut self, challenge: &T::Challenge, answers: &[Option<T::Answer>]) -> Vec<Verdict>;
 }
 
-/// A small random number generator that exists in many languages, so that challenges can be reproduced anywhere.
+/// A small random number generator. It has implementations in many languages, so challenges can be reproduced anywhere.
 pub(super) struct SplitMix64(pub(super) u64);
 
 impl SplitMix64 {
-    /// A number from 0 to `end` - 1.
+    /// A number in `0..end`.
     pub(super) fn below(&mut self, end: usize) -> usize {
         (self.next() % end.max(1) as u64) as usize
     }

@@ -1,17 +1,17 @@
-//! The task `tour`: a short round trip through all points.
+//! The task `tour`: find a short round trip through a set of points (the travelling salesman problem).
 //!
 //! Rules:
 //! 1. A challenge has [`POINTS`] points with integer coordinates from 0 to 65,535, derived from a seed
 //!    ([`Challenge::draw`]).
 //! 2. An answer is an order of the points. It is valid if it contains every point exactly once; the trip returns to its
-//!    first point. The length of a leg is the Euclidean distance, rounded down ([`Point::distance`]).
-//! 3. The score compares an answer with the shortest known tour, which is either a valid answer of the round or a tour
-//!    that the validator finds itself. With r = best / length, the score is r^8 ([`Judge`]).
+//!    first point. A *leg* connects two consecutive points. Its length is their Euclidean distance, rounded down
+//!    ([`Point::distance`]).
+//! 3. The score compares an answer with the shortest known tour. That is the shortest among the round's valid answers
+//!    and a tour that the validator finds itself. The score is `(best / length)^8` ([`Judge`]).
 //! 4. Miners differ by their [`Method`], from a simple heuristic to a local search.
 //!
-//! The task is a good example because the work is real (finding the shortest tour is hard), everyone can check an
-//! answer in microseconds, and better methods have clearly better results. Integer arithmetic makes all validators
-//! agree exactly.
+//! The task is a good example for three reasons: finding the shortest tour is hard, checking an answer takes
+//! microseconds, and better methods give clearly better results. Integer arithmetic makes all validators agree exactly.
 //!
 //! ```
 //! use taonet_subnets::neurons::task::{Miner, Validator};
@@ -35,7 +35,7 @@ use std::cmp::{Ordering, Reverse};
 /// the best method answers within a few milliseconds.
 pub const POINTS: usize = 60;
 
-/// The fewest points of a challenge. With three points, every order has the same length.
+/// The minimum number of points of a challenge. With three points, every order has the same length.
 const MIN_POINTS: usize = 4;
 
 /// The maximum number of points of a challenge. The methods take up to cubic time; at this size the slowest one takes
@@ -128,7 +128,7 @@ impl Challenge {
         Challenge { points: (0..count.clamp(MIN_POINTS, MAX_POINTS)).map(|_| point()).collect() }
     }
 
-    /// The length of a valid tour. Check it with [`Challenge::fault`] first.
+    /// The length of a valid tour. Check the tour with [`Challenge::fault`] first.
     pub fn length(&self, order: &[u16]) -> u64 {
         let mut visited = order.iter().filter_map(|&at| self.points.get(usize::from(at)));
         let Some(&first) = visited.next() else { return 0 };
@@ -155,13 +155,12 @@ impl Challenge {
 
 /// The honest validator of this task.
 ///
-/// The score is the eighth power of best / length, because the lengths of sensible methods differ by a few percent, and
-/// a reward that differs by a few percent is no incentive to improve. With the eighth power, a tour earns two thirds of
-/// the full score if it is 5 % longer than the best, less than half if it is 10 % longer, and a sixth if it is 25 %
-/// longer.
+/// The score is `(best / length)^8`. The tours of sensible methods differ in length by only a few percent, so the plain
+/// ratio would give miners little incentive to improve. With the eighth power, a tour that is 5 % longer than the best
+/// earns two thirds of the full score. At 10 % it earns less than half, and at 25 % a sixth.
 ///
-/// The reference is the best answer of the round, because the shortest possible tour is unknown. A miner that beats all
-/// built-in methods therefore lowers the scores of the others.
+/// The shortest possible tour is unknown, so `best` is the length of the shortest tour found in the round. A miner that
+/// beats all built-in methods therefore lowers the scores of the others.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Judge;
 
@@ -170,8 +169,8 @@ impl Validator<Tour> for Judge {
         Challenge::draw(seed, POINTS)
     }
 
-    /// The validator's own tour uses the best built-in method, so that a miner without competitors needs a good answer
-    /// too.
+    /// The validator also computes a tour itself, with the best built-in method. Otherwise a miner without competitors
+    /// would get the full score for any valid answer.
     fn score(&mut self, challenge: &Challenge, answers: &[Option<Answer>]) -> Vec<Verdict> {
         judge(challenge, challenge.length(&Method::OrOpt.tour(challenge)), answers)
     }
@@ -194,7 +193,7 @@ fn judge(challenge: &Challenge, reference: u64, answers: &[Option<Answer>]) -> V
     lengths.into_iter().map(|length| length.map_or_else(|rejected| rejected, verdict)).collect()
 }
 
-/// (best / length)^8, in 65,535ths, by three squarings, each rounded down.
+/// Computes `(best / length)^8`, scaled so that 65,535 means 1. Each of the three squarings rounds down.
 fn score(best: u64, length: u64) -> Score {
     let one = u64::from(u16::MAX);
     // If all points are equal, all tours have the length 0 and are equally good.
@@ -203,7 +202,8 @@ fn score(best: u64, length: u64) -> Score {
     Score(u16::try_from(square(square(square(ratio)))).unwrap_or(u16::MAX))
 }
 
-/// The number of nearest-neighbor tours from which `or-opt` starts, besides the greedy one. More starts help little.
+/// The number of nearest-neighbor tours that `or-opt` uses as starting points, in addition to the greedy tour. A higher
+/// number barely improves the result.
 const STARTS: usize = 8;
 
 /// The maximum number of points that `or-opt` moves together.
@@ -284,14 +284,14 @@ impl Distances {
     }
 }
 
-/// The points by their angle around the center of gravity; at the same angle, the nearer one first.
+/// Sorts the points by their angle around the center of gravity. At the same angle, the nearer point comes first.
 ///
 /// Angles are compared by the sign of a cross product, without trigonometry and rounding.
 fn sweep(points: &[Point]) -> Vec<usize> {
     let count = points.len() as i64;
     let sum_x: i64 = points.iter().map(|point| i64::from(point.x)).sum();
     let sum_y: i64 = points.iter().map(|point| i64::from(point.y)).sum();
-    // Multiplied by the number of points, the center has integer coordinates.
+    // All coordinates are multiplied by the number of points, so that the center has integer coordinates.
     let from_center =
         |at: usize| (i64::from(points[at].x) * count - sum_x, i64::from(points[at].y) * count - sum_y);
     let mut order: Vec<usize> = (0..points.len()).collect();
@@ -318,8 +318,8 @@ fn nearest(distances: &Distances, start: usize) -> Vec<usize> {
     tour
 }
 
-/// Adds the shortest legs first. Skips a leg that would give a point a third leg, or that would close a circle too
-/// early.
+/// Adds the shortest legs first. Skips a leg that would give a point a third leg, or that would close a cycle before
+/// all points are connected.
 fn greedy(distances: &Distances) -> Vec<usize> {
     let count = distances.points;
     let mut legs: Vec<(usize, usize)> =
@@ -384,8 +384,8 @@ fn or_opt(distances: &Distances, mut tour: Vec<usize>) -> Vec<usize> {
     }
 }
 
-/// Replaces two legs a→b and c→d by a→c and b→d, with everything between them reversed, wherever that is shorter. This
-/// always shortens two legs that cross. Returns whether the tour changed.
+/// Replaces two legs a→b and c→d by a→c and b→d wherever that shortens the tour, and reverses the points from b to c.
+/// If two legs cross, this replacement is always shorter. Returns whether the tour changed.
 fn two_opt_pass(distances: &Distances, tour: &mut [usize]) -> bool {
     let mut changed = false;
     let count = tour.len();
@@ -414,7 +414,7 @@ fn or_opt_pass(distances: &Distances, tour: &mut Vec<usize>) -> bool {
     changed
 }
 
-/// Moves the first `length` points of the tour to the best other place, in either direction, if that is shorter.
+/// Moves the first `length` points of the tour to their best position, forward or reversed, if that shortens the tour.
 fn move_first_piece(distances: &Distances, tour: &mut Vec<usize>, length: usize) -> bool {
     let (piece, rest) = tour.split_at(length);
     let (&[head, ..], &[.., tail]) = (piece, piece) else { return false };
@@ -422,8 +422,8 @@ fn move_first_piece(distances: &Distances, tour: &mut Vec<usize>, length: usize)
 
     let gap = distances.get(before, after);
     let saved = distances.get(before, head) + distances.get(tail, after);
-    // For the place after `rest[at]`: the length of the three new legs, the length of the leg that the piece replaces
-    // there, and whether to reverse the piece.
+    // Evaluates inserting the piece after `rest[at]`. Returns the total length of the three new legs, the length of the
+    // leg that the piece replaces, and whether to reverse the piece.
     let placed = |at: usize| {
         let (from, to) = (rest[at], rest[at + 1]);
         let forward = distances.get(from, head) + distances.get(tail, to);

@@ -1,14 +1,16 @@
 //! A validator: when it asks miners, how their scores become weights, and when it sets them.
 //!
 //! Rules:
-//! 1. In a round, a validator sends the same challenge to every miner with an address. A round starts every fifth of a
-//!    tempo, at most [`LONGEST_PAUSE`] blocks after the last one, and only if no other round is open.
+//! 1. In a round, a validator sends the same challenge to every miner with an address. There are five rounds per tempo,
+//!    or more if rounds would otherwise be over [`LONGEST_PAUSE`] blocks apart. A round starts only after the previous
+//!    round has ended.
 //! 2. A validator without a permit does nothing, because miners would reject its requests and the chain would reject
 //!    its weights.
-//! 3. Verdicts enter a moving average ([`Ratings`]). A missing verdict counts as 0.
-//! 4. Weights matter only when an epoch runs, so they are set once per epoch: in the last quarter of the tempo, but no
-//!    more than [`LONGEST_LEAD`] blocks before the epoch. The first weights are set at once. Rejected weights are sent
-//!    again after the pause between two rounds. At most one transaction with weights is pending at any time.
+//! 3. Each miner's scores are combined into a moving average ([`Ratings`]). A missing verdict counts as 0.
+//! 4. Weights matter only when an epoch runs, so they are set once per epoch. This happens in the last quarter of the
+//!    tempo, but no more than [`LONGEST_LEAD`] blocks before the epoch. A validator's very first weights are set as
+//!    soon as it has scores. If weights are rejected, the validator waits as long as between two rounds and then tries
+//!    again. At most one transaction with weights is pending at any time.
 //! 5. A development chain can return to an earlier height. The validator then resets its schedule, but keeps its
 //!    ratings of the miners.
 //!
@@ -61,7 +63,7 @@ pub struct PublishedWeights {
 pub struct ValidatorView {
     /// The height of the block.
     pub height: u64,
-    /// A number that could not be predicted before this block, different for every validator.
+    /// A random seed. It is unpredictable before this block and differs between validators.
     pub seed: u64,
     /// Blocks between two epochs.
     pub tempo: u64,
@@ -107,10 +109,11 @@ pub enum ValidatorEvent<T: Task> {
     Answered {
         /// The number of the round.
         round: u64,
-        /// One entry per miner that was asked, in that order; `None` if it sent no valid answer in time.
+        /// One entry per miner, in the order of `miners` in [`ValidatorAction::Ask`]. An entry is `None` if the miner
+        /// sent no valid answer in time.
         answers: Vec<Option<T::Answer>>,
     },
-    /// The transaction with the weights is executed, rejected or lost.
+    /// The transaction with the weights was executed, rejected or lost.
     WeightsSettled {
         /// Whether the weights are in force.
         accepted: bool,
@@ -133,7 +136,7 @@ pub enum ValidatorAction<C> {
     SetWeights(Weights),
 }
 
-/// The decisions of a validator. Challenges and scores come from its [`Validator`].
+/// Decides when a validator queries miners and which weights it sets. Challenges and scores come from a [`Validator`].
 #[derive(Clone)]
 pub struct ValidatorRole<T: Task, V> {
     validator: V,
@@ -150,7 +153,7 @@ pub struct ValidatorRole<T: Task, V> {
     weights_pending: bool,
     weights_set_at: Option<u64>,
     retry_at: u64,
-    /// The weights of the last epochs, with the height of each epoch, for a policy that sets them late.
+    /// The weights computed for recent epochs, each with the height of its epoch. Only the `late` policy uses this.
     delayed: VecDeque<(u64, Weights)>,
 }
 
@@ -240,7 +243,7 @@ where
         let verdicts = self.validator.score(&challenge, answers);
         let verdicts = verdicts.into_iter().chain(std::iter::repeat_with(Verdict::missing));
         for (neuron, verdict) in miners.iter().zip(verdicts) {
-            // If the UID has a new owner since the round began, the answer does not count.
+            // Ignore the answer if another neuron has taken over the UID since the round began.
             if self.view.registered_at(neuron.uid) == Some(neuron.registered_at) {
                 self.ratings.record(neuron.uid, neuron.registered_at, verdict, self.policy.pays_in(number));
                 self.unreported = true;
@@ -301,11 +304,13 @@ const MEMORY: u64 = 8;
 
 /// What a validator remembers about one miner.
 ///
-/// The miner's score is the mean of the first [`MEMORY`] rounds. After that, each new score moves the average by one
-/// [`MEMORY`]th of the difference, so that an improvement counts within a few rounds and one missed round costs little.
+/// The miner's score is the mean of the first [`MEMORY`] rounds. After that, each new score updates the average:
+/// `average += (score - average) / MEMORY`. An improvement thus shows within a few rounds, and one missed round costs
+/// little.
 ///
-/// Rounds in which the validator asks as a paying customer also have an average of their own, which caps the score. A
-/// miner that gives customers worse answers therefore gets a lower score overall, although few rounds are paid.
+/// In a *paid* round, the validator asks as a paying customer. Paid rounds also have a separate average, which caps the
+/// miner's score. A miner that gives customers worse answers therefore gets a lower overall score, even if only a few
+/// rounds are paid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rating {
     /// The block in which the miner registered.
@@ -374,8 +379,9 @@ impl Ratings {
         self.0.get(&uid)
     }
 
-    /// Removes every miner whose UID is gone or has a new owner. `present` has all UIDs, ascending, with the blocks of
-    /// their registration. This runs after every block, so it makes only one pass over `present` and the ratings.
+    /// Removes every miner whose UID is gone or has a new owner. `present` yields all UIDs in ascending order, each
+    /// with its registration block. This runs after every block, so it makes only one pass over `present` and the
+    /// ratings.
     fn retain(&mut self, present: impl Iterator<Item = (Uid, u64)>) {
         let mut present = present.peekable();
         self.0.retain(|uid, rating| {
@@ -409,7 +415,7 @@ impl Policy {
     }
 }
 
-/// The mean of the other validators' weights, each row normalized and weighted by stake.
+/// The stake-weighted mean of the other validators' weights. Each validator's row is normalized first.
 fn copied(view: &ValidatorView) -> Weights {
     let mut sums = BTreeMap::<Uid, u128>::new();
     for row in view.others.iter().filter(|row| Some(row.uid) != view.permitted) {

@@ -1,15 +1,16 @@
 //! The power function of the pool, exact to the last unit: `floor(10^18 * (a / b)^(p / q))` (pools.md section 3).
 //!
-//! Every trade uses it, and every node must get the same integer:
+//! Every trade uses this function, and every node must get the same integer:
 //! 1. The cases `a = b`, `p = q` and `p = 0` have closed forms.
-//! 2. Everything else is evaluated as `exp((p / q) * ln(a / b))` in wide fixed point, with an error bound. If the
-//!    interval around the result contains no integer, the floor is proven. This holds for all but about one input in
-//!    2^90.
-//! 3. If the result *is* an integer, the interval contains it at any precision. Such a result is recognized with
-//!    integer arithmetic ([`Power::is_exactly`]). In the remaining cases a second evaluation uses 1,120 fraction bits.
+//! 2. Everything else is evaluated as `exp((p / q) * ln(a / b))` in wide fixed point, with an error bound. The bound
+//!    gives an interval that contains the true result. If this interval contains no integer, all its values have the
+//!    same floor, which is the answer. Only about one input in 2^90 fails this test.
+//! 3. If the result *is* an integer, the interval contains an integer however high the precision is. Such a result is
+//!    recognized with integer arithmetic ([`Power::is_exactly`]). In the remaining cases a second evaluation uses 1,120
+//!    fraction bits.
 //!
-//! Both weights of a pool are between 0.01 and 0.99, so that the exponent is at most 99. Larger exponents would need a
-//! wider error bound. Results are capped at 2^64 - 1 (section 6).
+//! The exponent is at most 99, because it is at most the ratio of a pool's two weights, which lie between 0.01 and
+//! 0.99. Larger exponents would need a wider error bound. Results are capped at 2^64 - 1 (section 6).
 
 use ruint::Uint;
 use ruint::aliases::U256;
@@ -19,13 +20,14 @@ use crate::fixed::U64F64;
 /// The scale of results and of pool weights: 10^18 stands for 1.
 pub(super) const SCALE: u64 = 1_000_000_000_000_000_000;
 
-/// Above this exponent, `e^-x` is less than 10^-18: `e^-42 * 10^18 = 0.57`.
+/// If `x` is above this value, `e^-x` is less than 10^-18: `e^-42 * 10^18 = 0.57`.
 const VANISHES: u64 = 42;
 
-/// Above this exponent, `e^x` exceeds the cap: `e^3 * 10^18 > 2^64`.
+/// If `x` is above this value, the scaled `e^x` exceeds `u64::MAX`: `e^3 * 10^18 > 2^64`.
 const EXCEEDS: u64 = 3;
 
-/// `floor(10^18 * (a / b)^(p / q))`, at most 2^64 - 1. `None` if `b` or `q` is zero and `a` is not.
+/// `floor(10^18 * (a / b)^(p / q))`, at most 2^64 - 1. Returns 0 if `a` is zero. Otherwise returns `None` if `b` or `q`
+/// is zero.
 pub(super) fn scaled_power(a: u128, b: u128, p: u64, q: u64) -> Option<u64> {
     if a == 0 {
         return Some(0);
@@ -98,8 +100,9 @@ impl Power {
 
     /// Whether `10^18 * (a / b)^(p / q)` equals `candidate`.
     ///
-    /// With `candidate / 10^18 = n / d` in lowest terms this says `a^p * d^q = n^q * b^p`, and since both fractions
-    /// are reduced and `p` and `q` have no common factor: `a = g^q, n = g^p` and `b = h^q, d = h^p` for whole `g, h`.
+    /// Let `n / d` be `candidate / 10^18` in lowest terms. The equality then means `(a / b)^p = (n / d)^q`. Both
+    /// fractions are in lowest terms, so `a^p = n^q` and `b^p = d^q`. Since `p` and `q` are coprime, this holds exactly
+    /// if there are integers `g` and `h` with `a = g^q`, `n = g^p`, `b = h^q` and `d = h^p`.
     fn is_exactly(&self, candidate: u64) -> bool {
         let common = gcd(candidate.into(), SCALE.into());
         let (n, d) = (u128::from(candidate) / common, u128::from(SCALE) / common);
@@ -130,20 +133,22 @@ fn multiply<const BITS: usize, const LIMBS: usize>(
 
 /// A bound on the error of [`exp_negative`] when its argument comes from [`ln_ratio`], in units of the last place.
 ///
-/// At 1,120 fraction bits a logarithm sums less than 2^8 terms, each with an error of at most 4 units, and adds `ln 2`
-/// at most 128 times. So its error is less than 2^18. After the multiplication by an exponent of at most 99, the error
-/// is less than 2^25, and the exponential does not increase it. The error of the exponential's own series is less than
-/// 2^9, and each of at most 14 squarings doubles it and adds one: less than 2^24. The rest up to 2^32 is margin.
+/// At 1,120 fraction bits, the logarithm sums fewer than 2^8 terms, each with an error of at most 4 units, and adds
+/// `ln 2` at most 128 times. So its error is less than 2^18. After the multiplication by an exponent of at most 99, the
+/// error is less than 2^25, and the exponential does not increase it. The exponential's own series has an error below
+/// 2^9. Each of at most 14 squarings doubles that error and adds one, which gives less than 2^24. The bound of 2^32
+/// thus leaves a wide margin.
 fn error_bound<const BITS: usize, const LIMBS: usize>() -> Uint<BITS, LIMBS> {
     Uint::ONE << 32
 }
 
-/// `ln(large / small)` for `large > small > 0`, from `large / small = 2^k * m` with `m` near 1.
+/// `ln(large / small)` for `large > small > 0`. Writes the ratio as `2^k * m` with `m` near 1, and returns
+/// `k * ln(2) + ln(m)`.
 fn ln_ratio<const BITS: usize, const LIMBS: usize>(large: u128, small: u128) -> Uint<BITS, LIMBS> {
     let large_wide = Uint::<BITS, LIMBS>::from(large);
     let mut twos = (small.leading_zeros() - large.leading_zeros()) as usize;
     let scaled = |twos: usize| Uint::<BITS, LIMBS>::from(small) << twos;
-    // Keep m between 0.7 and 1.4, where the series gains five bits a term.
+    // Keep m between 0.7 and 1.4, where each term of the series adds five bits of precision.
     let (five, seven, ten) = (Uint::from(5), Uint::from(7), Uint::from(10));
     if large_wide * five > scaled(twos) * seven {
         twos += 1;
@@ -164,7 +169,7 @@ fn ln_two<const BITS: usize, const LIMBS: usize>() -> Uint<BITS, LIMBS> {
     twice_atanh(one() / Uint::from(3))
 }
 
-/// `2 * (z + z^3/3 + z^5/5 + ...)` until a term vanishes, for `z` of at most 1/3.
+/// Sums `2 * (z + z^3/3 + z^5/5 + ...)` until a term rounds to zero. `z` must be at most 1/3.
 fn twice_atanh<const BITS: usize, const LIMBS: usize>(z: Uint<BITS, LIMBS>) -> Uint<BITS, LIMBS> {
     let square = multiply(z, z);
     let (mut power, mut sum, mut odd) = (z, z, 1u64);
@@ -176,7 +181,8 @@ fn twice_atanh<const BITS: usize, const LIMBS: usize>(z: Uint<BITS, LIMBS>) -> U
     sum << 1
 }
 
-/// `e^-x`: the series for `x / 2^s < 2^-8`, then `s` squarings.
+/// Computes `e^-x`. Halves `x` until it is below 2^-8, evaluates the Taylor series, and then squares the result once
+/// for each halving.
 fn exp_negative<const BITS: usize, const LIMBS: usize>(x: Uint<BITS, LIMBS>) -> Uint<BITS, LIMBS> {
     let squarings = x.bit_len().saturating_sub(fraction(BITS) - 8);
     let small = x >> squarings;
@@ -197,7 +203,7 @@ fn gcd(mut x: u128, mut y: u128) -> u128 {
     x
 }
 
-/// The whole number whose `degree`-th power is `x >= 1`, if there is one.
+/// The `degree`-th root of `x`, if that root is an integer. `x` must be at least 1.
 fn exact_root(x: u128, degree: u64) -> Option<u128> {
     let (mut low, mut high) = (1u128, x);
     while low < high {
@@ -251,7 +257,8 @@ mod tests {
         (0..n).fold(Huge::ONE, |power, _| power * Huge::from(x))
     }
 
-    /// The definition in whole numbers: `k^q * b^p <= 10^(18 q) * a^p < (k + 1)^q * b^p`, for `k` below the cap.
+    /// Checks that `k` is the floor of the power, using only integers:
+    /// `k^q * b^p <= 10^(18 q) * a^p < (k + 1)^q * b^p`, for `k` below the cap.
     fn is_floor_of_power(k: u64, a: u64, b: u64, p: u64, q: u64) -> bool {
         let target = raised(SCALE, q) * raised(a, p);
         raised(k, q) * raised(b, p) <= target && target < raised(k + 1, q) * raised(b, p)

@@ -2,10 +2,11 @@
 //!
 //! Rules, in the order in which they are checked:
 //! 1. The fee is taken from the input. The remaining input may be at most 1,000 times the reserve that it goes into.
-//! 2. The other reserve must hold at least 0.001 alpha or TAO.
+//! 2. The reserve that pays out must hold at least 0.001 alpha or TAO.
 //! 3. The price must be better than the limit: below it for a buy, above it for a sale.
-//! 4. If the whole input would move the price beyond the limit, only the part that reaches the limit is taken.
-//! 5. The trade must pay out something, and not more than the reserve holds.
+//! 4. If the whole input would move the price beyond the limit, the pool takes only as much input as moves the price to
+//!    the limit.
+//! 5. The payout must be above zero and must not exceed the reserve.
 
 use std::fmt;
 
@@ -22,10 +23,10 @@ pub const DEFAULT_SELL_LIMIT: u64 = 1_000;
 /// The largest input, as a multiple of the reserve that it goes into.
 pub const MAX_INPUT_RATIO: u64 = 1_000;
 
-/// A trade is rejected if the reserve that would pay it out holds less than this, in base units.
+/// The minimum size of the output reserve, in base units. If the reserve holds less, a trade is rejected.
 pub const MIN_RESERVE: u64 = 1_000_000;
 
-/// A fee rate of this many units is 100 %.
+/// The fee rate that represents 100 %.
 const FEE_SCALE: u16 = u16::MAX;
 
 /// The direction of a trade.
@@ -65,7 +66,7 @@ pub type Buy = Trade<Tao, Alpha>;
 /// A trade of alpha for TAO.
 pub type Sell = Trade<Alpha, Tao>;
 
-/// Why a pool rejects a trade. The names are those of the public network.
+/// Why a pool rejects a trade. The variants are named after subtensor's errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PoolError {
     /// The input exceeds 1,000 times the reserve that it would go into.
@@ -91,8 +92,8 @@ impl fmt::Display for PoolError {
 
 impl std::error::Error for PoolError {}
 
-/// The fee on `amount`; `rate` is in 65,535ths. As in subtensor, the rate is floored to 2^-64 first, so where the exact
-/// fee is a whole number, the result can be one unit lower.
+/// The fee on `amount`; `rate` is in 65,535ths. As in subtensor, the rate is floored to 2^-64 first. If the exact fee
+/// is a whole number, the result can therefore be one unit too low.
 pub fn swap_fee(amount: u64, rate: u16) -> u64 {
     U64F64::from_int(amount).mul(U64F64::from_ratio(rate, FEE_SCALE)).to_u64()
 }
@@ -129,8 +130,8 @@ impl Pool {
     /// The maximum TAO, including the fee, that a buy can take before the price exceeds `limit` (staking.md sections 3
     /// to 5).
     ///
-    /// This is what a buy of 1,000 times the reserve would take. A stable pool has a fixed price, so it takes any
-    /// amount or nothing.
+    /// The function simulates the largest allowed buy, 1,000 times the reserve, and returns how much of that input is
+    /// used. A stable pool has a fixed price, so it takes any amount or nothing.
     pub fn max_buy(&self, limit: u64, fee_rate: u16) -> Result<Tao, PoolError> {
         if self.mechanism == Mechanism::Stable {
             return Ok(if limit >= RAO_PER_TAO { Tao::MAX } else { Tao::ZERO });
@@ -200,8 +201,8 @@ impl Trade {
     }
 }
 
-/// The maximum stake that can move from `origin` to `destination` before the ratio of their prices, times 10^9, falls
-/// below `limit`. In units of the origin's alpha.
+/// The maximum stake, in the origin's alpha, that can move from `origin` to `destination` before
+/// `10^9 * origin_price / destination_price` falls below `limit`.
 pub fn max_move(origin: &Pool, destination: &Pool, limit: u64, fee_rate: u16) -> Result<Alpha, PoolError> {
     match (origin.mechanism, destination.mechanism) {
         (_, Mechanism::Stable) => origin.max_sell(limit, fee_rate),
@@ -214,7 +215,8 @@ pub fn max_move(origin: &Pool, destination: &Pool, limit: u64, fee_rate: u16) ->
     }
 }
 
-/// `A2 * (T1 / (T1 + T2)) / limit - A1 * (T2 / (T1 + T2))`. As in subtensor, this assumes equal weights in both pools.
+/// `A2 * (T1 / (T1 + T2)) / limit - A1 * (T2 / (T1 + T2))`, where `T` is a TAO reserve, `A` is an alpha reserve, 1 is
+/// the origin and 2 is the destination. As in subtensor, this assumes equal weights in both pools.
 fn max_move_between_pools(origin: &Pool, destination: &Pool, limit: u64) -> Alpha {
     let [tao_1, tao_2] = [origin, destination].map(|pool| pool.tao.units());
     let [alpha_1, alpha_2] = [origin, destination].map(|pool| pool.alpha.units());

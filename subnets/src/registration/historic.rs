@@ -1,5 +1,5 @@
-//! The registration rules that the public network has replaced, kept to replay old blocks: prices that are adjusted
-//! once per interval (registration.md section 3.1), and proof of work in place of a burn (section 5).
+//! Former registration rules of the public network, kept to replay old blocks. Prices were adjusted once per interval
+//! (registration.md section 3.1), and a neuron could register with a proof of work instead of a burn (section 5).
 
 use std::ops::{Range, RangeInclusive};
 
@@ -7,14 +7,14 @@ use ruint::aliases::U256;
 use sha2::{Digest, Sha256};
 use sha3::Keccak256;
 
-/// Fraction bits of the adjustment.
+/// The number of fraction bits in the fixed-point arithmetic of [`IntervalRule`].
 const FRACTION_BITS: u32 = 18;
 
 /// Adjusts the prices of a neuron slot by comparing the number of registrations in an interval with a target.
 ///
-/// A slot has two prices: the burn and the difficulty. With too many registrations, the price of the more popular way
-/// to register rises. With too few, the price of the less popular way falls. If both ways were used equally often, both
-/// prices are adjusted.
+/// There are two ways to register, and each has a price: the amount to burn, or the difficulty of the proof of work.
+/// With too many registrations, the price of the more popular way to register rises. With too few, the price of the
+/// less popular way falls. If both ways were used equally often, both prices are adjusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IntervalRule {
     /// The intended number of registrations per interval.
@@ -37,7 +37,7 @@ pub struct Prices {
 }
 
 impl IntervalRule {
-    /// The prices after an interval with these numbers of registrations by burn and by proof of work.
+    /// The prices after an interval with `burns` registrations by burn and `works` registrations by proof of work.
     pub fn adjusted(&self, prices: Prices, burns: u16, works: u16) -> Prices {
         let registrations = u32::from(burns) + u32::from(works);
         let too_many = registrations > u32::from(self.target);
@@ -52,15 +52,15 @@ impl IntervalRule {
         next
     }
 
-    /// `alpha * value + (1 - alpha) * value * (registrations + target) / (2 * target)`, clamped; the value itself if
-    /// the target is 0. All products are floored.
+    /// `alpha * value + (1 - alpha) * value * (registrations + target) / (2 *
+    /// target)`, clamped to `bounds`. If the target is 0, `value` is only clamped. All products are floored.
     fn adjust(&self, value: u64, registrations: u32, bounds: &RangeInclusive<u64>) -> u64 {
         let (value, target) = (u128::from(value), u128::from(self.target));
-        // At most 2^64 * 2^18 * 2^18.
+        // No overflow: the result is at most 2^64 * 2^18 * 2^18.
         let scaled = (value * (u128::from(registrations) + target)) << FRACTION_BITS;
         let moved = scaled.checked_div(2 * target).unwrap_or(value << FRACTION_BITS);
         let alpha = (u128::from(self.alpha) << FRACTION_BITS) / u128::from(u64::MAX);
-        // Products of at most 2^100 and 2^18.
+        // No overflow: each product is at most 2^100 * 2^18.
         let smoothed = alpha * value + ((((1 << FRACTION_BITS) - alpha) * moved) >> FRACTION_BITS);
         let whole = u64::try_from(smoothed >> FRACTION_BITS).unwrap_or(u64::MAX);
         whole.max(*bounds.start()).min(*bounds.end())
@@ -69,8 +69,9 @@ impl IntervalRule {
 
 /// The fixed input of a proof of work: `keccak256(block hash, hotkey)`, computed once for all nonces.
 ///
-/// A solver looks for a nonce whose seal, read as a little-endian integer, times the difficulty is below 2^256. The
-/// seal depends on a recent block and on the hotkey, so that work can be neither done in advance nor stolen.
+/// A solver looks for a nonce with `seal * difficulty < 2^256`, where the [seal](Work::seal) is a hash read as a
+/// little-endian integer. The seal depends on a recent block, so the work cannot be done in advance. It also depends on
+/// the hotkey, so the work cannot be stolen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Work([u8; 32]);
 

@@ -3,9 +3,9 @@
 use super::Rows;
 use crate::fixed::{I32F32, I64F64};
 
-/// Parameters of one subnet, and the two global ones (`stake_threshold`, `tao_weight`) that an epoch needs.
+/// The parameters that an epoch needs. `stake_threshold` and `tao_weight` are global; the others belong to one subnet.
 ///
-/// Any value is accepted. The chain checks who may set a parameter, and its range.
+/// Any value is accepted. The chain is responsible for checking ranges and permissions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Params {
     /// Blocks between two epochs.
@@ -23,25 +23,26 @@ pub struct Params {
     pub bonds_penalty: u16,
     /// The formula for bonds: `false` for relative (section 7.2), `true` for absolute bonds (section 7.3).
     pub yuma3: bool,
-    /// Whether each pair of validator and miner has its own rate at which the bond follows the weight (section 7.4).
-    /// This has an effect only with `yuma3`.
+    /// Whether each validator-miner pair has its own *liquid rate*: the rate at which the bond moves toward the weight
+    /// (section 7.4). This has an effect only with `yuma3`.
     pub liquid_alpha: bool,
-    /// The lowest such rate, in 65,535ths.
+    /// The lowest liquid rate, in 65,535ths.
     pub alpha_low: u16,
-    /// The highest such rate, in 65,535ths.
+    /// The highest liquid rate, in 65,535ths.
     pub alpha_high: u16,
-    /// How steeply the rate rises with a weight's distance from the consensus or from its bond, in hundredths.
+    /// The steepness of the sigmoid that determines the liquid rate, in hundredths. The sigmoid's input is the distance
+    /// of a weight from the consensus or from its bond.
     pub alpha_sigmoid_steepness: i16,
     /// Whether weights are committed first and revealed later.
     pub commit_reveal: bool,
     /// The minimum stake weight, in RAO. A lower stake weight counts as zero, except for the subnet owner.
     pub stake_threshold: u64,
-    /// How much alpha one TAO of root stake counts as, in units of 1 / (2^64 - 1).
+    /// The weight of root stake (TAO) relative to alpha stake. `u64::MAX` means that one TAO counts as one alpha.
     pub tao_weight: u64,
 }
 
 impl Default for Params {
-    /// The defaults of section 3.1. (The chain gives a new subnet 64 permits and absolute bonds.)
+    /// The defaults of section 3.1. The chain uses other defaults for a new subnet: 64 permits and absolute bonds.
     fn default() -> Self {
         Self {
             tempo: 360,
@@ -96,7 +97,7 @@ pub struct Neuron {
     pub tao_stake: u64,
     /// The block in which the current holder of this UID registered.
     pub registered_at: u64,
-    /// Whether the previous epoch gave it a validator permit.
+    /// Whether the previous epoch gave the neuron a validator permit.
     pub validator_permit: bool,
 }
 
@@ -115,10 +116,11 @@ pub struct Ballot {
 
 /// Everything that an epoch stores or pays; one element per UID.
 ///
-/// Proportions are in 65,535ths, truncated. Rank equals `incentive`; trust and a pruning score are not computed.
+/// Proportions are in 65,535ths, truncated. Three of subtensor's outputs have no field here: rank equals `incentive`,
+/// and trust and the pruning score are not computed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Output {
-    /// Whether the last update is recent enough to vote.
+    /// Whether the neuron has set weights recently enough to vote.
     pub active: Vec<bool>,
     /// The stake weight in whole RAO, before `stake_threshold` is applied.
     pub stake: Vec<u64>,
@@ -147,7 +149,8 @@ pub struct Output {
 /// Declares the steps with their names in traces and golden vectors.
 macro_rules! steps {
     ($($(#[$doc:meta])* $step:ident = $name:literal,)*) => {
-        /// The intermediate results of an epoch, in order.
+        /// The intermediate results of an epoch, in order. Labels such as E2 and 7.1 refer to steps and sections of
+        /// yuma.md.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Step {
             $($(#[$doc])* $step,)*
@@ -169,10 +172,10 @@ steps! {
     Stake = "stake",
     /// Vector S: active stake, normalized (E4).
     ActiveStake = "active_stake",
-    /// Rows: the stored weights as integers, after masking (E5.3). Masking removes self-weights, the weights of neurons
+    /// Rows: the stored weights as integers, after masking (E5.3). Masking removes self-weights, weights set by neurons
     /// without a permit, and weights that were set before their target registered.
     WeightsMasked = "weights_masked",
-    /// Rows W: weights in force, normalized (E5.5).
+    /// Rows W: the masked weights, normalized (E5.5).
     WeightsNorm = "weights_norm",
     /// Scalar: the share of stake that must support a weight (E6).
     Kappa = "kappa",
@@ -190,15 +193,15 @@ steps! {
     BondsPenalty = "bonds_penalty",
     /// Rows V: the weights from which bonds are made (E9).
     WeightsForBonds = "weights_for_bonds",
-    /// Scalar: the rate of the plain moving average (7.1). It is reported even if liquid alpha replaces it.
+    /// Scalar: the rate of the bonds' moving average (7.1). It is reported even if liquid alpha replaces it.
     BondsAlpha = "bonds_alpha",
-    /// Rows, for relative bonds: stored bonds, except those to replaced neurons, as integers (7.1).
+    /// Rows, for relative bonds: the stored bonds as integers, without the bonds to replaced neurons (7.1).
     BondsPrevRaw = "bonds_prev_raw",
     /// Rows B: old bonds, normalized by column (relative bonds) or as proportions (absolute bonds).
     BondsPrev = "bonds_prev",
     /// Rows, for relative bonds: V weighted by stake (7.2).
     BondsDelta = "bonds_delta",
-    /// Rows, for relative bonds: the same, normalized by column.
+    /// Rows, for relative bonds: V weighted by stake, then normalized by column.
     BondsDeltaNorm = "bonds_delta_norm",
     /// Rows: the liquid rate of each entry of V (7.4).
     Alphas = "alphas",

@@ -1,11 +1,12 @@
-//! Several mechanisms in one subnet (yuma.md section 9): the same neurons, one epoch per mechanism, one payment.
+//! Several mechanisms in one subnet (yuma.md section 9). The mechanisms share the subnet's neurons. Each mechanism runs
+//! its own epoch, and the results are added up into one payment.
 
 use super::{Ballot, Output, Row, Subnet, epoch};
 use crate::fixed::U64F64;
 
 /// The maximum number of mechanisms that the storage indices allow; the limit of the network may be lower.
 const MAX_MECHANISMS: u8 = 16;
-/// The sum of the parts of a split.
+/// A *split* lists each mechanism's part of the emission. The parts must add up to this value.
 pub const WHOLE: u16 = u16::MAX;
 /// Distance between the storage indices of two mechanisms of a subnet.
 const STORAGE_STRIDE: u16 = 4_096;
@@ -22,21 +23,21 @@ pub fn netuid_of(index: u16) -> u16 {
     index % STORAGE_STRIDE
 }
 
-/// Whether `split` may be stored for a subnet with `count` mechanisms: at least one and at most `count` parts that sum
-/// to [`WHOLE`].
+/// Whether `split` may be stored for a subnet with `count` mechanisms. A valid split has between 1 and `count` parts,
+/// which add up to [`WHOLE`].
 pub fn is_valid_split(split: &[u16], count: u8) -> bool {
     let sum: u64 = split.iter().copied().map(u64::from).sum();
     !split.is_empty() && split.len() <= usize::from(count) && sum == u64::from(WHOLE)
 }
 
-/// Splits `emission` RAO among `count` mechanisms: evenly, or by `split` in 65,535ths, where missing parts are 0. The
-/// remainder goes to the first.
+/// Splits `emission` RAO among `count` mechanisms. Without a `split`, the parts are equal. Otherwise `split` gives each
+/// part in 65,535ths, and a missing entry counts as 0. The rounding remainder goes to the first mechanism.
 pub fn split_emission(emission: u64, count: u8, split: Option<&[u16]>) -> Vec<u64> {
     let part = |mechanism: u8| match split {
         None => emission / u64::from(count),
         Some(split) => {
             let share = split.get(usize::from(mechanism)).copied().unwrap_or(0);
-            // At most `emission`.
+            // The cast is lossless, because the result is at most `emission`.
             (u128::from(emission) * u128::from(share) / u128::from(WHOLE)) as u64
         }
     };
@@ -63,7 +64,8 @@ pub struct Combined {
 
 /// Runs the epochs of all mechanisms of a subnet, with one set of ballots each, and adds up their results.
 ///
-/// With one mechanism the totals are its outputs. All mechanisms use the same permits and the same `last_step_block`.
+/// If there is only one mechanism, the totals equal its outputs. All mechanisms use the same permits and the same
+/// `last_step_block`.
 pub fn epochs(
     subnet: &Subnet,
     mechanisms: &[Vec<Ballot>],
@@ -89,7 +91,8 @@ pub fn epochs(
 }
 
 /// Adds the outputs of one mechanism to the totals. The proportions and `emission` are first multiplied by `weight`,
-/// the mechanism's share of the emission. The two payments and `stake` are added as they are.
+/// the mechanism's share of the emission. `server_emission`, `validator_emission` and `stake` are added without
+/// weighting.
 fn accumulate(total: &mut Output, part: &Output, weight: U64F64) {
     let weighted = |old: u64, new: u64| U64F64::from_int(old).add(U64F64::from_int(new).mul(weight));
     for (total, part) in [

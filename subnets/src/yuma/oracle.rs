@@ -1,9 +1,9 @@
-//! A literal implementation of the definition of an epoch, with dense matrices, plain divisions, a sorted median, one
-//! exponential per pair.
+//! A literal, unoptimized implementation of an epoch as yuma.md defines it. It uses dense matrices and plain divisions,
+//! sorts to find medians, and computes one exponential for each validator-miner pair.
 //!
-//! This is the test oracle and the slow side of the benchmark. It shares nothing with [`super::epoch`] but the inputs,
-//! the outputs and the fixed-point operations; it is written to be compared with yuma.md line by line. A row must not
-//! name a UID twice.
+//! This is the test oracle and the baseline of the benchmark. It shares only the input types, the output types and the
+//! fixed-point operations with [`super::epoch`]. The code follows yuma.md line by line, and labels such as E1 name the
+//! steps there. A row must not contain a UID twice.
 
 use ndarray::{Array1, Array2};
 
@@ -15,7 +15,8 @@ const ONE: I32F32 = I32F32::ONE;
 
 type Vector = Array1<I32F32>;
 
-/// A matrix with explicit zeros (`Some(0)`), and the order in which each row lists its columns.
+/// A matrix that distinguishes an explicit zero (`Some(0)`) from a missing entry (`None`). It also records the order in
+/// which each row lists its columns.
 #[derive(Clone)]
 struct Matrix {
     cells: Array2<Option<I32F32>>,
@@ -28,18 +29,20 @@ impl Matrix {
         self.cells[[i, j]].unwrap_or(ZERO)
     }
 
-    /// The columns that row `i` has an entry for, in its order.
+    /// The columns in which row `i` has an entry, in the row's order.
     fn columns(&self, i: usize) -> Vec<usize> {
         self.order[i].iter().copied().filter(|&j| self.cells[[i, j]].is_some()).collect()
     }
 
-    /// An `n` by `n` matrix with the entries `cell(i, j)`, where `None` means no entry. Rows are in ascending order.
+    /// An `n` by `n` matrix with the entries `cell(i, j)`, where `None` means no entry. Each row lists its columns in
+    /// ascending order.
     fn ascending(n: usize, cell: impl Fn(usize, usize) -> Option<I32F32>) -> Self {
         let cells = Array2::from_shape_fn((n, n), |(i, j)| cell(i, j));
         Self { cells, order: vec![(0..n).collect(); n] }
     }
 
-    /// The stored rows for which `keep(i, j)` holds, in stored order, as integers.
+    /// Builds a matrix from stored rows, with the entries for which `keep(i, j)` holds. The entries stay integers and
+    /// keep their stored order.
     fn stored<'a>(n: usize, row: impl Fn(usize) -> &'a Row, keep: impl Fn(usize, usize) -> bool) -> Self {
         let mut matrix = Self { cells: Array2::from_elem((n, n), None), order: vec![Vec::new(); n] };
         for i in 0..n {
@@ -54,7 +57,7 @@ impl Matrix {
         matrix
     }
 
-    /// Every entry replaced by `f(i, j, entry)`; the order stays.
+    /// Replaces every entry by `f(i, j, entry)`, keeping the order of the columns.
     fn map(&self, f: impl Fn(usize, usize, I32F32) -> Option<I32F32>) -> Self {
         let n = self.order.len();
         let cell = |(i, j)| self.cells[[i, j]].and_then(|value| f(i, j, value));
@@ -194,7 +197,8 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> 
     }
 }
 
-/// Section 4, steps 2 to 5. Returns the stake weights in whole RAO before the threshold, and the shares after it.
+/// Section 4, steps 2 to 5. Returns the stake weights in whole RAO, and each neuron's share of the stake.
+/// `stake_threshold` applies only to the shares.
 fn stake(subnet: &Subnet) -> (Vec<u64>, Vector) {
     let tao_weight: I64F64 = U96F32::from_ratio(subnet.params.tao_weight, u64::MAX).convert();
     let (mut raw, mut totals) = (Vec::new(), Vec::new());
@@ -241,7 +245,7 @@ fn top_k_nonzero(values: &Vector, k: usize) -> Vec<bool> {
     chosen
 }
 
-/// E5
+/// Step E5: the masked and normalized weights.
 fn weights(subnet: &Subnet, ballots: &[Ballot], permit: &[bool]) -> Matrix {
     let registered = |j: usize| subnet.neurons[j].registered_at;
     let in_force = |i: usize, j: usize| {
@@ -254,7 +258,7 @@ fn weights(subnet: &Subnet, ballots: &[Ballot], permit: &[bool]) -> Matrix {
     Matrix::stored(ballots.len(), |i| &ballots[i].weights, in_force).row_normalized()
 }
 
-/// E6, by its definition
+/// Step E6: the stake-weighted median of column `j`.
 fn median(weights: &Matrix, active_stake: &Vector, j: usize, kappa: I32F32) -> I32F32 {
     let voters: Vec<usize> = (0..active_stake.len()).filter(|&i| active_stake[i] > ZERO).collect();
     let stakes = normalized(&voters.iter().map(|&i| active_stake[i]).collect());
@@ -302,14 +306,14 @@ fn bonds(
     (bonds, normalized(&(0..n).map(|i| worth[i].mul(active_stake[i])).collect()))
 }
 
-/// 7.1
+/// Section 7.1: the moving average of the bonds.
 fn average(new: &Matrix, old: &Matrix, alpha: I32F32) -> Matrix {
     Matrix::ascending(new.order.len(), |i, j| {
         Some(alpha.mul(new.get(i, j)).add(ONE.sub(alpha).mul(old.get(i, j)))).filter(|&value| value > ZERO)
     })
 }
 
-/// 7.4
+/// Section 7.4: the moving average of the bonds, with a separate rate for each entry (liquid alpha).
 fn liquid_average(subnet: &Subnet, weights: &Matrix, old: &Matrix, consensus: &Vector) -> Matrix {
     let params = &subnet.params;
     let (low, high) = (ratio16(params.alpha_low), ratio16(params.alpha_high));
@@ -331,7 +335,7 @@ fn liquid_average(subnet: &Subnet, weights: &Matrix, old: &Matrix, consensus: &V
     })
 }
 
-/// Section 8: shares as a miner, as a validator and in all
+/// Section 8: each neuron's share of the emission as a miner, as a validator, and in total.
 fn shares(incentive: &Vector, dividends: &Vector, active_stake: &Vector, stake: &Vector) -> [Vector; 3] {
     let combined: Vector = incentive.iter().zip(dividends).map(|(i, &d)| i.add(d)).collect();
     let total = sum(combined.iter().copied());

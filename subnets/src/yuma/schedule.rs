@@ -2,27 +2,28 @@
 //! limited.
 //!
 //! At the start of a block, before its transactions, the chain calls [`Counters::enter_block`] for every subnet except
-//! root, by ascending netuid. If the decision is [`EpochDecision::Run`], the epoch runs afterwards, followed by
+//! root, by ascending netuid. If the decision is [`EpochDecision::Run`], the chain then runs the epoch and calls
 //! [`Counters::stepped`].
 //!
 //! Subnets with low netuids are served first. So if the limit is too low, the subnets with the highest netuids never
-//! get an epoch: n subnets with the tempo T need a limit of at least n / T, rounded up. The tests below derive this.
+//! get an epoch. For `n` subnets with the tempo `T`, the limit must be at least `ceil(n / T)`. The tests below derive
+//! this.
 
-/// After this many blocks without an epoch, one is due regardless of the tempo.
+/// After this many blocks without an epoch, an epoch is due regardless of the tempo.
 const MAX_BLOCKS_WITHOUT_STEP: u64 = 50_400;
 
-/// The epoch counters of one subnet. All blocks are block numbers.
+/// The epoch counters of one subnet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counters {
     /// Blocks between two epochs; 0 means never.
     pub tempo: u16,
     /// Block of the last epoch that ran or was skipped.
     pub last_epoch_block: u64,
-    /// Block from which a triggered or deferred epoch is due; 0 for none.
+    /// The block at which a manually triggered or deferred epoch becomes due; 0 if there is no such epoch.
     pub pending_epoch_at: u64,
     /// Blocks since an epoch last ran and took the pending emission.
     pub blocks_since_last_step: u64,
-    /// The number of epochs so far, including skipped ones. Weight commits name their epoch by this number.
+    /// The number of epochs so far, including skipped ones. A weight commit uses this number to identify its epoch.
     pub epoch_index: u64,
     /// Block of the last epoch that ran.
     pub last_step_block: u64,
@@ -33,9 +34,10 @@ pub struct Counters {
 pub enum EpochDecision {
     /// No epoch is due.
     Wait,
-    /// An epoch is due, but the block has reached its limit. It is due again in the next block.
+    /// An epoch is due, but the block has reached its limit of epochs. The epoch is due again in the next block.
     Deferred,
-    /// The epoch is due but is skipped, because a hotkey occurs twice among the UIDs. The pending emission stays.
+    /// The epoch is due but is skipped, because a hotkey occurs twice among the UIDs. The pending emission is kept for
+    /// the next epoch.
     Skipped,
     /// The epoch runs and distributes the pending emission.
     Run,
@@ -90,7 +92,7 @@ impl Counters {
         self.last_step_block = block;
     }
 
-    /// Changes the tempo in `block`; the next epoch is a whole new tempo away.
+    /// Changes the tempo in `block`. The next epoch is then due at `block + tempo`.
     pub fn set_tempo(&mut self, tempo: u16, block: u64) {
         self.tempo = tempo;
         self.last_epoch_block = block;
@@ -102,8 +104,8 @@ impl Counters {
             .then(|| self.last_epoch_block.saturating_add(u64::from(self.tempo)).saturating_sub(block))
     }
 
-    /// Whether parameters are frozen in `block`: less than `window` blocks before an automatic epoch, and while a
-    /// triggered or deferred one is pending.
+    /// Whether parameters are frozen in `block`. They are frozen when an automatic epoch is fewer than `window` blocks
+    /// away, and while a triggered or deferred epoch is pending.
     pub fn frozen(&self, block: u64, window: u64) -> bool {
         self.pending_epoch_at > block || self.blocks_until_epoch(block).is_some_and(|blocks| blocks < window)
     }
@@ -117,10 +119,11 @@ impl Counters {
 
 #[cfg(test)]
 mod tests {
-    //! The epoch counters, and which limit of epochs per block is sufficient.
+    //! Tests the epoch counters, and derives how many epochs per block are needed to serve all subnets.
     //!
-    //! Let m be the limit. A subnet of rank r has r subnets with lower numbers before it, with the tempos T_j. An epoch
-    //! that is due stays due until it runs, and it waits in a block only if m subnets of lower rank run in that block.
+    //! Let m be the limit. The *rank* r of a subnet is the number of subnets with lower netuids, and T_j is the tempo
+    //! of the subnet of rank j. An epoch that is due stays due until it runs. It waits in a block only if m subnets of
+    //! lower rank run in that block.
     //!
     //! **Bound on the wait.** A subnet runs at most once in any T consecutive blocks, so at most ceil(w / T_j) times in
     //! w blocks. During a wait of w blocks, m·w epochs of lower rank have run:
@@ -129,17 +132,18 @@ mod tests {
     //! m·w <= sum over j < r of ceil(w / T_j) < w·U + r      with U = sum over j < r of 1 / T_j
     //! ```
     //!
-    //! If U < m, the wait is therefore shorter than r / (m - U) blocks. If all tempos are T, w <= T gives m·w <= r: a
-    //! subnet of rank r < m·T waits at most r / m blocks.
+    //! If U < m, the wait is therefore shorter than r / (m - U) blocks. If all tempos are T and w <= T, each term of
+    //! the sum is 1, so m·w <= r. Hence a subnet of rank r < m·T waits at most r / m blocks.
     //!
-    //! **Starvation.** Let all tempos be T. Rank 0 is never deferred, so that its blocks are always the same modulo T.
-    //! Once this holds for all ranks below r, a subnet of rank r < m·T is deferred only until it reaches a block,
-    //! modulo T, that fewer than m of them use, and stays there. The first m·T ranks then fill every block, and no
-    //! higher rank runs again. The limit of 50,400 blocks without an epoch does not help, because it only makes an
-    //! epoch due.
+    //! **Starvation.** Let all tempos be T. Rank 0 is never deferred, so it always runs at the same offset (block
+    //! number modulo T). Suppose that all ranks below r have settled on fixed offsets, and r < m·T. Rank r is then
+    //! deferred until it reaches an offset that fewer than m lower ranks use, and it keeps that offset. By induction,
+    //! the first m·T ranks fill every block, and no higher rank runs again. `MAX_BLOCKS_WITHOUT_STEP` does not help: it
+    //! makes an epoch due, but does not give the epoch priority.
     //!
     //! **The lowest sufficient limit** for n subnets with the same tempo is therefore m = ceil(n / T). For 1,028
-    //! subnets and a tempo of 360 it is 3. With the default of 2, the first 720 are served and the other 308 never run.
+    //! subnets and a tempo of 360 it is 3. With the default of 2, the first 720 subnets are served and the other 308
+    //! never run.
 
     use proptest::prelude::*;
 
@@ -234,7 +238,7 @@ mod tests {
         block: u64,
         /// The number of epochs of each subnet.
         runs: Vec<u64>,
-        /// For how many blocks each subnet has been waiting, and the longest wait of each.
+        /// For each subnet, the current wait in blocks. `longest` holds the longest wait so far.
         waiting: Vec<u64>,
         longest: Vec<u64>,
     }
@@ -268,7 +272,7 @@ mod tests {
             }
         }
 
-        /// The numbers of the subnets that have not run since the counts were cleared.
+        /// The netuids of the subnets that have not run since the counts were cleared.
         fn starved(&self) -> Vec<u16> {
             (1..).zip(&self.runs).filter(|(_, runs)| **runs == 0).map(|(netuid, _)| netuid).collect()
         }

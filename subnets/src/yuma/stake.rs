@@ -5,9 +5,9 @@ use super::matrix::normalize;
 use super::{Ballot, Neuron, Params, Step, Subnet, Trace};
 use crate::fixed::{I32F32, I64F64, U96F32};
 
-/// The stake of a key after inheritance, in RAO (section 4, step 1): its own `base`, minus what its children get, plus
-/// what it gets from its parents. `from_parents` holds each parent's own stake and the proportion that the key gets of
-/// it. Proportions are in units of `1 / (2^64 - 1)`.
+/// The stake of a key after inheritance, in RAO (section 4, step 1). This is the key's own stake `base`, minus what its
+/// children get, plus what it gets from its parents. Each entry of `from_parents` holds a parent's own stake and the
+/// proportion that this parent passes to the key. Proportions are in units of `1 / (2^64 - 1)`.
 ///
 /// ```
 /// use taonet_subnets::yuma::stake::inherited;
@@ -22,7 +22,8 @@ pub fn inherited(base: u64, to_children: &[u64], from_parents: &[(u64, u64)]) ->
     U96F32::from_int(base).sub(given).add(received).to_u64()
 }
 
-/// The exact stake weight in alpha: `alpha + tao * tao_weight`, where the weight has 32 fraction bits (steps 2 and 3).
+/// The exact stake weight in alpha: `alpha + tao * tao_weight`, where `tao_weight` is first rounded to 32 fraction bits
+/// (steps 2 and 3).
 pub fn total(alpha: u64, tao: u64, tao_weight: u64) -> I64F64 {
     weigher(tao_weight)(alpha, tao)
 }
@@ -32,7 +33,7 @@ fn weigher(tao_weight: u64) -> impl Fn(u64, u64) -> I64F64 {
     move |alpha, tao| I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(weight))
 }
 
-/// Each total's share of their sum, floored to 32 fraction bits (step 5); all 0 if the sum is 0.
+/// Divides each total by the sum of all totals, floored to 32 fraction bits (step 5). All shares are 0 if the sum is 0.
 ///
 /// A share below 2^-32 becomes 0 and counts as no stake.
 pub fn shares(totals: &[I64F64]) -> Vec<I32F32> {
@@ -42,17 +43,17 @@ pub fn shares(totals: &[I64F64]) -> Vec<I32F32> {
 
 /// The neurons of a subnet as voters; one element per UID.
 pub(super) struct Voters {
-    /// Whether the last update is recent enough (E1).
+    /// Whether the neuron has set weights recently enough (E1).
     pub(super) active: Vec<bool>,
-    /// The stake weight in whole RAO, before the threshold (E2).
+    /// The stake weight in whole RAO, before `stake_threshold` is applied (E2).
     pub(super) stake_raw: Vec<u64>,
-    /// The share of all stake weight, after the threshold (E2).
+    /// The share of all stake weight, after `stake_threshold` is applied (E2).
     pub(super) stake: Vec<I32F32>,
     /// Whether the neuron may vote in this epoch (E3).
     pub(super) permit: Vec<bool>,
     /// Whether the neuron keeps bonds and may vote in the next epoch (E3).
     pub(super) new_permit: Vec<bool>,
-    /// S: the stake of active neurons with a permit, normalized (E4).
+    /// The stake of active neurons with a permit, normalized. This is the vector S of step E4.
     pub(super) active_stake: Vec<I32F32>,
 }
 
@@ -96,7 +97,8 @@ pub fn activity_cutoff(params: &Params) -> u64 {
     (u64::from(params.activity_cutoff_factor) * u64::from(params.tempo) / 1_000).max(1)
 }
 
-/// Whether a neuron that last set weights at `last_update` is active at `block`; exactly at the cutoff it still is.
+/// Whether a neuron that last set weights at `last_update` is active at `block`. The neuron is still active at exactly
+/// `last_update + cutoff`.
 pub(super) fn is_active(last_update: u64, cutoff: u64, block: u64) -> bool {
     last_update.saturating_add(cutoff) >= block
 }

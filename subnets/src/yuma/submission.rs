@@ -25,7 +25,7 @@ pub fn max_upscale(values: &[u16]) -> Vec<u16> {
     let scaled = |value: &u16| {
         let value = I32F32::from_int(*value);
         // The order of multiplication and division changes the rounding. Multiplying first would overflow for values
-        // above 32,768, so it is done only if the maximum is at most that.
+        // above 32,768, so larger maxima need the division first.
         if maximum <= 32_768 {
             value.mul(whole).div(maximum_fixed)
         } else {
@@ -35,7 +35,7 @@ pub fn max_upscale(values: &[u16]) -> Vec<u16> {
     values.iter().map(|value| scaled(value).round().clamp(0, i128::from(u16::MAX)) as u16).collect()
 }
 
-/// The weights behind a commit (section 10.3).
+/// The data whose hash a validator commits (section 10.3).
 #[derive(Clone, Copy, Debug)]
 pub struct Commitment<'a> {
     /// The public key of the hotkey.
@@ -70,7 +70,8 @@ impl Commitment<'_> {
     }
 }
 
-/// Appends a length in SCALE's compact encoding. It takes one, two or four bytes, and its two lowest bits say which.
+/// Appends a length in SCALE's compact encoding. The encoding takes one, two or four bytes; the two lowest bits of the
+/// first byte indicate the size.
 pub fn push_compact(bytes: &mut Vec<u8>, length: usize) {
     match length {
         0..64 => bytes.push((length as u8) << 2),
@@ -100,10 +101,11 @@ impl CommitTime {
     }
 }
 
-/// The block of the oldest open commit of a hotkey, which is the `oldest_commit` of its ballot.
+/// The block of a hotkey's oldest commit that is neither revealed nor expired. An epoch reads this value as
+/// [`Ballot::oldest_commit`](super::Ballot::oldest_commit).
 ///
-/// Of the hash commits, which are ordered by age, only the first one that is not expired counts. Of the timelocked
-/// ones, all that are not expired count.
+/// `hashed` is ordered by age, so only its first unexpired commit is considered. In `timelocked`, all unexpired commits
+/// are considered.
 pub fn oldest_open_commit(
     hashed: &[CommitTime],
     timelocked: &[CommitTime],
@@ -115,8 +117,8 @@ pub fn oldest_open_commit(
     first_hashed.into_iter().chain(timelocked.iter().filter(open)).map(|commit| commit.block).min()
 }
 
-/// Sets all weights for `uid` to explicit zeros, when this neuron is replaced (section 11). Bonds to it stay until the
-/// next epoch masks them.
+/// Sets all weights for `uid` to explicit zeros. Call this when the neuron at `uid` is replaced (section 11). Bonds to
+/// the neuron stay until the next epoch masks them.
 pub fn forget_weights_to(rows: &mut [Row], uid: u16) {
     for (target, weight) in rows.iter_mut().flatten() {
         if *target == uid {
@@ -206,7 +208,7 @@ fn take_list(bytes: &mut &[u8]) -> Option<Vec<u16>> {
     Some(numbers.iter().map(|&number| u16::from_le_bytes(number)).collect())
 }
 
-/// Reads a compact length. `None` if it takes more bytes than necessary, or more than four.
+/// Reads a compact length. `None` if the encoding uses more bytes than necessary, or more than four bytes.
 fn take_compact(bytes: &mut &[u8]) -> Option<usize> {
     let first = *bytes.first()?;
     let (length, size, least) = match first & 3 {

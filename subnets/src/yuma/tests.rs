@@ -1,5 +1,5 @@
-//! The whole epoch: equal to its definition on random subnets, valid for every input, and correct in the edge cases
-//! that the golden vectors do not cover (yuma.md section 12).
+//! Tests of the whole epoch. They check that it matches the literal implementation in `oracle` on random subnets, and
+//! that it accepts any input. They also cover the edge cases that the golden vectors omit (yuma.md section 12).
 
 use proptest::{
     collection::vec,
@@ -23,7 +23,8 @@ proptest! {
         prop_assert_eq!(fast, naive);
     }
 
-    /// Long rows reach the loops of vector instructions, and sorted ones can be cut into parts.
+    /// The rows are long, to exercise the SIMD loops. They are also sorted, because only sorted rows can be cut into
+    /// ranges of columns.
     #[test]
     fn an_epoch_in_parts_equals_its_definition(mut case in legal_with(0..70), weights_per_part in 20usize..400) {
         for ballot in &mut case.ballots {
@@ -74,12 +75,12 @@ proptest! {
     }
 }
 
-/// Raw numbers from 0 to 1 of every magnitude.
+/// The raw bits of fixed-point numbers between 0 and 1, over all orders of magnitude.
 fn proportion() -> impl Strategy<Value = i64> {
     prop_oneof![8 => (0i64..1 << 32, 0..32).prop_map(|(raw, shift)| raw >> shift), 1 => Just(1 << 32)]
 }
 
-/// Raw integers of every magnitude, and special ones.
+/// Integers of all orders of magnitude, plus edge values.
 fn any_i64() -> impl Strategy<Value = i64> {
     prop_oneof![
         8 => (any::<i64>(), 0u32..64).prop_map(|(bits, shift)| bits >> shift),
@@ -96,7 +97,7 @@ proptest! {
         prop_assert_eq!(product(a, b), a.mul(b));
     }
 
-    /// Close scores share a bin, and an outlier widens the bins.
+    /// The input mixes close scores, which share a bin of the histogram, with outliers, which make the bins wider.
     #[test]
     fn the_median_of_a_histogram_is_that_of_the_sorted_column(
         votes in vec((prop_oneof![0i64..3, 1_000i64..1_100, 0i64..=1 << 32], 1i64..1 << 24), 1..100),
@@ -141,7 +142,8 @@ struct Case {
 
 const BLOCK: u64 = 1_000_000;
 
-/// Blocks around the edges that masks compare with: registrations, updates and commits often coincide.
+/// Block numbers near the boundaries at which weights and bonds are masked. Most come from a short list, so that
+/// registrations, updates and commits often fall into the same block.
 fn blocks() -> impl Strategy<Value = u64> {
     prop_oneof![
         6 => select(vec![900_000u64, 990_000, 995_000, 995_001, 999_640, 999_641, 999_900]),
@@ -200,7 +202,7 @@ fn row(n: usize) -> impl Strategy<Value = Row> {
     })
 }
 
-/// Bonds are often to the neurons that have weights, as in a subnet without new neurons.
+/// A random ballot. Its bonds often have the same UIDs as its weights, as in a subnet without new neurons.
 fn ballot(n: usize) -> impl Strategy<Value = Ballot> {
     (blocks(), proptest::option::of(blocks()), row(n), row(n), any::<bool>()).prop_map(
         |(last_update, oldest_commit, weights, bonds, same)| {
@@ -294,7 +296,8 @@ fn run(subnet: &Subnet, ballots: &[Ballot]) -> Output {
 
 #[test]
 fn stake_equal_to_the_minority_does_not_exceed_it() {
-    // Two equal stakes, kappa exactly one half: the cumulative stake on the lower score equals the minority.
+    // The two stakes are equal and kappa is exactly one half. So the stake behind the lower score equals the minority,
+    // `1 - kappa`.
     let mut weights = Rows::default();
     for score in [1 << 30, 1 << 31] {
         weights.push([(0, I32F32::from_bits(score))]);
@@ -309,7 +312,8 @@ fn stake_equal_to_the_minority_does_not_exceed_it() {
 
 #[test]
 fn zero_scores_weigh_as_much_as_the_minority_allows() {
-    // One of two equal stakes has no weight in the column; with exactly one half, the other still decides.
+    // Two validators have equal stakes, and one of them sets no weight in this column. If kappa is exactly one half,
+    // the other validator's weight is still the consensus.
     let mut weights = Rows::default();
     weights.push([(0, I32F32::ONE)]);
     weights.push([]);
@@ -451,7 +455,7 @@ fn bonds_to_a_neuron_registered_since_the_last_step_are_forgotten() {
     for (last_step_block, registered_at, kept) in [
         (9_640, 9_640, true),
         (9_640, 9_641, false),
-        (0, 9_639, true), // never stepped: one tempo back counts
+        (0, 9_639, true), // no epoch yet: the limit is one tempo ago
         (0, 9_640, false),
     ] {
         let (mut subnet, mut ballots) = subnet(&[1_000], 1);

@@ -1,8 +1,9 @@
-//! Vectors of the economy: pools, emission, shares, prices, selections, payouts, locks.
+//! Checks the golden vectors of the economic rules: pools, emission, shares, prices, selections, payouts, locks.
 //!
 //! A file is an object with one list of cases per rule. The name of a list determines its rule. If two lists have the
 //! same name, the runner tells them apart by a field that only one of them has. The name of the file does not matter.
-//! One step of a sequence counts as one case. Strings next to the lists are comments.
+//! Some lists hold sequences of operations; each step of a sequence counts as one case. Top-level fields with a string
+//! value are comments.
 //!
 //! A file with the list `steps` holds whole blocks, which the chain itself executes: see [`run`].
 
@@ -52,13 +53,14 @@ pub fn econ(dir: &Path) -> io::Result<Report> {
 enum Check {
     /// Each element is one case.
     Each(fn(&Fields<'_>) -> Outcome<Results>),
-    /// Each element is an array with these columns, and one case.
+    /// Each element is one case, written as an array with these columns.
     Columns(&'static [&'static str], fn(&Fields<'_>) -> Outcome<Results>),
     /// Each element is a sequence with a case for each of its steps.
     Sequence(fn(&mut Cases<'_>, &str, &Fields<'_>) -> Outcome),
 }
 
-/// The known lists: the name, a field that distinguishes lists of the same name, and the check.
+/// The known lists. Each entry has the list's name, a field that distinguishes lists of the same name, and the check to
+/// run.
 const LISTS: &[(&str, Option<&str>, Check)] = &[
     ("boundaries", None, Check::Each(boundary)),
     ("cases", Some("issuance"), Check::Each(block_emission)),
@@ -140,7 +142,7 @@ fn boundary(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { emission_before: before, emission_after: after })
 }
 
-/// The same function gives the emission of TAO and of alpha.
+/// TAO and alpha follow the same halving schedule, so both results are compared with the same field.
 fn block_emission(item: &Fields<'_>) -> Outcome<Results> {
     let issuance = item.get("issuance")?;
     let (tao, alpha) =
@@ -228,7 +230,7 @@ fn flow_shares(item: &Fields<'_>) -> Outcome<Results> {
     })
 }
 
-// Prices of slots and subnets, and which of them are replaced (registration.md).
+// Registration costs, and the pruning of neurons and subnets (registration.md).
 
 fn decay_factor(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { factor: registration::decay_factor(item.get("half_life")?) })
@@ -313,7 +315,7 @@ fn roll_forward(item: &Fields<'_>) -> Outcome<Results> {
 
 // Payouts of an epoch: parents, kinds of stake, takes, shares and claims (emission.md sections 8 and 9).
 
-/// The weight of TAO with which the payouts were recorded.
+/// The value of `tao_weight` that was used when the payouts were recorded.
 const TAO_WEIGHT: u64 = 971_718_665_099_567_868;
 
 fn stakes(item: &Fields<'_>) -> Outcome<HotkeyStake> {
@@ -389,7 +391,7 @@ struct Hotkey {
     auto_stake_to_77: bool,
 }
 
-/// The hotkey that auto-stake goes to in the files.
+/// The hotkey that the vector files use as the destination of auto-staking.
 const AUTO_STAKE_HOTKEY: u64 = 77;
 
 /// The owner of a subnet.
@@ -414,8 +416,8 @@ impl Tables {
         *share = self.pools.entry(hotkey).or_default().deposit(*share, amount);
     }
 
-    /// The payout of emission.md section 8.4, in its order. Returns the incentive withheld from the owner's miners, and
-    /// all incentive.
+    /// Pays out an epoch, in the order given in emission.md section 8.4. Returns the incentive that was withheld from
+    /// the owner's miners, and the total incentive.
     fn pay(&mut self, owner: Option<Owner>, hotkeys: &[Hotkey]) -> (u64, u64) {
         if let Some(owner) = owner {
             self.stake(owner.hotkey, owner.coldkey, owner.cut);

@@ -1,10 +1,10 @@
 //! Golden vectors: files of recorded inputs and exact results, checked against the pure crates.
 //!
-//! This crate runs all JSON files of a directory and returns a [`Report`]: the number of cases that agree, and for each
-//! difference the file, the case, the field, the expected and the computed value. Files are read in the order of their
-//! names. Unreadable files, unknown kinds and unknown fields are failures.
+//! This crate runs all JSON files of a directory and returns a [`Report`]. The report counts the cases that pass. For
+//! each difference, it names the file, the case and the field, and gives the expected and the computed value. Files are
+//! read in the order of their names. Unreadable files, unknown kinds and unknown fields are failures.
 //!
-//! Every integer must be equal. JSON integers are read as `u64` or `i64`, never as floating point; numbers wider than
+//! Integers must match exactly. JSON integers are read as `u64` or `i64`, never as floating point; numbers wider than
 //! 64 bits are decimal strings.
 
 pub mod econ;
@@ -23,9 +23,9 @@ use std::{fmt, fs, io, path::Path};
 pub struct Failure {
     /// Name of the file.
     pub file: String,
-    /// Name of the case within it; empty if the whole file is wrong.
+    /// Name of the case within the file; empty if the whole file is wrong.
     pub case: String,
-    /// The result that differs, with the position inside it; empty if the case could not be run.
+    /// The path of the value that differs, such as `bonds[0][1]`; empty if the case could not be run.
     pub field: String,
     /// The result in the file.
     pub expected: String,
@@ -112,7 +112,7 @@ struct Cases<'a> {
 }
 
 impl Cases<'_> {
-    /// Runs one case and returns whether it passed: `body` found no difference and no error.
+    /// Runs one case and returns whether it passed. A case passes if `body` records no difference and returns no error.
     fn case(&mut self, name: &str, body: impl FnOnce(&mut Case) -> Outcome) -> bool {
         let mut case = Case::default();
         if let Err(reason) = body(&mut case) {
@@ -126,8 +126,9 @@ impl Cases<'_> {
         passed
     }
 
-    /// Runs one recorded `item` as a case: `rule` reads inputs from its fields, and each of its results is compared
-    /// with the field of the same name. `columns` names the fields of an item that is an array.
+    /// Runs one recorded `item` as a case: `rule` reads its inputs from the item's fields and returns named results.
+    /// Each result is compared with the item's field of the same name. `columns` names the fields of an item that is an
+    /// array.
     fn item(
         &mut self,
         name: &str,
@@ -172,7 +173,7 @@ impl Case {
     }
 }
 
-/// The position of the first difference between two values, and what each of them has there.
+/// Finds the first difference between two JSON values. Returns its path, the expected value and the computed value.
 fn first_difference(expected: &Value, got: &Value) -> Option<(String, String, String)> {
     let below = |place: String, a: &Value, b: &Value| {
         first_difference(a, b).map(|(path, a, b)| (format!("{place}{path}"), a, b))
@@ -199,17 +200,17 @@ mod tests {
         path::{Path, PathBuf},
     };
 
-    /// Epoch steps and items in `vectors/yuma`.
+    /// The number of cases in `vectors/yuma`.
     const YUMA_CASES: u64 = 619;
 
-    /// Cases in `vectors/econ` that are not blocks of a run.
+    /// The number of cases in `vectors/econ`, without the recorded block sequences (`run_*.json`).
     const ECON_CASES: u64 = 5_042;
 
     fn vectors(kind: &str) -> PathBuf {
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../../vectors").join(kind)
     }
 
-    /// Runs one file of this content.
+    /// Runs a single vector file with this content.
     fn report_of(run: fn(&Path) -> io::Result<Report>, content: &str) -> Report {
         let folder = tempfile::tempdir().expect("a temporary folder");
         fs::write(folder.path().join("any_name.json"), content).expect("a writable folder");
@@ -243,7 +244,8 @@ mod tests {
             (r#""bonds":[[2,49549"#, r#""bonds":[[2,49548"#, "bonds[0][1]"),
             (r#""kappa":2147450879"#, r#""kappa":2147450880"#, "trace.kappa"),
             (r#""bonds_ema":[[2,3247296208"#, r#""bonds_ema":[[2,3247296209"#, "trace.bonds_ema[0][1]"),
-            // This rate belongs to a pair that has a weight. The rates of other pairs do not matter.
+            // This bond rate belongs to a validator-miner pair with a weight. The rates of other pairs are not
+            // compared.
             ("3142981289", "3142981288", "trace.alphas[0][1]"),
             (r#""110680464442257309696000000000000""#, r#""0""#, "trace.stake_filtered_i64f64[0]"),
         ] {
@@ -344,7 +346,7 @@ mod tests {
         assert!(failure.expected.contains("809") && failure.got.contains("808"), "{failure}");
     }
 
-    /// Replays a run.
+    /// Replays a recorded sequence of blocks (a *run*).
     fn replay(run: &Value) -> Report {
         report_of(econ, &run.to_string())
     }
@@ -355,7 +357,7 @@ mod tests {
             fs::read_to_string(vectors("econ").join(name)).expect("the vectors are part of the project");
         let report = report_of(econ, &text);
         assert!(report.failures.is_empty() && report.skipped.is_empty(), "{report}");
-        // Block 0 has operations, too.
+        // Block 0 counts as a case too, hence the `+ 1`.
         assert_eq!(report.passed, blocks + 1);
     }
 
@@ -379,7 +381,7 @@ mod tests {
         agrees("run_lifecycle.json", 2_400);
     }
 
-    /// A run of three blocks: one account, one payment that fails, and the balances after each block.
+    /// A short run: block 0 funds an account, block 1 has a call that fails, and block 3 records the balances.
     fn small() -> Value {
         json!({ "description": "a remark", "steps": [
             { "block": 0, "ops": [{ "op": "fund", "coldkey": 7, "amount": 1_000 }] },

@@ -18,18 +18,18 @@ use taonet_subnets::{
     share_pool::SafeFloat,
 };
 
-/// An error says why a case or a file cannot be run. The report lists it as a failure.
+/// The result of running a case or a file. An error says why it could not be run, and is reported as a failure.
 pub(super) type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 
 /// The results of a rule, each with the name of its field in the vector files.
 pub(super) type Results = Vec<(&'static str, Value)>;
 
-/// Results as the JSON object of their names.
+/// Converts results to a JSON object, with their names as keys.
 pub(super) fn object(results: Results) -> Value {
     results.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// `results! { name: value, … }`: [`Results`] from values of [`Recorded`] types.
+/// `results! { name: value, … }`: builds [`Results`] from values of [`Recorded`] types.
 macro_rules! results {
     ($($name:ident: $value:expr),* $(,)?) => {
         vec![$((stringify!($name), $crate::record::Recorded::write(&$value))),*]
@@ -37,7 +37,8 @@ macro_rules! results {
 }
 
 /// `read!(fields, Type { field, field: "name", …; field = value })`: builds a struct or an enum variant. Each field is
-/// read from the recorded field of the same name, or of the name in quotes. The field after `;` gets the given value.
+/// read from the JSON field of the same name; `field: "name"` reads it from `name` instead. The field after `;` gets
+/// the given value.
 macro_rules! read {
     (@name $field:ident) => { stringify!($field) };
     (@name $field:ident $name:literal) => { $name };
@@ -220,8 +221,9 @@ recorded_tuple! { A 0, B 1, C 2, D 3, E 4, F 5 }
 /// The first byte of every account of a run.
 const ACCOUNT_MARK: u8 = 1;
 
-/// The account for a number in a recorded run. The account ends with the number in big-endian order, so accounts sort
-/// like their numbers. Its first byte makes it differ from the zero account.
+/// Recorded runs identify accounts by numbers; this converts such a number to an account ID. The ID ends with the
+/// number in big-endian order, so IDs sort like their numbers. The first byte is non-zero, so number 0 does not become
+/// the all-zero account.
 pub(super) fn account(number: u64) -> AccountId {
     let mut bytes = [0; 32];
     bytes[0] = ACCOUNT_MARK;

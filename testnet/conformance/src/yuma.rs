@@ -155,7 +155,8 @@ fn commit_hash(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { preimage: hex::encode(commitment.preimage()), hash: commitment.hash() })
 }
 
-/// Epochs of several subnets over some blocks, with changes of tempo and triggers in between.
+/// Checks in which blocks several subnets run their epochs. Between blocks, a case may change a tempo or trigger an
+/// epoch.
 fn schedule(item: &Fields<'_>) -> Outcome<Results> {
     let max_epochs: u8 = item.get("max_epochs_per_block")?;
     let mut subnets = item.list("subnets", |subnet| {
@@ -230,7 +231,7 @@ fn check_epochs(cases: &mut Cases<'_>, root: &Value) -> Outcome {
     Ok(())
 }
 
-/// The state between two epochs, as files write it.
+/// The state between two epochs, in the JSON format of the vector files.
 struct Network {
     params: Map<String, Value>,
     state: Map<String, Value>,
@@ -267,7 +268,8 @@ impl Network {
         }
     }
 
-    /// Applies a step's changes: new parameters, and single elements of the state by UID.
+    /// Applies the changes that a file lists before an epoch. A change sets a parameter, a state field, or the element
+    /// of a field for one UID.
     fn set(&mut self, changes: &Value) -> Outcome {
         for (field, change) in changes.as_object().ok_or("the changes of a step are not an object")? {
             if field == "params" {
@@ -351,7 +353,7 @@ fn same_length(n: usize, lengths: &[usize]) -> Outcome {
     if same { Ok(()) } else { Err("arrays by uid differ in length".into()) }
 }
 
-/// Reads a row as files write it: uid, value, uid, value, …
+/// Reads a row in the flat format of the vector files: uid, value, uid, value, …
 fn row(flat: &[u16]) -> Outcome<Row> {
     let (pairs, rest) = flat.as_chunks::<2>();
     if !rest.is_empty() {
@@ -364,7 +366,7 @@ fn flat(rows: &[Row]) -> Value {
     rows.iter().map(|row| row.iter().flat_map(|&(uid, value)| [uid, value]).collect::<Value>()).collect()
 }
 
-/// Converts flags to 0 and 1, as the vector files have them.
+/// Converts flags to 0 and 1, the form that the vector files use.
 fn bits(flags: &[bool]) -> Vec<u8> {
     flags.iter().copied().map(u8::from).collect()
 }
@@ -403,7 +405,7 @@ fn digest(bonds: &[Row]) -> [u64; 3] {
     digest
 }
 
-/// Records every intermediate result of an epoch, named and written as in files.
+/// Records every intermediate result of an epoch, with the names and the format of the vector files.
 #[derive(Default)]
 struct Recorder {
     results: BTreeMap<&'static str, Value>,
@@ -458,7 +460,7 @@ fn pick(expected: &Value, got: &Value) -> Outcome<Value> {
     Ok(dense.iter().zip(&sparse).map(picked).collect::<Result<Vec<_>, _>>()?.write())
 }
 
-/// One subnet epoch over several mechanisms.
+/// Checks one epoch of a subnet that has several mechanisms.
 fn mechanisms(item: &Fields<'_>) -> Outcome<Results> {
     let subnet = item.object("params", |params| item.object("state", |state| subnet(params, state)))?;
     let mechanisms = item.list("mechanisms", ballots)?;

@@ -1,12 +1,13 @@
-//! Measures how much of the miners' pay a cabal takes, for several values of kappa.
+//! Measures how much of the miners' pay a cabal takes, for several values of kappa. A cabal is a group of neurons that
+//! favor each other.
 //!
 //! ```sh
 //! cargo run --release -p taonet-simulator --example branches
 //! ```
 //!
-//! Three honest validators pay two miners for the tours that they find. A fourth validator, the cabal, gives weight
-//! only to its own miner. The example takes a checkpoint after the first epoch. It continues from that checkpoint once
-//! for each kappa and each stake of the cabal.
+//! Three honest validators score miners on a travelling salesman task. The cabal consists of a fourth validator,
+//! `boss`, and its miner, `crony`. `boss` gives weight to no other miner. The example takes a checkpoint after the
+//! first epoch. It then restarts from that checkpoint for each combination of kappa and cabal stake.
 
 use taonet_chain::Call;
 use taonet_simulator::harness::{HarnessError, Sim, SubnetSetup};

@@ -1,20 +1,21 @@
-//! An experiment with Yuma consensus: how much of the emission does an honest majority keep against a cabal, which is a
-//! group of validators that give weight only to their own miners?
+//! An experiment with Yuma consensus: how much of the emission does an honest majority keep against a cabal? A cabal is
+//! a group of validators that give weight only to their own miners.
 //!
-//! For each kappa, each size of the cabal and each degree of agreement among honest validators:
-//! 1. Half of the validators and half of the miners are honest, the others are the cabal. The cabal's validators hold a
-//!    given part of the stake. Each side splits its stake at random.
-//! 2. Honest validators give a given part of their weight to honest miners, and the rest to the cabal's miners. Each
-//!    validator splits both parts at random among the miners of that side.
+//! The experiment varies three parameters: kappa, the cabal's share of the stake, and the *agreement*. A trial works as
+//! follows:
+//! 1. Half of the validators and half of the miners are honest. The others form the cabal. Each side splits its share
+//!    of the stake at random among its validators.
+//! 2. The agreement is the fraction of weight that honest validators give to honest miners. The rest goes to the
+//!    cabal's miners. Each validator splits both amounts at random among the miners of each side.
 //! 3. The cabal's validators give all their weight to the cabal's miners.
-//! 4. The chain's own epoch function runs several times, and bonds carry over. The result is the part of the last
-//!    epoch's emission that honest miners and validators get.
+//! 4. The chain's own epoch function runs several times, and bonds carry over. The result is the share of the last
+//!    epoch's emission that goes to honest miners and validators.
 //!
-//! The honest majority is safe if its part of the emission is at least its part of the stake. Otherwise the cabal grows
-//! from epoch to epoch.
+//! The honest majority is safe if its part of the emission is at least its part of the stake. Otherwise the cabal's
+//! share of the stake would grow with every epoch.
 //!
-//! The same seed gives the same numbers on every machine and with any number of threads, because each trial has its own
-//! generator, whose seed is derived from the number of the trial.
+//! The same seed gives the same numbers on every machine and with any number of threads. This is because each trial has
+//! its own random generator, seeded from the trial's index.
 
 use crate::sim::Random;
 use serde::{Deserialize, Serialize};
@@ -46,7 +47,7 @@ pub struct Question {
     pub trials: u32,
     /// The number of epochs in each trial.
     pub epochs: u32,
-    /// The number of validators, which is also the number of miners. Half of both belong to the cabal.
+    /// The number of validators, which is also the number of miners. Half of each group belongs to the cabal.
     pub validators: u16,
     /// The seed of all random choices.
     pub seed: u64,
@@ -85,11 +86,12 @@ pub struct Answer {
 pub struct Map {
     /// The kappa, in 65,535ths.
     pub kappa: u16,
-    /// The part of the emission that honest neurons keep, in millionths: there is a row for each of
+    /// The part of the emission that honest neurons keep, in millionths. There is a row for each of
     /// [`Question::agreements`], and a column for each of [`Question::cabals`].
     pub kept: Vec<Vec<u64>>,
-    /// For each row, the largest cabal against which honest neurons are safe, in percent of the stake. Smaller cabals
-    /// may still gain from the weight that honest validators give them.
+    /// For each row, the largest cabal against which honest neurons are safe, in percent of the stake. This does not
+    /// mean that all smaller cabals are harmless: the weight from honest validators can earn a small cabal more than
+    /// its share of the stake.
     pub safe_up_to: Vec<Option<u32>>,
 }
 
@@ -119,8 +121,8 @@ impl Answer {
     }
 }
 
-/// Runs the trials `first`, `first + step` and so on. Returns the sum of their results for each combination of
-/// parameters.
+/// Runs the trials with the indices `first`, `first + step`, `first + 2 * step` and so on. Returns the sum of their
+/// results for each combination of parameters.
 pub fn sums(
     question: &Question,
     (first, step): (usize, usize),
@@ -150,7 +152,7 @@ pub fn sums(
     thread::scope(|scope| {
         let workers: Vec<_> = (0..threads.unwrap_or(cores).max(1)).map(|_| scope.spawn(work)).collect();
         for worker in workers {
-            // The sum of integers does not depend on their order.
+            // The results are integers, so the sums do not depend on which thread ran which trial.
             for (cell, kept) in worker.join().unwrap_or_default() {
                 sums[cell] += kept;
             }
@@ -277,7 +279,7 @@ pub fn text(answer: &Answer, color: bool) -> String {
         text.extend(map.safe_up_to.iter().map(safe));
     }
     text + "\n\nκ is the part of the stake that must support a weight; subnets start with 0.50.\n\
-            There, a cabal with most of the stake decides the consensus and takes most of the pay.\n"
+            At 0.50, a cabal with most of the stake decides the consensus and takes most of the pay.\n"
 }
 
 fn cell_text(cabal: u32, kept: u64, color: bool) -> String {
@@ -290,7 +292,7 @@ fn cell_text(cabal: u32, kept: u64, color: bool) -> String {
     }
 }
 
-/// The red and the green part of a cell's color. A cell is red if honest neurons keep nothing, and green if they keep
+/// The red and green components of a cell's color. A cell is red if honest neurons keep nothing, and green if they keep
 /// everything.
 fn shades(kept: u64) -> (u64, u64) {
     let kept = kept.min(1_000_000);
@@ -306,7 +308,7 @@ const CELL: (usize, usize) = (40, 26);
 /// The space for labels on the left and at the top.
 const MARGIN: (usize, usize) = (70, 74);
 
-/// The maps as an SVG document, one below the other.
+/// Draws the results as an SVG document, with one heat map for each kappa.
 pub fn svg(answer: &Answer) -> String {
     let Question { cabals, agreements, trials, epochs, seed, .. } = &answer.question;
     let (width, height) = (MARGIN.0 + cabals.len() * CELL.0 + 20, MARGIN.1 + agreements.len() * CELL.1 + 30);
@@ -407,7 +409,7 @@ mod tests {
         assert_eq!(
             maps[0].kept[0],
             [1_000_000],
-            "65 % of the stake support what they say: the cabal is cut off"
+            "65 % of the stake support the honest weights: the cabal is cut off"
         );
         assert!(maps[1].kept[0][0] <= 650_000, "65 % are not enough: {:?}", maps[1].kept);
     }

@@ -1,6 +1,7 @@
-//! Networks that are simulated in one process. The tests of a subnet depend on this crate.
+//! Networks that are simulated in one process. Subnet authors use this crate to test their subnets.
 //!
-//! - [`harness`] tests subnet logic: one description runs as a single chain, a simulated cluster, or real nodes.
+//! - [`harness`] tests subnet logic: the same network description runs as a single chain, a simulated cluster, or real
+//!   nodes.
 //! - [`scenario`] runs scenarios from files: a network, events, and expected results.
 //! - [`sim`] is a network in memory: many replicas, virtual time, faults from a seed.
 //! - [`explain`] explains results of the chain, such as emissions, by running the chain's code again.

@@ -1,4 +1,5 @@
-//! The miner and the validator of this subnet on real nodes. `subnet.toml` starts them.
+//! The program that runs this subnet's miner or validator against real nodes. `subnet.toml` has the
+//! commands that start this program.
 
 fn main() -> std::process::ExitCode {
     taonet_node::roles::run_neuron(my_subnet::registry(), std::env::args())

@@ -1,10 +1,10 @@
-//! Two ways to mine: [`Greedy`] is quick, [`Thorough`] is right.
+//! Two ways to mine: [`Greedy`] is fast, and [`Thorough`] always finds the best answer.
 
 use crate::task::{Answer, Challenge, Change};
 use taonet_subnets::neurons::task::Miner;
 
-/// Takes the largest coin that fits, again and again.
-/// For 30 out of coins of 1, 10 and 25 that is `25 1 1 1 1 1`.
+/// Repeatedly takes the largest coin that fits. For example, with coins of 1, 10 and 25, it pays 30 as
+/// `25 1 1 1 1 1`.
 #[derive(Clone)]
 pub struct Greedy;
 
@@ -21,14 +21,15 @@ impl Miner<Change> for Greedy {
     }
 }
 
-/// Finds the fewest coins for each amount from 1 up to the one asked for.
-/// For 30 out of coins of 1, 10 and 25 that is `10 10 10`.
+/// Finds the fewest coins for every amount from 1 up to the requested amount. For example, with coins of
+/// 1, 10 and 25, it pays 30 as `10 10 10`.
 #[derive(Clone)]
 pub struct Thorough;
 
 impl Miner<Change> for Thorough {
     fn forward(&mut self, challenge: &Challenge) -> Answer {
-        // For each amount: the fewest coins that pay it, and the value of the last coin.
+        // `fewest[amount]` holds the smallest number of coins that add up to `amount`, and the value of
+        // the last coin.
         let mut fewest = vec![(0, 0)];
         for amount in 1..=challenge.amount {
             let fitting = challenge.coins.iter().filter(|coin| **coin <= amount);

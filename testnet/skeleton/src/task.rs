@@ -1,28 +1,28 @@
 //! The task: pay an amount with as few coins as possible.
 //!
-//! Challenges and answers travel as JSON, because miners are written in any language. Both are untrusted: `is_valid`
-//! checks a challenge, and the validator checks an answer.
+//! Challenges and answers are sent as JSON, so that miners can be written in any language. Neither can
+//! be trusted: `is_valid` checks a challenge, and the validator checks an answer.
 
 use serde::{Deserialize, Serialize};
 use taonet_subnets::neurons::task::SerdeTask;
 
-/// The largest amount, and the largest coin: they bound the work of a miner.
+/// The maximum value of an amount or a coin. This limit bounds the work of a miner.
 pub const MAX_AMOUNT: usize = 10_000;
-/// The most kinds of coins in a challenge. This limit also bounds the work of a miner.
+/// The maximum number of coin values in a challenge. This limit also bounds the work of a miner.
 pub const MAX_COINS: usize = 16;
 
-/// A question of a validator: `{"amount":30,"coins":[1,10,25]}`.
+/// A question that a validator sends to the miners, such as `{"amount":30,"coins":[1,10,25]}`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Challenge {
     /// The amount to pay.
     pub amount: usize,
-    /// The values of the coins, each available any number of times.
-    /// One value is 1, so that every amount can be paid.
+    /// The values of the coins. An answer may use each value any number of times. The list always
+    /// contains 1, so that every amount can be paid.
     pub coins: Vec<usize>,
 }
 
-/// The answer of a miner, coin by coin: `[10,10,10]`.
+/// A miner's answer: the list of coins that it pays with, such as `[10,10,10]`.
 pub type Answer = Vec<usize>;
 
 impl Challenge {

@@ -1,17 +1,17 @@
-//! The judge of this subnet: an answer with fewer coins gets a higher score.
+//! The validator of this subnet: an answer with fewer coins gets a higher score.
 //!
-//! Finding an answer is work, checking one is not: a validator adds up the coins, and compares with the
-//! best answer of the round. It never has to solve the task itself.
+//! An answer is hard to find but easy to check. The validator adds up the coins, and compares their
+//! number with the best answer of the round. The validator never has to solve the task itself.
 
 use crate::task::{Answer, Challenge, Change};
 use taonet_subnets::neurons::task::{Score, Validator, Verdict};
 
-/// Asks for an amount, and counts coins.
+/// A validator that asks the miners to pay an amount, and counts the coins in their answers.
 #[derive(Clone)]
 pub struct Cashier;
 
 impl Validator<Change> for Cashier {
-    /// Derives four kinds of coins and an amount from the seed, which nobody knows before the round.
+    /// Derives an amount and four coin values from the seed. Nobody knows the seed before the round.
     fn forward(&mut self, seed: u64) -> Challenge {
         let draw = |shift: u32, below: usize| (seed >> shift) as usize % below;
         Challenge {
@@ -20,7 +20,7 @@ impl Validator<Change> for Cashier {
         }
     }
 
-    /// The best answer of the round gets the full score; each additional coin halves it.
+    /// Gives the full score to the answer with the fewest coins. Each additional coin halves the score.
     fn score(&mut self, challenge: &Challenge, answers: &[Option<Answer>]) -> Vec<Verdict> {
         let is_right = |answer: &&Answer| challenge.is_paid_by(answer);
         let right = answers.iter().flatten().filter(is_right);

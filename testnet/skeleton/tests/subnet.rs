@@ -1,6 +1,6 @@
-//! Tests of the subnet on a whole chain in this process: real blocks, epochs and payments.
+//! Tests the subnet on a chain that runs inside the test process, with real blocks, epochs and payments.
 //!
-//! Nothing waits: a test makes its blocks itself.
+//! Each test produces its own blocks, so it never waits for a clock.
 
 use my_subnet::registry;
 
@@ -27,15 +27,15 @@ fn the_exact_miner_earns_most() -> Result<(), Box<dyn Error>> {
 
     let neurons = net.metagraph("change")?;
     let [thinker, quick, flaky] = ["thinker", "quick", "flaky"].map(|name| neurons[name].incentive);
-    let why = net.explain_epoch("change")?; // where every number comes from
+    let why = net.explain_epoch("change")?; // explains how each number was computed
     assert!(thinker > 1.5 * quick, "{why}");
     assert!(thinker > 1.5 * flaky, "{why}");
-    net.check_invariants()?; // supply, reserves, stakes
+    net.check_invariants()?; // checks the supply, the reserves and the stakes
     Ok(())
 }
 
-/// The scenario in the file, with the task of this subnet.
-/// `taonet scenario run scenarios` runs it with the built-in task.
+/// Runs `scenarios/falls-asleep.toml` with the task of this subnet. The command
+/// `taonet scenario run scenarios` runs the same file, but with the built-in task.
 #[test]
 fn a_miner_that_goes_offline_is_no_longer_paid() -> Result<(), Box<dyn Error>> {
     let checked = scenario::read(include_str!("../scenarios/falls-asleep.toml"))?;

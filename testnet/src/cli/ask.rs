@@ -1,4 +1,4 @@
-//! `taonet ask` buys answers from miners, and `taonet gateway` lets other programs do so.
+//! `taonet ask` buys answers from miners, and `taonet gateway` lets other programs buy answers over HTTP.
 
 use super::{
     keys, lookup, names, session,
@@ -23,8 +23,9 @@ use taonet_subnets::neurons::{
     tour::{Challenge, Point, Tour},
 };
 
-/// The number of places in a random round trip of the subnet `tour`. With `see+hear+tour`, the two coordinates of each
-/// place are dictated as four written and spoken digits.
+/// The number of places in a random challenge for the subnet `tour`, whose miners search for the shortest round trip
+/// through the places. With `see+hear+tour`, each place is given as four digits: two for x, and two for y. The subnet
+/// `see` reads each digit from an image, and `hear` recognizes it in a recording.
 const PLACES: usize = 12;
 
 const EXAMPLES: &str = "\
@@ -37,7 +38,7 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Ask {
-    /// The name or netuid of a subnet, or several joined with +
+    /// The name or netuid of a subnet; join several subnets with +
     #[arg(value_name = "SUBNET")]
     subnets: String,
     /// The input: a text, hex digits, or points such as [[1,2],[3,4],...] [default: a random example]
@@ -108,9 +109,9 @@ impl Gateway {
 #[derive(Default, Serialize)]
 struct Report {
     questions: Vec<Question>,
-    /// The right answers, if the questions are examples.
+    /// The correct answers. They are known only if the questions were drawn from a test set.
     truths: Vec<String>,
-    /// For each question, the miners' answers combined into one belief: a list of guesses with their shares.
+    /// For each question, the combined answer of the miners. A belief is a list of guesses, each with its probability.
     beliefs: Vec<Belief>,
     trip: Option<Trip>,
     purchases: Vec<Purchase>,
@@ -133,8 +134,8 @@ struct Effect {
     netuid: u16,
     name: String,
     paid: u64,
-    /// The alpha that the payments will buy at the current price. If `collected_at` is set, the alpha that they have
-    /// bought.
+    /// The alpha that the payments will buy at the current price. If `collected_at` is set, this is the alpha that the
+    /// payments actually bought.
     alpha: u64,
     alpha_price: u64,
     collected_at: Option<u64>,
@@ -211,8 +212,8 @@ fn random(end: usize) -> Result<usize, ApiError> {
     Ok(keys::entropy()?.iter().fold(0, |number, byte| number << 8 | usize::from(*byte)) % end)
 }
 
-/// Draws random examples from the test sets. If there are several subnets, an example joins one input from each subnet,
-/// and all these inputs have the same right answer.
+/// Draws random examples from the test sets. With several subnets, each example combines one input per subnet. The
+/// combined inputs have the same correct answer, such as a written 7 and a spoken 7.
 fn examples(subnets: &[(u16, String)], count: usize) -> Result<Vec<Example>, ApiError> {
     let none = || ApiError::invalid("taonet has no example for this", "Add an input, or ask see+hear.");
     let sets: Option<Vec<_>> =
@@ -237,15 +238,16 @@ fn place(digits: &[Belief]) -> Point {
     Point { x: 10 * digit(0) + digit(1), y: 10 * digit(2) + digit(3) }
 }
 
-/// The length and the order of the round trip in an answer, if it is valid.
+/// Returns the length of the round trip in a miner's answer, and the order of its places. Returns `None` if the answer
+/// is invalid.
 fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u16>)> {
     let order = Tour::read_answer(&purchase.answer.as_ref()?.to_string()).ok()?;
     challenge.fault(&order).is_none().then(|| (challenge.length(&order), order))
 }
 
 impl Effect {
-    /// Estimates how much alpha the payments will buy. If `wait_from` is a height, also watches the blocks after that
-    /// height until the miners have collected the payments, and then records the real amount. Gives up after two
+    /// Estimates how much alpha the payments will buy. If `wait_from` is set, also watches the blocks after that height
+    /// until the miners have collected the payments. The real amount then replaces the estimate. Gives up after two
     /// tempos.
     async fn measure(
         &mut self,
@@ -351,7 +353,7 @@ impl Report {
         }
     }
 
-    /// Shows the best guesses if there is one question, and the number of right answers if there are several.
+    /// Formats the best guesses for a single question. For several questions, reports how many answers are correct.
     fn summary(&self, beliefs: &[Belief]) -> String {
         if self.truths.len() > 1 {
             let right =

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A command is declared once, with its names, help text, arguments and action. Queries are declared in
 //!    `queries.rs`, transactions in `transactions/`, and the commands that need no node in `offline.rs`.
-//! 2. Every query is a subcommand of `taonet query`, and every transaction a subcommand of `taonet tx`. Most have a
-//!    second name in another group, such as `stake add`.
+//! 2. Every query is a subcommand of `taonet query`, and every transaction a subcommand of `taonet tx`. Most of these
+//!    commands also have a second name: for example, `taonet tx add-stake` is also `taonet stake add`.
 //! 3. Every name is also accepted with `_` instead of `-`.
 //! 4. Every query about the state takes `--block`.
 
@@ -44,7 +44,8 @@ const GROUPS: [(&str, &str); 18] = [
 
 /// The declaration of a command.
 pub(super) struct ChainCommand {
-    /// The names of the command with their groups, such as `stake add`. In a name, `|` separates aliases.
+    /// The full names of the command, such as `stake add`, where `stake` is the group. In a name, `|` separates
+    /// aliases.
     names: Vec<String>,
     about: &'static str,
     arguments: fn(Command) -> Command,
@@ -53,7 +54,7 @@ pub(super) struct ChainCommand {
     reads_state: bool,
 }
 
-/// The result of an action that waits for a node.
+/// The future that an asynchronous [`Action`] returns.
 type Task<'a, T> = Pin<Box<dyn Future<Output = Result<T, ApiError>> + 'a>>;
 
 /// What a command does with its arguments.
@@ -63,9 +64,9 @@ pub(super) enum Action {
     Local(Box<dyn Fn(Output, &ArgMatches) -> Result<(), ApiError>>),
     /// Asks a node and prints the answer.
     Query(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches) -> Task<'a, ()>>),
-    /// Makes a call for the signer.
+    /// Builds a call for the signer.
     Call(Box<dyn Fn(&ArgMatches, AccountId) -> Result<Call, ApiError>>),
-    /// Makes a call for the signer after asking a node.
+    /// Queries a node, and then builds a call for the signer.
     Plan(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches, AccountId) -> Task<'a, PlannedCall>>),
 }
 
@@ -93,18 +94,19 @@ impl ChainCommand {
         ChainCommand { about, ..self }
     }
 
-    /// Removes `--block` from a query that does not read the state, or that has its own argument for the block.
+    /// Removes the option `--block`. Use this if a query does not read the state, or has its own argument for the
+    /// block.
     pub(super) fn without_block(self) -> ChainCommand {
         ChainCommand { reads_state: false, ..self }
     }
 
-    /// Adds more names under which the command appears, each with its group. `names` separates them with commas.
+    /// Adds more names for the command. `names` is a comma-separated list of full names, such as `stake add`.
     pub(super) fn also(mut self, names: &str) -> ChainCommand {
         self.names.extend(names.split(", ").map(str::to_owned));
         self
     }
 
-    /// Makes the call of a transaction command for a signer.
+    /// Builds the call that `signer` will sign. Fails if this command is not a transaction.
     pub(super) async fn plan(
         &self,
         session: &Session,
@@ -120,7 +122,7 @@ impl ChainCommand {
         }
     }
 
-    /// Runs the command. Ctrl-C ends it; a query then exits with 0, and other commands with 130.
+    /// Runs the command. After Ctrl-C, a query exits with code 0, and any other command exits with code 130.
     pub(super) fn run(&self, matches: &ArgMatches, global: &Global, makes_blocks: bool) -> Outcome {
         let output = Output::from(global);
         let submitted = Rc::new(OnceCell::new());
@@ -231,7 +233,7 @@ pub(super) fn tx<T: Args>(
     ChainCommand::new::<T>(name, Action::Call(Box::new(call)))
 }
 
-/// A transaction that must query the node before it can make its call.
+/// A transaction that must query the node before it can build its call.
 pub(super) fn plan_tx<T: Args>(
     name: &str,
     plan: impl AsyncFn(&Session, T, AccountId) -> Result<PlannedCall, ApiError> + Copy + 'static,
@@ -242,7 +244,7 @@ pub(super) fn plan_tx<T: Args>(
     ChainCommand::new::<T>(name, action)
 }
 
-/// Reads the arguments of a command. Clap has validated them while it parsed the command line.
+/// Reads the arguments of a command. Clap has already validated them.
 pub(super) fn read<T: Args>(matches: &ArgMatches) -> Result<T, ApiError> {
     T::from_arg_matches(matches).map_err(|error| ApiError::invalid(error, "See --help."))
 }
@@ -262,7 +264,8 @@ pub(super) fn add_to(mut line: Command, commands: &[ChainCommand]) -> Command {
     names::for_subnets(line)
 }
 
-/// Adds `command` to the group that `name` begins with. The last word of `name` gives the command's name and aliases.
+/// Adds `command` below `parent`. `name` is a path such as `stake child|children`: the last word gives the command's
+/// name and aliases, and the words before it name the groups.
 fn insert(parent: Command, name: &str, command: &Command) -> Command {
     if let Some((group, name)) = name.split_once(' ') {
         let enter = |child: Command| match child.get_name() == group {

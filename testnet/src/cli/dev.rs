@@ -1,12 +1,13 @@
-//! `taonet dev`: controls time and blocks of a development network.
+//! `taonet dev`: controls the time and the block production of a development network.
 //!
 //! Rules for commands that pause the network:
-//! 1. Afterwards the network makes blocks as it did before, even if the command fails or gets a signal.
-//! 2. A signal ends mining and waiting immediately. Checkpoints and reverts take seconds and are always completed.
+//! 1. When the command ends, it restores the previous block production mode, even after an error or a signal.
+//! 2. A signal stops mining or waiting immediately. A checkpoint or a revert takes only seconds, and is never
+//!    interrupted.
 //!
-//! A halving happens when enough TAO has been issued, which takes millions of blocks in a young network. So
-//! `--until-halving` mints the missing TAO for [`HOLDER`] and mines only the last [`LAST`] blocks. With `--no-mint` it
-//! mines all the blocks.
+//! A halving happens when enough TAO has been issued. In a young network, that takes millions of blocks. As a shortcut,
+//! `--until-halving` mints most of the missing TAO for the account [`HOLDER`], and mines only the last [`LAST`] blocks.
+//! `--no-mint` turns the shortcut off.
 
 use super::{
     lookup::find,
@@ -50,14 +51,14 @@ pub(super) enum Dev {
         #[arg(long)]
         with_neurons: bool,
     },
-    /// Mine until a number of epochs or blocks, or until the next halving
+    /// Mine a number of epochs or blocks, or mine until the next halving
     Warp(Warp),
     /// Save the state, clock and pending transactions under a name
     Checkpoint {
         /// Letters, digits, dashes and underscores
         name: String,
     },
-    /// Go back to a checkpoint, any number of times
+    /// Go back to a checkpoint; the checkpoint can be used again
     Revert {
         /// The name of the checkpoint
         name: String,
@@ -66,7 +67,8 @@ pub(super) enum Dev {
     Checkpoints,
     /// Show or set the block production mode
     Blocks {
-        /// interval: in every slot; manual: only by `taonet dev mine` and `warp`; instant: for pending transactions
+        /// When blocks are made. interval: in every slot; manual: only by `taonet dev mine` and `warp`; instant:
+        /// whenever a transaction is pending
         #[arg(value_parser = production)]
         mode: Option<Production>,
     },
@@ -193,8 +195,8 @@ async fn or_signal<T>(
     }
 }
 
-/// Waits for a stopped node to restart. Returns the error `Reverted` if the node comes back on a branch other than
-/// `branch`, which means that the network was reverted to a checkpoint.
+/// Waits for a stopped node to restart. Returns the error `Reverted` if the network was reverted to a checkpoint in the
+/// meantime. Every revert starts a new branch, so the node then reports a number other than `branch`.
 pub(super) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
     const RESTART_TIME: Duration = Duration::from_secs(10);
     let on_another_branch = async {
@@ -212,7 +214,7 @@ pub(super) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
     ))
 }
 
-/// Mines one block, for a transaction that is pending at the node with this address.
+/// Mines one block, so that a pending transaction is executed. `address` is the node that received the transaction.
 pub(super) async fn make_block(address: &str) -> Result<(), ApiError> {
     let is_there = |node: &NodeRecord| node.api_access().0 == address;
     let found = Home::find().records().into_iter().find(|record| record.nodes.iter().any(is_there));
@@ -220,8 +222,8 @@ pub(super) async fn make_block(address: &str) -> Result<(), ApiError> {
         let sentence = "the transaction waits for a block that must be made manually on another computer";
         ApiError::not_found(sentence, "Run `taonet dev mine 1` there.")
     })?;
-    // The first node of the record mines. Put the node at `address` first, because the others may not have the
-    // transaction yet.
+    // `TimeControl` mines on the first node in `record.nodes`. Move the node at `address` to the front, because the
+    // other nodes may not have the transaction yet.
     record.nodes.sort_by_key(|node| !is_there(node));
     let time_control = TimeControl::of(&record).await?;
     let work = async {
@@ -301,10 +303,10 @@ async fn blocks(
 /// Mining more than this number of blocks takes minutes.
 const MANY: u64 = 5_000;
 
-/// `--until-halving` mints just enough TAO to bring the halving this many blocks away.
+/// The number of blocks that remain until the halving after `--until-halving` has minted TAO.
 const LAST: u64 = 100;
 
-/// The account that gets the TAO that `--until-halving` mints. It does not trade.
+/// The account that receives the TAO minted by `--until-halving`. This account never trades.
 const HOLDER: &str = "//halving";
 
 #[derive(Debug, Args)]
@@ -316,7 +318,7 @@ struct Length {
     /// Mine this number of blocks
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     blocks: Option<u64>,
-    /// Mine until a block emits half as much; mints the missing TAO if that would take hours
+    /// Mine until the block emission halves; if that would take hours, mint the missing TAO first
     #[arg(long)]
     until_halving: bool,
 }
@@ -325,7 +327,7 @@ struct Length {
 pub(in crate::cli) struct Warp {
     #[command(flatten)]
     length: Length,
-    /// The subnet whose epochs count
+    /// The subnet to which --epochs refers
     #[arg(long, short = 'u', default_value_t = 1)]
     netuid: u16,
     /// Mint nothing: mine every block until the halving, even if it takes hours

@@ -15,7 +15,7 @@ pub(super) const EXIT_INTERRUPTED: u8 = 130;
 /// The result of a command: its exit code, or an error.
 pub(super) type Outcome = Result<ExitCode, CliError>;
 
-/// Why a command failed, and its exit code.
+/// The error of a failed command, together with the exit code.
 #[derive(Debug)]
 pub(super) struct CliError {
     pub(super) error: ApiError,

@@ -1,4 +1,4 @@
-//! `taonet explain`: explains results of the chain from its own state.
+//! `taonet explain`: explains payments, prices and other results, using the state of the chain.
 //!
 //! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
 
@@ -39,7 +39,7 @@ pub(super) struct Explain {
 
 #[derive(Debug, Subcommand)]
 enum Topic {
-    /// Why a miner or a validator earned what it did in the last epoch, and what the validators saw
+    /// Explain a miner's or validator's pay in the last epoch, and show the validators' scores
     #[command(visible_aliases = ["miner", "validator"])]
     Neuron {
         /// The name or UID of the neuron
@@ -57,9 +57,9 @@ enum Topic {
     },
     /// How much of a validator's weight for a miner counted in the last epoch, and why
     Weight(Pair),
-    /// How the last epoch changed a validator's bond with a miner, and what it earned
+    /// How the last epoch changed a validator's bond with a miner, and what the bond earned
     Bond(Pair),
-    /// One kind of payment of the last epoch: its rule, and who got it
+    /// One kind of payment in the last epoch: how it is computed, and who received it
     Payment {
         /// The kind of payment
         #[arg(value_parser = PossibleValuesParser::new(screen::PAYMENT_KINDS.map(|kind| kind.word)))]
@@ -70,7 +70,7 @@ enum Topic {
     },
     /// How the built-in validators of this computer score the miners, and why
     Scores(Neurons),
-    /// What a stake cost, what a sale would bring, and what changed it
+    /// What a stake cost, what it would sell for, and which events changed it
     Stake {
         /// A coldkey, or a hotkey that it owns [default: the neuron that runs this program, or //Alice]
         account: Option<String>,
@@ -87,7 +87,7 @@ enum Topic {
     Halving,
     /// What a trade would do to a pool
     Price(OneTrade),
-    /// What a transaction did to the ledger, also through contracts, or why it failed
+    /// What a transaction and its contract calls changed, or why the transaction failed
     Transaction {
         /// The id of the transaction, or its Ethereum hash
         #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash has 64 hex digits"))]
@@ -150,7 +150,7 @@ struct OneTrade {
 }
 
 impl Explain {
-    /// The exit code is 1 if there is nothing to explain, or if the explanation disagrees with the chain.
+    /// The exit code is 1 if there is nothing to explain, or if the explanation differs from what the chain did.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let node = || Node::connect(global, self.block);
         match self.what {
@@ -199,7 +199,8 @@ pub(super) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<
     let record = Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events };
     let (before, after) = (client.state_after(block.saturating_sub(1)), client.state_after(block));
     let trace = explain::trace(&network, &before, &after, &record);
-    // Report a failed read of the state first. Otherwise it would look as if the explanation disagreed with the chain.
+    // A failed read of the state also makes `trace` fail. Check for read errors first, so that the user sees the real
+    // cause.
     before.finish()?;
     after.finish()?;
     Ok((before, trace.map_err(disagreement)?))
@@ -211,11 +212,11 @@ struct Node<'g> {
     output: Output,
     client: BlockingClient,
     height: u64,
-    /// Whether the user named the block.
+    /// Whether the user chose the block with `--block`.
     is_past: bool,
 }
 
-/// The remedy for an error that the next epoch of the subnet will resolve.
+/// Returns a hint that tells the user how to wait for the next epoch of the subnet.
 fn wait_for_epoch(subnet: &proto::Subnet) -> String {
     let Some(next) = subnet.next_epoch_block else {
         return "None is scheduled: choose another subnet.".into();
@@ -372,14 +373,15 @@ impl Node<'_> {
         Ok(())
     }
 
-    /// The built-in validators of a subnet on this computer, each with the URL of its scores.
+    /// Lists the built-in validators of a subnet that run on this computer. Each entry is the validator's name and the
+    /// URL that serves its scores.
     fn validators(&self, netuid: u16) -> Vec<(String, String)> {
         let neurons = lookup::record(self.global).into_iter().flat_map(|record| record.neurons);
         neurons.filter(|one| one.netuid == netuid).filter_map(|one| Some((one.name, one.scores?))).collect()
     }
 
-    /// Asks the built-in validators for their scores of one miner or of all miners. Returns each score with the name of
-    /// its validator.
+    /// Asks the built-in validators for their scores. If `only` is set, keeps only the scores of that miner. Returns
+    /// each score with the name of its validator.
     fn ask_validators(&self, netuid: u16, only: Option<AccountId>) -> Vec<(String, MinerScore)> {
         let mut all = Vec::new();
         for (name, url) in self.validators(netuid) {

@@ -1,9 +1,10 @@
-//! `taonet history`: shows the numbers of a subnet or a neuron after each of the last epochs.
+//! `taonet history`: shows how the statistics of a subnet or a neuron changed over the last epochs.
 //!
 //! Rules:
-//! 1. The command reads backwards epoch by epoch, as far as the node keeps past states.
+//! 1. The command starts at the latest epoch and goes back one epoch at a time. It stops early if the node no longer
+//!    has the state of an epoch.
 //! 2. The history of a neuron follows its hotkey, not its UID. Epochs in which the hotkey had no UID are left out.
-//! 3. JSON has amounts in base units. CSV has them in TAO and alpha with all decimals.
+//! 3. JSON output gives amounts in base units. CSV output gives them in TAO and alpha, without rounding.
 
 use super::{
     names, screens,
@@ -41,11 +42,11 @@ enum Cell {
     Amount(u64, char),
 }
 
-/// The values of one epoch with their names.
+/// The values of one epoch, each with the name of its column.
 type Row = Vec<(&'static str, Cell)>;
 
 const NEURON_LEGEND: &str = "\
-CONSENSUS  the weight for it that the validators agree on
+CONSENSUS  the weight that the validators agree to give this neuron
 INCENTIVE  its share of the miners' pay; MINED is that share in alpha
 VTRUST     the part of its own weights that the other validators agree with
 DIVIDENDS  its share of the validators' pay

@@ -13,7 +13,7 @@ use taonet_node::{
     config::{self, ConfigError},
 };
 
-/// The environment variable that gives a neuron's program the path of its key file.
+/// The environment variable that holds the path of a neuron's key file. It is set for the neuron's program.
 const NEURON_KEY: &str = "TAONET_KEY_FILE";
 
 /// A row of `taonet wallet list`.
@@ -50,7 +50,7 @@ pub(super) fn folder() -> PathBuf {
     Home::find().path().join("keys")
 }
 
-/// Stores the key `from` under a name. If `from` is `None`, stores a new random key.
+/// Stores the key in `from` under `name`. If `from` is `None`, stores a new random key.
 pub(super) fn create(name: &str, from: Option<Keypair>) -> Result<NamedKey, ApiError> {
     if !is_name(name) {
         return Err(ApiError::invalid(format!("invalid name `{name}`"), "Use letters, digits, `-` and `_`."));

@@ -1,7 +1,7 @@
-//! `taonet load`: sends traffic through a network, and reports the throughput and what limited it.
+//! `taonet load`: sends traffic through a network, and reports the throughput and the bottleneck.
 //!
 //! ```sh
-//! taonet load                                   # as many transfers as the network takes, for ten seconds
+//! taonet load                                   # as many transfers as the network accepts, for ten seconds
 //! taonet load --tps 500 --mix transfer=80,stake=15,weights=5
 //! taonet load --flood 100000                    # all at once: do blocks still come on time?
 //! ```
@@ -20,12 +20,12 @@ use std::process::ExitCode;
 use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_node::{ApiError, cli::Global, proto::Production};
 
-/// The number of blocks before the measurement starts, so that the queues can fill.
+/// The number of blocks to wait before the measurement starts. The transaction queues fill up during these blocks.
 const WARM_UP: usize = 8;
 
 #[derive(Debug, Args)]
 pub(super) struct Load {
-    /// Transactions per second [default: as many as the network takes]
+    /// Transactions per second [default: as many as the network accepts]
     #[arg(long, value_name = "N")]
     tps: Option<f64>,
     /// The proportions of the kinds of transactions: transfer, stake and weights

@@ -1,4 +1,4 @@
-//! Finds the network that a command refers to: by its id, by the address of a node, or in a network file.
+//! Finds the network that a command refers to. The user can give a network id, a node's address, or a network file.
 
 use super::exit_code::CliError;
 use crate::{
@@ -29,7 +29,7 @@ use taonet_simulator::{
 /// A short timeout is enough, because a node on this computer accepts a connection immediately or not at all.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// The remedy if no network runs.
+/// The hint that is shown if no network is running.
 const START: &str =
     "See `taonet ls`, start one with `taonet up -d`, or name a node with --rpc http://host:port.";
 
@@ -61,7 +61,7 @@ fn find_by(
     })
 }
 
-/// Like [`only`], but ignores stopped networks if a running network matches and no id is exactly `name`.
+/// Like [`only`], but prefers running networks to stopped networks. An id that equals `name` always wins.
 fn choose(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
     records.retain(|record| record.id.starts_with(name));
     if records.iter().all(|record| record.id != name) && records.iter().any(Record::is_running) {
@@ -82,7 +82,8 @@ fn only(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
     }
 }
 
-/// The address of the node to query: an address from `--rpc`, or else the first node of the network that can answer.
+/// Returns the address of the node to query. Uses `--rpc` if it is given. Otherwise picks the network's first node that
+/// accepts connections and is not paused.
 pub(super) fn address(global: &Global) -> Result<String, ApiError> {
     if let Some(first) = global.rpc.first() {
         return Ok(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first).clone());
@@ -113,7 +114,7 @@ fn accepts_connections(address: &str) -> bool {
     sockets.any(|socket| TcpStream::connect_timeout(&socket, CONNECT_TIMEOUT).is_ok())
 }
 
-/// The record of the command's network, if that network runs on this computer.
+/// Returns the record (`network.json`) of the selected network, if that network is on this computer.
 pub(super) fn record(global: &Global) -> Option<Record> {
     let address = global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')));
     let Some(address) = address else { return find(global.network.as_deref()).ok() };
@@ -177,8 +178,8 @@ pub(super) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Opt
     Ok((options.map_err(wrong)?, source.text))
 }
 
-/// Reads the network file that `TAONET_SETUP` names. A command can work without this file, so an error only causes a
-/// warning.
+/// Reads the network file that `TAONET_SETUP` names. If the file cannot be read, only prints a warning, because
+/// commands also work without the file.
 pub(super) fn from_environment(quiet: bool) -> Option<Options> {
     static WARNED: Once = Once::new();
     let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;

@@ -1,10 +1,12 @@
-//! The commands for several computers: `taonet start`, `export` and `join`.
+//! The commands that spread work over several computers: `taonet start`, `export` and `join`.
 //!
-//! Rules for shards, which are the parts of a storm or an experiment that is split among several processes:
+//! A storm (a simulation with random faults) or an experiment can be split into shards, which run as separate
+//! processes. Rules:
 //! 1. A command with `--shard` does its part of the work, and prints one line of JSON.
-//! 2. `join` adds up these lines, and prints what the command would print without `--shard`. It needs the line of every
-//!    shard, and all lines must come from the same command.
-//! 3. `join` ignores other lines and duplicate shards, because its input may be the logs of pods that ran twice.
+//! 2. `join` combines these lines, and prints the same result as the command without `--shard`. `join` needs one line
+//!    from every shard, and all lines must come from the same command.
+//! 3. `join` ignores other lines and duplicate shards, because its input may be Kubernetes logs, and a pod may run
+//!    twice.
 
 use super::{
     lookup::network_file,
@@ -28,10 +30,10 @@ use taonet_simulator::lab;
 pub(super) struct Start {
     /// The name of a node (n0, n1, …) or of a neuron in the network file
     name: String,
-    /// The network file, the same on every computer
+    /// The network file; use the same file on every computer
     #[arg(long, value_name = "FILE", env = hosts::SETUP, hide_env_values = true)]
     setup: PathBuf,
-    /// The names or IPv4 addresses of the computers of n0, n1, …
+    /// The host names or IPv4 addresses of the computers that run n0, n1, …
     #[arg(long, required = true, value_delimiter = ',', value_parser = host)]
     hosts: Vec<String>,
     /// The port of a miner [default: a free one]
@@ -40,7 +42,7 @@ pub(super) struct Start {
     /// The folder in which your own program starts [default: the folder of the network file]
     #[arg(long, value_name = "FOLDER")]
     workdir: Option<PathBuf>,
-    /// Accept that anyone who can reach a node controls the network, because the network's keys are public
+    /// Accept the risk: the network's keys are public, so anyone who can reach a node controls the network
     #[arg(long)]
     insecure: bool,
 }
@@ -80,7 +82,7 @@ impl Start {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Export {
-    /// Print the manifests of a network file, or of a Job that splits a storm or an experiment
+    /// Print the manifests for a network file, or for a Job that runs a simulation or an experiment in shards
     Kubernetes(Kubernetes),
 }
 
@@ -95,7 +97,7 @@ pub(super) struct Kubernetes {
     /// The image with taonet
     #[arg(long, default_value = concat!("localhost/taonet:", env!("CARGO_PKG_VERSION")))]
     image: String,
-    /// The image with taonet and your own programs, which start in its working directory
+    /// The image that contains taonet and your own programs; the programs start in the image's working directory
     #[arg(long, value_name = "IMAGE")]
     programs_image: Option<String>,
     /// The number of pods of a Job
@@ -107,8 +109,8 @@ pub(super) struct Kubernetes {
 }
 
 impl Export {
-    /// Prints the manifests. `parser` is the clap parser of all of `taonet`; it checks that the command of a Job is
-    /// valid.
+    /// Prints the manifests. `parser` is the top-level clap parser of `taonet`, and is used to validate the command of
+    /// a Job.
     pub(super) fn run(self, parser: clap::Command, output: Output) -> Outcome {
         let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
         let manifests = Manifests { name, image, programs_image };

@@ -3,8 +3,8 @@
 //! [`Command`] lists the commands that work on whole networks. `commands.rs` runs the commands that talk to one node:
 //! queries, transactions and wallets.
 //!
-//! Exit codes: 0 done; 1 failed; 2 wrong usage; 130 ended by Ctrl-C. The help of `taonet node` lists its own exit
-//! codes.
+//! The exit code is 0 on success, 1 on failure, 2 for wrong usage, and 130 after Ctrl-C. `taonet node` has additional
+//! exit codes, which its help lists.
 
 mod ask;
 mod commands;
@@ -57,9 +57,9 @@ enum Command {
     Up(up::Up),
     /// Buy an answer from the miners of a subnet
     Ask(ask::Ask),
-    /// Serve the chat-completions interface, and buy its answers from subnets
+    /// Serve a chat-completions API whose answers are bought from subnets
     Gateway(ask::Gateway),
-    /// Read a subnet of another network, and print a genesis that continues it
+    /// Copy a subnet from another network, and print a genesis file that contains the copy
     Fork(up::ForkCommand),
     /// Stop a network that runs in the background
     Down(networks::Down),
@@ -67,7 +67,7 @@ enum Command {
     Ls,
     /// Show the nodes and neurons of a network
     Status(networks::Status),
-    /// Print the address of the page that shows a network live in a browser
+    /// Print the URL of a network's live web page
     Page(page::Page),
     /// Show a network live in the terminal
     Top(page::Top),
@@ -101,7 +101,7 @@ enum Command {
     /// Run scenarios: networks described in a file, with assertions
     #[command(subcommand)]
     Scenario(scenario::Scenario),
-    /// Run a directory of golden vectors
+    /// Check the implementation against a directory of golden test vectors
     #[command(subcommand)]
     Conformance(offline::Conformance),
     /// Run one node or neuron of a network that spans several computers
@@ -109,7 +109,7 @@ enum Command {
     /// Export a network or a job to another system
     #[command(subcommand)]
     Export(machines::Export),
-    /// Join the results of a storm or an experiment that ran with --shard
+    /// Combine the results of a simulation or an experiment that ran with --shard
     Join(machines::Join),
     /// Run a miner with a built-in method or with your own model
     #[command(mut_arg("rpc", |rpc| rpc.required(false)))]
@@ -117,7 +117,7 @@ enum Command {
     /// Run a validator with built-in questions or with your own
     #[command(mut_arg("rpc", |rpc| rpc.required(false)))]
     Validator(ValidatorArgs),
-    /// Run a program that ends with its network
+    /// Run a program, and stop it when its network stops
     #[command(hide = true)]
     Wrap {
         /// The folder in which the program starts
@@ -241,7 +241,7 @@ mod tests {
             };
             let all: Vec<_> = command.get_arguments().filter(means_subnet).collect();
             let has_option = all.iter().any(|arg| arg.get_short() == Some('u') && !arg.is_hide_set());
-            // `ask` joins several subnets in one word.
+            // `ask` is an exception, because its argument can name several subnets: `see+hear`.
             assert!(all.is_empty() || has_option || command.get_name() == "ask", "{}", command.get_name());
             command.get_subcommands().for_each(check);
         }
@@ -256,7 +256,8 @@ mod tests {
         let call = |number| Call::deserialize(&mut [&[number][..], &[0; 512]].concat().as_slice()).ok();
         let calls: Vec<Call> = (0..=u8::MAX).filter_map(call).collect();
         assert!(calls.iter().any(|call| call.name() == "set_commitment"), "all kinds are looked at");
-        // Only tools send these calls. People send the calls of a batch one by one, and set parameters by name.
+        // These calls have no command, because only tools send them. Instead of a batch, a user sends single calls.
+        // Instead of the `dev_set_*` calls, a user sets a parameter by name.
         let for_tools =
             ["batch", "remark", "ethereum_transact", "dev_set_moving_price", "dev_set_subnet_owner"];
         for call in calls.iter().filter(|call| !for_tools.contains(&call.name())) {

@@ -1,21 +1,23 @@
-//! Resolves the names of keys, accounts, neurons and subnets. Arguments and screens use the same names.
+//! Resolves the names of keys, accounts, neurons and subnets. Command arguments and command output use the same names.
 //!
-//! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, the
-//! name of a key from `taonet wallet create`, the name of a neuron (`m5`), or the name of a development account
-//! (`alice`). The key file of an SDK wallet can sign transactions too. An account can be given as any of these, or as
-//! an SS58 address.
+//! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, or a
+//! name. The name can belong to a key from `taonet wallet create`, a neuron (`m5`), or a development account (`alice`).
+//! Transactions can also be signed with a key file from a wallet of the Bittensor SDK. An account can be given in any
+//! of these forms, or as an SS58 address.
 //!
 //! Rules:
-//! 1. Names come from the user's keys, the network's neurons, the development accounts, and the plain URIs that
-//!    transactions on this network have used. A plain URI, such as `//zoe`, has no seed and no password. If an account
-//!    has several names, screens show the first, and arguments accept all of them.
-//! 2. A name stands for one account. If two accounts have the same name, the second is shown by its address.
-//! 3. Wherever a netuid or a UID is accepted, so is the name of the subnet or the neuron.
-//! 4. A command reads the names of its network when it first needs a name. A long-running command reads them again when
-//!    it meets an account without a name, but at most once a second.
-//! 5. Any owner can give a subnet any name, and anybody can sign with a development key. So a command that uses the
-//!    name of a subnet or of a development key signs only on a development network.
-//! 6. A network that has no record on this computer gets its names from the network file in `TAONET_SETUP`.
+//! 1. Names come from the user's keys, the network's neurons, and the development accounts. A plain URI such as
+//!    `//zoe`, which has no seed and no password, also becomes a name once a transaction has used it. If an account has
+//!    several names, the output shows the first name, and arguments accept any of them.
+//! 2. A name stands for one account. If two accounts have the same name, only the first account keeps the name, and the
+//!    output shows the address of the second.
+//! 3. An argument that accepts a netuid or a UID also accepts the name of the subnet or the neuron.
+//! 4. A command loads the names of its network on first use. If a long-running command finds an account without a name,
+//!    it reloads the names, at most once a second.
+//! 5. Two kinds of names are unsafe. An owner can give a subnet any name, and anybody can sign with a development key.
+//!    A command that uses such a name refuses to sign, except on a development network.
+//! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
+//!    points to.
 
 use super::{
     exit_code::CliError,
@@ -56,9 +58,9 @@ use taonet_simulator::explain::Names;
 static GLOBAL: OnceLock<Global> = OnceLock::new();
 /// The names, and when they were last read.
 static KNOWN: Mutex<(Vec<&Named>, Option<Instant>)> = Mutex::new((Vec::new(), None));
-/// Whether the command line names a subnet that could not be resolved yet, because the network was not chosen.
+/// Set if the command line has a subnet name that was parsed before the network was known, and so is not resolved yet.
 static UNRESOLVED: AtomicBool = AtomicBool::new(false);
-/// The error for the first name in this command that is safe only on a development network (rule 5).
+/// Set when the command first uses an unsafe name (rule 5). Holds the error to report outside development networks.
 static UNTRUSTED: OnceLock<ApiError> = OnceLock::new();
 
 /// An account with a name.
@@ -69,8 +71,8 @@ struct Named {
     uri: Option<String>,
 }
 
-/// Chooses the network whose names are used. Returns whether the command line must be parsed again, which is the case
-/// if it names a subnet: the first parse could not resolve that name.
+/// Chooses the network whose names are used. Returns `true` if the command line must be parsed again. That happens if
+/// it contains a subnet name, because the first parse did not know which network to ask.
 pub(super) fn use_network(global: &Global) -> bool {
     GLOBAL.get_or_init(|| global.clone());
     roles::use_names(of_account);
@@ -82,8 +84,7 @@ fn distrust(reason: &str, remedy: &str) {
     UNTRUSTED.get_or_init(|| ApiError::invalid(format!("not a development network, and {reason}"), remedy));
 }
 
-/// Fails if the command has used a name that is safe only on a development network, and `status` is from another kind
-/// of network (rule 5).
+/// Fails if the command has used an unsafe name (rule 5), unless `status` comes from a development network.
 pub(super) fn require_trusted(status: &Status) -> Result<(), ApiError> {
     UNTRUSTED.get().filter(|_| !status.dev).cloned().map_or(Ok(()), Err)
 }
@@ -139,19 +140,19 @@ fn typed_uris() -> Vec<(String, String)> {
     uris.map(|uri| (uri.to_owned(), uri.to_owned())).collect()
 }
 
-/// Stores the plain URIs of this command line with the network, so that later screens show them.
+/// Stores the plain URIs of this command line with the network, so that later commands can show them as names.
 pub(super) fn remember() {
     let mut typed = typed_uris();
     typed.retain(|(name, _)| {
         find(name).is_some_and(|one| one.uri.is_some() && of(&one.account.to_string()) == *name)
     });
     if let Some(record) = GLOBAL.get().filter(|_| !typed.is_empty()).and_then(record) {
-        // If the names cannot be stored, screens show the addresses instead.
+        // If the names cannot be stored, later commands show the addresses instead.
         let _ = record.add_names(typed);
     }
 }
 
-/// All names of the network, in the form that explanations need.
+/// Returns all names of the network as the [`Names`] table that `taonet explain` uses.
 pub(super) fn all(global: &Global) -> Names {
     let mut names = Names::default();
     known(global).iter().rev().for_each(|one| names.add(Some(one.account), &one.name));
@@ -186,7 +187,7 @@ pub(super) fn get(address: &str) -> Option<&'static str> {
     of_account(&address.parse().ok()?)
 }
 
-/// Returns the name of an address. Returns any other text unchanged.
+/// Returns the name of an address, or `address` itself if it has no name.
 pub(super) fn of(address: &str) -> &str {
     get(address).unwrap_or(address)
 }
@@ -250,7 +251,8 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
             format!("invalid account {}: {error}", quoted(text)),
             "Copy the address again.",
         )),
-        // A neuron that uses the official SDK has no key that `taonet` can derive, but its account is known by name.
+        // `taonet` cannot derive the key of a neuron that uses the official SDK. If there is no key, look up the
+        // account by name.
         Err(_) => signing_key(text).map(|key| key.account()).or_else(|error| {
             let named = find(text).ok_or(error)?;
             if ![HOLDERS, DEPOSITS].contains(&named.account) {
@@ -266,8 +268,8 @@ fn is_seed(text: &str) -> bool {
     text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// Quotes a text for an error message. Hides a text that may be a mistyped secret, because terminals and CI systems
-/// keep error messages.
+/// Quotes a text for an error message. Hides the text if it may be a mistyped secret, because error messages end up in
+/// terminal histories and CI logs.
 fn quoted(text: &str) -> String {
     let digits = text.bytes().filter(u8::is_ascii_hexdigit).count();
     let has_words = text.split_whitespace().nth(3).is_some();
@@ -326,7 +328,7 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
     if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/')) {
         role.key_file = locate(name)?.into();
     }
-    // Ask a node only if rule 5 requires it. In all other cases, a miner or a validator can start before its nodes do.
+    // Contact a node only if rule 5 requires it, so that a miner or a validator can normally start before the nodes.
     if UNTRUSTED.get().is_some() {
         let status = |address: &String| BlockingClient::connect(address, &global.access)?.ask(Client::status);
         let first = status(&role.rpc[0]);
@@ -337,7 +339,7 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
 
 /// Lets every argument that is a netuid take the name of a subnet too.
 pub(super) fn for_subnets(command: Command) -> Command {
-    // The netuid of these two commands refers to a subnet of another network.
+    // In these two commands, the netuid refers to a subnet of another network.
     if ["up", "fork"].contains(&command.get_name()) {
         return command;
     }
@@ -365,7 +367,8 @@ pub(super) fn subnet(text: &str) -> Result<u16, String> {
     };
     distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
     let fetch = || BlockingClient::connect(&lookup::address(global)?, &global.access)?.ask(Client::subnets);
-    // The caller may be an async task, which must not block on a second runtime. So ask from a new thread.
+    // `BlockingClient` runs its own tokio runtime, which is not allowed inside an async task. The caller may be such a
+    // task, so use a new thread.
     let answer = thread::spawn(fetch).join().unwrap_or_else(|_| Err(ApiError::stopping()));
     let all = answer.map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
     let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();

@@ -2,15 +2,16 @@
 //!
 //! Rules:
 //! 1. The commands find a running network through its `network.json`.
-//! 2. A fault has taken effect when its command ends. Every command says whether the nodes can still make blocks.
-//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made on request, it waits until the
-//!    nodes agree on the last block.
+//! 2. A command returns only after its fault has taken effect. Every command says whether the nodes can still make
+//!    blocks.
+//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made only on request, no new block may
+//!    come, so `heal` waits for agreement on the latest block.
 //!
 //! Rules for `kill`, `pause`, `resume` and `restart`:
 //! 4. Before it changes anything, the command checks that the action is possible for every named process.
-//! 5. `all` selects the processes whose state the action would change. The command lists the others as unchanged.
+//! 5. `all` selects only the processes that the action would change. The other processes are listed as unchanged.
 //! 6. If the action fails for one process, the command continues with the others.
-//! 7. The command starts all restarted neurons before it waits for any of them, because a validator needs its miners.
+//! 7. `restart` starts all neurons before it waits for any of them, because a validator only works once its miners run.
 
 use super::{
     lookup::find_only,
@@ -86,7 +87,7 @@ pub(super) struct LinkArgs {
     /// The other end
     #[arg(default_value = "all")]
     to: String,
-    /// The delay of all bytes, such as 40ms; at most 1s together with the jitter
+    /// The delay of the link, such as 40ms; latency plus jitter must not exceed 1s
     #[arg(long, value_parser = time)]
     latency: Option<Duration>,
     /// The variation of the latency, up and down
@@ -98,13 +99,13 @@ pub(super) struct LinkArgs {
     /// Cut the connection
     #[arg(long, group = "status")]
     cut: bool,
-    /// Hold back the messages that the first end sends; that end still receives messages
+    /// Hold back the messages that FROM sends; FROM still receives messages
     #[arg(long, group = "status")]
     mute: bool,
     /// Reopen a link that is cut or muted
     #[arg(long, group = "status")]
     open: bool,
-    /// Change only the direction from the first end to the other
+    /// Change only the direction FROM → TO
     #[arg(long)]
     one_way: bool,
     /// The random seed for jitter and loss
@@ -133,7 +134,8 @@ fn loss(text: &str) -> Result<u32, &'static str> {
 }
 
 impl Processes {
-    /// Runs `taonet kill`, `pause`, `resume` or `restart`. Unlike in `taonet net`, `all` includes the neurons.
+    /// Runs `taonet kill`, `pause`, `resume` or `restart`. Here `all` includes the neurons, whereas in `taonet net` it
+    /// means only the nodes.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let (record, command) = (find_only(global.network.as_deref())?, Net::Processes(self));
         block_on(command.execute(record, Output::from(global), true)).map(|()| ExitCode::SUCCESS)
@@ -167,8 +169,7 @@ impl Net {
     }
 
     async fn execute(self, mut record: Record, output: Output, with_neurons: bool) -> Result<(), CliError> {
-        // A node that was just started has no connections yet, so a missing quorum is not reported after such a
-        // command.
+        // Do not report a missing quorum after `resume` or `restart`, because the nodes have not reconnected yet.
         let starts_nodes = matches!(self, Net::Processes(Processes::Resume(_) | Processes::Restart(_)));
         let done = match self {
             Net::Show => String::new(),
@@ -193,7 +194,7 @@ fn read(record: &Record) -> Result<Faults, CliError> {
     Ok(Faults::read(record).map_err(|error| system("links.toml", &error))?)
 }
 
-/// Stores the link settings and sends them to the running nodes. Returns a line that names the nodes that do not run.
+/// Stores the link settings and sends them to the running nodes. Returns a note that lists the other nodes.
 async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
     faults.write(record).map_err(|error| system("links.toml", &error))?;
     let absent = faults.send(record).await?;
@@ -233,7 +234,7 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
     let agreed = if Productions::ask(record).await.is_held() {
         output.note("healed; waiting until all nodes are connected");
         node::connected(&nodes).await?;
-        // Block 0 is the genesis, which nodes compare when they connect.
+        // Block 0 needs no check, because nodes compare their genesis when they connect.
         if height > 0 {
             node::agree(&nodes, height, node::TIMEOUT).await?;
         }
@@ -394,8 +395,8 @@ impl Action {
         }
     }
 
-    /// Applies the action and returns a summary. An error contains the summary too. If `with_neurons` is set, `all`
-    /// includes the neurons.
+    /// Applies the action and returns a summary. On failure, the summary is part of the error. If `with_neurons` is
+    /// set, `all` includes the neurons.
     async fn run(
         self,
         record: &mut Record,
@@ -444,8 +445,8 @@ impl Action {
         Err(error.into())
     }
 
-    /// Returns the indices of the processes to change, and of those to leave unchanged (rules 4 and 5). An index counts
-    /// the nodes first, and then the neurons.
+    /// Returns two lists of indices: the processes to change, and the processes to leave unchanged (rules 4 and 5). The
+    /// indices refer to `record.members()`, which lists the nodes and then the neurons.
     fn choose(
         self,
         record: &Record,
@@ -483,7 +484,7 @@ fn select(record: &Record, names: &[String]) -> Result<Vec<usize>, CliError> {
 }
 
 /// Resolves names to indices in the network's members, which are the nodes followed by the neurons. Only the first
-/// `known` members can be named. The argument `all` is the number of members that the word "all" selects.
+/// `known` members can be named. The name "all" selects the members `0..all`.
 fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Result<Vec<usize>, CliError> {
     let kind = if known > record.nodes.len() { "node or neuron" } else { "node" };
     let mut selected = Vec::new();

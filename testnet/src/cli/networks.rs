@@ -95,7 +95,8 @@ impl Down {
         }
         let stopped = record.processes().iter().filter(|process| process.is_running()).count();
         if let Some(supervisor) = record.supervisor {
-            // The supervisor stops the processes that it started. `Record::stop` below stops any others.
+            // The supervisor is the `taonet up` process, and it stops its own children. `Record::stop` below stops the
+            // remaining processes.
             stop_all(&[supervisor]);
         }
         let left: Vec<String> = record.stop().iter().map(|process| process.pid.to_string()).collect();
@@ -126,7 +127,7 @@ pub(super) struct Accounts {
     seeds: bool,
 }
 
-/// The heading of a network's accounts.
+/// The heading for the list of a network's accounts.
 pub(super) fn accounts_heading(record: &Record) -> &'static str {
     if record.preset == Preset::Localnet.name() {
         return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse)";
@@ -149,7 +150,7 @@ impl Accounts {
     }
 }
 
-/// An account with its balance and purpose.
+/// Formats an account as one line, with its balance and purpose.
 pub(super) fn account_line(account: &AccountRecord) -> String {
     let tao = grouped(account.balance_rao / 1_000_000_000);
     format!("  {:<9} {} {tao:>11} τ  {}", account.uri, account.address, account.purpose)
@@ -162,7 +163,7 @@ pub(super) struct Status {
 }
 
 impl Status {
-    /// Shows every node and neuron. The exit code is 1 if one of them does not run.
+    /// Shows every node and neuron. The exit code is 1 if any of them is not running.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
         let (statuses, productions) =
@@ -244,7 +245,8 @@ fn resident_bytes(neuron: &NeuronRecord) -> u64 {
     neuron.process.map_or(0, |process| process.resident_bytes())
 }
 
-/// Lines that say why the network makes no blocks, or makes them only on request. Empty if blocks come normally.
+/// Explains why the network makes no blocks, or makes blocks only on request. Returns an empty string if blocks are
+/// made normally.
 pub(super) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -> String {
     let quorum = quorum.filter(|quorum| !quorum.suffices());
     let missing = quorum.map(|quorum| format!("no quorum: {quorum}\n"));
@@ -252,7 +254,7 @@ pub(super) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -
     missing.into_iter().chain(manual).collect()
 }
 
-/// Asks every node for its status. A node that does not answer gives `None`.
+/// Asks every node for its status. The entry is `None` if the node does not answer.
 pub(super) async fn statuses(record: &Record) -> Vec<Option<proto::Status>> {
     let mut statuses = Vec::new();
     for node in &record.nodes {

@@ -31,7 +31,7 @@ pub(super) struct Init {
     /// Write the subnet in Python instead of Rust
     #[arg(long, conflicts_with_all = ["path", "git"])]
     python: bool,
-    /// Use taonet from this checkout [default: the checkout that contains this program or the current folder]
+    /// Depend on this checkout of taonet [default: the checkout around this program or around the current folder]
     #[arg(long, value_name = "CHECKOUT", conflicts_with = "git")]
     path: Option<PathBuf>,
     /// Use taonet from a git repository
@@ -52,7 +52,7 @@ impl Init {
         let files = init::write(&self.folder, init::skeleton(&name, &origin))?;
         if !init::prune_locks(&self.folder) {
             output.note(
-                "the first `cargo test` downloads packages and updates Cargo.lock; --locked works after it",
+                "the first `cargo test` downloads packages and updates Cargo.lock; then --locked works",
             );
         }
         let (from, value) = match &origin {
@@ -124,7 +124,8 @@ pub(super) enum Conformance {
 }
 
 impl Conformance {
-    /// Runs every file. Exit codes: 0 all passed; 1 some failed; 2 the directory cannot be read.
+    /// Runs every file. The exit code is 0 if all cases pass, 1 if any case fails, and 2 if the directory cannot be
+    /// read.
     pub(super) fn run(self, output: Output) -> Outcome {
         let result = match &self {
             Conformance::Yuma { dir } => taonet_conformance::yuma(dir),
@@ -145,13 +146,13 @@ impl Conformance {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Lab {
-    /// Estimate by Monte Carlo how much of the emission an honest majority keeps if a cabal rates only itself
+    /// Run Monte Carlo trials: how much emission does an honest majority keep if a cabal rates only itself?
     ConsensusMap(ConsensusMap),
 }
 
 #[derive(Debug, Args)]
 pub(super) struct ConsensusMap {
-    /// The shares of stake that must support a weight
+    /// The values of kappa to try; kappa is the share of stake that must support a weight
     #[arg(long, value_delimiter = ',', default_value = "0.4,0.5,0.6", value_parser = fraction)]
     kappa: Vec<f64>,
     /// The cabal's shares of the stake, in percent [default: 5 to 70 in steps of 5]
@@ -281,8 +282,7 @@ struct NewKey {
     /// The name of the new key
     #[arg(value_name = "NAME")]
     name: String,
-    /// Store this key instead of a random one: a URI, a seed, or a file; only a file keeps the secret out of the
-    /// process list
+    /// Store this key (a URI, seed or file) instead of a random key; a URI or seed is visible in the process list
     #[arg(long, value_name = "KEY")]
     seed: Option<String>,
 }

@@ -1,12 +1,14 @@
-//! `taonet page`: the server of the live page, whose files are in `testnet/page`. `docs/book/page.md` has its API.
+//! `taonet page`: the web server for the live page, which shows a network in a browser. The page's files are in
+//! `testnet/page`, and `docs/book/page.md` describes the API.
 //!
 //! Rules:
-//! 1. The server is a process of its network, and ends with it. It listens on loopback only.
+//! 1. The server is one of the network's processes, and stops when the network stops. The server listens on loopback
+//!    only.
 //! 2. The server keeps no history and does nothing between requests. It reads from the nodes for one request at a time.
 //! 3. The server's address and token are in a file that only the current user can read.
 //!
-//! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both to show the
-//! page in a terminal.
+//! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
+//! the page in a terminal.
 
 mod commands;
 mod frame;
@@ -76,7 +78,7 @@ pub(super) fn address(record: &Record) -> Result<String, ApiError> {
     let start = || {
         fs::create_dir_all(&folder)?;
         files::check_own_folder(&folder)?;
-        // Two commands at once must not start two servers.
+        // The lock prevents two concurrent commands from each starting a server.
         let lock = File::open(&folder)?;
         lock.lock()?;
         let (log, file) = (folder.join("log"), folder.join("url"));
@@ -116,7 +118,7 @@ async fn serve(record: Record) -> Outcome {
     let api = async |request: Request| {
         let queue = Arc::clone(if request.method == "GET" { &reads } else { &commands });
         let (permit, live) = (queue.acquire_owned().await, Arc::clone(&live));
-        // The task owns the permit, because the task continues if the client disconnects.
+        // Move the permit into the task, because the task keeps running even if the client disconnects.
         let work = spawn_blocking(move || {
             let _permit = permit;
             answer(&live, &request)

@@ -21,7 +21,7 @@ use taonet_node::{
     proto,
 };
 
-/// The commands of all queries.
+/// Returns all query commands.
 pub(super) fn commands() -> Vec<ChainCommand> {
     [about_the_chain(), about_accounts(), about_subnets(), about_governance()].into_iter().flatten().collect()
 }
@@ -66,7 +66,7 @@ fn about_governance() -> Vec<ChainCommand> {
             .about("Whether the network is in safe mode, and who can enter it")
             .also("safe-mode show"),
         query("guard", screens::guard, async |client, of: Account| client.coldkey(&of.account()?).await)
-            .about("The guard of a coldkey, and what can still leave it")
+            .about("The guard of a coldkey, and how much of its daily limit is left")
             .also("guard show"),
     ]
 }
@@ -228,7 +228,7 @@ struct Events {
     /// Stop after this height
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
-    /// Only events with this name; can be repeated [default: all events; text output leaves out empty claims]
+    /// Only events with this name; can be repeated [default: all; text output omits root claims of zero]
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
     /// Only events of this subnet
@@ -255,7 +255,8 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
         return Ok(());
     }
     session.warn_if_no_block_comes(last).await;
-    // Follow blocks rather than events: the event stream skips blocks without events, so it could miss the last height.
+    // Subscribe to blocks rather than to events. The event stream skips blocks that have no events, so the loop might
+    // never see the height `last`.
     let mut blocks = session.client.blocks(wanted.from).await?;
     while let Some(block) = blocks.message().await?.filter(|block| block.height <= last) {
         let height = block.height;
@@ -386,7 +387,7 @@ struct Weights {
     uid: Option<String>,
 }
 
-/// Fetches the weights, and the neurons that held the UIDs at the same height.
+/// Fetches the weights. Also fetches the neurons at the same height, so that the UIDs can be shown as names.
 async fn weights(client: &Client, of: Weights) -> Result<(proto::Weights, Vec<proto::Neuron>), ApiError> {
     let netuid = of.subnet.netuid();
     let uid = match &of.uid {
@@ -439,13 +440,13 @@ async fn parameter(client: &Client, wanted: Parameter) -> Result<proto::Paramete
     let name = wanted.name.replace('-', "_");
     answer.parameters.retain(|parameter| parameter.name == name);
     if answer.parameters.is_empty() {
-        let hint = "List them with `taonet hparams list`; those of a subnet with --netuid.";
+        let hint = "List the parameters with `taonet hparams list`. Add --netuid for a subnet.";
         return Err(ApiError::not_found(format!("unknown parameter `{name}`"), hint));
     }
     Ok(answer)
 }
 
-/// The word that `query proof` accepts in place of a raw key, to prove the balance of an account.
+/// The keyword in `query proof balance ACCOUNT`. It takes the place of a raw state key.
 const BALANCE: &str = "balance";
 
 #[derive(Args)]
@@ -453,13 +454,13 @@ struct Proof {
     /// A raw key of the state in hexadecimal, or the word `balance`
     #[arg(value_name = "KEY|balance")]
     what: String,
-    /// The account of the balance: an address, or a key's name, URI or file
+    /// The account whose balance is proved: an address, or a key's name, URI or file
     #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
     account: Option<String>,
     /// Prove the value as of this block, one of the last 1,000 [default: the last block]
     #[arg(long = "block", alias = "height")]
     height: Option<u64>,
-    /// The trusted genesis file [default: the genesis that the node sends, whose hash is printed]
+    /// The trusted genesis file [default: fetch the genesis from the node, and print its hash]
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
     /// Trust this block, instead of verifying every change of authorities since the genesis
@@ -470,9 +471,9 @@ struct Proof {
 #[derive(Serialize)]
 struct Report {
     key: String,
-    /// In hexadecimal; `None` if the key has no value.
+    /// The value in hexadecimal, or `None` if the key has no value.
     value: Option<String>,
-    /// In RAO, if a balance was asked for.
+    /// The balance in RAO, if the user asked for a balance.
     #[serde(skip_serializing_if = "Option::is_none")]
     balance: Option<u64>,
     height: u64,

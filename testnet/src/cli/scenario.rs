@@ -1,9 +1,9 @@
 //! `taonet scenario`: runs scenarios and writes their reports. A scenario is a file that describes a network, events
 //! and assertions.
 //!
-//! The exit code is 0 if all assertions held, 1 if an assertion failed, and 2 if a scenario could not run. `--broken`
-//! applies a change that must make each scenario fail. The exit code is then 1 if any scenario passes in spite of that
-//! change.
+//! The exit code is 0 if all assertions held, 1 if an assertion failed, and 2 if a scenario could not run. A scenario
+//! can also describe, in its `fails_if` table, a change that should make it fail. `--broken` applies that change. The
+//! exit code is then 1 if any scenario still passes.
 
 use super::{
     lookup::{Source, cannot_read},
@@ -73,7 +73,7 @@ pub(super) struct Run {
     /// Write a JUnit report for continuous integration to this file
     #[arg(long, value_name = "FILE.xml")]
     junit: Option<PathBuf>,
-    /// Write a page and tables for each scenario to this folder, and an index.html
+    /// Write an HTML page and CSV tables for each scenario to this folder, with an index.html
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
     /// The folder for the reports and logs of failed scenarios
@@ -157,8 +157,8 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
     Ok(ExitCode::from(if errors.is_empty() { 0 } else { EXIT_USAGE }))
 }
 
-/// Checks that a scenario can run on its backend, both as it is written and with the change that its `fails_if` table
-/// describes.
+/// Checks that a scenario can run on its backend. If the scenario has a `fails_if` table, also checks the scenario with
+/// that change applied.
 fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), ScenarioError> {
     let check = |mut checked: Checked| {
         checked.scenario.on = on.unwrap_or(checked.scenario.on);
@@ -198,7 +198,7 @@ impl Run {
             if !output.json {
                 output.result(&(), || self.summary(&job, &finished));
             }
-            // Return an error from writing a report only at the end, so that the other scenarios still run.
+            // If a report cannot be written, keep the error until the end, so that the other scenarios still run.
             unwritten = unwritten.or(self.write_files(&job, &finished).err());
             all.push(finished);
         }
@@ -293,7 +293,8 @@ impl Run {
         text
     }
 
-    /// Writes the report if `--report` asks for it. For an unexpected result, also writes the files that reproduce it.
+    /// Writes the report if `--report` asks for it. If the result was unexpected, also writes the files that are needed
+    /// to reproduce the run.
     fn write_files(&self, job: &Job, finished: &Finished) -> Result<(), String> {
         let Ok(report) = &finished.result else { return Ok(()) };
         if let Some(folder) = &self.report {
@@ -304,10 +305,11 @@ impl Run {
         }
         let folder = self.bundle.join(&finished.name);
         write_report(&folder, &job.checked, report)?;
-        // Write the scenario without its `fails_if` change. With --broken, the command in again.txt applies it again.
+        // Write the original scenario, without the `fails_if` change. If this run used `--broken`, so does the command
+        // in `again.txt`.txt applies it again.
         write(&folder, "scenario.toml", &job.source.text)?;
-        // A scenario with custom programs must run from its original file, because the programs are in the folder of
-        // that file.
+        // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
+        // that file's folder.
         let original =
             fs::canonicalize(&job.source.name).ok().filter(|_| job.checked.scenario.setup().has_programs());
         let file = original.unwrap_or_else(|| "scenario.toml".into());
@@ -350,7 +352,7 @@ impl Finished {
         }
     }
 
-    /// The assertions as test cases.
+    /// Converts the assertions to JUnit test cases.
     fn cases(&self) -> Vec<Case> {
         let case = |name: &str, failure, error| Case {
             suite: self.name.clone(),

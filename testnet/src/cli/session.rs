@@ -1,10 +1,10 @@
 //! Signs and submits the transaction of a command, and waits for its receipt.
 //!
 //! Rules:
-//! 1. A dry run precedes every transaction. Before signing, the user sees the transaction's price and any large price
-//!    impact.
-//! 2. If a call fails, the error's remedy is filled in with concrete numbers from the state, such as the number of
-//!    blocks to wait or the allowed range of a value.
+//! 1. A dry run precedes every transaction. Before signing, the user sees what the transaction costs, and is warned if
+//!    a trade has a large price impact.
+//! 2. If a call fails, the hint in the error message gives concrete numbers from the state. Examples are the number of
+//!    blocks to wait, or the allowed range of a value.
 //! 3. A command that waits for a block warns the user if blocks are made only on request.
 //! 4. Other traders can move a price after the user has seen it. So a trade needs a price limit, except on development
 //!    networks.
@@ -35,17 +35,17 @@ use taonet_subnets::amount::Tao;
 /// The account that signs on development networks if no key is given.
 const DEFAULT_KEY: &str = "//Alice";
 
-/// The user is warned if price impact and the pool's fee cost more than this share of a trade.
+/// The user is warned if a trade loses more than this share of its value to price impact and the pool's fee.
 const NOTABLE_LOSS: f64 = 0.03;
 
-/// A connection to a node, and how the command prints and signs.
+/// A connection to a node, together with the command's settings for output and signing.
 pub(super) struct Session {
     pub(super) client: Client,
     pub(super) output: Output,
     access: Access,
     /// Sign without asking.
     yes: bool,
-    /// Whether the command itself mines a block for its transaction when the network makes blocks only on request.
+    /// Whether the command mines a block for its own transaction. This matters only if blocks are made manually.
     makes_blocks: bool,
     /// The transaction that the command waits for.
     submitted: Rc<OnceCell<Hash>>,
@@ -80,13 +80,13 @@ pub(super) struct Signing {
     wait: bool,
 }
 
-/// A call, and the secrets that belong to it.
+/// A call that is ready to be signed, with any commit-reveal secrets that it creates or reveals.
 #[derive(Debug)]
 pub(super) struct PlannedCall {
     pub(super) call: Call,
     /// The secret of a commit. It is stored before the call is submitted.
     pub(super) secret: Option<SecretFile>,
-    /// The files of the secrets that the call reveals. They are removed once the call is executed.
+    /// The files that hold the secrets revealed by the call. These files are removed once the call is executed.
     pub(super) revealed: Vec<PathBuf>,
 }
 
@@ -96,7 +96,7 @@ impl From<Call> for PlannedCall {
     }
 }
 
-/// The file with the weights and the salt of a commit. Its name is the committed hash.
+/// The file with the weights and the salt of a commit. The file is named after the committed hash.
 #[derive(Debug)]
 pub(super) struct SecretFile {
     pub(super) path: PathBuf,
@@ -104,7 +104,8 @@ pub(super) struct SecretFile {
 }
 
 impl SecretFile {
-    /// Writes the file and returns its path, or `None` if an earlier commit with the same hash wrote the file.
+    /// Writes the file and returns its path. Returns `None` if the file already exists from an earlier commit with the
+    /// same hash.
     fn store(self) -> Result<Option<PathBuf>, ApiError> {
         let written = fs::create_dir_all(self.path.with_file_name("")).and_then(|()| {
             let mut new = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&self.path)?;
@@ -136,7 +137,7 @@ pub(super) async fn print_executed(client: &Client, output: Output, mut executed
     output.result(&executed, || screens::executed(&executed));
 }
 
-/// Asks before signing, except on development networks.
+/// Asks the user to confirm before signing. Does not ask on development networks, or if `yes` is set.
 pub(super) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiError> {
     if yes || status.dev {
         return Ok(());
@@ -148,7 +149,7 @@ pub(super) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
     }
 }
 
-/// If a call would trade with a pool at any price, returns the option that sets a limit.
+/// Checks whether a call is a trade without a price limit. If so, returns the command-line option that sets the limit.
 fn missing_limit(call: &Call) -> Option<&'static str> {
     match call {
         Call::AddStake { netuid, .. }
@@ -247,8 +248,8 @@ impl Session {
         status: &Status,
     ) -> Result<(), ApiError> {
         let call = &plan.call;
-        // Skip the dry run for proof of work. The work expires within three blocks, which can be less than a second,
-        // and there is no price to show.
+        // Skip the dry run for a registration by proof of work. The proof expires within three blocks, which can take
+        // less than a second. Such a registration has no price to show anyway.
         if matches!(call, Call::Register { .. }) && status.dev && !signing.dry_run {
             return self.submit(signer, plan, signing, status).await;
         }
@@ -260,7 +261,8 @@ impl Session {
         if let Ok(forecast) = &mut forecast {
             screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
         }
-        // A failed dry run does not stop the command, because the call may succeed after the pending transactions.
+        // A failed dry run does not stop the command, because pending transactions may change the state so that the
+        // call succeeds.
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
             let hint = "Name the hotkey with -H; `taonet stake list ACCOUNT` shows the stakes.";
@@ -302,11 +304,11 @@ impl Session {
     ) -> Result<(), ApiError> {
         let PlannedCall { call, secret, revealed } = plan;
         let stored = secret.map(SecretFile::store).transpose()?.flatten();
-        // `remove` deletes the secret of a commit that failed. If it cannot, no harm is done: no commit on the chain
-        // has this hash, so the file is never read.
+        // `remove` deletes the secret's file if the commit fails. Errors are ignored: a leftover file is never read,
+        // because the chain has no commit with its hash.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
         let submitted = signer.submit(call).await.inspect_err(|error| {
-            // Keep the secret if the connection was lost, because the node may have accepted the call before that.
+            // Keep the secret if the connection was lost, because the node may already have accepted the call.
             if !matches!(error.code, Code::Unknown | Code::Internal) {
                 remove();
             }
@@ -323,7 +325,7 @@ impl Session {
         let executed = self.wait(submitted, status).await?.into_result();
         let executed = executed.inspect_err(|_| remove())?;
         for file in revealed {
-            // What was revealed is public, so a leftover file does no harm.
+            // The secret is public now, so a leftover file does no harm.
             let _ = fs::remove_file(file);
         }
         print_executed(&self.client, self.output, executed.clone()).await;
@@ -342,7 +344,7 @@ impl Session {
     }
 
     /// Warns if the trades in these events lose more than [`NOTABLE_LOSS`] compared with the current prices. Returns
-    /// whether it has warned.
+    /// `true` if they do.
     async fn warn_of_price_impact(&self, events: &[Event]) -> Result<bool, ApiError> {
         let (mut lost, mut spent, mut sold) = (0.0, 0.0, 0.0);
         for event in events {
@@ -355,7 +357,8 @@ impl Session {
             lost += (tao - worth).abs();
             if event.name == "StakeAdded" { spent += tao } else { sold += worth }
         }
-        // Moving stake is a sale and a purchase, but its value must count only once.
+        // Moving stake emits both a sale and a purchase. Take the larger side, so that the moved value counts only
+        // once.
         let whole = f64::max(spent, sold);
         let loses_much = lost > whole * NOTABLE_LOSS;
         if loses_much {
@@ -400,7 +403,8 @@ impl Session {
         }
     }
 
-    /// Warns a signer who takes stake out of root before claiming its dividends.
+    /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends, which would
+    /// be lost.
     async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<(), ApiError> {
         let leaves_root = match call {
             Call::RemoveStake { netuid, .. }
@@ -422,7 +426,7 @@ impl Session {
         netuids.dedup();
         if !netuids.is_empty() {
             self.output.note(format!(
-                "warning: unclaimed root dividends are lost when stake leaves root. Claim those of these subnets \
+                "warning: unclaimed root dividends are lost when stake leaves root. Claim them on these subnets \
                  first (`taonet root claim`): {}",
                 netuids.join(", ")
             ));
@@ -430,8 +434,8 @@ impl Session {
         Ok(())
     }
 
-    /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. The holders are then paid out as on the
-    /// public network.
+    /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses the public
+    /// network's payout rule, which lets late buyers take TAO from the subnet's alpha holders.
     async fn warn_of_unfair_payout(&self, call: &Call) -> Result<(), ApiError> {
         let dissolves = |call: &Call| matches!(call, Call::DissolveNetwork { .. });
         let proposes =

@@ -1,5 +1,5 @@
 //! `taonet sim`: runs and replays storms, which are simulations of a network with random faults. This file also defines
-//! the shards into which storms and experiments are split.
+//! [`Shard`], which lets several processes share the work of a command.
 //!
 //! The exit code is 1 if a storm fails one of its checks. The error then contains the command that reproduces the
 //! storm.
@@ -48,10 +48,10 @@ pub(super) enum Sim {
 
 #[derive(Debug, Args)]
 pub(super) struct Storms {
-    /// The number of nodes, or a range that includes its end
+    /// The number of nodes, or an inclusive range
     #[arg(long, default_value = "4..10", value_name = "N..N", value_parser = nodes)]
     nodes: (u16, u16),
-    /// One seed, or a range that excludes its end
+    /// One seed, or a half-open range: 0..100 means 0 to 99
     #[arg(long, default_value = "0..100", value_name = "S..S", value_parser = seeds)]
     seeds: Range<u64>,
     #[command(flatten)]
@@ -130,7 +130,7 @@ impl Sim {
 impl Storms {
     fn run(self, output: Output) -> Outcome {
         let (first, last) = self.nodes;
-        // Consecutive seeds cycle through the numbers of nodes.
+        // The seed also picks the network size: consecutive seeds cycle through `first..=last` nodes.
         let nodes = |seed| first + (seed % u64::from(last - first + 1)) as u16;
         let Shard { index, count } = self.shard.unwrap_or(Shard { index: 0, count: 1 });
         // A shard takes consecutive seeds, so that every shard has both small and large networks.
@@ -241,7 +241,8 @@ pub(super) fn print(report: &Report, seconds: f64, output: Output) {
     });
 }
 
-/// Runs storms on many threads. Returns the sum of their reports, or else the failure with the lowest seed.
+/// Runs storms on many threads. Returns the sum of their reports. If any storms fail, returns the failure with the
+/// lowest seed instead.
 fn run_all(
     storms: &[Storm],
     threads: Option<usize>,
@@ -249,7 +250,7 @@ fn run_all(
 ) -> Result<Report, Box<Failed>> {
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let (next, sum) = (AtomicUsize::new(0), Mutex::new((Report::default(), None::<Box<Failed>>)));
-    // Takes storms in order, until none is left or one has failed.
+    // Each thread takes the next storm from the list, until the list is empty or a storm has failed.
     let work = || {
         while let Some(storm) = storms.get(next.fetch_add(1, Relaxed)) {
             let result = storm.run();

@@ -1,11 +1,11 @@
 //! The output of the command line: results, errors, tables and amounts.
 //!
 //! Rules:
-//! 1. A result is text, or with `--json` one JSON document. Nothing else is on stdout; progress and notes are on
-//!    stderr.
-//! 2. With `--json` an error is a JSON document too, with the field `error`.
+//! 1. A result is printed to stdout as text, or as one JSON document if `--json` is given. Nothing else goes to stdout:
+//!    progress and notes go to stderr.
+//! 2. With `--json`, an error is a JSON document too, with the field `error`.
 //! 3. Every error comes with a hint.
-//! 4. No line is wider than [`WIDTH`] columns, unless a word or a cell must stay whole.
+//! 4. No line is wider than [`WIDTH`] columns, unless it contains a word or a table cell that cannot be shortened.
 
 pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome, system};
 pub(super) use taonet_node::error::wrap;
@@ -28,7 +28,8 @@ use tokio::{
     signal::unix::{Signal, SignalKind, signal},
 };
 
-/// Formats the error for the terminal. Only its first line is wrapped; the log lines below it stay unchanged.
+/// Formats the error for the terminal. Only the first line of the message is wrapped. Any further lines are log
+/// excerpts, and stay unchanged.
 impl Display for CliError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ApiError { number, name, code, sentence, remedy, paid } = &self.error;
@@ -72,7 +73,7 @@ impl Output {
         }
     }
 
-    /// Prints one of many results on a line of its own.
+    /// Like [`Output::result`], but prints the JSON on a single line. Use this for a stream of results.
     pub(super) fn line(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         print(&if self.json { as_json(value).to_string() } else { text() });
     }
@@ -117,9 +118,11 @@ pub(super) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Re
     runtime.map_err(|error| system("cannot start the runtime", &error))?.block_on(work)
 }
 
-/// Completes when stdout is a pipe whose reader has closed it, as `| head` does. Never completes for other files.
+/// Completes when the reader of stdout closes the pipe, as `head` does in `taonet logs | head`. Never completes if
+/// stdout is not a pipe.
 pub(super) async fn reader_gone() {
-    // Use the unchecked constructor of `Sender`, because the checked one would make writes to the pipe non-blocking.
+    // Use the unchecked constructor of `Sender`, because the checked constructor would make writes to the pipe
+    // non-blocking.
     let out = io::stdout().as_fd().try_clone_to_owned().and_then(Sender::from_owned_fd_unchecked);
     if let Ok(out) = out
         && out.ready(Interest::ERROR).await.is_ok()
@@ -135,8 +138,8 @@ fn print(text: &str) {
     let _ = write!(io::stdout().lock(), "{text}{end}");
 }
 
-/// Converts a value to JSON. A field that holds JSON as a string, such as `fields_json`, is parsed, and the suffix
-/// `_json` is removed from its name.
+/// Converts a value to JSON. Some fields, such as `fields_json`, hold JSON inside a string. This function parses those
+/// strings, and removes the suffix `_json` from the field names.
 fn as_json(value: &impl Serialize) -> Value {
     unfold(serde_json::to_value(value).unwrap_or_default())
 }
@@ -163,7 +166,7 @@ enum ColumnKind {
     Text,
     /// Right-aligned, and never cut.
     Number,
-    /// Left-aligned, and cut in the middle, so that both ends can be compared.
+    /// Left-aligned, and cut in the middle, so that the start and the end stay visible.
     Address,
 }
 
@@ -196,7 +199,7 @@ impl<'r, T> Table<'r, T> {
         Table { rows, columns: Vec::new(), max_width: WIDTH }
     }
 
-    /// Removes the limit on the width, for tables whose cells people copy into commands.
+    /// Removes the width limit. Use this if people may copy the cells into commands.
     pub(super) fn uncut(self) -> Table<'r, T> {
         Table { max_width: usize::MAX, ..self }
     }
@@ -272,7 +275,7 @@ impl<T> Display for Table<'_, T> {
 pub(super) struct Fields(pub(super) String);
 
 impl Fields {
-    /// Adds a line. If the value is an address with a name, the line shows both.
+    /// Adds a line. If the value is an address that has a name, the line shows the name and the address.
     pub(super) fn add(self, name: &str, value: impl Display) -> Fields {
         Fields(self.0 + &format!("{name:<14}{}\n", names::with_address(&value.to_string())))
     }
@@ -305,7 +308,7 @@ fn length(text: &str) -> usize {
     text.chars().count()
 }
 
-/// Shortens a text to `width` characters. Keeps its beginning, or both of its ends.
+/// Shortens a text to `width` characters. Cuts out the middle if `both_ends` is set, and otherwise cuts off the end.
 pub(super) fn shorten(text: &str, width: usize, both_ends: bool) -> String {
     let all = length(text);
     if all <= width {

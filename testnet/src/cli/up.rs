@@ -1,8 +1,9 @@
 //! `taonet up` starts a network and watches it. `taonet fork` writes the genesis file for `taonet up --fork`.
 //!
-//! The network is up when every node has the same block and the same state root. Otherwise the error names the node and
-//! the failed check. By default the command watches the network until Ctrl-C, and then removes it. With `--detach` the
-//! network keeps running after the command ends. With `--until-epoch` the command ends with a report on the economy.
+//! The network is up when every node has the same block and the same state root. If the nodes do not get there, the
+//! error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and then
+//! removes the network. With `--detach`, the network keeps running after the command ends. With `--until-epoch`, the
+//! command ends with a report on the economy.
 
 use super::{
     lookup::Source,
@@ -46,8 +47,8 @@ pub(super) struct Up {
     /// The genesis to start from
     #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
     preset: plan::Preset,
-    /// The built-in subnets to start [default: text,hear,see; with --bare, or if --run names only neurons of `tour`:
-    /// tour]
+    /// The built-in subnets to start [default: text,hear,see]. The default is `tour` with --bare, or if --run names
+    /// only neurons of `tour`
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
@@ -64,33 +65,34 @@ pub(super) struct Up {
     /// How authorities are chosen: `authority` by a list, `stake` by an election at the end of every era
     #[arg(long, value_name = "MODE", default_value_t)]
     consensus: ConsensusMode,
-    /// When blocks are made: manual (by taonet dev), instant (for each transaction), an interval, or sdk (every second
-    /// and with tempo 100, for programs that use the official SDK) [default: 250ms]
+    /// When blocks are made: manual (by `taonet dev`), instant (for each transaction), an interval such as 12s, or sdk.
+    /// `sdk` means one block per second and tempo 100, which suits programs that use the official SDK [default: 250ms]
     #[arg(long, value_name = "WHEN", value_parser = Pace::parse)]
     blocks: Option<Pace>,
     /// Start nodes only, without miners and validators
     #[arg(long, conflicts_with_all = ["preset", "until_epoch"])]
     bare: bool,
-    /// Keep all history [default: undo records of 1,000 blocks, and the last 12,000 blocks]
+    /// Keep all history [default: keep the last 12,000 blocks, and the states of the last 1,000]
     #[arg(long)]
     archive: bool,
     /// The port for the official SDK and btcli, if it is free; 0 takes any free port
     #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
     sdk_port: u16,
-    /// Start the network of a network file or a scenario; its programs start in the folder of the file
+    /// Start the network that a network file or a scenario describes; its programs start in the file's folder
     #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
     setup: Option<PathBuf>,
-    /// Continue a subnet of another network. Give a node's URL, such as wss://entrypoint-finney.opentensor.ai:443 with
-    /// --netuid 64, or a file that `taonet fork` printed. --run then takes UIDs: 12=COMMAND
+    /// Start from a copy of another network's subnet. Give a file that `taonet fork` printed, or a node's URL together
+    /// with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork, --run names neurons by
+    /// UID: 12=COMMAND
     #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["preset", "setup", "until_epoch", "consensus"])]
     fork: Option<String>,
     /// The subnet to fork [default: the subnet in the file]
     #[arg(long, short = 'u', value_name = "N", requires = "fork")]
     netuid: Option<u16>,
     /// Run your own program, in any language, in place of a neuron such as text-1 or m1. The program gets TAONET_RPC,
-    /// TAONET_KEY_FILE and TAONET_NETUID in its environment, and any `taonet` command that it runs signs as the neuron.
-    /// A Python file that imports bittensor needs no flags: it gets the SDK's variables (BT_…) and a wallet with the
-    /// neuron's sr25519 keys
+    /// TAONET_KEY_FILE and TAONET_NETUID in its environment. Any `taonet` command that the program runs signs as the
+    /// neuron. A Python file that imports bittensor needs no flags, because it gets the SDK's variables (BT_…) and a
+    /// wallet with the neuron's sr25519 keys
     #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
     run: Vec<(String, String)>,
 }
@@ -136,7 +138,7 @@ impl Up {
         let mut screen = output.screen();
         block_on(async {
             let mut signals = Signals::listen()?;
-            // The network stops its processes when it is dropped.
+            // A signal cancels `start`. That drops the network, which stops its processes.
             let signal = tokio::select! {
                 outcome = self.start(&mut screen, output) => {
                     screen.end_status();
@@ -320,8 +322,8 @@ impl Up {
             .max_by_key(|name| *name == "see")
             .map(|name| format!("ask {name}\n       {program} "));
         screen.line(format!("\n Try:  {program} {}{subnet}", ask.unwrap_or_default()));
-        // A localnet funds the account that the SDK derives from //Alice, but `taonet` derives a different account from
-        // that URI. So for a localnet, show the address instead of the URI.
+        // The SDK and `taonet` derive different accounts from //Alice, and a localnet funds only the SDK's account. So
+        // for a localnet, show the address instead of the URI.
         let alice = record.accounts.first().map_or("", |alice| match self.preset {
             plan::Preset::Localnet => alice.address.as_str(),
             _ => alice.uri.as_str(),

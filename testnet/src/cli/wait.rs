@@ -2,11 +2,12 @@
 //!
 //! Rules:
 //! 1. The command never mines blocks.
-//! 2. The command fails immediately if the neuron that it waits for has ended. While it waits for an epoch, it fails if
-//!    any neuron has ended without being killed; this check is skipped if the command was started by a neuron's
-//!    program. A neuron that is being restarted does not count as ended.
+//! 2. The command fails immediately if the neuron that it waits for has ended. When waiting for an epoch, the command
+//!    fails if any neuron has ended without being killed. That second check is skipped if a neuron's program started
+//!    the command. A neuron that is being restarted does not count as ended.
 //! 3. After `--timeout` seconds the command fails with the error `Timeout`.
-//! 4. If `--rpc` names a node that has not started yet, the command waits for the node within the same time limit.
+//! 4. If `--rpc` names a node that has not started yet, the command waits for the node. This wait counts toward
+//!    `--timeout`.
 
 use super::{
     keys,
@@ -23,7 +24,7 @@ use taonet_chain::{AccountId, Code};
 use taonet_node::{ApiError, Client, cli::Global, proto::Production};
 use tokio::time::{Instant, sleep, timeout};
 
-/// How often processes and the time limit are checked while no block comes.
+/// How often the command checks the processes and the timeout while no new block arrives.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Args)]
@@ -139,7 +140,7 @@ impl Wait {
 }
 
 /// Returns `TAONET_NETUID`, or 1 if that variable is not set. If the hotkey is registered only on other subnets,
-/// returns the first of them instead.
+/// returns the first of those subnets instead.
 async fn default_netuid(client: &Client, hotkey: Option<AccountId>) -> Result<u16, ApiError> {
     let own = env::var("TAONET_NETUID").ok().and_then(|text| text.parse().ok()).unwrap_or(1);
     let Some(hotkey) = hotkey else { return Ok(own) };
@@ -166,8 +167,8 @@ impl Goal {
         }
     }
 
-    /// Returns the result as JSON and as text if the goal is reached. If the user gave no epoch number or height, the
-    /// first call of this method sets the goal to the next epoch or block.
+    /// Checks whether the goal is reached, and if so returns the result as JSON and as text. If the user gave no epoch
+    /// number or height, the first call of this method sets the goal to the next epoch or block.
     async fn reached(
         &mut self,
         client: &Client,

@@ -1,5 +1,5 @@
-//! What `taonet up` shows while its network runs: a status line, a line for each epoch, and a line whenever a process
-//! ends or restarts.
+//! Shows the progress of a network while `taonet up` runs. The output has a status line, a line for each epoch, and a
+//! line whenever a process ends or restarts.
 
 use super::{
     ask::collections,
@@ -25,7 +25,7 @@ use tokio::time::{sleep, timeout};
 /// After this many slots without a block, the status line reports that blocks have stopped.
 const SLOTS_WITHOUT_BLOCK: u64 = 4;
 
-/// Shows the network's progress until all nodes have ended. Then returns an error that says so.
+/// Shows the network's progress until all nodes have ended. Then returns the error "all nodes have ended".
 pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) -> CliError {
     let (nodes, record) = (&network.nodes, &mut network.record);
     let mut watch = Watch {
@@ -60,7 +60,8 @@ struct Watch<'a> {
     ended_neurons: BTreeSet<String>,
     /// The last epoch that was shown, by subnet.
     epochs: BTreeMap<u16, u64>,
-    /// The payments that each miner has collected since the last epoch shown, in RAO, by subnet and hotkey.
+    /// The RAO that each miner has collected from customers since the last epoch was shown. The keys are the netuid and
+    /// the hotkey.
     revenue: BTreeMap<u16, BTreeMap<String, u64>>,
     /// The height of the last block.
     height: u64,

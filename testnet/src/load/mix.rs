@@ -1,9 +1,9 @@
 //! The kinds of transactions and their proportions: `transfer=80,stake=15,weights=5`.
 //!
 //! The accounts are divided among the kinds in these proportions. The shares of `stake` and `weights` are rounded up,
-//! and the remaining accounts send transfers. A transfer moves a tiny amount to the next account. Stake goes to a
-//! neuron of the first subnet. An account that sets weights is registered on that subnet and puts all its weight on
-//! itself, which needs no validator permit.
+//! and the remaining accounts send transfers. A transfer moves a tiny amount to the next account. A stake transaction
+//! stakes to a neuron of subnet 1. An account that sets weights is registered on subnet 1 and gives all its weight to
+//! itself. The chain accepts such a self-weight without a validator permit.
 
 use std::{fmt, str::FromStr};
 use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction};
@@ -15,7 +15,8 @@ pub(super) const NETUID: u16 = 1;
 /// The amount that one transaction stakes. It is a few times the minimum stake.
 const STAKE: Tao = Tao::new(5_000_000);
 
-/// The largest number of accounts that set weights. It is small because each of them takes one of the subnet's UIDs.
+/// The largest number of accounts that set weights. The limit is low because each such account takes one of the
+/// subnet's UIDs.
 const MAX_NEURONS: usize = 16;
 
 /// Signs a transaction that has no tip and never expires.

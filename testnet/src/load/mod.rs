@@ -1,19 +1,20 @@
-//! Sends transactions through a network of real nodes and measures them, for `taonet load` and the benchmark.
+//! Sends transactions through a network of real nodes and measures throughput and latency. `taonet load` and the
+//! benchmark use this module.
 //!
 //! Rules:
 //! 1. The accounts are spread over all nodes. Each account keeps a fixed number of transactions in flight (the
-//!    *depth*). Whenever one of them is in a block, the account submits another, so the network sets the pace. An
-//!    optional rate ([`Plan::rate`]) limits the pace further. If an account may send several transactions at once, it
-//!    sends them in one request.
+//!    *depth*). Whenever one of these transactions is included in a block, the account submits a new one. The load
+//!    therefore adapts to the speed of the network. [`Plan::rate`] can set an additional limit. If an account has room
+//!    for several transactions, it sends them in one request.
 //! 2. Each account sends one kind of transaction; the [`Mix`] divides the accounts among the kinds.
 //! 3. All transactions are signed before the measurement.
 //! 4. A transaction has *arrived* when the first node's block stream delivers its block. By then the block is decided,
 //!    executed and stored. The time from a transaction's submission to its arrival is its *wait*.
-//! 5. The first blocks are a warm-up, and only the blocks after them are measured. After the measurement nothing more
-//!    is sent, and all transactions that are still in flight must arrive.
-//! 6. If a node refuses a transaction, the refusal is counted under the name of its error, and the transaction is
-//!    submitted again after the next block.
-//! 7. The results are compared with the time that one signature check takes. That time is measured again after each
+//! 5. The first blocks are a warm-up, and only the blocks after them are measured. After the measurement, the accounts
+//!    stop sending, and all transactions that are still in flight must arrive.
+//! 6. If a node refuses a transaction, the transaction is submitted again after the next block. Refusals are counted by
+//!    error name.
+//! 7. The time of one signature check serves as a yardstick for the computer's speed. It is measured again after each
 //!    block, because the speed of a shared computer changes from second to second.
 
 mod mix;
@@ -43,8 +44,8 @@ use tokio::{
 /// The TAO that each new account receives. It is enough for the fees of a hundred thousand transactions.
 const ALLOWANCE: Tao = Tao::whole(10);
 
-/// How many transfers each payer has in flight while it funds the new accounts. This is half of the number of pending
-/// transactions that a node accepts from one account.
+/// How many transfers each payer has in flight while it funds the new accounts. A node accepts twice as many pending
+/// transactions from one account.
 const WAVE: usize = 32;
 
 /// A transaction counts as lost if it is still in flight this many blocks after the measurement has ended.
@@ -72,7 +73,7 @@ struct Sender {
 
 /// The network under load.
 pub struct Target {
-    /// The addresses of the nodes and the credentials for them.
+    /// The address of each node, and the credentials for its API.
     pub nodes: Vec<(String, Access)>,
     /// The processes of the nodes on this computer.
     pub pids: Vec<u32>,
@@ -88,11 +89,12 @@ impl From<&Record> for Target {
 }
 
 impl Load {
-    /// Connects to all nodes, funds new accounts, and registers those of them that will set weights. `accounts` is the
-    /// number of new accounts. `payers` are the URIs of the keys that fund them; the payers also take part in the load.
+    /// Connects to all nodes and funds new accounts. Registers the accounts that will set weights. `accounts` is the
+    /// number of new accounts. `payers` lists the secret URIs of the keys that provide the funds. The payers also send
+    /// transactions during the load.
     ///
     /// # Errors
-    /// If a node does not answer, or a payer has no money.
+    /// Fails if a node does not answer, or a payer has no money.
     pub async fn prepare(target: Target, payers: &[String], accounts: usize, mix: &Mix) -> Outcome<Load> {
         let mut clients = Vec::new();
         for (address, access) in &target.nodes {
@@ -133,7 +135,7 @@ impl Load {
         Ok(())
     }
 
-    /// Assigns a call to each account. Payers only transfer, because they need their money.
+    /// Assigns a call to each account. Payers only send tiny transfers, so that they keep their funds.
     async fn assign(&self, keys: &[Keypair], payers: usize, mix: &Mix) -> Outcome<Vec<Sender>> {
         let mut validator = None;
         let mut senders = Vec::new();
@@ -154,12 +156,12 @@ impl Load {
         Ok(senders)
     }
 
-    /// The number of accounts that are registered, so that they can set weights.
+    /// The number of accounts that set weights. Each of them is registered as a neuron.
     pub fn neurons(&self) -> usize {
         self.senders.iter().filter(|sender| matches!(sender.call, Call::SetWeights { .. })).count()
     }
 
-    /// A hotkey of the first subnet that may be staked to.
+    /// Picks a hotkey on the first subnet to stake to.
     async fn a_validator(&self) -> Outcome<AccountId> {
         let metagraph = self.clients[0].metagraph(mix::NETUID).await?;
         let neuron = metagraph.neurons.first().ok_or("there is no neuron to stake to")?;
@@ -183,10 +185,10 @@ impl Load {
         Ok(neuron.map(|neuron| u16::try_from(neuron.uid)).transpose()?)
     }
 
-    /// Sends transactions and measures them.
+    /// Sends the transactions, and measures throughput and latency.
     ///
     /// # Errors
-    /// If a node stops answering.
+    /// Fails if a node stops answering.
     pub async fn run(&self, plan: Plan, watch: Watch<'_>) -> Outcome<Round> {
         let signed = self.sign(self.each(plan)).await?;
         let total: usize = signed.iter().map(Vec::len).sum();
@@ -284,8 +286,8 @@ impl Load {
     }
 }
 
-/// How many signatures of transfers one core checks per second. The function times a single check, repeats that
-/// `checks` times, and takes the median, so that interruptions by other programs do not count.
+/// How many signatures of transfers one core checks per second. Times `checks` separate checks and takes the median, so
+/// that interruptions by other programs do not distort the result.
 pub fn verifications(checks: usize) -> f64 {
     let key = Keypair::from_seed([1; 32]);
     let transfer = sign(&key, Hash::ZERO, 0, mix::transfer(key.account()));
@@ -299,8 +301,8 @@ pub fn verifications(checks: usize) -> f64 {
 /// How many signature checks are timed after each block. Together they take about half a millisecond.
 const CHECKS_PER_BLOCK: usize = 9;
 
-/// If the rate is limited, the senders are allowed more transactions at this interval. It is short compared with the
-/// time between two blocks.
+/// How often the rate limiter hands out new permits to the senders. This interval is much shorter than the time between
+/// two blocks.
 const TICK: Duration = Duration::from_millis(5);
 
 /// The state that the senders and the reader of blocks share.
@@ -310,13 +312,13 @@ struct InFlight {
     /// How many more transactions the rate limit allows at this moment; `None` if the rate is not limited.
     pace: Option<Semaphore>,
     log: Mutex<Log>,
-    /// Wakes the senders of refused transactions whenever a block arrives.
+    /// Notified whenever a block arrives, so that senders can retry refused transactions.
     block: Notify,
 }
 
 #[derive(Default)]
 struct Log {
-    /// The account and the time of submission, by transaction id.
+    /// Maps the id of each transaction in flight to its account's index and its submission time.
     sent: HashMap<Hash, (usize, Instant)>,
     /// Refused submissions, by the name of the error.
     refused: BTreeMap<String, u64>,
@@ -351,7 +353,7 @@ impl InFlight {
         let mut rest = transactions.into_iter();
         while rest.len() > 0 {
             let Ok(permit) = self.room[account].acquire().await else { return };
-            // The permit is returned when the transaction is in a block.
+            // `arrived` adds the permit back when the transaction is in a block.
             permit.forget();
             let more = match &self.pace {
                 Some(pace) => {
@@ -380,7 +382,7 @@ impl InFlight {
         }
     }
 
-    /// Removes the transactions of a block from those in flight.
+    /// Records that the transactions in a block have arrived and are no longer in flight.
     fn arrived(&self, block: &RawBlock) -> Arrival {
         let at = Instant::now();
         let (header, round) = (&block.committed.block.header, block.committed.certificate.round);

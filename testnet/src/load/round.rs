@@ -1,11 +1,11 @@
-//! The plan of a measurement, its results, and what limited it.
+//! The plan and the results of a load measurement. The results include the bottleneck that limited the throughput.
 
 use super::mix::{self, sign};
 use serde::Serialize;
 use std::{collections::BTreeMap, error::Error, fmt, fs, thread, time::Instant};
 use taonet_chain::{AccountId, Hash, Keypair, ledger::params::Limits};
 
-/// The measured blocks are divided into this many parts, each with its own rate.
+/// The measured blocks are divided into this many parts, and the throughput is also computed for each part.
 const PARTS: usize = 5;
 
 /// A limit counts as reached when a measured value is at least this fraction of the limit.
@@ -14,7 +14,7 @@ const NEARLY: f64 = 0.9;
 /// The network has kept up if it reaches at least this fraction of the requested rate.
 const KEPT_UP: f64 = 0.95;
 
-/// Processor time in seconds: of all nodes, of this program, and of the whole computer.
+/// CPU time in seconds, as `[all nodes, this program, the whole computer]`.
 pub(super) type Work = [f64; 3];
 
 /// The amount and the duration of the traffic.
@@ -35,7 +35,7 @@ pub enum Length {
     /// A fixed number of blocks. The queues fill during the `warm_up` blocks, and the `measured` blocks follow.
     #[allow(missing_docs)]
     Blocks { warm_up: usize, measured: usize },
-    /// Until this number of transactions has arrived.
+    /// The traffic lasts until this number of transactions has been included in blocks.
     Transactions(usize),
 }
 
@@ -56,25 +56,25 @@ impl Length {
     }
 }
 
-/// A block with the measured transactions in it.
+/// The measurements for one received block.
 pub struct Arrival {
     /// The time when the block was received.
     pub at: Instant,
-    /// Its height.
+    /// The height of the block.
     pub height: u64,
-    /// The round of the decision; above 0 if a proposer was late.
+    /// The consensus round in which the block was decided. It is above 0 if a proposer was late.
     pub round: u32,
     /// The time of the proposal.
     pub timestamp_ms: u64,
-    /// The wait of each transaction, in seconds.
+    /// For each transaction, the seconds from its submission until this block was received.
     pub waits: Vec<f64>,
     /// Transactions that were executed and failed.
     pub failed: usize,
-    /// The signatures that one core checked per second at that time.
+    /// How many signatures one core could check per second when the block was received.
     pub verifications: f64,
 }
 
-/// One measurement.
+/// The results of one measurement.
 #[derive(Debug, Serialize)]
 pub struct Round {
     /// The requested transactions per second; `None` for as many as possible.
@@ -99,15 +99,15 @@ pub struct Round {
     pub per_block: Spread,
     /// Time between the proposals of two blocks.
     pub interval_ms: Spread,
-    /// Median time from the submission until the final block is received.
+    /// The median time from submission to finality, which is when the transaction's block is received.
     pub wait_median_ms: f64,
-    /// The 99th percentile of the same time.
+    /// The 99th percentile of the time from submission to finality.
     pub wait_p99_ms: f64,
-    /// The maximum of the same time.
+    /// The longest time from submission to finality.
     pub wait_max_ms: f64,
     /// Transactions that were executed and failed.
     pub failed: usize,
-    /// Transactions that never arrived.
+    /// The number of transactions that were never included in a block.
     pub lost: usize,
     /// The number of refused submissions, by the name of the error. Refused transactions were submitted again.
     pub refused: BTreeMap<String, u64>,
@@ -117,7 +117,8 @@ pub struct Round {
     pub client_cores: f64,
     /// The average number of busy cores on the whole computer.
     pub busy_cores: f64,
-    /// The signatures that one core checks per second. One core cannot process more transactions than this.
+    /// How many signatures one core checks per second. This is an upper bound on the transactions per second for one
+    /// core.
     pub signature_checks_per_second: f64,
     /// The fraction of the nodes' processor time that goes into signature checks, assuming that each node checks each
     /// signature once.
@@ -176,12 +177,13 @@ impl Round {
         round
     }
 
-    /// Whether blocks came on time: at least nine in ten were decided in the first round, and all transactions arrived.
+    /// Whether blocks came on time. At least nine in ten blocks must be decided in the first round, and no transaction
+    /// may be lost.
     pub fn on_time(&self) -> bool {
         self.blocks > 0 && 10 * self.late_blocks <= self.blocks && self.lost == 0
     }
 
-    /// Says what limited the throughput. Checks the possible limits in order, and names the first that was nearly
+    /// Says what limited the throughput. Checks the possible limits in order, and names the first limit that was nearly
     /// reached.
     fn limit(&self) -> String {
         let (fit, of) = transfers_per_block();
@@ -235,7 +237,7 @@ impl fmt::Display for Round {
     }
 }
 
-/// How many transfers fit into a block, and whether the block's limit on cost or on bytes determines that number.
+/// Returns how many transfers fit into a block, and which block limit sets that number: `"cost"` or `"bytes"`.
 fn transfers_per_block() -> (u64, &'static str) {
     let limits = Limits::default();
     let transfer = sign(&Keypair::from_seed([1; 32]), Hash::ZERO, 0, mix::transfer(AccountId::default()));
@@ -257,7 +259,7 @@ fn rate(arrivals: &[Arrival]) -> f64 {
     transfers as f64 / seconds(arrivals).max(f64::MIN_POSITIVE)
 }
 
-/// A result with an error message for people.
+/// A result whose error is a human-readable message.
 pub type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
 /// Minimum, median and maximum of several numbers.
@@ -315,7 +317,8 @@ pub fn load() -> f64 {
 /// Processor time of a process in seconds; 0 if it has ended.
 pub(super) fn seconds_of(pid: u32) -> f64 {
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    // User and system time are fields 11 and 12 after the name, which may contain spaces and parentheses.
+    // The process name may contain spaces and parentheses, so count from the last `)`. From there, user time and system
+    // time have the indices 11 and 12.
     let Some((_, fields)) = text.rsplit_once(')') else { return 0.0 };
     let ticks: f64 =
         fields.split_whitespace().skip(11).take(2).filter_map(|field| field.parse::<f64>().ok()).sum();

@@ -2,15 +2,15 @@
 //!
 //! Rules:
 //! 1. The nodes make blocks only on request ([`Production::Manual`]). The backend lets them start one height at a time,
-//!    and they agree on its block as usual. So each action of the scenario happens after the same block as on the other
-//!    backends. Timeouts, votes and links are real.
-//! 2. Assertions read from the node that had the block first. The backend downloads that node's whole state, and checks
-//!    it against the state root of the block.
-//! 3. Neurons are processes that react to blocks as they arrive. So their transactions land in different blocks from
-//!    run to run, and the state roots differ too.
+//!    and they run normal consensus for that height. As a result, each action of the scenario happens at the same
+//!    height as on the simulated backends. Timeouts, votes and links are real.
+//! 2. Assertions read the state of the first node that finalized the block. The backend downloads that node's whole
+//!    state, and checks it against the state root of the block.
+//! 3. Neurons are processes that react to blocks as they arrive. Their timing varies, so their transactions land in
+//!    different blocks from run to run. The state roots therefore differ between runs.
 //! 4. As on the other backends, the miners have submitted their axons before block 1 is made.
-//! 5. The backend delays a block while a custom program still has to publish its axon or set its first weights. If a
-//!    neuron ends, the scenario stops (see [`time`]).
+//! 5. The backend delays a block while a custom program (a user's own miner or validator) still has to publish its axon
+//!    or set its first weights. If a neuron ends, the scenario stops (see [`time`]).
 
 use crate::network::{
     Options, Running, epochs,
@@ -64,10 +64,10 @@ const TRACE_LINES: usize = 1_000;
 /// How many bytes from the end of each log go into the report of a failure.
 const LOG_BYTES: usize = 1 << 20;
 
-/// Checks that a scenario can run on the backend that it names.
+/// Checks that a scenario can run on the backend that the scenario specifies.
 ///
 /// # Errors
-/// The first part of the scenario that the backend cannot run.
+/// Returns an error for the first part of the scenario that the backend cannot run.
 pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
     if checked.scenario.on == BackendKind::Processes {
         check_links(checked, |link| {
@@ -77,10 +77,10 @@ pub fn check(checked: &Checked) -> Result<(), ScenarioError> {
     check_backend(checked)
 }
 
-/// Starts the network of a scenario on the backend that it names. Custom programs start in `folder`.
+/// Starts a scenario's network on the backend that the scenario specifies. Custom programs start in `folder`.
 ///
 /// # Errors
-/// If the backend cannot run the scenario, or the network does not start.
+/// Fails if the backend cannot run the scenario, or the network does not start.
 pub fn start(checked: &Checked, folder: &Path) -> Result<Box<dyn Backend>, HarnessError> {
     if checked.scenario.on != BackendKind::Processes {
         return scenario::start(checked);
@@ -89,7 +89,7 @@ pub fn start(checked: &Checked, folder: &Path) -> Result<Box<dyn Backend>, Harne
     Ok(Box::new(ProcessBackend::new(&checked.scenario, folder)?))
 }
 
-/// A network of processes as a backend.
+/// A scenario backend whose nodes and neurons are real processes.
 pub struct ProcessBackend {
     chain: RemoteChain,
     network: Running,
@@ -105,7 +105,7 @@ pub struct ProcessBackend {
     trace: VecDeque<String>,
 }
 
-/// The network after its last block.
+/// The latest block of the network, and the state after that block.
 #[derive(Default)]
 struct Head {
     height: u64,
@@ -114,7 +114,7 @@ struct Head {
     state: MemoryState,
     /// The block, and the state before it; `None` for the genesis.
     block: Option<(Record, MemoryState)>,
-    /// The node that had the block first.
+    /// The index of the first node that finalized the block.
     node: usize,
 }
 
@@ -122,7 +122,7 @@ impl ProcessBackend {
     /// Starts the network of a scenario.
     ///
     /// # Errors
-    /// If the scenario describes an invalid network, or a process fails.
+    /// Fails if the scenario describes an invalid network, or a process fails.
     pub fn new(scenario: &Scenario, folder: &Path) -> Result<ProcessBackend, HarnessError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(HarnessError::backend)?;
         let setup = sdk::declared(scenario.setup(), folder);
@@ -151,7 +151,8 @@ impl ProcessBackend {
         Ok(backend)
     }
 
-    /// The client of the node that had the last block first, or of the first running node if that node is down.
+    /// Returns the client of the first node that finalized the latest block. If that node is down, uses another running
+    /// node.
     fn client(&self) -> &Client {
         let nodes = &self.network.nodes;
         let index = if self.is_up(self.head.node) { self.head.node } else { self.up().next().unwrap_or(0) };
@@ -188,8 +189,8 @@ impl ProcessBackend {
             .unwrap_or(Err(HarnessError::Backend(late)))
     }
 
-    /// Whether every miner has a pending transaction at some node. No block exists yet, so a next nonce above 0 means
-    /// that the node holds such a transaction.
+    /// Whether every miner has a pending transaction at some node. No block exists yet, so a miner's next nonce is
+    /// above 0 only if the miner has a transaction in the mempool.
     async fn have_published(&self, miners: &[AccountId]) -> Result<bool, ApiError> {
         for miner in miners {
             let mut nonce = 0;
@@ -203,14 +204,14 @@ impl ProcessBackend {
         Ok(true)
     }
 
-    /// Lets the nodes start the next height, and returns the node that had the block first.
+    /// Lets the nodes start the next height, and returns the index of the first node that finalizes the block.
     fn produce(&self, height: u64) -> Result<usize, HarnessError> {
         let slot = Duration::from_millis(self.network.record.slot_ms);
         let made = async {
             let mut waiting = JoinSet::new();
             for node in self.up() {
                 let client = self.network.nodes[node].client.clone();
-                // Skip a node that has just gone down. If the others have no quorum without it, the block times out.
+                // Skip a node that has just gone down. If the remaining nodes have no quorum, the wait below times out.
                 if client.produce(Production::Manual, height).await.is_ok() {
                     waiting.spawn(async move { client.wait_for_height(height).await.map(|_| node) });
                 }
@@ -322,9 +323,9 @@ fn first_miners(setup: &Setup) -> Vec<AccountId> {
     miners.filter(is_first).filter_map(|miner| keys::account(&miner.name, KeyName::Hot)).collect()
 }
 
-/// The settings of a link in the form that nodes accept.
+/// Converts a scenario's link settings to the type that nodes accept.
 fn link_of(link: &Link) -> LinkFaults {
-    // If the loss rate overflows, use the maximum. The nodes refuse it like any other loss rate that is too high.
+    // If the loss rate overflows, use the maximum. The nodes then refuse the rate as too high.
     let loss_ppm = u32::try_from(link.loss_percent.saturating_mul(10_000)).unwrap_or(u32::MAX);
     let (latency, jitter) = (Duration::from_millis(link.latency_ms), Duration::from_millis(link.jitter_ms));
     LinkFaults { latency, jitter, loss_ppm, ..LinkFaults::default() }

@@ -1,12 +1,14 @@
-//! Checks the economy of a network after some epochs, and whether its neurons work.
+//! Checks that a network's neurons work, and that its economy is healthy after some epochs.
 //!
 //! Rules of [`until`]:
-//! 1. It waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch. Custom
-//!    programs may start slowly, so if there are any, the epochs are counted from the time when all neurons work.
-//! 2. It checks four conditions, and lists each one that fails in the [`Report`]: TAO went into the pool or bought
-//!    alpha; the chain's purchases have changed the price; every custom miner has earned something; and at least two
-//!    miners earn different amounts. If the network comes from a network file, the last condition only requires that
-//!    some miner earns something.
+//! 1. The function waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch.
+//!    A custom program (a user's own miner or validator) may start slowly. If the network has custom programs, epochs
+//!    count only from the moment when all neurons work.
+//! 2. The function then checks the four conditions below, and lists the failed conditions in the [`Report`].
+//!    - The emission has added TAO to the pool, or has spent TAO on alpha.
+//!    - If the chain has bought alpha, the price has changed.
+//!    - Every custom miner has earned something.
+//!    - At least two miners earn different amounts. With a network file, it is enough that one miner earns something.
 
 use super::{
     neurons::VALIDATOR,
@@ -36,10 +38,10 @@ use tokio::{
 /// How long a neuron may take to start working, in addition to the blocks that it needs.
 pub(super) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The number of blocks that a miner gets to publish its axon.
+/// A miner must publish its axon within this number of blocks.
 pub(super) const BLOCKS_TO_SERVE: u64 = 4;
 
-/// The number of epochs that a validator gets to set its first weights.
+/// A validator must set its first weights within this number of epochs.
 const EPOCHS_TO_WEIGHTS: u64 = 3;
 
 /// How often the processes of neurons are checked.
@@ -54,11 +56,11 @@ const EPOCH_TIMEOUT: Duration = Duration::from_secs(120);
 /// The report of `taonet up --until-epoch`.
 #[derive(Debug, Serialize)]
 pub struct Report {
-    /// The network.
+    /// The id of the network.
     pub id: String,
     /// Seconds from the start of the program until all nodes had the same block 2.
     pub ready_s: f64,
-    /// The nodes at the height of the epoch.
+    /// The status of each node at the block in which the epoch ran.
     pub nodes: Vec<NodeReport>,
     /// The funded accounts.
     pub accounts: Vec<AccountRecord>,
@@ -72,7 +74,7 @@ pub struct Report {
     pub problems: Vec<String>,
 }
 
-/// A node at the height of the epoch.
+/// The status of a node at the block in which the epoch ran.
 #[derive(Debug, Serialize)]
 #[allow(missing_docs)]
 pub struct NodeReport {
@@ -95,9 +97,9 @@ pub struct SubnetReport {
     pub pool_before: Pool,
     /// The pool after the epoch.
     pub pool_after: Pool,
-    /// TAO put into the pool since genesis, rao.
+    /// The TAO that the emission has added to the pool since genesis, in RAO.
     pub tao_injected: u64,
-    /// TAO that bought alpha for the chain since genesis, rao.
+    /// The TAO that the chain itself has spent on alpha since genesis, in RAO.
     pub tao_bought: u64,
     /// The neurons.
     pub metagraph: Vec<Neuron>,
@@ -108,11 +110,11 @@ pub struct SubnetReport {
 pub struct Pool {
     /// The height.
     pub height: u64,
-    /// TAO reserve, rao.
+    /// The TAO reserve, in RAO.
     pub tao: u64,
-    /// Alpha reserve, base units.
+    /// The alpha reserve, in base units.
     pub alpha: u64,
-    /// Rao per whole alpha.
+    /// The price of one alpha, in RAO.
     pub price: u64,
 }
 
@@ -123,11 +125,11 @@ impl From<&Subnet> for Pool {
     }
 }
 
-/// Waits until every neuron works. A miner works once it has published its axon; the function does not wait for a miner
-/// whose policy takes it offline. A custom validator works once it has set weights.
+/// Waits until every neuron works. A miner counts as working once it has published its axon. Miners whose policy takes
+/// them offline are skipped. A custom validator counts as working once it has set weights.
 ///
 /// # Errors
-/// The first neuron that has ended, or does not work in time.
+/// Fails if a neuron has ended, or does not start working in time.
 pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
     let failed = |error: ApiError| node.record.failure(format!("request for the neurons: {error}"));
     let started = Instant::now();
@@ -158,13 +160,13 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
     }
 }
 
-/// Waits until a restarted neuron works: until it has submitted a new transaction, or until its axon accepts
-/// connections. `nonce` is the neuron's next nonce at the time of the restart. The function does not wait for a
-/// built-in validator. Nor does it wait for a custom validator while blocks are made on request, because that validator
-/// may need new blocks first.
+/// Waits until a restarted neuron has submitted a new transaction, or until its axon accepts connections. `nonce` is
+/// the neuron's next nonce at the time of the restart. Returns immediately for a built-in validator. Also returns
+/// immediately for a custom validator if blocks are made only on request, because that validator may need new blocks
+/// before it acts.
 ///
 /// # Errors
-/// If the neuron ends, or does not work in time.
+/// Fails if the neuron ends, or does not work in time.
 pub async fn serving_again(
     client: &Client,
     neuron: &NeuronRecord,
@@ -229,14 +231,15 @@ pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
     record.neurons.iter().filter(|neuron| !neuron.is_running())
 }
 
-/// Checks that no neuron has ended, among those for which `counts` returns true. If another command has restarted a
-/// neuron, stores the new process in `record`.
+/// Checks that no neuron has ended. Ignores neurons for which `counts` returns `false`. If another command has
+/// restarted a neuron, stores the new process in `record`.
 ///
 /// # Errors
-/// The first neuron that has ended and is not restarted.
+/// Fails if a neuron has ended and is not being restarted.
 pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), ApiError> {
-    // Check the process first and the restart marker second. A restart writes its marker before the old process ends,
-    // and removes the marker once the new process runs.
+    // Check the process first, and `is_restarting` second. A restart sets that flag before the old process ends, and
+    // clears the flag once the new process runs. In the opposite order, a restart that begins between the two checks
+    // would look like a crash.
     let gone: Vec<_> = ended(record).filter(|one| counts(one) && !one.is_restarting()).cloned().collect();
     if !gone.is_empty() {
         record.find_restarted();
@@ -262,7 +265,7 @@ pub async fn until_one_ends(record: &Record) -> ApiError {
     }
 }
 
-/// An error of a neuron, with a remedy for the author of its program.
+/// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
 pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> ApiError {
     let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
     let error = failure_with_log(&neuron.name, check, &neuron.log);
@@ -274,7 +277,7 @@ pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Api
     ApiError { remedy, ..error }
 }
 
-/// Whether a miner's policy takes it offline for some blocks. Such a miner may publish no axon.
+/// Whether a miner's policy takes it offline for some blocks. Such a miner might never publish an axon.
 fn has_offline_times(miner: &NeuronRecord) -> bool {
     let policy = miner.policy.as_deref().and_then(|text| text.parse::<MinerPolicy>().ok());
     policy.is_some_and(|policy| policy.offline.is_some())
@@ -283,7 +286,7 @@ fn has_offline_times(miner: &NeuronRecord) -> bool {
 /// Waits until the epoch with this number is final on all nodes, and returns the report.
 ///
 /// # Errors
-/// If a node has stopped, is late, or has a different block.
+/// Fails if a node has stopped, is late, or has a different block.
 pub async fn until(
     nodes: &[Node],
     record: &Record,
@@ -347,7 +350,7 @@ pub async fn until(
     })
 }
 
-/// Follows the epochs of the subnet on one node until `epoch` has run, and returns the height of its block.
+/// Follows the epochs of the subnet on one node until `epoch` has run, and returns the height at which that epoch ran.
 async fn follow(
     node: &Node,
     subnet: &Subnet,
@@ -403,7 +406,8 @@ fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
         let own = miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some());
         problems.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
     }
-    // Adding TAO and alpha to the pool does not change the price; only purchases do.
+    // The emission adds TAO and alpha to the pool in proportion, which leaves the price unchanged. So expect a new
+    // price only if the chain has bought alpha.
     if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
         problems
             .push(format!("the price has not moved: {:.9} τ per α", subnet.pool_after.price as f64 / 1e9));

@@ -1,15 +1,15 @@
 //! Starts one node or neuron of a network that runs on several computers.
 //!
 //! Rules:
-//! 1. The genesis and all keys are derived from the network file, so the computers need to share no other file.
-//! 2. The first host runs `n0`, the next `n1`, and so on. All nodes use the same ports.
-//! 3. The folder is named after the genesis. So a changed network file starts a new chain, and the old chain stays on
-//!    the disk.
-//! 4. A node without a folder may have lost the record of votes that it signed earlier, so it first asks the other
-//!    nodes for their heights. If any of them has a block, the node starts as an observer. If more than two thirds of
-//!    the nodes have no block, the network is new and the node votes immediately. While the node waits for these
-//!    answers, it sends `NO_BLOCKS` to every peer that connects.
-//! 5. A miner listens at the address from which its computer reaches the nodes.
+//! 1. The genesis and all keys are derived from the network file, so that file is all that the computers must share.
+//! 2. The first host runs `n0`, the second host runs `n1`, and so on. All nodes use the same ports.
+//! 3. The data folder is named after the hash of the genesis. A changed network file therefore starts a new chain in a
+//!    new folder, and the old chain stays on the disk.
+//! 4. A node without a data folder may have lost the record of its earlier votes, and could then sign conflicting
+//!    votes. Such a node first asks the other nodes for their heights. If any node has a block, this node starts as a
+//!    non-voting observer. If more than two thirds of the nodes have no block, the network is new and this node votes
+//!    immediately. While waiting for the answers, the node sends `NO_BLOCKS` to every peer that connects.
+//! 5. A miner listens on the local IP address that its computer uses to connect to the nodes.
 
 use super::{
     neurons,
@@ -53,14 +53,14 @@ pub const SETUP: &str = "TAONET_SETUP";
 /// What a node sends on its peer-to-peer port while it waits for the others (rule 4).
 const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
 
-/// How long a host may take to answer, and the pause before all hosts are asked again.
+/// How long a host may take to answer. This is also the pause before all hosts are asked again.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
-/// Converts a network file to options. A program that uses the official SDK gets a different kind of key. The keys must
-/// follow from the file alone (rule 1), so the file must declare which programs use the SDK.
+/// Converts a network file to options. The file must mark each program that uses the official SDK with `sdk = true`.
+/// Such a program gets sr25519 keys instead of ed25519 keys, and all keys must be derived from the file alone (rule 1).
 ///
 /// # Errors
-/// If real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
+/// Fails if real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
 pub fn options(setup: Setup, folder: PathBuf) -> Result<Options, String> {
     let declared = neurons::of_setup(&setup, false)?;
     let options = Options { folder, ..Options::of(setup) };
@@ -73,10 +73,12 @@ pub fn options(setup: Setup, folder: PathBuf) -> Result<Options, String> {
     }
 }
 
-/// Writes the folder of the node or neuron `name`, and returns its command. A miner listens on `port`.
+/// Writes the folder of the node or neuron `name`, and returns the command that runs the node or neuron. A miner
+/// listens on `port`.
 ///
 /// # Errors
-/// `InvalidInput` for an unknown name or a wrong number of hosts, or if the folder cannot be written.
+/// Returns `InvalidInput` if the name is unknown or the number of hosts is wrong. Also fails if the folder cannot be
+/// written.
 pub async fn command(
     home: &Home,
     options: &Options,
@@ -179,8 +181,8 @@ async fn node_command(
             create_never_signed(&node.dir)?;
         }
     }
-    // Write the key at every start: Kubernetes makes the files of a volume group-readable, and a node refuses such a
-    // key file.
+    // Rewrite the key file at every start to reset its permissions. Kubernetes makes the files of a volume
+    // group-readable, and a node refuses a key file that others can read.
     files::replace(&node.dir.join("key"), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
     let (address, substrate) = (at(RPC_PORT), Some(at(sdk::PORT)));
     let file = NodeFile {
@@ -199,7 +201,7 @@ async fn node_command(
     Ok(command)
 }
 
-/// Waits until the other nodes show whether the network is new (rule 4).
+/// Asks the other nodes until it is clear whether the network is new (rule 4).
 async fn is_new(hosts: &[String], own: usize) -> bool {
     loop {
         let mut without_blocks = 1;
@@ -228,7 +230,7 @@ async fn height_of(host: &str) -> Option<u64> {
     (sent == NO_BLOCKS).then_some(0)
 }
 
-/// Waits for a node, and returns the address from which this computer reaches it.
+/// Waits until a node accepts a connection, and returns the local IP address of that connection.
 async fn own_address(hosts: &[String]) -> IpAddr {
     loop {
         for host in hosts {

@@ -1,11 +1,11 @@
 //! Generates Kubernetes manifests for a network file, or for a command that is split into shards.
 //!
 //! Rules:
-//! 1. Every node and neuron is a Deployment of one pod, which runs `taonet start`. The pod reads the network file from
-//!    a ConfigMap.
-//! 2. Each node has a volume, and a Service under whose name the other nodes find it. A node's old pod ends before its
-//!    new pod starts.
-//! 3. No pod runs as root. Only custom programs may write outside their volume.
+//! 1. Every node and every neuron has its own Deployment with a single pod, which runs `taonet start`. The pod reads
+//!    the network file from a ConfigMap.
+//! 2. Each node has a volume and a Service. The other nodes connect to the Service's DNS name. A node's old pod ends
+//!    before its new pod starts.
+//! 3. No pod runs as root. The root filesystem is read-only, except in pods that run a user's own miner or validator.
 
 use super::{
     hosts::{P2P_PORT, RPC_PORT, SETUP},
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use taonet_p2p::Limits;
 
-/// The port of every axon; each pod has its own address.
+/// The port of every axon. All axons can use the same port, because each pod has its own IP address.
 const AXON_PORT: u16 = 8_091;
 
 /// The user and the group of all pods: `nonroot` in distroless images.
@@ -39,7 +39,7 @@ impl Manifests {
     /// The objects of a network. `text` is the contents of the network file.
     ///
     /// # Errors
-    /// If a custom program has no image, or a name is not valid in Kubernetes.
+    /// Fails if a custom program has no image, or a name is not valid in Kubernetes.
     pub fn network(&self, options: &Options, text: &str) -> Result<Vec<Value>, String> {
         let nodes: Vec<String> = (0..options.nodes).map(|index| format!("n{index}")).collect();
         let hosts = nodes.iter().map(|node| self.name_of(node)).collect::<Vec<_>>().join(",");
@@ -57,7 +57,7 @@ impl Manifests {
     /// An indexed Job with one pod per shard. Each pod runs the `taonet` command in `words` for its own shard.
     ///
     /// # Errors
-    /// If the name is not valid in Kubernetes.
+    /// Fails if the name is not valid in Kubernetes.
     pub fn job(&self, words: &[String], shards: u16) -> Result<Vec<Value>, String> {
         let shard = format!("--shard=$(JOB_COMPLETION_INDEX)/{shards}");
         let words: Vec<&str> = words.iter().map(String::as_str).chain(["--quiet", &shard]).collect();
@@ -83,7 +83,7 @@ impl Manifests {
                 "periodSeconds": period, "timeoutSeconds": 5, "failureThreshold": failures,
             })
         };
-        // A new node has no API until enough others have started, so the startup probe allows an hour.
+        // A new node does not serve its API until enough other nodes have started, so the startup probe allows an hour.
         container["startupProbe"] = probe(2, 1_800);
         container["readinessProbe"] = probe(2, 3);
         container["livenessProbe"] = probe(10, 3);
@@ -202,7 +202,7 @@ pub fn yaml(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---{}\n", block(object, ""))).collect()
 }
 
-/// Formats a value as the YAML text that follows the colon of its key.
+/// Formats a value as YAML. The result is the text that comes after `key:`.
 fn block(value: &Value, indent: &str) -> String {
     let inner = |value| block(value, &format!("{indent}  "));
     match value {

@@ -1,11 +1,12 @@
-//! The links between the nodes of a running network, their faults, and whether a quorum is connected.
+//! Injects faults into the links between running nodes, and checks whether a quorum is still connected.
 //!
 //! Rules:
-//! 1. Both ends of a link apply its faults: each node delays what it sends, and closes a link that is cut.
-//! 2. Each node's folder has the settings of its links (`links.toml`), which it reads when it starts; running nodes are
-//!    also told about changes. A paused or stopped node is not told, but the nodes at the other ends of its links still
-//!    apply the change.
-//! 3. A partition replaces the cuts of the previous one; latency, jitter and loss do not change.
+//! 1. The nodes at both ends of a link apply the faults. Each node delays its outgoing data, and closes the connection
+//!    if the link is cut.
+//! 2. Each node reads its link settings from `links.toml` in its folder when it starts. Running nodes also receive
+//!    changes through their API. A paused or stopped node misses such a change, but its peers still apply the change at
+//!    their ends.
+//! 3. A new partition replaces the cuts of the previous partition; latency, jitter and loss do not change.
 //! 4. A block needs connected authorities with more than two thirds of the voting power.
 
 use super::{
@@ -31,7 +32,7 @@ pub struct Faults {
     links: BTreeMap<(usize, usize), LinkFaults>,
 }
 
-/// A change of a link; `None` keeps the old value.
+/// A change to the settings of a link. Fields that are `None` keep their old values.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Change {
     /// Whether the link is open.
@@ -55,7 +56,7 @@ impl Faults {
     /// Reads the settings in the nodes' folders.
     ///
     /// # Errors
-    /// If a file cannot be read.
+    /// Fails if a file cannot be read.
     pub fn read(record: &Record) -> io::Result<Faults> {
         let genesis = taonet_node::config::load_genesis(&record.dir.join("genesis.toml"));
         let genesis = genesis.map_err(io::Error::other)?;
@@ -74,7 +75,7 @@ impl Faults {
     /// Writes the settings into the nodes' folders.
     ///
     /// # Errors
-    /// If a file cannot be written.
+    /// Fails if a file cannot be written.
     pub fn write(&self, record: &Record) -> io::Result<()> {
         let accounts = accounts(record)?;
         for (index, node) in record.nodes.iter().enumerate() {
@@ -86,7 +87,7 @@ impl Faults {
     /// Sends the settings to all running nodes, and returns the names of the paused and stopped nodes.
     ///
     /// # Errors
-    /// The first running node that does not apply them.
+    /// Fails if a running node does not apply the settings.
     pub async fn send(&self, record: &Record) -> Result<Vec<String>, ApiError> {
         let accounts = accounts(record).map_err(|error| system_failure("network.json", &error))?;
         let mut absent = Vec::new();
@@ -101,10 +102,10 @@ impl Faults {
         Ok(absent)
     }
 
-    /// Checks the bounds of all links.
+    /// Checks that the latency, jitter and loss of every link are within the allowed ranges.
     ///
     /// # Errors
-    /// The first value out of bounds.
+    /// Fails at the first value that is out of range.
     pub fn check(&self) -> Result<(), taonet_p2p::Error> {
         self.links.values().try_for_each(LinkFaults::check)
     }
@@ -114,12 +115,12 @@ impl Faults {
         self.links.get(&(from, to)).copied().unwrap_or_default()
     }
 
-    /// All links with faults, by the indices of their nodes.
+    /// Iterates over all links with faults, as `((from, to), faults)`.
     pub fn faulty_links(&self) -> impl Iterator<Item = ((usize, usize), LinkFaults)> + '_ {
         self.links.iter().map(|(&ends, &link)| (ends, link))
     }
 
-    /// Cuts every link between nodes of different groups, and opens all others.
+    /// Cuts every link between nodes of different groups, and opens all other links.
     pub fn partition(&mut self, groups: &[Vec<usize>], nodes: usize) {
         let group = |node: &usize| groups.iter().position(|group| group.contains(node));
         for (from, to) in pairs(nodes) {
@@ -180,12 +181,12 @@ async fn send_to(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), ApiE
     node.connect().await.map_err(failed)?.set_links(link_faults).await.map_err(failed)
 }
 
-/// The authorities that the best-connected node reaches, including that node itself. If they are not a quorum, then no
-/// node reaches a quorum.
+/// Counts the authorities that the best-connected node can reach, including the node itself. If these authorities are
+/// too few for a quorum, the network cannot make blocks.
 ///
-/// The count starts from the connections that the nodes report, and leaves out paused nodes and cut links. This
-/// correction is needed because the reports lag behind: a paused node seems connected until it misses a ping, and a cut
-/// link seems open until its ends close it.
+/// The count starts from the connections that the nodes report, and leaves out paused nodes and cut links. The reports
+/// need this correction because they lag behind. A paused node seems connected until it misses a ping, and a cut link
+/// seems open until the nodes close the connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Quorum {
     /// The reached authorities.
@@ -199,11 +200,12 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// Computes the quorum from the status of each node, in the order of the record. A node that did not answer has
-    /// `None`.
+    /// Computes the quorum. `statuses` has one entry for each node in `record.nodes`, in the same order. The entry is
+    /// `None` if the node did not answer.
     pub fn of(record: &Record, statuses: &[Option<Status>]) -> Quorum {
         let is_running = |account: &str| {
-            // Assume that a node which is not in the record runs, because a peer reports a connection to it.
+            // If a node is not in the record, its process cannot be checked. Assume that the node is running, because a
+            // peer reports a connection to it.
             let known = record.nodes.iter().find(|node| node.authority == account);
             known.is_none_or(|node| NodeState::of(node.process) == NodeState::Running)
         };

@@ -1,17 +1,17 @@
 //! A network of real processes on this computer.
 //!
-//! [`Running`] starts a network and stops it: `plan` writes its folder, [`process`] and [`neurons`] start its
-//! processes, and [`node`] checks that all nodes agree. [`record`] stores the endpoints and processes, so that other
-//! commands can find them. [`epochs`] checks the economy epoch by epoch.
+//! [`Running`] starts and stops a network. During the start, `plan` writes the network's folder, [`process`] and
+//! [`neurons`] start the processes, and [`node`] checks that all nodes agree. [`record`] stores the endpoints and
+//! processes, so that other commands can find them. [`epochs`] checks the economy epoch by epoch.
 //!
-//! [`node`] also kills, pauses and restarts nodes, [`links`] makes links slow, lossy or cut, and [`time`] controls the
-//! blocks of a development network.
+//! [`node`] also kills, pauses and restarts nodes. [`links`] slows down or cuts the links between nodes. [`time`]
+//! controls the block production of a development network.
 //!
 //! [`hosts`] and [`kubernetes`] run the same network on several computers.
 //!
 //! Rules:
-//! 1. [`Running::start`] returns when every node has the same block and state root. Otherwise its error names the node
-//!    and the failed check, and nothing is left running.
+//! 1. [`Running::start`] returns when every node has the same block and state root. If the start fails, the error names
+//!    the node and the failed check, and no process is left running.
 //! 2. All processes end when the [`Running`] value is dropped or the program is killed, unless [`Running::detach`] was
 //!    called.
 //! 3. A network comes from a preset, from a [`Fork`] of another network, or from a
@@ -22,13 +22,13 @@
 //!
 //! | variable | value |
 //! |---|---|
-//! | `TAONET_RPC` | the gRPC endpoints of all nodes, with commas between them; the nearest first |
+//! | `TAONET_RPC` | the gRPC endpoints of all nodes, separated by commas; the preferred node is first |
 //! | `TAONET_KEY_FILE` | the file with the hotkey's seed, 64 hex digits, readable by its owner only |
 //! | `TAONET_NETUID` | the subnet |
 //! | `TAONET_TOKEN` | the token of the nodes, if they need one |
 //! | `TAONET_CA` | the certificate of the nodes, if they use TLS |
 //!
-//! Custom programs get the settings of the official SDK as well, and a wallet (`sdk.rs`).
+//! Custom programs also get a wallet and the environment variables of the official SDK (see `sdk.rs`).
 //!
 //! ```no_run
 //! use taonet_testnet::network::{Options, Running, record::Home};
@@ -76,7 +76,7 @@ use taonet_node::{ApiError, proto::Block};
 /// the planned ports.
 const PLANS: usize = 3;
 
-/// A running network. It is stopped and removed when this value is dropped.
+/// A running network. Dropping this value stops the network and removes its folder.
 pub struct Running {
     /// The record of the network.
     pub record: Record,
@@ -107,7 +107,7 @@ impl Running {
     /// waits only until the nodes are connected.
     ///
     /// # Errors
-    /// The first node or neuron that fails.
+    /// Returns the error of the first node or neuron that fails.
     pub async fn start(home: &Home, options: &Options) -> Result<Running, ApiError> {
         let mut screen = Screen::new(true);
         let mut network = Running::start_nodes(home, options, &mut screen).await?;
@@ -153,8 +153,8 @@ impl Running {
             node::connected(&self.nodes).await?;
             return Ok(());
         }
-        // A localnet already counts as started at block 1, because the SDK's tests wait for that block, and block 2 may
-        // come twelve seconds later.
+        // A localnet counts as started at block 1. The SDK's tests wait only for block 1, and waiting for block 2 could
+        // delay them by twelve seconds.
         let blocks = if options.preset == Preset::Localnet { 1 } else { node::HEIGHT };
         let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * self.record.slot_ms);
         let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;
@@ -206,7 +206,7 @@ impl Running {
     /// The neuron with this name.
     ///
     /// # Errors
-    /// If the network has no such neuron.
+    /// Fails if the network has no such neuron.
     pub fn neuron(&self, name: &str) -> Result<&NeuronRecord, ApiError> {
         self.record.neurons.iter().find(|neuron| neuron.name == name).ok_or_else(|| {
             let known: Vec<&str> = self.record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
@@ -215,10 +215,10 @@ impl Running {
         })
     }
 
-    /// Applies faults to all links, also for nodes that start later.
+    /// Applies `faults` to the links. The settings are also saved for nodes that start later.
     ///
     /// # Errors
-    /// The first running node that does not apply them.
+    /// Fails if a running node does not apply the settings.
     pub async fn set_links(&self, faults: &Faults) -> Result<(), ApiError> {
         faults.write(&self.record).map_err(|error| system_failure("links.toml", &error))?;
         faults.send(&self.record).await.map(drop)
@@ -236,7 +236,7 @@ impl Running {
     }
 }
 
-/// Converts an error from planning. Its cause is either an invalid option or the file system.
+/// Converts an error of `plan::make` to an `ApiError`. The cause is either an invalid option or a file system error.
 fn planning_error(home: &Home, error: &io::Error) -> ApiError {
     let (what, remedy) = match error.kind() {
         io::ErrorKind::InvalidInput => {

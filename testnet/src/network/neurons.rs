@@ -1,23 +1,25 @@
 //! Plans, starts, pauses, kills and restarts the miners and validators of a network.
 //!
 //! Rules:
-//! 1. A description ([`Setup`]) gives each neuron its name, keys, subnet and policy, as on all backends.
-//! 2. A neuron may be a custom program, including a program that uses the official SDK ([`super::sdk`]). A description
-//!    with accounts that trade, or with miners that join later, is refused unless a scenario runs it.
+//! 1. A network description ([`Setup`]) determines each neuron's name, keys, subnet and policy. The simulator derives
+//!    the same values.
+//! 2. A neuron may be a user's own *custom program*, which may use the official SDK ([`super::sdk`]). Only a scenario
+//!    can have accounts that trade, or miners that join later. Outside a scenario, such a description is refused.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
 //!    netuid is appended to each name.
-//! 4. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. When the
-//!    wrapper is stopped, or its supervisor ends ([`super::process::follow_supervisor`]), the whole group gets SIGTERM,
-//!    and SIGKILL after [`STOP_TIMEOUT`]. When the program ends by itself, its group ends too, and the wrapper returns
-//!    its exit code.
-//! 5. A wrapper cannot catch SIGSTOP and SIGKILL, so it cannot forward them. Other signals are sent to the wrapper
-//!    instead: SIGUSR1 pauses the group and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
+//! 4. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. If the
+//!    wrapper is stopped or its supervisor ends ([`super::process::follow_supervisor`]), the whole group gets SIGTERM.
+//!    SIGKILL follows after [`STOP_TIMEOUT`]. If the program exits by itself, the wrapper kills the rest of the group
+//!    and returns the program's exit code.
+//! 5. The wrapper cannot catch SIGSTOP or SIGKILL in order to forward them, so substitute signals are used. SIGUSR1
+//!    pauses the group and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
 //!
 //! Rules for the development preset:
-//! 1. `tour` has the validators `val-a` to `val-c`, and the miners `m1` to `m5`.
-//! 2. Every other subnet has two validators with the next free letters, and one miner for each of its first three
-//!    methods: `see-1` to `see-3`. In every eighth round, its validators pay for their queries like customers.
-//! 3. The hotkey of `NAME` is `//NAME`, and a development account owns it.
+//! 1. The subnet `tour` has the validators `val-a` to `val-c`, and the miners `m1` to `m5`.
+//! 2. Every other subnet has two validators, named `val-` plus the next unused letter. Such a subnet also has one miner
+//!    for each of its first three mining methods, such as `see-1` to `see-3`. In every eighth round, the validators pay
+//!    for their queries as customers do.
+//! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
 
 use super::{
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
@@ -59,12 +61,12 @@ use tokio::{
     time::timeout,
 };
 
-/// The roles of neurons. Each is also the name of the subcommand that runs the role.
+/// The roles of neurons. Each role name is also a subcommand: `taonet validator`, `taonet miner`.
 pub(super) const VALIDATOR: &str = "validator";
 pub(super) const MINER: &str = "miner";
 
-/// How long a custom program may take to stop. This is less than the time that the wrapper itself gets to stop,
-/// [`super::process::STOP_TIMEOUT`].
+/// How long a custom program may take to stop. This must be shorter than [`super::process::STOP_TIMEOUT`], after which
+/// the wrapper itself is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Creates the record of a neuron that has no folder yet. `keys` are the URIs of its hotkey and its coldkey.
@@ -80,7 +82,8 @@ pub(super) fn neuron(
     Ok(NeuronRecord { name, role, netuid, hotkey, uri, coldkey_uri, ..NeuronRecord::default() })
 }
 
-/// Lists the neurons of a description. Unless `in_scenario` is set, refuses what only a scenario can run (rule 2).
+/// Lists the neurons of a description. Unless `in_scenario` is set, refuses trading accounts and miners that join later
+/// (rule 2).
 pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
     let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
     if let Some(account) = trader.filter(|_| !in_scenario) {
@@ -126,7 +129,7 @@ pub(super) fn of_setup(setup: &Setup, in_scenario: bool) -> Result<Vec<NeuronRec
     Ok(all)
 }
 
-/// Returns a miner's method and policy. The policy is `None` if it only names the method.
+/// Returns a miner's method and policy. The policy is `None` if the miner has no special behavior beyond its method.
 fn work_of(miner: &MinerSetup, subnet: &str) -> Result<(String, Option<String>), String> {
     let (mut policy, (default, methods)) = (miner.policy.clone(), AnyTask::methods_of(subnet));
     if policy.method.is_empty() {
@@ -169,8 +172,8 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     Ok(NeuronRecord { scores: port.map(|port| format!("http://127.0.0.1:{port}/scores")), ..neuron })
 }
 
-/// Identifies the folder of a custom program by the inode and the change time of one of its files. A copy of the folder
-/// has different values.
+/// Computes a fingerprint of a custom program's folder from the inode and the change time of one file. A copy of the
+/// folder has a different fingerprint.
 fn origin(neuron: &NeuronRecord) -> io::Result<String> {
     let file = fs::symlink_metadata(neuron.log.with_file_name("coldkeypub.txt"))?;
     Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
@@ -183,8 +186,8 @@ pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
     Process::start(&mut command, &network.neurons[index].log)
 }
 
-/// The command of a neuron. Its settings are environment variables, the same for built-in neurons and custom programs.
-/// The list of nodes is rotated for each neuron, to spread the load.
+/// Builds the command that runs a neuron. Built-in neurons and custom programs get their settings from the same
+/// environment variables. The list of nodes is rotated for each neuron, to spread the load.
 pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process::Command> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
@@ -199,8 +202,8 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
             if let Some(path) = path_with(Path::new(command.get_program())) {
                 command.env("PATH", path);
             }
-            // Make Python write its log immediately. Remove the user's key, so that the program signs with the neuron's
-            // key.
+            // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program
+            // signs with the neuron's key.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
             command.envs(sdk::environment(network, neuron)).arg("wrap").arg(&neuron.workdir).arg(program)
         }
@@ -237,7 +240,8 @@ fn path_with(taonet: &Path) -> Option<OsString> {
     env::join_paths(all).ok()
 }
 
-/// Sends `signal` to a built-in neuron, or `to_wrapper` to the wrapper of a custom program (rule 5).
+/// Sends `signal` to a built-in neuron. For a custom program, sends the signal `to_wrapper` to the wrapper instead
+/// (rule 5).
 fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Process, ApiError> {
     let process =
         neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))?;
@@ -263,7 +267,7 @@ fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
 /// Ends a neuron immediately, and marks it as killed.
 ///
 /// # Errors
-/// If it does not run, or does not end.
+/// Fails if the neuron is not running, or does not end.
 pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
     mark(neuron, KILLED)?;
     let process = send(neuron, Signal::KILL, Signal::USR2)?;
@@ -274,21 +278,23 @@ pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
 /// Pauses a neuron; its connections stay open.
 ///
 /// # Errors
-/// If it does not run.
+/// Fails if the neuron is not running.
 pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
     let is_paused = || neuron.process.is_some_and(|process| process.is_paused());
-    // Do not signal a paused wrapper: it would handle the signal when it is resumed, and pause again.
+    // Do not signal a wrapper that is already paused. The signal would stay pending, and would pause the wrapper again
+    // right after it is resumed.
     if !is_paused() {
         send(neuron, Signal::STOP, Signal::USR1)?;
     }
     if wait_until(is_paused) { Ok(()) } else { Err(not_running(&neuron.name, &neuron.log)) }
 }
 
-/// Stops a neuron if it runs, and starts it again. Returns the client of a node, and the neuron's next nonce at that
-/// node.
+/// Stops a neuron if it runs, and starts it again. Returns a client for a running node, and the nonce that the neuron's
+/// next transaction will have.
 ///
 /// # Errors
-/// If it does not end or start, if no node runs, or if its folder is a copy.
+/// Fails if the neuron cannot be stopped or started, or if no node is running. Also fails for a custom program whose
+/// folder was copied from elsewhere.
 pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64), ApiError> {
     let neuron = &network.neurons[index];
     if neuron.program.is_some() && origin(neuron).ok().as_ref() != Some(&neuron.origin) {
@@ -399,7 +405,8 @@ async fn received(signal: &mut io::Result<tokio::signal::unix::Signal>) {
 /// The name of the built-in subnet whose miners solve travelling salesman problems.
 pub const TOUR: &str = "tour";
 
-/// How long validators wait for answers, in milliseconds. This is most of a tempo, because language models are slow.
+/// How long validators wait for answers, in milliseconds. The value is long (most of a tempo), because language models
+/// are slow.
 const TIMEOUT_MS: u64 = 4_000;
 
 /// The neurons of these subnets, in the order of their netuids and UIDs.
@@ -425,7 +432,8 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
         let methods = AnyTask::methods_of(subnet).1.into_iter().take(if is_tour { 5 } else { 3 });
         for ((number, method), (_, coldkey)) in (1..).zip(methods).zip(DEV_MINERS) {
             let name = if is_tour { format!("m{number}") } else { format!("{subnet}-{number}") };
-            // A mixture miner buys two answers for each answer that it sells, so it charges more.
+            // A miner with the method `mixture` buys two answers from other miners for each answer that it sells, so it
+            // charges more.
             let policy = (method == "mixture").then(|| "mixture+price:0.003".to_owned());
             all.push(NeuronRecord {
                 method: Some(method.to_owned()),
@@ -437,7 +445,8 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
     Ok(all)
 }
 
-/// Replaces the only subnet of [`Genesis::dev`] by the named subnets. Each of them gets a copy of its pool.
+/// Replaces the single subnet of [`Genesis::dev`] with the subnets named in `subnets`. Each new subnet starts with a
+/// copy of the original subnet's pool.
 pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<Genesis, String> {
     let (tour, neurons) = (genesis.subnets.remove(0), neurons(subnets)?);
     let key = |uri: &str| Keypair::from_uri(uri).map_err(|error| error.to_string());

@@ -1,11 +1,11 @@
-//! Starts the nodes of a network, connects to them, compares them, and kills, pauses or restarts them.
+//! Starts, kills, pauses and restarts the nodes of a network, and checks that they agree on their blocks.
 //!
 //! Rules:
-//! 1. A network is up when every node answers, and at height [`HEIGHT`] all have the same block and state root. A
-//!    network that a scenario controls is up as soon as its nodes are connected.
+//! 1. A network is up when every node answers, and all nodes have the same block and state root at height [`HEIGHT`].
+//!    If a scenario controls the network, the network is up as soon as its nodes are connected.
 //! 2. If a node does not pass a check within [`TIMEOUT`], the error names the node and the check, and shows the node's
 //!    last log lines.
-//! 3. Only processes that are known to be this network's are signaled ([`super::process`], rule 1).
+//! 3. Signals are sent only to processes that are known to belong to this network ([`super::process`], rule 1).
 //! 4. A function returns only when its effect is complete: a killed node has exited, a paused node has stopped, and a
 //!    resumed or restarted node answers.
 //! 5. A node is not started if another process answers at its address, because clients would mistake that process for
@@ -26,7 +26,7 @@ use taonet_chain::Code;
 use taonet_node::{ApiError, client::Client, error::EXIT_IN_USE, proto::Block, telemetry::last_lines};
 use tokio::time::{sleep, timeout};
 
-/// The height at which a new network is up. A second block shows that the chain continues after its start.
+/// A new network counts as up at this height. Waiting for a second block shows that the chain keeps making progress.
 pub const HEIGHT: u64 = 2;
 
 /// How long a node may take to pass one check. Even a busy computer needs far less.
@@ -35,19 +35,20 @@ pub const TIMEOUT: Duration = Duration::from_secs(60);
 /// The time between attempts to connect to a node that does not listen yet.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The time limit of one attempt to connect. It is needed because another process at the address may never answer.
+/// The timeout for one connection attempt. Without it, an unrelated process that listens at the address and never
+/// answers would block the attempt.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// The number of log lines in an error.
 const LOG_LINES: usize = 20;
 
-/// The error of a check that failed; `name` is the node, neuron or computer that was checked.
+/// Builds the error for a failed check. `name` is the node, neuron or computer that was checked.
 pub(super) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
     let remedy = "Run the command again; `taonet status` and `taonet logs` show more.";
     ApiError::new(Code::Unknown, "CommandFailed", format!("{name}: {check}"), remedy)
 }
 
-/// A [`failure`] that ends with the last lines of a process's log.
+/// Like [`failure`], but appends the last lines of a process's log to the message.
 pub(super) fn failure_with_log(name: &str, check: impl fmt::Display, log: &Path) -> ApiError {
     let lines = File::open(log).and_then(|mut log| last_lines(&mut log, LOG_LINES)).unwrap_or_default();
     failure(name, lines.iter().fold(check.to_string(), |text, line| text + "\n    " + line))
@@ -119,10 +120,11 @@ pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> 
     Process::start(&mut command, &node.log)
 }
 
-/// Connects to a node that was just started. Fails as soon as its process has ended, even if another process answers.
+/// Connects to a node that was just started. Fails as soon as the node's process ends, even if another process answers
+/// at the node's address.
 ///
 /// # Errors
-/// If the process ended, or does not answer.
+/// Fails if the process ended, or does not answer.
 pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
     let answer = timeout(TIMEOUT, async {
         loop {
@@ -152,7 +154,7 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
 /// Waits until every node is connected to all others.
 ///
 /// # Errors
-/// If a node is not connected in time.
+/// Fails if a node is not connected in time.
 pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
     for node in nodes {
         let failed = |error: ApiError| node.record.failure(format!("request for its peers: {error}"));
@@ -168,10 +170,10 @@ pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Waits until every node has the block at `height`, and checks that it is the same one.
+/// Waits until every node has the block at `height`, and checks that all nodes have the same block.
 ///
 /// # Errors
-/// If a node is late, has stopped, or has a different block.
+/// Fails if a node is late, has stopped, or has a different block.
 pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<Block, ApiError> {
     let mut first: Option<Block> = None;
     for node in nodes {
@@ -218,7 +220,7 @@ fn process(node: &NodeRecord) -> Result<Process, ApiError> {
 /// Kills a node (SIGKILL), so that it cannot write anything more.
 ///
 /// # Errors
-/// If it does not run, or does not end.
+/// Fails if the node is not running, or does not end.
 pub fn kill(node: &NodeRecord) -> Result<(), ApiError> {
     if process(node)?.kill() { Ok(()) } else { Err(stuck(&node.name, &node.log)) }
 }
@@ -226,7 +228,7 @@ pub fn kill(node: &NodeRecord) -> Result<(), ApiError> {
 /// Pauses a node (SIGSTOP); its connections stay open.
 ///
 /// # Errors
-/// If it does not run.
+/// Fails if the node is not running.
 pub fn pause(node: &NodeRecord) -> Result<(), ApiError> {
     let paused = process(node)?.pause();
     if paused { Ok(()) } else { Err(node.failure("it ended before it could be paused")) }
@@ -235,7 +237,7 @@ pub fn pause(node: &NodeRecord) -> Result<(), ApiError> {
 /// Resumes a paused node (SIGCONT), and waits until it answers.
 ///
 /// # Errors
-/// If it does not run, or does not answer.
+/// Fails if the node is not running, or does not answer.
 pub async fn resume(node: &NodeRecord) -> Result<Node, ApiError> {
     process(node)?.resume();
     connect(node).await
@@ -244,7 +246,7 @@ pub async fn resume(node: &NodeRecord) -> Result<Node, ApiError> {
 /// Stops a node if it runs, starts it from its folder, and waits until it answers.
 ///
 /// # Errors
-/// If another process answers at its address (rule 5), or the node does not start or answer.
+/// Fails if another process answers at the node's address (rule 5), or if the node does not start or answer.
 pub async fn restart(record: &mut Record, index: usize) -> Result<Node, ApiError> {
     let system = |error| system_failure("a node could not be started", &error);
     let node = record.nodes.get(index).ok_or_else(|| system(ErrorKind::NotFound.into()))?;

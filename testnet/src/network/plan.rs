@@ -1,11 +1,12 @@
 //! Plans a network before anything runs: its name, keys, ports, folders and files.
 //!
-//! Every node's configuration file contains its own addresses and those of all other nodes. So a node can be started
-//! from its folder alone at any time.
+//! Every node's configuration file lists the addresses of all nodes. A node's folder therefore has everything that is
+//! needed to start the node at any time.
 //!
-//! A [`Fork`] continues a subnet of another network, so the user does not have the keys of its neurons. A custom
-//! program can still replace one of these neurons. The neuron then gets new keys, and keeps its stake, weights and
-//! bonds. Its name is its UID, and it is a validator if it has a validator permit.
+//! A [`Fork`] starts from a copy of another network's subnet. The user does not have the keys of the copied neurons,
+//! but can still replace a neuron with a custom program. The replaced neuron gets new keys, and keeps its stake,
+//! weights and bonds. The neuron is named after its UID. It runs as a validator if it has a validator permit, and
+//! otherwise as a miner.
 
 use super::{
     neurons::{self, MINER, VALIDATOR, neuron},
@@ -38,9 +39,9 @@ use taonet_subnets::amount::Tao;
 /// The defaults of a new network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Preset {
-    /// Blocks every 250 ms, active subnets, weights and parameters set at any time
+    /// A block every 250 ms and active subnets; weights and parameters can be set at any time
     Dev,
-    /// What the tests of the official SDK and of btcli expect: two nodes, their accounts, no neurons
+    /// For the tests of the official SDK and btcli: two nodes, the accounts that those tests use, no neurons
     Localnet,
     /// Blocks every 12 s and the public network's defaults; no subnet yet
     Mainnet,
@@ -57,9 +58,9 @@ impl Preset {
     }
 }
 
-/// The name of the preset in the record of a fork.
+/// The value of `Record::preset` for a fork.
 pub(super) const FORK: &str = "fork";
-/// The name of the preset in the record of a network from a network file.
+/// The value of `Record::preset` for a network that comes from a network file.
 pub(super) const FILE: &str = "file";
 
 /// The options of a new network. The default is a development network of four nodes and eight built-in neurons.
@@ -71,10 +72,9 @@ pub struct Options {
     pub subnets: Vec<String>,
     /// A description of the network, from a network file or a scenario. It replaces the preset.
     pub setup: Option<Setup>,
-    /// A genesis that continues a subnet of another network, instead of the preset.
+    /// A copy of another network's subnet. It replaces the preset.
     pub fork: Option<Fork>,
-    /// The number of nodes. Every node is an authority. With a description, this must equal the description's number of
-    /// authorities.
+    /// The number of nodes. Every node is an authority. If `setup` is set, this must equal `setup.authorities`.
     pub nodes: u16,
     /// Keep all history.
     pub archive: bool,
@@ -84,21 +84,22 @@ pub struct Options {
     pub tempo: Option<u16>,
     /// Only nodes, no miners and validators.
     pub bare: bool,
-    /// How authorities are chosen. In stake mode the development preset gives each of them root stake.
+    /// How authorities are chosen. In stake mode the development preset gives each authority root stake.
     pub consensus: ConsensusMode,
-    /// Shell commands of custom programs that replace built-in neurons, by the neuron's name.
+    /// The custom programs that replace built-in neurons. Maps the name of a neuron to a shell command.
     pub programs: BTreeMap<String, String>,
-    /// The folder in which the custom programs of the description start. The commands in `programs` start in the
-    /// current folder.
+    /// The working directory for the custom programs in `setup`. The commands in `programs` start in the current
+    /// folder.
     pub folder: PathBuf,
     /// The preferred port for the official SDK. If it is taken or 0, any free port is used.
     pub sdk_port: u16,
-    /// Whether a scenario controls the network. If so, nodes make blocks only on request, and the scenario sends the
-    /// trades of accounts and registers the miners that join later.
+    /// Whether a scenario controls the network. If so, nodes make blocks only on request, and the scenario itself
+    /// submits the trades and the late registrations.
     pub held: bool,
     /// Whether the processes outlive the program that starts them.
     pub detached: bool,
-    /// The path of the program `taonet`. It is needed only if another program starts the network.
+    /// The path of the program `taonet`. Set this if the network is started by a program other than `taonet`, such as a
+    /// test.
     pub binary: PathBuf,
 }
 
@@ -126,17 +127,18 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The network of a description, with one node for each of its authorities.
+    /// Creates the options for a network description, with one node for each authority.
     pub fn of(setup: Setup) -> Options {
         Options { nodes: setup.authorities, setup: Some(setup), ..Options::default() }
     }
 
-    /// Whether the genesis is that of the development preset, and not that of a fork or a description.
+    /// Whether the genesis comes from the development preset, rather than from a fork or a description.
     fn has_dev_genesis(&self) -> bool {
         self.preset == Preset::Dev && self.fork.is_none() && self.setup.is_none()
     }
 
-    /// The names of the subnets in the description or in the development preset, in the order of their netuids from 1.
+    /// The names of the subnets in the description or in the development preset, ordered by netuid. The first name
+    /// belongs to subnet 1.
     pub fn subnet_names(&self) -> Vec<String> {
         let described =
             self.setup.as_ref().map(|setup| setup.subnets.iter().map(|one| one.name.clone()).collect());
@@ -170,10 +172,10 @@ impl Options {
         Ok(all)
     }
 
-    /// Checks that processes can run this network, and that every program replaces an existing neuron.
+    /// Checks that this network can run as real processes, and that every program replaces an existing neuron.
     ///
     /// # Errors
-    /// If real processes cannot run the network, or if a program names an unknown neuron.
+    /// Fails if real processes cannot run the network, or if a program names an unknown neuron.
     pub fn check(&self) -> Result<(), String> {
         let neurons = self.neurons()?;
         match self.programs.keys().find(|name| neurons.iter().all(|neuron| neuron.name != **name)) {
@@ -261,8 +263,8 @@ fn write(
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let uri = DevOptions::authority_uri(index);
         let (p2p, rpc) = (local(ports.reserve(0)?), local(ports.reserve(0)?));
-        // The first node has an endpoint for the SDK. In a localnet the second has one too, because btcli's tests use
-        // it.
+        // The first node has an endpoint for the SDK. In a localnet, the second node also has an endpoint, because
+        // btcli's tests connect to that node.
         let has_endpoint = index == 0 || index == 1 && options.preset == Preset::Localnet;
         let wanted = if options.sdk_port == 0 { 0 } else { options.sdk_port.saturating_add(index) };
         let substrate = has_endpoint.then(|| ports.reserve(wanted).map(local)).transpose()?;
@@ -314,7 +316,8 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
             addresses.map(|one| GenesisAccount { account: one.account(), balance: Tao::whole(10_000) }),
         );
     }
-    // Give the genesis a unique id, so that two networks from the same description cannot connect to each other.
+    // Give the genesis a unique id. Otherwise two networks with the same description would have the same genesis, and
+    // their nodes could connect to each other.
     id.clone_into(&mut genesis.id);
     if preset == Preset::Mainnet {
         return Ok(Genesis::mainnet(MainnetOptions {
@@ -327,8 +330,8 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     if preset == Preset::Dev {
         sdk::add_to(&mut genesis, neurons, options.held).map_err(invalid)?;
     }
-    // A localnet's `start_call_delay` is meant for fast blocks. Remove it if blocks are slower, because the SDK's tests
-    // then expect that a new subnet can be started in the next block.
+    // The SDK's tests expect a `start_call_delay` only with fast blocks. With slower blocks, they expect to start a new
+    // subnet in the next block, so remove the delay.
     if preset == Preset::Localnet && options.slot_ms > Some(genesis.timing.slot_ms) {
         genesis.params.remove("start_call_delay");
     }
@@ -428,7 +431,7 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
     DEV_ACCOUNTS.iter().map(one).collect()
 }
 
-/// A genesis that continues another network, and its subnet.
+/// A genesis that was copied from another network, and the netuid of the forked subnet.
 #[derive(Clone, Debug)]
 pub struct Fork {
     /// The genesis.
@@ -463,7 +466,7 @@ impl Fork {
         known.map(record).collect()
     }
 
-    /// Copies the genesis, with local authorities and with the new keys of `neurons`.
+    /// Returns a copy of the genesis in which the local nodes are the authorities, and `neurons` have their new keys.
     pub(super) fn genesis(&self, authorities: u16, neurons: &[NeuronRecord]) -> Result<Genesis, String> {
         let account = |uri: &str| sdk::account(uri).map_err(|error| error.to_string());
         let mut genesis = self.genesis.clone();

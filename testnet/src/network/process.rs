@@ -1,16 +1,17 @@
-//! Starts processes with a log file, and stops only the processes that belong to a network.
+//! Starts and stops the processes of a network, and takes care never to signal an unrelated process.
 //!
 //! Rules:
 //! 1. A process is identified by its PID and its start time, because PIDs are reused. Signals are sent through a pidfd,
-//!    which never refers to another process.
-//! 2. A PID in a file is not trusted. A process belongs to a network only if it writes to a log, a database or the
-//!    owner lock in the network's folder ([`Writers`]).
+//!    which stays bound to one process even if the PID is reused.
+//! 2. A PID in a file is not trusted. A process belongs to a network only if it has one of the network's files open for
+//!    writing ([`Writers`]). These files are the logs, the databases and the [`OwnerLock`].
 //! 3. The supervisor is the process that started the network. Every other process has its own process group, so Ctrl-C
 //!    reaches only the supervisor, which then stops the others in order.
 //! 4. If the supervisor runs in the foreground, the other processes end with it, even if it is killed. The supervisor
 //!    holds a file lock ([`OwnerLock`]), and each process ends when this lock is released ([`follow_supervisor`]).
-//! 5. A process is stopped with SIGTERM, and after [`STOP_TIMEOUT`] with SIGKILL. A process that still runs after twice
-//!    that time is reported to the caller; it is blocked in the kernel, or cannot be signaled.
+//! 5. To stop a process, this module sends SIGTERM, and then SIGKILL after [`STOP_TIMEOUT`]. A process that is still
+//!    running after twice that time is reported to the caller. Such a process is blocked in the kernel, or cannot be
+//!    signaled.
 //! 6. Systems other than Linux have neither pidfds nor `/proc`, so this file uses `ps` and `lsof` there.
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, waitid};
@@ -51,15 +52,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub struct Process {
     /// The process id.
     pub pid: u32,
-    /// Its start time; on Linux in clock ticks since the boot.
+    /// The start time of the process. On Linux, this is the number of clock ticks since boot.
     pub started: u64,
 }
 
 impl Process {
-    /// Starts `command` in its own group, with its output appended to `log`.
+    /// Starts `command` in its own process group, with its output appended to `log`.
     ///
     /// # Errors
-    /// If the log cannot be opened or the program cannot be started.
+    /// Fails if the log cannot be opened or the program cannot be started.
     pub fn start(command: &mut Command, log: &Path) -> io::Result<Process> {
         let file = files::append(log)?;
         command.env(LOG_FILE_VARIABLE, log).stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
@@ -86,7 +87,7 @@ impl Process {
         stat(self.pid).is_some_and(|stat| stat.started == self.started && is_left(stat))
     }
 
-    /// Whether it is paused (SIGSTOP).
+    /// Whether the process is paused (SIGSTOP).
     pub fn is_paused(&self) -> bool {
         stat(self.pid).is_some_and(|stat| stat.started == self.started && stat.state == 'T')
     }
@@ -110,13 +111,13 @@ impl Process {
         self.is_paused()
     }
 
-    /// Resumes it (SIGCONT).
+    /// Resumes the process (SIGCONT).
     pub fn resume(&self) {
         self.signal(Signal::CONT);
         wait_until(|| !self.is_paused());
     }
 
-    /// Resident memory in bytes; 0 if it does not run.
+    /// The resident memory in bytes, or 0 if the process is not running.
     pub fn resident_bytes(&self) -> u64 {
         if !self.is_running() {
             return 0;
@@ -141,8 +142,8 @@ impl Process {
     pub fn signal(&self, signal: Signal) {
         use rustix::process::{PidfdFlags, pidfd_open, pidfd_send_signal};
         let handle = self.number().and_then(|pid| pidfd_open(pid, PidfdFlags::empty()).ok());
-        // Open the pidfd first, and check the start time afterwards. The pidfd keeps referring to the process that was
-        // checked.
+        // Open the pidfd before `is_running` checks the start time. If the PID is reused after the check, the pidfd
+        // still refers to the checked process.
         if let Some(handle) = handle.filter(|_| self.is_running()) {
             // Ignore an error, because the process may have just ended.
             let _ = pidfd_send_signal(handle, signal);
@@ -154,13 +155,14 @@ impl Process {
     }
 }
 
-/// The processes that have a log, a database or an owner lock open for writing (rule 2), as the kernel reports them.
+/// The processes that have a network's log, database or owner lock open for writing (rule 2). The list comes from the
+/// kernel.
 #[derive(Clone, Debug, Default)]
 pub struct Writers(Vec<(PathBuf, Process)>);
 
 impl Writers {
-    /// Finds the writers of all networks below a folder. The path must be absolute and free of symbolic links, like the
-    /// paths that the kernel reports.
+    /// Finds the writers of all network files under `folder`. `folder` is compared with paths from the kernel, so it
+    /// must be absolute and free of symbolic links.
     pub fn below(folder: &Path) -> Writers {
         let is_own = |file: &Path| {
             let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
@@ -179,7 +181,7 @@ impl Writers {
             // Only the files of this user's processes are visible.
             for open in fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten() {
                 let Ok(file) = fs::read_link(open.path()) else { continue };
-                // The permissions of the link tell how the file was opened.
+                // The symlink in `/proc/PID/fd` has write permission only if the file was opened for writing.
                 let writes = || open.metadata().is_ok_and(|link| link.permissions().mode() & 0o200 != 0);
                 if is_own(&file) && writes() && process.is_running() {
                     all.push((file, process));
@@ -205,7 +207,7 @@ impl Writers {
     }
 }
 
-/// The lock that the kernel releases when the supervisor ends for any reason.
+/// A file lock that the supervisor holds. The kernel releases the lock when the supervisor ends for any reason.
 #[derive(Debug)]
 pub struct OwnerLock {
     _locked: File,
@@ -215,7 +217,7 @@ impl OwnerLock {
     /// Takes the lock of the network in `dir`.
     ///
     /// # Errors
-    /// If the file cannot be created or locked.
+    /// Fails if the file cannot be created or locked.
     pub fn take(dir: &Path) -> io::Result<OwnerLock> {
         // Other users must not be able to open the file. Otherwise they could take the lock when the supervisor ends,
         // and the processes would keep running.
@@ -329,15 +331,16 @@ fn written_files(output: &str) -> Vec<(PathBuf, u32)> {
     all
 }
 
-/// Free loopback ports, reserved while a network is planned, so that two networks do not choose the same ones. If
-/// another program takes a port before its node starts, the node exits with code 75, and the network is planned again.
+/// Reserves free loopback ports while a network is planned, so that two networks do not choose the same ports. If
+/// another program takes a port before the node starts, the node exits with `EXIT_IN_USE` (75), and the network is
+/// planned again.
 #[derive(Debug, Default)]
 pub(super) struct Ports(Vec<TcpListener>);
 
 impl Ports {
-    /// Reserves the wanted port, or any free port if the wanted port is taken or 0. Also leaves a closed connection on
-    /// the port. That connection stays in `TIME_WAIT` for a minute, during which the system does not give the port to a
-    /// process that asks for any free port.
+    /// Reserves the wanted port, or any free port if the wanted port is taken or 0. Also opens and closes a connection
+    /// to the port. That connection stays in `TIME_WAIT` for a minute, which keeps the kernel from assigning the port
+    /// to a process that binds port 0.
     pub(super) fn reserve(&mut self, wanted: u16) -> io::Result<u16> {
         let port = self.reserve_plain(wanted)?;
         let _client = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
@@ -345,8 +348,8 @@ impl Ports {
         Ok(port)
     }
 
-    /// Like [`Ports::reserve`], but leaves no connection behind. Custom programs need this, because they may listen
-    /// without `SO_REUSEADDR`.
+    /// Like [`Ports::reserve`], but leaves no connection behind. Use this for a user's own program, which may not set
+    /// `SO_REUSEADDR` and then could not bind a port in `TIME_WAIT`.
     pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = bind(wanted).or_else(|_| bind(0))?;

@@ -4,12 +4,13 @@
 //! The record has all endpoints, keys and processes, so that tools need not guess ports. Its keys are development keys,
 //! which are public.
 //!
-//! Folders can be copied or come from others, so the file is not trusted:
+//! A folder may be a copy, or may come from another person, so the file is not trusted:
 //! 1. The file is read only from a folder that the current user owns. The paths in the file are ignored, and rebuilt
 //!    from that folder.
 //! 2. The process ids in the file are not trusted either. The operating system reports which processes belong to the
 //!    network ([`Writers`]).
-//! 3. A custom program that the file names is started only in the folder for which it was planned, not in a copy.
+//! 3. The file may contain the command of a user's own miner or validator (a *custom program*). That command is never
+//!    run from a copy of the original folder.
 
 use super::process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, stop_all};
 use serde::{Deserialize, Serialize};
@@ -39,7 +40,8 @@ const FILE: &str = "network.json";
 const NAMES: &str = "names";
 
 /// Empty marker files in a neuron's folder. `taonet kill` and `taonet restart` write them before they end the neuron's
-/// process. They are not fields of the record, because commands that have already read the record must see them too.
+/// process. The markers are files rather than fields of the record, so that commands which have already read the record
+/// still see changes.
 pub(super) const KILLED: &str = "killed";
 pub(super) const RESTARTING: &str = "restarting";
 
@@ -50,13 +52,13 @@ pub struct Record {
     pub schema: u32,
     /// The unique id, also the name of the folder.
     pub id: String,
-    /// The genesis preset it was made from.
+    /// The preset from which the genesis was made.
     pub preset: String,
-    /// The hash of the genesis, hex.
+    /// The hash of the genesis, in hexadecimal.
     pub genesis: String,
-    /// Its folder.
+    /// The folder of the network.
     pub dir: PathBuf,
-    /// The path of the program `taonet` that runs the network's processes; empty for the current program.
+    /// The path of the program `taonet` that runs the network's processes. An empty path means the current executable.
     #[serde(skip)]
     pub binary: PathBuf,
     /// The process that started the network, if it still runs in the foreground.
@@ -78,7 +80,7 @@ pub struct NodeRecord {
     pub name: String,
     /// Its process, once started.
     pub process: Option<Process>,
-    /// Its folder: configuration, key, database.
+    /// The folder with the node's configuration, key and database.
     pub dir: PathBuf,
     /// gRPC endpoint, an `http://` URL.
     pub rpc: String,
@@ -87,9 +89,9 @@ pub struct NodeRecord {
     /// The Substrate endpoint for the official SDK and btcli, a `ws://` URL, if the node has one.
     #[serde(default)]
     pub substrate: Option<String>,
-    /// The addresses it listens on for other nodes.
+    /// The addresses on which the node listens for peers.
     pub p2p: Vec<String>,
-    /// The authority account with which it makes blocks, SS58.
+    /// The SS58 address of the authority account with which the node signs blocks.
     pub authority: String,
     /// The secret URI of that authority.
     pub uri: String,
@@ -105,10 +107,11 @@ impl NodeRecord {
 
     /// The address and the credentials with which clients reach the node. They come from the node's configuration file,
     /// because an operator may have added a token or a certificate since the network was planned. If that file cannot
-    /// be read, returns the planned address.
+    /// be read, returns `self.rpc` without credentials.
     ///
-    /// A configuration file could name any secret file as the token, which would then be sent to the configured
-    /// address. So the configuration is used only if that address belongs to this computer.
+    /// A malicious configuration could name any secret file as the token file, and the client would send its contents
+    /// to the configured address. To prevent that leak, the configuration is used only if the address belongs to this
+    /// computer.
     pub fn api_access(&self) -> (String, Access) {
         let is_here = |file: &NodeFile| UdpSocket::bind((file.rpc.address.ip(), 0)).is_ok();
         let settings = NodeFile::load(&self.dir.join(FILE_NAME)).ok().filter(is_here);
@@ -119,7 +122,7 @@ impl NodeRecord {
     /// Connects to the node.
     ///
     /// # Errors
-    /// If it does not answer, or its certificate is not valid for its address.
+    /// Fails if the node does not answer, or if its certificate is not valid for its address.
     pub async fn connect(&self) -> Result<Client, ApiError> {
         let (address, access) = self.api_access();
         access.connect(&address).await
@@ -135,17 +138,17 @@ pub struct NeuronRecord {
     pub role: String,
     /// The subnet.
     pub netuid: u16,
-    /// The hotkey, SS58.
+    /// The SS58 address of the hotkey.
     pub hotkey: String,
     /// The secret URI of the hotkey.
     pub uri: String,
     /// The secret URI of the coldkey.
     #[serde(default)]
     pub coldkey_uri: String,
-    /// Whether the hotkey is the sr25519 key of its URI, as a program of the official SDK needs.
+    /// Whether the hotkey is an sr25519 key instead of an ed25519 key. Programs that use the official SDK need sr25519.
     #[serde(default)]
     pub sdk: Option<bool>,
-    /// Whether the coldkey is the sr25519 key of its URI.
+    /// Whether the coldkey is an sr25519 key instead of an ed25519 key.
     #[serde(default)]
     pub sdk_coldkey: bool,
     /// A free port for the axon of a custom program.
@@ -162,7 +165,7 @@ pub struct NeuronRecord {
     /// The custom questions of a validator. They are written into its folder, not into the record.
     #[serde(skip)]
     pub questions: Option<String>,
-    /// The shell command of the custom program that replaces it.
+    /// The shell command of the custom program, if one replaces the built-in neuron.
     #[serde(default)]
     pub program: Option<String>,
     /// The folder in which the custom program starts.
@@ -172,7 +175,7 @@ pub struct NeuronRecord {
     /// program is not started there (rule 3).
     #[serde(default)]
     pub origin: String,
-    /// The page with a validator's scores and their reasons, an `http://` URL.
+    /// The `http://` URL at which a validator serves its scores and the reasons for them.
     pub scores: Option<String>,
     /// Its process, once started.
     pub process: Option<Process>,
@@ -186,19 +189,19 @@ impl NeuronRecord {
         self.process.is_some_and(|process| process.is_running())
     }
 
-    /// Whether `taonet kill` has ended it.
+    /// Whether `taonet kill` has ended the neuron.
     pub fn is_killed(&self) -> bool {
         self.log.with_file_name(KILLED).exists()
     }
 
-    /// Whether `taonet restart` is replacing the neuron's process. That command holds a lock on the marker file
-    /// meanwhile.
+    /// Whether `taonet restart` is replacing the neuron's process. While that command runs, it holds a lock on the
+    /// marker file.
     pub fn is_restarting(&self) -> bool {
         let path = self.log.with_file_name(RESTARTING);
         path.is_file() && fs::File::open(path).is_ok_and(|file| file.try_lock_shared().is_err())
     }
 
-    /// The nonce of its next transaction, counting those in the node's mempool.
+    /// The nonce of the neuron's next transaction. Pending transactions in the node's mempool are taken into account.
     pub(super) async fn next_nonce(&self, client: &Client) -> Result<u64, ApiError> {
         Ok(client.prepare(&self.account()?).await?.nonce)
     }
@@ -213,11 +216,11 @@ impl NeuronRecord {
 pub struct AccountRecord {
     /// The secret URI.
     pub uri: String,
-    /// The address, SS58.
+    /// The SS58 address.
     pub address: String,
-    /// The 32-byte seed, hex: the secret key itself.
+    /// The 32-byte seed in hexadecimal. This is the secret key.
     pub seed: String,
-    /// The balance in block 0, rao.
+    /// The balance at genesis, in RAO.
     pub balance_rao: u64,
     /// What the account is for, such as `sudo`.
     pub purpose: String,
@@ -230,28 +233,30 @@ impl Record {
         nodes.chain(self.neurons.iter().map(|one| (one.name.as_str(), one.process, one.log.as_path())))
     }
 
-    /// The names of its [members](Record::members).
+    /// The names of the network's [members](Record::members).
     pub fn member_names(&self) -> impl Iterator<Item = &str> {
         self.members().map(|(name, ..)| name)
     }
 
-    /// The subnets on which its neurons work, ascending.
+    /// The netuids of the subnets that have neurons in this record, in ascending order.
     pub fn netuids(&self) -> Vec<u16> {
         let mut netuids: Vec<u16> = self.neurons.iter().map(|neuron| neuron.netuid).collect();
         netuids.dedup();
         netuids
     }
 
-    /// Reads the record of the network in `dir`. [`Record::find_processes`] finds its processes.
+    /// Reads the record of the network in `dir`. Call [`Record::find_processes`] afterwards to fill in the running
+    /// processes.
     ///
     /// # Errors
-    /// `NotFound` if the folder has none, `PermissionDenied` if it belongs to another user, `InvalidData` if the record
-    /// is invalid.
+    /// Returns `NotFound` if the folder has no record, `PermissionDenied` if the folder belongs to another user, and
+    /// `InvalidData` if the record is invalid.
     pub fn read(dir: &Path) -> io::Result<Record> {
         files::check_own_folder(dir)?;
         let text = files::read_own(&dir.join(FILE))?;
         let mut record: Record = serde_json::from_str(&text).map_err(invalid)?;
-        // Keep only the processes that have ended. `find_processes` asks the system for the running ones (rule 2).
+        // Drop every PID that refers to a running process, because the file could name an unrelated process (rule 2).
+        // `find_processes` gets the network's running processes from the operating system instead.
         let ended = |process: &Process| !process.is_running();
         record.dir = dir.canonicalize()?;
         // Use the folder's name as the id, because the file in a copied folder still has the id of the original.
@@ -274,12 +279,12 @@ impl Record {
     /// Replaces the record in its folder atomically.
     ///
     /// # Errors
-    /// If it cannot be written.
+    /// Fails if the file cannot be written.
     pub fn write(&self) -> io::Result<()> {
         files::replace(&self.dir.join(FILE), &serde_json::to_vec_pretty(self)?)
     }
 
-    /// The names of its accounts, each with the URI of its key.
+    /// The network's named accounts, as `(name, key URI)`.
     pub fn names(&self) -> Vec<(String, String)> {
         let text = files::read_own(&self.dir.join(NAMES)).unwrap_or_default();
         let pairs = text
@@ -292,7 +297,7 @@ impl Record {
     /// Adds the names that are not stored yet.
     ///
     /// # Errors
-    /// If they cannot be written.
+    /// Fails if the file of names cannot be written.
     pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
         let known = self.names();
         names.retain(|name| !known.contains(name));
@@ -319,7 +324,7 @@ impl Record {
         }
     }
 
-    /// Stops all processes of the network, and returns those that do not end.
+    /// Stops all processes of the network, and returns any processes that are still running afterwards.
     pub fn stop(&mut self) -> Vec<Process> {
         self.find_processes(&Writers::below(&self.dir));
         stop_all(&self.processes());
@@ -327,13 +332,13 @@ impl Record {
         stop_all(&Writers::below(&self.dir).others())
     }
 
-    /// All processes, neurons first: they must stop before the nodes that they use.
+    /// Lists all processes. The neurons come first, because they must stop before the nodes.
     pub fn processes(&self) -> Vec<Process> {
         let neurons = self.neurons.iter().filter_map(|neuron| neuron.process);
         neurons.chain(self.nodes.iter().filter_map(|node| node.process)).collect()
     }
 
-    /// Whether any of its processes runs.
+    /// Whether any node or neuron of the network is running.
     pub fn is_running(&self) -> bool {
         self.processes().iter().any(Process::is_running)
     }
@@ -360,7 +365,7 @@ fn invalid(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Er
 pub struct Home(PathBuf);
 
 impl Home {
-    /// `TAONET_HOME`, else `~/.taonet`, else `.taonet` in the current directory.
+    /// Uses `TAONET_HOME` if it is set, and otherwise `~/.taonet`. If the user has no home directory, uses `./.taonet`.
     pub fn find() -> Home {
         let chosen = env::var_os("TAONET_HOME").map(PathBuf::from);
         let default = || env::home_dir().map(|home| home.join(".taonet"));
@@ -375,7 +380,7 @@ impl Home {
     /// Creates the folder of a new network, without access for other users.
     ///
     /// # Errors
-    /// `AlreadyExists` if there is a network with this id, or if the folder cannot be created.
+    /// Returns `AlreadyExists` if there is a network with this id. Also fails if the folder cannot be created.
     pub fn create(&self, id: &str) -> io::Result<PathBuf> {
         fs::create_dir_all(&self.0)?;
         let dir = self.0.canonicalize()?.join(id);
@@ -383,7 +388,7 @@ impl Home {
         Ok(dir)
     }
 
-    /// All networks with a valid record, by id.
+    /// All networks with a valid record, sorted by id.
     pub fn records(&self) -> Vec<Record> {
         let mut records: Vec<Record> = self.read().filter_map(|(_, record)| record.ok()).collect();
         if let (false, Ok(home)) = (records.is_empty(), self.0.canonicalize()) {
@@ -406,7 +411,7 @@ impl Home {
         entries.map(|entry| (entry.path(), Record::read(&entry.path())))
     }
 
-    /// The folder itself, for messages.
+    /// The path of the folder.
     pub fn path(&self) -> &Path {
         &self.0
     }

@@ -1,19 +1,20 @@
-//! Provides what `btcli` and programs that use the official SDK (`bittensor`) need: funded accounts, a wallet, and
-//! environment variables.
+//! Provides funded accounts, a wallet and environment variables for `btcli` and for programs that use the official SDK
+//! (`bittensor`).
 //!
 //! Rules:
-//! 1. The folder of a neuron with a custom program is also a wallet in the SDK's format. It has the unencrypted files
-//!    `coldkey`, `coldkeypub.txt` and `hotkeys/default`, with mode 0600. The SDK's wallet path is the folder of the
-//!    network.
-//! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets the sr25519 keys of the same URIs instead,
-//!    because `Axon` and `Dendrite` accept only sr25519, and older SDK releases support nothing else. The genesis
-//!    registers whichever keys the program has.
-//! 3. A program uses the SDK if its description has `sdk = true`. Without that setting, it uses the SDK if its command
-//!    names a Python file that imports `bittensor`.
+//! 1. A neuron may run a user's own *custom program*. The folder of such a neuron doubles as a wallet in the SDK's
+//!    format. The folder has the unencrypted files `coldkey`, `coldkeypub.txt` and `hotkeys/default`, with mode 0600.
+//!    The SDK's wallet path is the folder of the network.
+//! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets sr25519 keys instead, derived from the same
+//!    URIs. The reason is that `Axon` and `Dendrite` accept only sr25519, and older SDK releases support no other key
+//!    type. The genesis registers whichever keys the program has.
+//! 3. The network description can declare `sdk = true` for a program. If the setting is absent, the program is assumed
+//!    to use the SDK if its command names a Python file that imports `bittensor`.
 //! 4. The SDK derives an sr25519 key from `//Alice`, whereas `taonet` derives an ed25519 key. The genesis gives both
-//!    accounts the same balance, and does so for every development account.
-//! 5. In a scenario only the hotkey is sr25519, because the scenario itself signs for the coldkeys. A scenario also
-//!    omits the extra accounts of rule 4, so that the issuance is the same on all backends.
+//!    accounts the same balance. The same applies to every development account.
+//! 5. In a scenario, only the hotkey is sr25519. The coldkey stays ed25519, because the scenario runner signs with it.
+//!    A scenario also omits the extra accounts of rule 4, so that real nodes and the simulator start with the same
+//!    issuance.
 
 use super::record::{NeuronRecord, Record};
 use serde_json::json;
@@ -36,7 +37,7 @@ pub(super) const PORT: u16 = 9944;
 /// The address on which the programs listen.
 const LOCALHOST: &str = "127.0.0.1";
 
-/// The account of a URI, and its secret key as wallets store it.
+/// Derives the account and the secret key from a URI. The key is sr25519 if `of_sdk` is set, and ed25519 otherwise.
 fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), KeyError> {
     if of_sdk {
         return Sr25519Keypair::from_uri(uri).map(|key| (key.account(), key.secret().to_vec()));
@@ -123,8 +124,8 @@ pub(super) fn add_to(
     Ok(())
 }
 
-/// Replaces a hotkey everywhere in the genesis. Also replaces the owner's coldkey in the entries of that hotkey.
-/// Nominators keep their coldkeys.
+/// Replaces a hotkey everywhere in the genesis. Wherever the hotkey is paired with `old_coldkey`, also replaces the
+/// coldkey. Nominators keep their coldkeys.
 pub(super) fn change_keys(
     genesis: &mut Genesis,
     (old_hotkey, new_hotkey): (AccountId, AccountId),
@@ -171,7 +172,8 @@ pub(super) fn write_wallet(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> 
         let mut value =
             json!({ "accountId": public, "publicKey": public, "ss58Address": account.to_string() });
         if !of_sdk {
-            // Type 0 is ed25519. An sr25519 key omits the field, because older SDK releases refuse files that have it.
+            // Type 0 is ed25519. Omit the field for sr25519 keys, because older SDK releases refuse a key file with
+            // this field.
             value["cryptoType"] = json!(0);
         }
         if name == "coldkey" {
@@ -194,7 +196,8 @@ pub(super) fn remedy(log: &str) -> Option<&'static str> {
 /// The path of the hotkey's file inside a wallet.
 pub(super) const HOTKEY_FILE: &str = "hotkeys/default";
 
-/// The variables from which all releases of the SDK, and btcli, take their settings.
+/// The environment variables that configure btcli and the SDK. Some settings have several names, to cover all SDK
+/// releases.
 pub(super) fn environment(network: &Record, neuron: &NeuronRecord) -> Vec<(&'static str, OsString)> {
     let endpoint = network.nodes.iter().find_map(|node| node.substrate.clone()).unwrap_or_default();
     let endpoints =

@@ -33,7 +33,7 @@ use taonet_subnets::neurons::tour::Method;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 
-/// A listener that is not a node, and its address.
+/// Binds a plain TCP listener that stands in for an unrelated process. Returns the listener and its URL.
 async fn stranger() -> (TcpListener, String) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = format!("http://{}", listener.local_addr().expect("an address"));
@@ -145,7 +145,7 @@ fn a_reused_process_id_is_not_signalled() {
     assert!(process.kill());
 }
 
-/// A network's folder, with a node's folder in it.
+/// Creates a network's folder that contains `record` and an empty folder for the node `n0`.
 fn folder(record: &Record) -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     fs::create_dir(folder.path().join("n0")).expect("a folder");
@@ -401,7 +401,7 @@ fn a_partition_cuts_between_groups_in_both_directions_and_replaces_the_last() {
     let mut faults = Faults::default();
     faults.partition(&[vec![0, 1], vec![2, 3]], 4);
     assert_eq!(cuts(&faults), [(0, 2), (0, 3), (1, 2), (1, 3), (2, 0), (2, 1), (3, 0), (3, 1)]);
-    // The other nodes form a group as well.
+    // Nodes that are not listed form a second group.
     faults.partition(&[vec![3]], 4);
     assert_eq!(cuts(&faults), [(0, 3), (1, 3), (2, 3), (3, 0), (3, 1), (3, 2)]);
     faults.open(4);

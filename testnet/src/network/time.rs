@@ -3,19 +3,22 @@
 //! Rules:
 //! 1. *Holding* pauses the network. First all nodes stop starting new heights. Then they finish the highest height that
 //!    any node has started. Afterwards all nodes have the same last block, and no vote is in transit.
-//! 2. *Mining.* The first node builds the blocks, and the others fetch them. A node that is down fetches them later.
-//! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node,
-//!    and starts a new branch.
+//! 2. *Mining* makes blocks on request. The first node builds the blocks, and the other nodes fetch them. A node that
+//!    is down catches up later.
+//! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node.
+//!    Each revert starts a new *branch* of the chain, with a higher number.
 //! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
-//!    refuses to start if the nodes have different modes, so that it never "restores" a mode that a node did not have.
+//!    refuses to start if the nodes have different modes, because there would be no single mode to restore.
 //! 5. The production mode changes on all nodes or on none. A change is refused while a node is down, because that node
 //!    would not learn of the change.
 //!
-//! Scenarios and `--with-neurons` make each block wait for the neurons, so that they take part in every epoch:
+//! In scenarios and with `--with-neurons`, each block waits for the neurons, so that the neurons take part in every
+//! epoch. A *custom* neuron is a user's own program.
 //!
-//! 6. A block waits until every running validator has submitted a transaction, but it waits for one slot at most.
+//! 6. A block waits up to one slot for every running validator to submit a transaction.
 //! 7. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
-//!    scenario waits only for a validator's first weights, because the scenario may cut the validator's links.
+//!    scenario waits only for a validator's first weights, because the scenario may later cut links, so that further
+//!    weights never arrive.
 //! 8. If a custom miner has been registered for at least [`BLOCKS_TO_SERVE`] blocks, a block waits until the miner has
 //!    submitted its axon.
 //! 9. No block waits for a neuron that is paused or was killed. If a neuron has ended by itself, mining fails.
@@ -40,14 +43,13 @@ use taonet_node::{
 use taonet_subnets::neurons::Policy;
 use tokio::time::{Instant, sleep, timeout};
 
-/// How long the nodes may take to reach the same block, and how long a node may take to restart. They normally need far
-/// less.
+/// The timeout for the nodes to reach the same block, and for a node to restart. Both normally take far less time.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How long a node may take to answer before it counts as absent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a node may take to answer if its answer is only displayed.
+/// A shorter timeout, for requests whose answers are only shown to the user.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often a node is asked for its height.
@@ -56,7 +58,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How often the mempool is polled. The API has no stream of pending transactions.
 const MEMPOOL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The number of blocks per second that even the slowest computer can fetch.
+/// The lowest expected sync speed, in blocks per second. It is used to compute timeouts.
 const SLOWEST_SYNC: u64 = 50;
 
 /// The name of a production mode in `taonet dev blocks`.
@@ -86,18 +88,19 @@ impl Productions {
         Productions(all)
     }
 
-    /// The common mode; `None` if they differ, or if no node answers.
+    /// The mode that all nodes share. Returns `None` if the modes differ, or if no node answered.
     pub fn common(&self) -> Option<Production> {
         let (_, first) = self.0.first()?;
         self.0.iter().all(|(_, other)| other == first).then_some(*first)
     }
 
-    /// Whether at least one node does not make blocks by itself.
+    /// Whether at least one node makes blocks only on request.
     pub fn is_held(&self) -> bool {
         self.0.iter().any(|(_, production)| *production != Production::Interval)
     }
 
-    /// A line that says how blocks are made and how to change that. Returns `None` if blocks come automatically.
+    /// Returns a line for the user that names the production mode and the command that changes the mode. Returns `None`
+    /// if blocks come automatically.
     pub fn sentence(&self) -> Option<String> {
         let how = match self.common() {
             _ if !self.is_held() => return None,
@@ -149,7 +152,8 @@ impl fmt::Display for Absent {
 pub struct TimeControl {
     pub(super) nodes: Vec<Node>,
     pub(super) absent: Vec<Absent>,
-    /// The hotkeys of the validators that stay active while blocks are mined.
+    /// The hotkeys of the working validators. Mining keeps these validators active, although they have no time to set
+    /// weights.
     pub(super) validators: Vec<String>,
 }
 
@@ -190,7 +194,7 @@ impl TimeControl {
         self.nodes.len()
     }
 
-    /// The state of each node, by name.
+    /// Returns the name and the block production state of each node.
     pub async fn controls(&self) -> Result<Vec<(String, Control)>, ApiError> {
         let mut all = Vec::new();
         for node in &self.nodes {
@@ -199,7 +203,7 @@ impl TimeControl {
         Ok(all)
     }
 
-    /// Sets the production mode of all connected nodes. In manual mode, the nodes may start the heights up to
+    /// Sets the production mode of all connected nodes. In manual mode, the nodes keep making blocks up to the height
     /// `horizon`.
     pub async fn produce(&self, production: Production, horizon: u64) -> Result<Vec<Control>, ApiError> {
         let mut all = Vec::new();
@@ -271,8 +275,8 @@ impl TimeControl {
     }
 
     /// Mines the given number of blocks on a held network, and waits for the neurons before each block (rules 6 to 9).
-    /// Calls `progress` with the blocks mined so far, and with a text that says what the next block waits for. Fails if
-    /// a neuron has ended or is late.
+    /// `progress` receives the blocks mined so far. While a block is delayed, `progress` also receives a message with
+    /// the reason. Fails if a neuron has ended or is late.
     pub async fn mine_with_neurons(
         &self,
         record: &Record,
@@ -329,7 +333,7 @@ impl TimeControl {
             if hash != expected {
                 let name = &node.record.name;
                 let sentence =
-                    format!("block {height} of {name} is {hash}, and that of the others {expected}");
+                    format!("block {height} of {name} is {hash}, but the first node has {expected}");
                 return Err(disagreement(sentence));
             }
         }
@@ -349,8 +353,8 @@ impl TimeControl {
         Err(ApiError::new(Code::PolicyViolation, "NodesMissing", sentence, &remedies(&self.absent)))
     }
 
-    /// Makes a checkpoint on every node of a held network. If some nodes, but not all, already have a checkpoint with
-    /// this name, those checkpoints are replaced.
+    /// Makes a checkpoint on every node of a held network. If only some of the nodes already have a checkpoint with
+    /// this name, replaces those incomplete checkpoints.
     pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
         let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
@@ -379,7 +383,7 @@ impl TimeControl {
         let known = self.checkpoints().await?;
         let target = known.into_iter().find(|one| one.name == name).ok_or_else(|| {
             let sentence = format!("not every node has a checkpoint `{name}`");
-            ApiError::not_found(sentence, "List those that all have with `taonet dev checkpoints`.")
+            ApiError::not_found(sentence, "List the usable checkpoints with `taonet dev checkpoints`.")
         })?;
         let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);
         let branch = branches.max().unwrap_or(0).saturating_add(1);
@@ -402,7 +406,7 @@ impl TimeControl {
     }
 }
 
-/// The hotkeys of the validators that run, and that stay online after `height`.
+/// The hotkeys of the running validators. Excludes a validator if its policy takes it offline after `height`.
 fn working_validators(record: &Record, height: u64) -> Vec<String> {
     let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
     let working = running.filter(|one| one.role == VALIDATOR && stays_online(one.policy.as_deref(), height));
@@ -430,7 +434,7 @@ async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiErro
     }
 }
 
-/// Waits until a node has restarted on a branch.
+/// Waits until a node has restarted after a revert, and is on `branch` or a later branch.
 async fn restarted(node: &Node, branch: u32) -> Result<Control, ApiError> {
     loop {
         match node.client.control().await {
@@ -529,7 +533,8 @@ fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> O
     }
     let since = if in_scenario { 0 } else { subnet.last_epoch_block };
     let has_weights = on_chain.last_update >= since.max(on_chain.registered_at + 1);
-    // An epoch runs before the transactions of its block, so the weights must be in the block before it.
+    // An epoch in block N runs before that block's transactions, so the weights must be in block N - 1. The next block
+    // is N - 1 when the current height is N - 2.
     let is_due = subnet.next_epoch_block == Some(subnet.height + 2);
     (is_due && on_chain.validator_permit && !has_weights).then_some("set no weights for the next epoch")
 }

@@ -1,8 +1,9 @@
-//! Damaged input files: every parser accepts them or returns an error, and none panics.
+//! Fuzzes the parsers with damaged input files. Each parser must accept the input or return an error, and must never
+//! panic.
 //!
 //! Rules:
-//! 1. The bundled files are the starting points, so the mutations cover their whole syntax.
-//! 2. The next use of an accepted value, such as building a genesis, does not panic either.
+//! 1. The fuzzer mutates the files that come with taonet, so the inputs exercise all the syntax in those files.
+//! 2. If a parser accepts an input, using the result (for example, to build a genesis) must not panic either.
 
 #[path = "../../../chain/tests/fuzz/engine.rs"]
 mod engine;
@@ -13,7 +14,7 @@ use std::{fs, path::Path};
 use taonet_conformance::{Report, econ, yuma};
 use taonet_simulator::scenario::{LIBRARY, broken, expr, read, read_setup};
 
-/// Tokens of TOML, and of the expressions and policies that the files contain.
+/// Tokens that the fuzzer inserts. They come from TOML, and from the expressions and policies in scenario files.
 const WORDS: [&str; 14] = [
     "=",
     "[",
@@ -31,7 +32,8 @@ const WORDS: [&str; 14] = [
     "\n\n[[act]]\n",
 ];
 
-/// How many cases of each list of vectors are kept. With thousands of cases, a mutation would rarely matter.
+/// How many cases are kept from each list of test vectors. In a list with thousands of cases, a single mutation would
+/// rarely matter.
 const KEPT: usize = 2;
 
 #[test]
@@ -86,7 +88,8 @@ fn fuzzed_vectors_of_the_epoch_fail_with_a_reason() {
     fuzzed_vectors("yuma", |dir| yuma(dir).expect("a file"));
 }
 
-/// Runs damaged copies of the golden vectors one by one: each passes, or the report says what is wrong with it.
+/// Runs damaged copies of the golden vectors, one at a time. Each copy must either pass, or produce a report that
+/// explains the problem.
 fn fuzzed_vectors(kind: &str, run: impl Fn(&Path) -> Report) {
     let good = shortened(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../vectors").join(kind));
     let folder = tempfile::tempdir().expect("a folder");
@@ -102,7 +105,7 @@ fn fuzzed_vectors(kind: &str, run: impl Fn(&Path) -> Report) {
     });
 }
 
-/// Reads the files of a folder that hold lists of cases, and shortens each list.
+/// Reads the JSON files in `dir`, and truncates each list of cases to [`KEPT`] entries.
 fn shortened(dir: &Path) -> Vec<String> {
     let mut paths: Vec<_> = fs::read_dir(dir)
         .expect("the vectors are part of the project")

@@ -1,5 +1,5 @@
-//! Tests that the command line answers the common questions of users. Each test asks a real node in a situation in
-//! which the answer is not obvious.
+//! Tests that the command line answers the common questions of users. Each test puts a real node into a confusing
+//! situation, and checks that the output explains that situation.
 
 use crate::home::{Home, TAONET, number};
 use serde_json::Value;
@@ -11,7 +11,7 @@ use std::{
 use taonet_chain::{DevOptions, Genesis, Keypair};
 use taonet_node::{Config, Handle, NodeFile, config};
 
-/// One node without neurons that makes a block for each transaction.
+/// A network with one node and no neuron processes. The node makes a block for each transaction.
 struct Net(Home);
 
 impl Net {
@@ -25,7 +25,7 @@ impl Net {
         Net(home)
     }
 
-    /// A network with the development accounts and subnets that is not a development network.
+    /// Starts a network whose genesis has `dev = false`, but which still has the development accounts and subnets.
     async fn public() -> (Net, Handle) {
         let home = Home::new();
         let folder = home.0.path();
@@ -209,7 +209,7 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
         "explain neuron m3",
         &["m3 mined 4.1000 α", "mechanism 0 nothing mined", "in mechanism 0 (others"],
     );
-    net.says("subnets show", &["0.5000 0.0000 2.05", "EMISSION is less than what was paid"]);
+    net.says("subnets show", &["0.5000 0.0000 2.05", "EMISSION is less than the real pay"]);
     let epoch = net.json("explain epoch");
     let shared = &epoch["shared"][0];
     let parts = shared["parents"][0][1].as_u64().expect("an amount") + number(shared, "kept");
@@ -243,7 +243,7 @@ fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
     );
     net.says("explain price --sell 10", &["8 you get"]);
 
-    // Without emission, the price stays until the sale.
+    // Turning off registration stops the subnet's emission, so the price does not change before the sale.
     net.set("registration_allowed false");
     net.run("stake remove -u 1 -k pat -H val-b --all");
     let before = &net.json("explain stake pat")["subnets"][0];
@@ -448,7 +448,8 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
         refuses(&format!("{line} --amount 1"), "secret is public");
     }
     net.refuses(&format!("ask 1 -k bob -y {rpc}"), &["secret is public"]);
-    // If the miner or validator starts by mistake, the invalid option makes it exit.
+    // The option with the value `none` is invalid. If the key check wrongly passes, the process exits instead of
+    // hanging.
     for role in ["miner --method none", "validator --questions none"] {
         net.refuses(&format!("{role} -u 1 -k val-a {rpc}"), &["secret is public"]);
         refuses(&format!("{role} -u tour"), "any owner can name a subnet `tour`");

@@ -1,9 +1,9 @@
-//! Tests what the authors of subnets use: `taonet init`, custom programs, network files, and networks on several
+//! Tests the features for subnet authors: `taonet init`, custom programs, network files, and networks on several
 //! computers.
 //!
-//! Cargo builds the crate that `taonet init` writes below this workspace's target folder, and unchanged files are not
-//! written again. So only the first run compiles the harness. Cargo downloads nothing, because the crate needs only
-//! packages that taonet needs.
+//! Some tests build the crate that `taonet init` generates. That crate is kept in this workspace's target folder, and
+//! unchanged files are not rewritten, so only the first run needs a full build. Cargo downloads nothing, because taonet
+//! already uses all of the crate's dependencies.
 
 use crate::home::{Home, TAONET, has_python, number, text};
 use serde_json::Value;
@@ -35,7 +35,7 @@ miners = [{ name = "own", command = "taonet axon set 1 --ip 127.0.0.1 --port 9; 
 
 const JUDGE: &str = "while taonet weights set 1 --uids 1 --weights 1; do :; done";
 
-/// Writes a file into the home, and returns its path.
+/// Writes a file into the test's home folder, and returns its path.
 fn write(home: &Home, name: &str, text: &str) -> String {
     let file = home.0.path().join(name);
     fs::write(&file, text).expect("written");
@@ -58,7 +58,7 @@ fn fails(home: &Home, line: &str, parts: &[&str]) {
     assert!(!done.status.success() && parts.iter().all(|part| printed.contains(part)), "{line}: {printed}");
 }
 
-/// A neuron of `network.json` by its name.
+/// Finds a neuron by name in the contents of `network.json`.
 fn neuron<'v>(network: &'v Value, name: &str) -> &'v Value {
     let neurons = network["neurons"].as_array().expect("neurons");
     neurons.iter().find(|neuron| neuron["name"] == name).expect("it is there")
@@ -70,7 +70,8 @@ fn runs(pid: &str) -> bool {
     stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with('Z'))
 }
 
-/// A command for a custom program. It needs no flags, because the environment names the node and the neuron's key.
+/// A command with which a custom miner publishes its axon. The command needs no flags, because the environment names
+/// the node and the neuron's key.
 const SERVES: &str = "taonet --quiet axon set 1 --ip 127.0.0.1 --port 9 >/dev/null";
 
 #[test]
@@ -110,7 +111,7 @@ fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
     };
     let processes: Vec<&str> = noted.split_whitespace().collect();
     assert!(processes.len() == 2 && processes.iter().all(|pid| runs(pid)), "{processes:?}");
-    // The supervisor is killed and can stop nothing.
+    // Kill `taonet up` with SIGKILL, so that it cannot clean up. All other processes must still end.
     up.kill().expect("it runs");
     up.wait().expect("it ends");
     let everybody = || processes.iter().map(|pid| (*pid).to_owned()).chain(pids(network)).collect::<Vec<_>>();
@@ -266,7 +267,7 @@ fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
     fails(&home, "wait weights judge", &["has ended"]);
     fails(&home, "wait epoch --timeout 0", &["only on request"]);
     json(&home, "dev mine 2");
-    // The next block is the last one in which the validator's weights count for this epoch.
+    // The next block is the validator's last chance to set weights for this epoch.
     write(&home, "judge.sh", "exec tail -f /dev/null");
     json(&home, "restart judge");
     let mut mining = Background::start(&home, "dev mine 1 --with-neurons");
@@ -275,7 +276,7 @@ fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
     for command in [&mut mining, &mut epoch, &mut weights] {
         command.says("waiting for");
     }
-    // Neither of these commands makes the waiting commands fail.
+    // Killing one neuron and restarting another must not make the background commands fail.
     json(&home, "kill own");
     write(&home, "judge.sh", JUDGE);
     json(&home, "restart judge");
@@ -331,7 +332,7 @@ fn one_file_serves_scenarios_and_up_from_any_folder() {
     fails(&home, &format!("--json scenario check {file}"), &["subnet.toml: line 6, column 1"]);
 }
 
-/// The neurons run this test's own executable as their program.
+/// Each neuron runs this test executable again. The variable `NEURON_WORDS` then makes the test act as the neuron.
 #[test]
 fn a_task_in_rust_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
@@ -355,8 +356,8 @@ fn a_task_in_rust_earns_on_real_nodes() {
     assert_eq!(report["names"][text(good, "hotkey")], "good");
 }
 
-/// The neurons run this test's own executable as their program. `make test-neuron` builds the real program, which takes
-/// minutes.
+/// Each neuron runs this test executable, because building the subnet's real program takes minutes. `make test-neuron`
+/// builds the real program.
 #[test]
 fn a_new_rust_subnet_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
@@ -379,7 +380,7 @@ fn a_new_rust_subnet_earns_on_real_nodes() {
     );
 }
 
-/// A command that ends with the test.
+/// A command that runs in the background, and is killed when this value is dropped.
 struct Background(Child);
 
 impl Background {
@@ -419,7 +420,8 @@ fn computers_that_share_only_the_file_make_one_network() {
         "s.toml",
         "network.authorities = 2\n[[subnet]]\nname = 's'\nminers = [{ name = 'm' }]",
     );
-    // Nodes have fixed ports, so each run takes addresses of its own.
+    // The nodes use fixed ports. Derive loopback addresses from the process id, so that parallel test runs do not
+    // collide.
     let [low, high, ..] = std::process::id().to_le_bytes();
     let [first, second] = [2, 3].map(|host| format!("127.{high}.{low}.{host}"));
     let line = |name: &str| format!("start {name} --setup {file} --hosts {first},{second}");
@@ -483,7 +485,7 @@ fn the_book_has_every_key_of_the_network_file() {
     let subnet = ["[[subnet]]", "[[subnet]]\n[[subnet.validators]]", "[[subnet]]\n[[subnet.miners]]"];
     let others = ["", "[network]", "[network.link]", "[[account]]", "[[account]]\n[[account.trades]]"];
     for table in subnet.into_iter().chain(others) {
-        // The error of an unknown key lists the known ones.
+        // The error message for an unknown key lists all valid keys.
         let error = read(&format!("{table}\nzzz = 1")).expect_err(table).sentence;
         for key in error.split_once("expected").expect(&error).1.split('`').skip(1).step_by(2) {
             assert!(page.contains(&format!("`{key}`")), "{table}: {key}");
@@ -512,7 +514,7 @@ impl Subnet {
         subnet
     }
 
-    /// Copies the fresh folder to the permanent one.
+    /// Makes this crate's folder a copy of `fresh`. Leaves unchanged files alone, so that Cargo does not rebuild them.
     fn take_over(&self, fresh: &Path) {
         let wanted = files(fresh);
         for old in files(&self.0).iter().filter(|old| !wanted.contains(old)) {
@@ -527,11 +529,11 @@ impl Subnet {
         }
     }
 
-    /// Runs cargo on the crate without a network; returns what it prints.
+    /// Runs Cargo in the crate's folder, and returns Cargo's stdout.
     fn cargo(&self, words: &[&str]) -> String {
         let mut command = Command::new(env!("CARGO"));
         command.args(words).current_dir(&self.0).env("CARGO_TARGET_DIR", lasting("target"));
-        // An author does not use the compiler flags of this test run.
+        // Build as a subnet author would, without the compiler flags of this test run.
         command.env_remove("RUSTFLAGS").stdin(Stdio::null());
         let done = command.output().expect("cargo runs");
         let (printed, talk) = (String::from_utf8_lossy(&done.stdout), String::from_utf8_lossy(&done.stderr));

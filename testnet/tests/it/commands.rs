@@ -1,10 +1,10 @@
 //! Runs commands against a running network and checks their effects.
 //!
-//! Explanations of a network of real processes agree with its receipts, balances and totals.
+//! Some tests check that `taonet explain` agrees with the chain's events and totals.
 //!
-//! A fork continues a subnet of another network, which it reads through that network's endpoint.
+//! One test forks a subnet from another network, and checks that both copies pay the same in the next epoch.
 //!
-//! Customers buy answers from the built-in subnets, with `taonet ask` and through the gateway.
+//! The last tests buy answers from the built-in subnets, with `taonet ask` and through the gateway.
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, text};
 use serde_json::{Value, json};
@@ -15,7 +15,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// A network and its user.
+/// Runs commands against a test network, as a user would.
 struct User {
     home: Home,
     rpc: String,
@@ -38,7 +38,7 @@ impl User {
         self.home.json(&self.words(words))
     }
 
-    /// The name of the error of a command, which must fail.
+    /// Runs a command that must fail, and returns the name of the error.
     fn refused(&self, words: &str) -> String {
         let output = self.home.taonet(&self.words(words));
         assert_eq!(output.status.code(), Some(1), "taonet {words}");
@@ -57,7 +57,7 @@ impl User {
         text(&self.succeeds(&format!("wallet balance {account}")), "account").to_owned()
     }
 
-    /// The alpha of an account with a hotkey on subnet 1.
+    /// The alpha that `account` has staked to `hotkey` on subnet 1.
     fn staked(&self, account: &str, hotkey: &str) -> u64 {
         let (stakes, hotkey) = (self.succeeds(&format!("stake list {account}")), self.address(hotkey));
         let is_meant = |stake: &&Value| stake["hotkey"] == hotkey.as_str() && stake["netuid"] == 1;
@@ -82,7 +82,7 @@ fn stake_is_moved_and_locked() {
     let locks = user.succeeds("lock show //Bob")["locks"].clone();
     assert_eq!(locks[0]["hotkey"], user.address("//val-a").as_str());
     assert_eq!(locks[0]["perpetual"], true);
-    // The lock has decayed for a block or two.
+    // The lock decayed for a block or two before it became perpetual.
     assert!((999_000_000..=1_000_000_000).contains(&number(&locks[0], "mass")), "{locks}");
     assert_eq!(user.succeeds("lock list 1")["locks"][0]["coldkey"], user.address("//Bob").as_str());
 }
@@ -205,7 +205,7 @@ fn explanations_of_a_running_network_are_exact() {
     assert_eq!(sum(&epoch["payments"], "amount") + number(sums, "dust"), pending);
     assert!(number(&epoch, "entries_checked") > 10);
 
-    // The chain's own events about the payment.
+    // Compare the explanation with the payment event that the chain emitted.
     let block = ask(&["query", "block", "40"]);
     let events = block["events"].as_array().expect("events");
     let told = events.iter().find(|event| event["name"] == "IncentiveAlphaEmittedToMiners");
@@ -244,7 +244,7 @@ fn on(home: &Home, network: &Value, words: &str) -> Value {
     home.json(&words)
 }
 
-/// The height at which a network is paused, and the emission of each neuron in the last epoch.
+/// Returns the network's height, and each neuron's incentive, dividends and emission in the last epoch.
 fn standing(home: &Home, network: &Value) -> (u64, Vec<[u64; 3]>) {
     let shown = on(home, network, "subnets show 1");
     let neurons = shown["neurons"].as_array().expect("neurons").iter();
@@ -257,7 +257,7 @@ fn standing(home: &Home, network: &Value) -> (u64, Vec<[u64; 3]>) {
 fn the_next_epoch_of_a_forked_subnet_pays_the_same() {
     let home = Home::new();
     let original = home.up(&["--bare", "--nodes", "1", "--blocks", "instant"]);
-    // The hash of a block decides who claims root dividends, and a fork has other blocks.
+    // Turn off automatic root claims. The block hash picks the accounts that claim, and the fork's hashes differ.
     on(&home, &original, "dev set-param network num-root-claims 0");
     on(&home, &original, "dev set-param 1 tempo 50");
     for (validator, weights) in [("//val-a", ".6,.3,.1"), ("//val-b", ".5,.5,0"), ("//val-c", "0,.1,.9")] {
@@ -272,7 +272,7 @@ fn the_next_epoch_of_a_forked_subnet_pays_the_same() {
     let file = home.0.path().join("subnet-1.toml");
     fs::write(&file, &forked.stdout).expect("written");
     let file = file.display().to_string();
-    // A program takes the place of a miner, and its new keys change nothing else.
+    // Replace the miner at UID 4 with a custom program. The miner gets new keys, but its earnings must not change.
     let fork = home.up(&["--fork", &file, "--nodes", "1", "--blocks", "manual", "--run", "4=taonet miner"]);
     let (now, earned) = standing(&home, &fork);
     assert!((height..height + 50).contains(&now), "{now} is in the same epoch as {height}");
@@ -319,7 +319,7 @@ fn incentive_follows_skill_on_every_subnet() {
     let log = |name| String::from_utf8_lossy(&homes[0].taonet(&["logs", name]).stdout).into_owned();
     assert!(log("text-3").contains("text-3 earns"), "{}", log("text-3"));
     assert!(sums.iter().all(|[baseline, good, best]| *baseline == 0 && good.min(best) > &0), "{sums:?}");
-    // On `health`, the two better methods are too close to rank in every run.
+    // Skip `health`: its two better methods score so similarly that their order varies between runs.
     assert!(sums[..3].iter().all(|[_, good, best]| best > good), "{sums:?}");
 }
 

@@ -1,13 +1,14 @@
-//! Dependencies, checked offline: licences, bans, duplicates, and who uses what.
+//! Checks the workspace's dependencies offline: their licences, banned and duplicate packages, and which crate uses
+//! them.
 //!
 //! Rules:
-//! 1. Every package has a licence of [`LICENCES`].
-//! 2. Nothing of [`BANNED`] is built: each would bring a C library or a second TLS stack.
-//! 3. Only the crates that [`USERS`] names depend on a heavy dependency directly. The pure crates do not reach it at
-//!    all.
-//! 4. The simulator reaches only the pure crates.
+//! 1. Every package has a licence that is listed in [`LICENCES`].
+//! 2. No package in [`BANNED`] is built. Each of these packages would add a C library or a second TLS stack.
+//! 3. A heavy dependency may be used directly only by the crates that [`USERS`] lists for it. The crates in [`PURE`]
+//!    must not depend on any package in [`SHELL_ONLY`], even indirectly.
+//! 4. Of the workspace's crates, the simulator depends only on those in [`PURE`].
 //! 5. Each package is built in one version, except those in [`DUPLICATES`].
-//! 6. The tests use every package of the program with the same features, so that it compiles once.
+//! 6. The tests enable the same package features as the program does, so that no package is compiled twice.
 
 use serde_json::Value;
 use std::{
@@ -30,7 +31,7 @@ const LICENCES: [&str; 15] = [
     "MPL-2.0",
     "0BSD",
     "BSL-1.0",
-    // The licence of the list of certificate authorities, which is data and not code.
+    // This data licence covers the list of root certificates for TLS.
     "CDLA-Permissive-2.0",
 ];
 
@@ -55,8 +56,8 @@ const USERS: [(&str, &[&str]); 12] = [
 const PURE: [&str; 3] = ["taonet-subnets", "taonet-chain", "taonet-consensus"];
 const SHELL_ONLY: [&str; 5] = ["libp2p", "rocksdb", "tonic", "tokio", "clap"];
 
-/// Cargo's metadata of the workspace: the packages by id, and the dependencies of each package without its
-/// dev-dependencies.
+/// The output of `cargo metadata`. `packages` maps ids to packages. `needs` maps each id to the package's dependencies,
+/// excluding dev-dependencies.
 struct Metadata {
     packages: BTreeMap<String, Value>,
     needs: BTreeMap<String, Vec<String>>,
@@ -92,7 +93,8 @@ impl Metadata {
         self.packages[id]["name"].as_str().expect("a name")
     }
 
-    /// All packages that the workspace members called `roots` reach outside their tests.
+    /// The packages whose names `roots` accepts, and all their direct and indirect dependencies. Excludes
+    /// dev-dependencies.
     fn reached(&self, roots: impl Fn(&str) -> bool) -> BTreeSet<&str> {
         let mut todo: Vec<&str> =
             self.needs.keys().map(String::as_str).filter(|id| roots(self.name(id))).collect();
@@ -164,7 +166,7 @@ fn the_tests_compile_no_package_of_the_program_again() {
     assert!(again.is_empty(), "tests add features to {again:?}; enable the features for the program too");
 }
 
-/// Subnet authors add the simulator to their `[dev-dependencies]`.
+/// Subnet authors add the simulator to their `[dev-dependencies]`, so it must stay quick to build.
 #[test]
 fn the_simulator_reaches_only_pure_crates() {
     let tree = tree(&["--package", "taonet-simulator", "--edges", "normal,build"]);
@@ -187,7 +189,7 @@ fn packages_are_built_in_one_version() {
     assert_eq!(double, DUPLICATES, "the list of packages in several versions has changed");
 }
 
-/// Packages that are built in several versions because our dependencies need different ones.
+/// Packages that are built in several versions because our dependencies require different versions.
 const DUPLICATES: [&str; 15] = [
     "base64",
     "block-buffer",

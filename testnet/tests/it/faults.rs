@@ -1,9 +1,9 @@
 //! Tests real nodes that are killed, paused, restarted, disconnected or partitioned, or that have slow and lossy links.
-//! The faults come one at a time, and in a random sequence.
+//! Most tests inject fixed faults, and one test injects a random sequence of faults.
 //!
-//! Each test ends with the same checks as the simulator: the nodes agree on the block and the state root at every
-//! height, no block contains evidence of a double vote, and the network makes new blocks. The tests never sleep; they
-//! measure how long the minority was stopped in blocks of the majority.
+//! After the faults, the tests make the same three checks as the simulator. The nodes must agree on the block and the
+//! state root at every height. No block may contain evidence of a double vote. The network must keep making blocks. The
+//! tests never sleep: to let time pass, they wait until the majority has made some more blocks.
 //!
 //! The last two tests inject the faults with `taonet net`, and check what the command prints.
 
@@ -154,7 +154,7 @@ async fn a_minority_stops_while_the_majority_continues() {
     fixture.go_on(&[1, 2, 3], 6).await;
     // The node may still commit a block that was decided just before the cut.
     assert!(fixture.height(0).await <= cut + 1, "a node alone has made blocks");
-    // A node that starts again comes back into its partition.
+    // The partition still applies after the node restarts.
     fixture.restart(0).await;
     fixture.go_on(&[1, 2, 3], 3).await;
     assert!(fixture.height(0).await <= cut + 1, "the partition was forgotten");
@@ -167,7 +167,7 @@ async fn two_halves_stop_and_continue_after_healing() {
     let mut fixture = Fixture::start().await;
     fixture.partition(&[&[0, 1], &[2, 3]]).await;
     let cut = fixture.top(&[0, 1, 2, 3]).await;
-    // At least four slots pass while two nodes restart.
+    // Restart two nodes to let time pass. The restarts take at least four slots.
     fixture.restart(0).await;
     fixture.restart(3).await;
     assert!(fixture.top(&[0, 1, 2, 3]).await <= cut + 1, "a half has made blocks");
@@ -190,7 +190,7 @@ async fn slow_and_lossy_links_delay_blocks_and_stop_none() {
     }
     fixture.put_links().await;
     fixture.go_on(&[0, 1, 2, 3], 3).await;
-    // One link is cut and one node is muted; the other three are still connected.
+    // First cut one link, and later mute one node. In both cases, three nodes remain connected to each other.
     fixture.faults.change(0, 1, &Change { status: Some(LinkStatus::Cut), ..Change::default() });
     fixture.put_links().await;
     fixture.go_on(&[0, 1, 2, 3], 2).await;
@@ -260,7 +260,7 @@ async fn dropping_a_network_stops_its_processes() {
     assert!(!record.dir.exists(), "the folder is left");
 }
 
-/// A node in the output of `net --json`.
+/// The state of a node, according to the output of `taonet net --json`.
 fn state(shown: &Value, node: usize) -> String {
     text(&shown["nodes"][node], "state").to_owned()
 }
@@ -303,7 +303,7 @@ fn commands_inject_and_remove_faults() {
     let talk = String::from_utf8_lossy(&alone.stderr).into_owned();
     assert!(alone.status.code() == Some(1) && talk.contains("no link with itself"), "{talk}");
 
-    // The first node cannot answer; another one does.
+    // While the first node is paused, a query goes to another node.
     home.json(&["--json", "net", "pause", "n0"]);
     assert!(number(&home.json(&["--json", "query", "status"]), "height") > 0);
     let paused = home.json(&["--json", "net", "pause", "all"]);

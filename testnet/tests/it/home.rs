@@ -16,8 +16,9 @@ pub(crate) const TAONET: &str = env!("CARGO_BIN_EXE_taonet");
 /// failed.
 pub(crate) struct Home(pub(crate) TempDir);
 
-/// A network takes the SDK's default port if that port is free. Tests run in parallel, and a node cannot restart if
-/// another network has taken its port. So this listener occupies the port, and no test network gets it.
+/// Occupies the SDK's default port, so that every test network picks a port of its own. Tests run in parallel. Without
+/// this listener, one network could take the default port while a node of another network restarts. That node would
+/// then fail to start.
 static SDK_PORT: LazyLock<io::Result<TcpListener>> = LazyLock::new(|| TcpListener::bind("127.0.0.1:9944"));
 
 impl Home {
@@ -42,7 +43,8 @@ impl Home {
             .unwrap_or_else(|error| panic!("taonet {words:?}: {error}\n{talk}"))
     }
 
-    /// Starts a network in the background and returns its record. Its subnet is `tour`, unless the words choose others.
+    /// Starts a network in the background and returns its record. The network has the subnet `tour`, unless the
+    /// arguments in `words` choose other subnets.
     pub(crate) fn up(&self, words: &[&str]) -> Value {
         let chooses = words.iter().any(|word| ["--subnets", "--preset", "--setup", "--fork"].contains(word));
         let all =
@@ -80,7 +82,7 @@ pub(crate) fn nodes(network: &Value) -> Vec<Value> {
     network["nodes"].as_array().expect("nodes").clone()
 }
 
-/// Whether there is a Python that runs the examples.
+/// Whether Python 3.9 or later is installed. The examples need that version.
 pub(crate) fn has_python() -> bool {
     let new_enough = "import sys; sys.exit(sys.version_info < (3, 9))";
     Command::new("python3").args(["-c", new_enough]).status().is_ok_and(|status| status.success())

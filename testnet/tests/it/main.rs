@@ -13,7 +13,8 @@ mod tidy;
 mod time;
 mod whole_network;
 
-// Compile the library and the program that `taonet init` writes, under the names by which they import each other.
+// Compile the template files of `taonet init`. They refer to `my_subnet::registry` and `crate::task`, so provide these
+// names here.
 extern crate self as my_subnet;
 use skeleton::{registry, task};
 #[rustfmt::skip]

@@ -1,15 +1,16 @@
-//! Runs every command of the README and the tutorials as it is printed, in the order of its page.
+//! Runs every command in the README and the tutorials, exactly as written and in the same order.
 //!
 //! Rules:
-//! 1. Every line of an `sh` code block is a command, and so is any inline code that begins with `taonet `. So nobody
-//!    can add a command that this test does not run.
-//! 2. The commands of a page share one home and one folder, which looks like the root of the repository. Each must end
-//!    with exit code 0, or with another one where the line says `# refused`. A command that runs until Ctrl-C is
-//!    interrupted after it has printed something, or at the end of the page if it is `# in a second window`.
+//! 1. Every line of an `sh` code block is a command, and so is any inline code that begins with `taonet `. New commands
+//!    in a page are therefore tested automatically.
+//! 2. The commands of a page share one `TAONET_HOME` and one working directory, which mirrors the root of the
+//!    repository. Each command must succeed, unless its line says `# refused`; such a command must fail. A command that
+//!    normally runs until Ctrl-C is interrupted once it has printed its output. If its line says
+//!    `# in a second window`, the command keeps running until the end of the page.
 //! 3. Build commands ([`BUILDERS`]) are skipped, because they ran before this test.
-//! 4. A `text` block directly below is the expected output. Its lines must appear in order, possibly with others in
-//!    between. Numbers, hashes and the name of the network differ from run to run, and so does the width of a column.
-//!    `…` stands for anything.
+//! 4. A `text` block directly below an `sh` block is the expected output. The expected lines must appear in order, but
+//!    other lines may come between them. The comparison ignores numbers, hashes, column widths and the network's name,
+//!    because these differ from run to run. `…` matches any text.
 
 use crate::home::{Home, TAONET, has_python, interrupt};
 use rustix::process::Signal;
@@ -28,7 +29,7 @@ use tempfile::TempDir;
 /// The commands that compile and test this program.
 const BUILDERS: [&str; 3] = ["make", "cargo", "export"];
 
-/// The name by which the pages call their network.
+/// The network id that the pages use in their examples.
 const ID: &str = "quiet-falcon-7f3a12";
 
 /// Commands, and their expected output.
@@ -73,7 +74,7 @@ fn in_sentences(prose: &str) -> Vec<Step> {
     commands.map(|command| Step { lines: vec![command], shown: Vec::new() }).collect()
 }
 
-/// Whether a command goes on until Ctrl-C.
+/// Whether a command keeps running until Ctrl-C.
 fn is_endless(line: &str) -> bool {
     let has = |option: &str| line.split(' ').any(|word| word == option);
     let up = line.starts_with("taonet up") && !has("-d") && !has("--until-epoch") && !has("--help");
@@ -156,7 +157,7 @@ struct Reader {
     home: Home,
     here: TempDir,
     path: OsString,
-    /// The commands in a second window.
+    /// The commands that are marked `# in a second window` and are still running.
     others: RefCell<Vec<Child>>,
 }
 
@@ -214,7 +215,8 @@ impl Reader {
         assert_eq!(expected.1, None, "{:?} do not show this, but:\n{printed}", step.lines);
     }
 
-    /// Stops a command once it has printed the expected lines, or any output if none are expected.
+    /// Runs a command that never ends by itself. Stops the command once it has printed the expected lines, or after its
+    /// first line if no output is expected.
     fn watches(&self, line: &str, expected: &mut Expected<'_>) {
         let mut running = self.shell(line).spawn().expect("a shell");
         let mut printed = String::new();
@@ -235,7 +237,7 @@ impl Reader {
         drop(running.stdout.take());
         interrupt(&running);
         let ended = running.wait().expect("it ends");
-        // A read-only command may be stopped before it handles Ctrl-C.
+        // SIGINT may kill a command before the command has installed its handler. Accept that, except for `taonet up`.
         let is_stopped = !line.starts_with("taonet up") && ended.signal() == Some(Signal::INT.as_raw());
         assert!(ended.success() || is_stopped, "{line}: {ended}");
     }
@@ -250,7 +252,7 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the repository")
 }
 
-/// The output, with the network's name replaced by the one on the page.
+/// Replaces the network's random id in the output with [`ID`].
 fn as_on_the_page(printed: &str) -> String {
     let is_part = |part: &str| part.len() > 2 && part.bytes().all(|byte| byte.is_ascii_lowercase());
     let is_id = |word: &&str| match word.split('-').collect::<Vec<_>>()[..] {

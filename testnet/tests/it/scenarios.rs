@@ -1,12 +1,13 @@
-//! Scenarios on real nodes, through the command line.
+//! Runs scenarios on real nodes through the command line.
 //!
-//! The state roots of three bundled scenarios after 1,000 blocks are pinned. A changed root means that the rules of the
-//! chain have changed, so old and new nodes would disagree.
+//! One test pins the state roots that three bundled scenarios reach after 1,000 blocks. A changed root means that the
+//! rules of the chain have changed, so old and new nodes would disagree.
 
 use crate::home::{Home, text};
 use std::{fs, path::Path, process::Output};
 
-/// A node crashes and restarts. One neuron is a custom program; another joins later and changes its method.
+/// A scenario in which a node crashes and restarts. One miner is a custom program. Another miner joins late and then
+/// changes its method.
 const SCENARIO: &str = r#"
 schema = 1
 name = "quick"

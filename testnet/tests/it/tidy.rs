@@ -1,8 +1,12 @@
-//! Checks the rules of style that a machine can check, so that reviewers can concentrate on the rest.
+//! Enforces the style rules that can be checked automatically, so that reviewers can concentrate on other things.
 //!
-//! Rules: every source file starts with module docs; lines, functions and files are short; the pure crates name nothing
-//! impure; no work is marked as unfinished; links in the documents are valid; the tables in the chapter on limits match
-//! the constants and their comments.
+//! Rules:
+//! 1. Every source file starts with module docs.
+//! 2. Lines, functions and files are short.
+//! 3. The crates in [`PURE`] use no I/O, clocks, threads, floats, hash maps or randomness.
+//! 4. No work is marked as unfinished.
+//! 5. Links in the documents are valid.
+//! 6. The tables in the book's chapter on limits match the constants in the code, including their doc comments.
 
 use std::{
     fs,
@@ -20,7 +24,7 @@ const FILE_LINES: usize = 600;
 const CRATES: [&str; 6] = ["subnets", "chain", "consensus", "p2p", "node", "testnet"];
 const PURE: [&str; 3] = ["subnets/src", "chain/src", "consensus/src"];
 
-/// What a pure crate must not name, outside its tests.
+/// Names that must not appear in the crates of [`PURE`], except in their tests.
 const IMPURE: [&str; 15] = [
     "std::time",
     "std::thread",
@@ -61,7 +65,7 @@ fn files(dir: &Path, ending: &str) -> Vec<PathBuf> {
 
 fn sources() -> Vec<(String, String)> {
     let root = root();
-    // Two folders are exempt: the RocksDB bindings are one long table, and the code of the API is generated.
+    // Two paths are exempt: the RocksDB bindings are one long table, and the code of the API is generated.
     let exempt = [root.join("node/librocksdb-sys"), root.join("node/proto/taonet.v1.rs")];
     let paths = CRATES.iter().flat_map(|name| files(&root.join(name), "rs"));
     paths
@@ -119,7 +123,7 @@ fn functions_are_short() {
             let end = format!("{}}}", " ".repeat(indent));
             let end = lines[number..].iter().position(|line| **line == end);
             let length = end.unwrap_or_else(|| panic!("{path}:{}: where does it end?", number + 1));
-            // One `match` that says what each call does is a table.
+            // The function in `TABLE` may be longer, because it is a single `match` with one arm for each call.
             let is_table = (path.as_str(), *line) == TABLE;
             if length > FUNCTION_LINES && !is_table {
                 long.push(format!("{path}:{}: {length} lines", number + 1));
@@ -146,7 +150,7 @@ fn pure_crates_name_nothing_impure() {
     nothing("the pure crates have no I/O, clock, threads, floats, hash maps or randomness", &found);
 }
 
-/// Whether `code` holds `word` as a word of its own.
+/// Whether `code` contains `word` as a whole word.
 fn names(code: &str, word: &str) -> bool {
     let part_of_name = |c: char| c.is_alphanumeric() || c == '_';
     code.match_indices(word).any(|(start, _)| {
@@ -200,11 +204,11 @@ fn links_in_documents_lead_somewhere() {
     nothing("these links lead nowhere", &broken);
 }
 
-/// The chapter on limits, and the marks between which its tables stand.
+/// The book's chapter on limits. `MARKS` are the two comments that enclose the chapter's tables.
 const PAGE: &str = "docs/book/limits.md";
 const MARKS: (&str, &str) = ("<!-- limits -->\n", "<!-- end of limits -->\n");
 
-/// The tables of the chapter, and the sources whose bounds each lists.
+/// The title of each table in the chapter, and the source folder whose limits the table lists.
 const TABLES: [(&str, &str); 4] = [
     ("What may be in a block, a transaction and the state", "chain/src"),
     ("What a replica keeps of what others say", "consensus/src"),
@@ -212,7 +216,7 @@ const TABLES: [(&str, &str); 4] = [
     ("What a node, a miner and a validator take from clients", "node/src"),
 ];
 
-/// The bounds whose names do not begin with `MAX_`.
+/// Constants that the chapter lists as limits although their names do not begin with `MAX_`.
 const OTHERS: [&str; 15] = [
     "STREAM_BUFFER",
     "CONCURRENT_READS",
@@ -231,11 +235,11 @@ const OTHERS: [&str; 15] = [
     "SHOWN_NAME",
 ];
 
-/// The chapter leaves out these folders. Their bounds concern screens, local files and economic rules, not remote
-/// input.
+/// The chapter leaves out these folders. Their limits apply to the terminal output, local files and economic rules, not
+/// to input from the network.
 const ELSEWHERE: [&str; 4] = ["/cli/", "/store/", "/params/", "/calls/tests"];
 
-/// The source files below a folder whose bounds the chapter lists.
+/// The source files under `dir` that are scanned for limits.
 fn files_with_bounds(dir: &str) -> impl Iterator<Item = String> {
     let is_listed =
         |name: &String| !name.contains("tests") && !ELSEWHERE.iter().any(|part| name.contains(part));
@@ -243,7 +247,7 @@ fn files_with_bounds(dir: &str) -> impl Iterator<Item = String> {
     files(&root().join(dir), "rs").into_iter().map(name).filter(is_listed)
 }
 
-/// The table rows for one source file: each bound with its value, its comment and its file.
+/// Builds the table rows for one source file. Each row has a constant's name, value, doc comment and file.
 fn rows(file: &str) -> Vec<String> {
     let text = fs::read_to_string(root().join(file)).expect("a source file");
     let (mut comment, mut rows) = (String::new(), Vec::new());

@@ -16,7 +16,7 @@ fn standing(home: &Home) -> Vec<Value> {
     home.json(&["--json", "dev", "blocks"]).as_array().expect("a list").clone()
 }
 
-/// The last block, which all nodes have.
+/// Returns the height and the hash of the last block, and asserts that all nodes agree on that block.
 fn last(home: &Home) -> (u64, String) {
     let all = standing(home);
     let (height, hash) = (number(&all[0], "height"), text(&all[0], "hash").to_owned());
@@ -57,7 +57,7 @@ fn repeated_reverts_to_a_checkpoint_give_the_same_blocks() {
     refused(&home, &["dev", "revert", "nowhere"], "no");
     let mut lives = Vec::new();
     for branch in 1..=3 {
-        // The mempool of the checkpoint is restored, and the first block executes it.
+        // A revert also restores the mempool, so the first block executes the pending transaction.
         let mined = mine(&home, 5);
         assert_eq!(balance(&home, "//Zed"), 7_000_000_000);
         lives.push((text(&mined, "state_root").to_owned(), number(&mined, "timestamp_ms"), last(&home)));
@@ -75,7 +75,8 @@ fn repeated_reverts_to_a_checkpoint_give_the_same_blocks() {
     home.json(&["--json", "dev", "blocks", "interval"]);
     let next = (height + 6).to_string();
     let since = home.json(&["--json", "query", "block", &next, "--wait"]);
-    // A light client cannot reach this branch from the genesis, only from a trusted block of the branch.
+    // After a revert, a light client cannot verify the chain from the genesis. It must trust a block made after the
+    // revert.
     let ask = ["--json", "query", "proof", "balance", "//Zed"];
     refused(&home, &ask[1..], "reverted to a checkpoint");
     let trust = format!("{next}:{}", text(&since, "hash"));
@@ -95,12 +96,12 @@ fn a_revert_reunites_nodes_that_diverged() {
     let first = &nodes(&network)[0];
     let kept = |name: &str| Path::new(text(first, "dir")).join("checkpoints").join(name);
     fs::write(kept("b").join("db/CURRENT"), "").expect("damaged");
-    // If one node cannot revert, none does.
+    // If one node cannot revert, no node is reverted.
     refused(&home, &["dev", "revert", "b"], "n0: ");
     assert!(standing(&home).iter().all(|node| number(node, "branch") == 0));
     mine(&home, 1);
 
-    // Only one node reverts, as if the others had been killed meanwhile.
+    // Revert only one node, as if the command had been interrupted before it reached the other nodes.
     go_back_alone(text(first, "rpc"), "c");
     refused(&home, &["dev", "mine", "1"], "taonet dev revert");
     home.json(&["--json", "dev", "revert", "c"]);
@@ -144,7 +145,7 @@ fn a_transaction_makes_a_block_and_nothing_else_does() {
     refused(&home, &[&pay[..], &["99999999"]].concat(), "InsufficientBalance");
     let set = home.json(&["--json", "dev", "set-param", "network", "tx-rate-limit", "9"]);
     assert_eq!(text(&set, "call"), "dev_set_param");
-    // The refused payment made a block as well: its fee was paid.
+    // The failed payment also caused a block, because a failed call is still included and pays its fee.
     home.json(&["--json", "query", "block", &(height + 5).to_string(), "--wait"]);
     for node in nodes(&network) {
         let block = home.json(&[
@@ -166,7 +167,7 @@ fn a_warp_until_the_halving_ends_with_the_block_that_emits_half() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "instant", "--nodes", "1"]);
     let economy = |field: &str| number(&home.json(&["--json", "query", "economy"]), field);
-    // The issuance is ten blocks short of half of the maximum supply.
+    // Mint just enough TAO that ten more blocks bring the issuance to half of the maximum supply.
     let missing = 10_500_000_000_000_000 - economy("issuance") - 10 * economy("block_emission");
     let missing = format!("{}.{:09}", missing / 1_000_000_000, missing % 1_000_000_000);
     home.json(&["--json", "dev", "fund", "//Zed", &missing]);
@@ -264,7 +265,7 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
     mine.args(["dev", "mine", "1000000"]).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
     let mine = mine.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("taonet runs");
     let wait = |height: u64| home.json(&["--json", "query", "block", &height.to_string(), "--wait"]);
-    // Only mining makes that many blocks quickly.
+    // Normal block production would be much slower, so reaching this height shows that mining has started.
     wait(200);
     interrupt(&mine);
     let ended = mine.wait_with_output().expect("it ends");
@@ -279,7 +280,7 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
     let top = all.iter().map(|node| number(node, "height")).max().expect("two nodes");
     wait(top + 3);
 
-    // If one node is unreachable, no node is changed.
+    // If one node is unreachable, no node changes its production mode.
     home.json(&["--json", "net", "pause", "n1"]);
     refused(&home, &["dev", "blocks", "manual"], "n1 is paused");
     home.json(&["--json", "net", "kill", "n1"]);
@@ -291,8 +292,8 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
 fn miners_and_validators_continue_after_a_revert() {
     let home = Home::new();
     home.up(&["--nodes", "2"]);
-    // The validators that set weights in the second and third tempo after a block. The first may contain older
-    // transactions.
+    // Returns the UIDs that set weights 20 to 60 blocks after `height`. The first tempo (20 blocks) is skipped, because
+    // it may contain transactions that were sent earlier.
     let weigh_after = |height: u64| {
         let (from, to) = ((height + 20).to_string(), (height + 60).to_string());
         let events = ["--json", "query", "events", "--name", "WeightsSet", "--from", &from, "--to", &to];

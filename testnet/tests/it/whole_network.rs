@@ -1,17 +1,19 @@
 //! Tests whole networks of real processes through the binary, as a user would run them.
 //!
-//! Every test has a home of its own, so tests run side by side and never touch a user's networks.
+//! Every test has its own `TAONET_HOME`, so tests can run in parallel and never touch a user's networks.
 //!
-//! A network owns only the files and processes that it created, even if a record is wrong or a command was killed.
+//! Some tests check that a network touches only its own files and processes, even if `network.json` is wrong or a
+//! command was killed.
 //!
-//! Under load, all transactions arrive, memory and disk use stay flat, and an archive keeps everything.
+//! The load tests check that all transactions end up in blocks.
 //!
-//! In the soak test, two nodes with a short history and one archive make blocks without a pause. An epoch runs every 20
-//! blocks. `make soak` runs it with the default history for 100,000 blocks and prints what it samples; the suite runs
-//! it with a shorter history and fewer blocks.
+//! The soak test checks that memory and disk use stay flat, and that an archive node keeps every block. Two pruning
+//! nodes and one archive node make blocks as fast as they can, with an epoch every 20 blocks. `make soak` runs the test
+//! for 100,000 blocks with the default history length, and prints the samples. The normal test suite uses fewer blocks
+//! and a shorter history.
 //!
-//! The database grows with its write-ahead log and its new tables, and shrinks at each compaction, by several MiB over
-//! thousands of blocks. So a slope is meaningful only over many compactions.
+//! The size of the database swings by several MiB over thousands of blocks. It grows with the write-ahead log and new
+//! tables, and shrinks at each compaction. A growth rate is therefore meaningful only over many compactions.
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, text};
 use serde_json::Value;
@@ -237,7 +239,7 @@ fn copy(from: &Path, to: &Path) {
 #[test]
 fn processes_of_a_killed_start_are_stopped() {
     let home = Home::new();
-    // The first neuron kills `taonet up`, which is the parent of its supervisor.
+    // The first neuron kills `taonet up`. That process is the neuron's grandparent, with `taonet wrap` in between.
     let own = "val-a=up=$(cut -d' ' -f4 /proc/$PPID/stat); grep -q taonet /proc/$up/comm && kill -9 $up; \
                exec tail -f /dev/null";
     let mut up = Command::new(TAONET);
@@ -280,14 +282,15 @@ fn a_copied_folder_does_not_affect_the_original_network() {
 /// The variable that overrides the number of blocks.
 const BLOCKS: &str = "TAONET_SOAK_BLOCKS";
 const FEW: u64 = 500;
-/// A short run uses a shorter history than the default, so that the history fills up in that run too.
+/// The history length is at most the number of blocks divided by this value, so that even a short run fills the
+/// history.
 const BLOCKS_PER_HISTORY: u64 = 25;
 /// The number of samples.
 const SAMPLES: u64 = 50;
 /// The allowed memory growth per block once the history is full, in bytes: 50 MB in 100,000 blocks.
 const GROWTH: f64 = 512.0;
 
-/// The bytes that a node uses at a height.
+/// The memory and the disk space that a node uses at a height, in bytes.
 struct Sample {
     height: u64,
     memory: u64,
@@ -312,7 +315,7 @@ fn soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
         }
         show(&samples);
     }
-    // From here on each block pushes another one out of the history.
+    // From this height on, the history is full, and a node deletes one old block for each new block.
     let full = history * BLOCKS_PER_UNDO;
     let slopes = |of: fn(&Sample) -> u64| -> Vec<f64> {
         samples.iter().map(|samples| slope(samples.iter().filter(|s| s.height >= full), of)).collect()
@@ -327,8 +330,8 @@ fn soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
     }
 }
 
-/// Waits until the archive, the last node, is at `height`, and asserts that it has the newest block of each other node.
-/// The test uses the newest block because a fast node may have deleted the older ones.
+/// Waits until the archive node, which is the last in `nodes`, is at `height`. Then asserts that the archive agrees
+/// with the newest block of every node. Older blocks are not compared, because a fast node may have pruned them.
 fn agree_with_archive(home: &Home, nodes: &[Value], height: u64) {
     let archive = nodes.last().expect("a node");
     block(home, archive, height);
@@ -339,7 +342,8 @@ fn agree_with_archive(home: &Home, nodes: &[Value], height: u64) {
     }
 }
 
-/// Stops a network and resets its nodes: no pause between blocks, a short history, and an archive on the last node.
+/// Stops a network and resets its nodes. Afterwards the nodes make blocks without a pause and keep a short history. The
+/// last node becomes an archive.
 fn reset_without_pause(network: &Value, nodes: &[Value], history: u64) {
     nodes.iter().for_each(kill);
     network["neurons"].as_array().expect("neurons").iter().for_each(kill);
@@ -392,7 +396,7 @@ fn show(samples: &[Vec<Sample>]) {
     println!("{}", text.join("  |  "));
 }
 
-/// The slope of the line that fits best.
+/// The slope of the least-squares line through the samples, in bytes per block.
 fn slope<'s>(samples: impl Iterator<Item = &'s Sample>, of: fn(&Sample) -> u64) -> f64 {
     let points: Vec<(f64, f64)> = samples.map(|sample| (sample.height as f64, of(sample) as f64)).collect();
     let mean = |of: fn(&(f64, f64)) -> f64| points.iter().map(of).sum::<f64>() / points.len() as f64;
@@ -417,7 +421,7 @@ fn the_slope_of_a_line_is_found() {
     assert_eq!(slope(samples.iter(), |sample| sample.memory), 3.0);
 }
 
-/// A report of `taonet load` against the network that is up.
+/// Runs `taonet load` against the running network, and returns the report.
 fn load(home: &Home, words: &[&str]) -> Value {
     let all: Vec<&str> = ["load", "--json"].iter().chain(words).copied().collect();
     home.json(&all)

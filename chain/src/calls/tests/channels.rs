@@ -168,7 +168,8 @@ fn a_longer_tempo_does_not_delay_a_collection_beyond_the_notice_period() {
 }
 
 proptest! {
-    /// In each block the customer fills, buys or closes, the miner replays an old voucher, or the subnet is dissolved.
+    /// Each block takes one random action. The customer funds the channel, buys an answer, or closes the channel. Or
+    /// the miner replays an old voucher, or the subnet is dissolved.
     #[test]
     fn in_any_order_the_miner_gets_what_it_sold_and_the_customer_the_rest(
         steps in prop::collection::vec(0..200_usize, 1..200)

@@ -1,4 +1,4 @@
-//! Dissolutions, calls that pay for entries, and names.
+//! Tests of dissolving subnets, of fees for the state entries that a call moves, and of symbols and identities.
 
 use super::*;
 use crate::{
@@ -40,7 +40,8 @@ fn holders_share_the_pot_by_their_alpha() {
     let staked = issuance::issuance(&state).staked;
     let events = call(&mut state, 5, "//Alice", &DISSOLVE).expect("works");
     assert_eq!(events, [Event::NetworkRemoved { netuid: 1 }]);
-    // The protocol owns nothing of a subnet that is as old as the chain, so all of the pot goes to the holders.
+    // In a genesis subnet, the alpha in the pool gives the network no share. So all TAO of the pool goes to the
+    // stakers.
     let mut paid = Tao::ZERO;
     for ((coldkey, alpha), held) in holders.iter().zip(held) {
         let got = accounts::balance(&state, coldkey).saturating_sub(held);
@@ -107,7 +108,7 @@ fn a_dissolved_subnet_leaves_only_the_inheritance() {
     assert!(claims::rates(&state, &account("//val-a")).is_empty());
     assert_eq!(identities::subnet_identity(&state, 1), None);
     assert!(neurons::registrations(&state, &account("//m1")).is_empty());
-    // No table has an entry for the subnet, except the two that outlive it.
+    // No table has an entry for the subnet, except the two tables that outlive a subnet.
     let kept = [prefix("CREATIONS"), prefix("REMAINS")];
     for table in tables() {
         let left = state.scan(&[table.prefix]).filter(|(key, _)| (table.subnet)(key) == Some(1)).count();
@@ -117,7 +118,8 @@ fn a_dissolved_subnet_leaves_only_the_inheritance() {
 
 #[test]
 fn an_owner_from_before_open_registration_gets_its_lock_back() {
-    // Columns: the block in which registration opened, the emission of the last epoch, and the refund of the lock.
+    // Columns: the block in which registration opened, the emission of the last epoch, and the alpha whose value is
+    // deducted from the refund (`None` if there is no refund).
     for (opened, emitted, lost) in
         [(0, 0, None), (5, 0, None), (6, 0, Some(0)), (6, 65_535_000, Some(11_796_000))]
     {
@@ -204,7 +206,7 @@ fn with_stakers(count: usize) -> MemoryChain {
     MemoryChain::new(&genesis).expect("it builds")
 }
 
-/// //Ferdie replaces //val-b.
+/// //Ferdie swaps its hotkey //val-b for //new.
 fn swap(chain: &mut MemoryChain, keep_stake: bool) -> Receipt {
     let (hotkey, new_hotkey) = (account("//val-b"), account("//new"));
     let swap = Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid: None, keep_stake };
@@ -219,14 +221,14 @@ fn a_swap_pays_for_each_stake_that_it_moves() {
     assert_eq!((none.result, many.result), (Ok(()), Ok(())));
     assert_eq!(many.fee.saturating_sub(none.fee), price.saturating_mul(500 * 30));
     let [none, many] = [0, 500].map(|count| swap(&mut with_stakers(count), true));
-    assert_eq!(none.fee, many.fee, "what stays costs nothing");
+    assert_eq!(none.fee, many.fee, "stakes that do not move cost nothing");
 }
 
 #[test]
 fn a_signer_that_cannot_pay_for_entries_pays_for_counting_them() {
     let mut chain = with_stakers(5_000);
     let price = params::settings(&chain.state).limits.fee_per_cost;
-    // Enough for the fee and for 1,000 units more.
+    // //Ferdie keeps only enough TAO for the fee and for 1,000 more units of cost.
     let transaction = signed(
         &chain,
         "//Ferdie",
@@ -264,7 +266,7 @@ fn a_subnet_with_too_many_holders_is_dissolved_over_many_blocks() {
     });
     let create = Call::RegisterNetwork { hotkey: account("//new") };
     let events = call(&mut state, 60, "//Eve", &create).expect("works");
-    assert_eq!(events[2..], [Event::NetworkAdded { netuid: 2, mechanism: 1 }], "the number is still taken");
+    assert_eq!(events[2..], [Event::NetworkAdded { netuid: 2, mechanism: 1 }], "netuid 1 is still taken");
     let stake = Call::AddStake { hotkey: account("//val-b"), netuid: 1, amount: Tao::whole(1) };
     assert_eq!(call(&mut state, 60, "//Eve", &stake), Err(CallError::SubtokenDisabled));
     let (hotkey, amount) = (account("//val-b"), Alpha::new(1_000_000));

@@ -1,4 +1,4 @@
-//! Random calls. The `match` over all calls makes a call without an arm a compile error.
+//! Random calls. If a new call is not added to this file, the `match` in `name` fails to compile.
 
 use super::*;
 use crate::{
@@ -17,7 +17,7 @@ const HOTKEYS: [&str; 8] = ["//val-a", "//val-b", "//val-c", "//m1", "//m4", "//
 /// A seeded random number generator (SplitMix64).
 pub(super) struct Rng {
     state: u64,
-    /// The parameter that was drawn last: its value is drawn after it.
+    /// The most recently drawn parameter. The next parameter value is drawn to fit its range.
     param: Option<&'static Param>,
 }
 
@@ -41,13 +41,13 @@ impl Rng {
         from[self.below(from.len() as u64) as usize]
     }
 
-    /// True once in `times`.
+    /// Returns true with probability `1 / times`.
     fn once_in(&mut self, times: u64) -> bool {
         self.below(times) == 0
     }
 }
 
-/// What can be drawn for a field of this name.
+/// A type whose values can be drawn at random. `field` is the name of the field to fill, and selects plausible values.
 trait Draw: Sized {
     fn draw(rng: &mut Rng, field: &str) -> Self;
 }
@@ -65,7 +65,7 @@ impl Draw for AccountId {
     }
 }
 
-/// Amounts at the edges and in between, in base units.
+/// A random amount in base units: sometimes an edge case, mostly an ordinary value.
 fn amount(rng: &mut Rng) -> u64 {
     match rng.below(8) {
         0 => rng.pick(&[0, 1, 499, 500, 1_999_999, 2_000_000, u64::MAX]),
@@ -309,9 +309,9 @@ macro_rules! calls {
             (stringify!($call), |_dice| Call::$call { $($field: Draw::draw(_dice, stringify!($field))),* })
         ),*];
 
-        /// The name of a call in the list above; a call that is missing there does not compile here.
+        /// The name of a call in `CALLS`. This function does not compile if a call is missing from that list.
         pub(super) const fn name(call: &Call) -> &'static str {
-            // Only blocks execute Ethereum transactions; tests/fuzz/contracts.rs draws them.
+            // `dispatch` does not execute Ethereum transactions. tests/fuzz/contracts.rs tests them instead.
             match call { Call::Ethereum { .. } => "Ethereum", $(Call::$call { .. } => stringify!($call)),* }
         }
     };
@@ -412,7 +412,7 @@ calls! {
     DevSetSubnetOwner { netuid, owner }
 }
 
-/// The call that a seed decides.
+/// A random call, determined by `seed`.
 pub(super) fn draw_call(seed: u64) -> Call {
     let mut rng = Rng::new(seed);
     let (_, draw) = rng.pick(CALLS);

@@ -1,4 +1,5 @@
-//! Entries that others store: who pays for reading them, and the bounds where nobody pays.
+//! Tests of calls that read state entries which other accounts created. Either the signer pays for these reads, or
+//! their number is bounded.
 
 use super::{
     dissolve::stranger,
@@ -78,7 +79,7 @@ fn reads(state: &MemoryState, work: impl FnOnce(&dyn StateRead)) -> usize {
     counted.1.get()
 }
 
-/// Gives each coldkey stake with the same hotkeys, which earned root dividends on 100 subnets.
+/// Gives each coldkey stake with `hotkeys` hotkeys. Each hotkey has a root dividend rate on 100 subnets.
 fn with_dividends(state: &mut Overlay<'_>, hotkeys: usize, coldkeys: &[&str]) {
     let coldkeys: Vec<AccountId> = coldkeys.iter().map(|uri| account(uri)).collect();
     for hotkey in (0..hotkeys).map(stranger) {
@@ -101,7 +102,7 @@ fn hotkeys_that_others_gave_do_not_make_a_coldkey_too_large_to_swap() {
 #[test]
 fn only_the_entries_of_the_last_call_exceed_a_block() {
     let mut genesis = Genesis::dev(DevOptions::default());
-    // Room for one announcement with its entries, and for a second one without them.
+    // The block has room for one announcement including the cost of its entries, and for the base cost of a second.
     genesis.limits.block_cost = 10_000;
     let mut chain = MemoryChain::new(&genesis).expect("it builds");
     let signers = ["//Bob", "//Charlie", "//Dave", "//Eve", "//One", "//Two"];
@@ -125,7 +126,7 @@ fn an_announced_swap_is_admitted_without_counting_and_then_succeeds() {
         with_network(state, |network| network.coldkey_swap_delay = 0);
         with_dividends(state, 20, &["//old"]);
         locks::add(state, 1, &account("//old"), &stranger(0), Alpha::whole(1), 0).expect("it has stake");
-        // The price of the announcement and the fee of the swap, but nothing for entries.
+        // This amount covers the announcement and the base fee of the swap, but not the cost of the swap's entries.
         call(state, 0, "//Eve", &pay("//old", 110_000_000)).expect("works");
         call(state, 0, "//old", &announce("//fresh")).expect("works");
     });
@@ -178,7 +179,7 @@ fn strangers_who_copy_an_announced_hash_cannot_fill_the_successor() {
         call(&mut state, 2, "//Eve", &accept("//a")),
         Err(CallError::AnnouncedColdkeyHashDoesNotMatch)
     );
-    // An acceptance does not hold for the next announcement.
+    // Accepting one announcement does not accept a later announcement of the same coldkey.
     call(&mut state, 50_000, "//a", &announce("//Eve")).expect("works");
     call(&mut state, 50_000, "//Eve", &accept("//a")).expect("works");
     call(&mut state, 100_000, "//a", &announce("//fresh")).expect("works");
@@ -292,7 +293,7 @@ fn a_swap_pays_for_the_parents_of_its_hotkey_and_for_all_requests() {
 #[test]
 fn locks_and_parents_on_many_subnets_cannot_prevent_a_swap_that_keeps_the_stake() {
     let mut genesis = Genesis::dev(DevOptions::default());
-    // Room for the call, the locks on one subnet, and the parents on two.
+    // The block has room for the call itself, for the locks on one subnet, and for the parents on two subnets.
     genesis.limits.block_cost = 20_000 + 12_000 + 2_500;
     let first = genesis.subnets[0].clone();
     genesis.subnets.extend((2..=3).map(|netuid| GenesisSubnet { netuid, ..first.clone() }));
@@ -329,7 +330,7 @@ fn the_rounding_that_a_hotkey_swap_leaves_violates_no_invariant() {
     assert_eq!(violations(&state), []);
 }
 
-/// A chain on which each of `count` strangers has one alpha with an own hotkey on subnet 1.
+/// A chain on which each of `count` strangers stakes one alpha to itself on subnet 1.
 fn with_pools(count: usize) -> MemoryChain {
     let mut chain = chain();
     change(&mut chain, |state| {
@@ -353,7 +354,8 @@ fn a_dissolution_sums_many_pools_in_steps_and_swaps_do_not_change_the_sum() {
     let mut state = Overlay::new(&chain.state);
     let subnet = subnets::state_of(&state, 1).expect("subnet 1");
     call(&mut state, 50, "//Alice", &dissolve).expect("works");
-    // At least one of these swaps moves stake between a pool that is in the sum and one that is not.
+    // The dissolution has added up the stake of only some hotkeys so far. At least one of these swaps moves stake
+    // between a counted hotkey and an uncounted hotkey.
     with_network(&mut state, |network| network.tx_rate_limit = 0);
     for pair in [account("//val-b"), AccountId([1; 32]), AccountId([254; 32])].windows(2) {
         let swap = Call::SwapHotkey { hotkey: pair[0], new_hotkey: pair[1], netuid: None };

@@ -14,7 +14,8 @@ fn owned_by_eve(state: &mut Overlay<'_>) {
     subnets::put_subnet(state, 1, &subnets::Subnet { owner: Some(account("//Eve")), ..subnet });
 }
 
-/// //Eve set the parameter in the block before, and the next epoch is near.
+/// Makes //Eve the owner, and makes two checks fail for the parameter `name`. The rate limit fails because //Eve set
+/// the parameter in block 4. The freeze check fails because the next epoch is near.
 fn frozen_and_too_soon(state: &mut Overlay<'_>, name: &str) {
     owned_by_eve(state);
     with_network(state, |network| {
@@ -41,7 +42,7 @@ fn errors() {
             ("no such subnet", |_| {}, "//nobody", set(Some(9), "tempo", 1), CallError::SubnetDoesNotExist),
             ("a stranger", |_| {}, "//Bob", set(Some(1), "tempo", 360), CallError::BadOrigin),
             ("a stranger, network", |_| {}, "//Bob", set(None, "subnet_limit", 1), CallError::BadOrigin),
-            ("not the owner's", owned_by_eve, "//Eve", set(Some(1), "kappa", 1), CallError::BadOrigin),
+            ("only for sudo", owned_by_eve, "//Eve", set(Some(1), "kappa", 1), CallError::BadOrigin),
             ("fixed", |_| {}, "//Alice", set(None, "tao_weight", 1), CallError::CallDisabled),
             (
                 "too soon",
@@ -77,14 +78,14 @@ fn errors() {
                 CallError::TempoOutOfBounds,
             ),
             (
-                "its own error",
+                "a parameter with its own error",
                 |_| {},
                 "//Alice",
                 set(Some(1), "activity_cutoff_factor", 999),
                 CallError::ActivityCutoffFactorMilliOutOfBounds,
             ),
             (
-                "fewer than there are",
+                "minimum not below the neuron count",
                 |_| {},
                 "//Alice",
                 set(Some(1), "min_allowed_uids", 8),
@@ -98,7 +99,7 @@ fn errors() {
                 CallError::InvalidValue,
             ),
             (
-                "more seats than slots",
+                "more validators than UIDs",
                 |state| drop(call(state, 5, "//Alice", &set(Some(1), "max_allowed_uids", 100))),
                 "//Alice",
                 set(Some(1), "max_allowed_validators", 101),
@@ -164,7 +165,7 @@ fn governance_can_set_every_parameter_but_the_fixed_ones() {
         let events = call(&mut state, 5, "//Alice", &set(netuid, param.name, value));
         let shown = Event::ParamSet { netuid, setting: Setting { param: param.id, value } };
         let expected = match param.name {
-            // The default of a subnet with at least 65 neurons.
+            // The default value is valid only on a subnet with at least 65 neurons.
             "min_allowed_uids" => Err(CallError::InvalidValue),
             _ => Ok(vec![shown]),
         };
@@ -191,9 +192,9 @@ fn the_rate_limit_binds_the_owner_alone() {
     call(&mut state, 5, "//Eve", &raise).expect("the first is free");
     call(&mut state, 6, "//Alice", &raise).expect("governance is exempt");
     assert_eq!(call(&mut state, 44, "//Eve", &raise), Err(CallError::TxRateLimitExceeded));
-    // Two tempos of 20 blocks.
+    // The rate limit is two tempos of 20 blocks each.
     call(&mut state, 45, "//Eve", &raise).expect("waited");
-    // Each setting has its own clock.
+    // Each parameter has its own rate limit.
     call(&mut state, 45, "//Eve", &set(Some(1), "max_burn", 200_000_000)).expect("another one");
 }
 
@@ -202,12 +203,12 @@ const SUDO: &str = "//Alice";
 const OWNER: &str = "//Eve";
 const STRANGER: &str = "//Bob";
 
-/// The block of the first setting; subnet 1 has a tempo of 20.
+/// The block in which the tests first set a parameter. Subnet 1 has a tempo of 20.
 const NOW: u64 = 5;
 const TEMPO: u64 = 20;
 
-/// Values that are in range but conflict with the rest of the test's subnet. It has 8 neurons, 256 slots, bond rates
-/// from 45,875 to 58,982, and childkey takes up to 11,796.
+/// Values that are in range, but conflict with the other settings of the test subnet. That subnet has 8 neurons, 256
+/// slots, bond rates from 45,875 to 58,982, and childkey takes up to 11,796.
 const ALONE: [(&str, i128); 6] = [
     ("max_allowed_uids", 1),
     ("min_allowed_uids", 256),
@@ -217,7 +218,7 @@ const ALONE: [(&str, i128); 6] = [
     ("mechanism_count", 2),
 ];
 
-/// Subnet 1 belongs to //Eve, may be limited, is not near its epoch, and uses liquid alpha.
+/// A state in which //Eve owns subnet 1. Rate limits and liquid alpha are on, and there is no freeze window.
 fn prepared() -> MemoryState {
     let mut base = dev_state();
     let mut state = Overlay::new(&base);
@@ -264,7 +265,8 @@ fn stored(state: &Overlay<'_>, param: &Param) -> Option<i128> {
     }
 }
 
-/// Sets `value` as a signer whose range is `min..=max`, and checks the result, the stored value and the event.
+/// Lets `signer` set `param` to `value`. The signer may choose values in `min..=max`. Checks the result, the stored
+/// value and the event.
 fn check_value(base: &MemoryState, signer: &str, param: &Param, value: i128, (min, max): (i128, i128)) {
     let mut state = Overlay::new(base);
     let before = stored(&state, param);
@@ -277,7 +279,7 @@ fn check_value(base: &MemoryState, signer: &str, param: &Param, value: i128, (mi
         }
     };
     let after = if expected.is_ok() { Some(value) } else { before };
-    // The events of side effects follow this one.
+    // `ParamSet` is the first event. Events of side effects may follow it.
     let said = set_param(&mut state, NOW, signer, param, value).map(|events| events.into_iter().next());
     assert_eq!(said, expected, "{signer} sets {param} to {value}");
     assert_eq!(stored(&state, param), after, "{signer} sets {param} to {value}");
@@ -338,7 +340,8 @@ fn a_parameter_is_set_where_it_belongs() {
     }
 }
 
-/// Checks that exactly the subnet parameters that are declared as frozen are frozen in `state`.
+/// Applies `freeze` to the state. Then checks that a subnet parameter can be changed unless the registry marks it as
+/// frozen for that signer.
 fn check_frozen(freeze: impl Fn(&mut Overlay<'_>)) {
     let base = prepared();
     for param in of_subnets() {
@@ -359,7 +362,7 @@ fn check_frozen(freeze: impl Fn(&mut Overlay<'_>)) {
 
 #[test]
 fn shortly_before_an_epoch_frozen_parameters_stay() {
-    // 15 blocks are left: fewer than 16.
+    // The epoch is 15 blocks away, which is inside the freeze window of 16 blocks.
     check_frozen(|state| with_network(state, |network| network.admin_freeze_window = 16));
 }
 
@@ -397,9 +400,9 @@ fn only_the_owner_cannot_set_a_parameter_twice_in_a_row() {
         let value = ordinary(param);
         for block in [NOW, NOW] {
             set_param(&mut state, block, SUDO, param, value)
-                .expect("governance is exempt and moves no clock");
+                .expect("governance is exempt and starts no rate limit");
         }
-        // Governance may have changed the tempo; the owner's rate limit uses the current one.
+        // Governance may have changed the tempo; the owner's rate limit uses the current tempo.
         let mut values = params::subnet(&state, 1);
         values.tempo = 20;
         params::put_subnet(&mut state, 1, &values);

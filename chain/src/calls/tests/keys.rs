@@ -15,7 +15,7 @@ fn auto_stake(netuid: u16, hotkey: &str) -> Call {
     Call::SetColdkeyAutoStakeHotkey { netuid, hotkey: account(hotkey) }
 }
 
-/// //val-b keeps 1,000 since block 1.
+/// Sets the take of //val-b to 1,000 in block 1.
 fn chosen(state: &mut Overlay<'_>) {
     stakes::set_take(state, &account("//val-b"), 1_000, 1);
 }
@@ -102,7 +102,7 @@ fn errors_of_auto_stake() {
             ("no such subnet", |_| {}, "//Eve", auto_stake(9, "//val-b"), CallError::SubnetNotExists),
             ("no slot", |_| {}, "//Eve", auto_stake(1, "//nobody"), CallError::HotKeyNotRegisteredInSubNet),
             (
-                "as it is",
+                "unchanged",
                 |state| stakes::set_auto_stake(state, &account("//Eve"), 1, &account("//val-b")),
                 "//Eve",
                 auto_stake(1, "//val-b"),
@@ -135,7 +135,7 @@ fn a_hotkey_can_leave_only_an_owner_that_does_not_use_it() {
     call(&mut state, 102, "//key", &associate("//key")).expect("works");
     assert_eq!(stakes::owner(&state, &account("//key")), Some(account("//key")));
     assert!(!stakes::owned_hotkeys(&state, &account("//Eve")).contains(&account("//key")));
-    // A thief of a miner's or validator's hotkey cannot take it from its owner.
+    // Somebody who steals the key of a miner or validator cannot remove the hotkey's owner.
     stakes::own(&mut state, &account("//staked"), &account("//Eve"));
     stakes::increase(&mut state, 1, &account("//staked"), &account("//Eve"), Alpha::new(1));
     for (hotkey, owner) in [("//m1", "//Two"), ("//staked", "//Eve")] {
@@ -166,11 +166,11 @@ fn others_can_fill_half_of_a_coldkeys_list_of_hotkeys() {
     assert_eq!(call(&mut state, 1, "//Two", &give), Err(CallError::TooManyHotkeys));
     for number in MAX_HOTKEYS / 2 + 1..=MAX_HOTKEYS {
         let claim = Call::TryAssociateHotkey { hotkey: hotkey(number) };
-        call(&mut state, 1, "//Eve", &claim).expect("its own half is free");
+        call(&mut state, 1, "//Eve", &claim).expect("the coldkey itself can fill the rest");
     }
     let stake = |hotkey| Call::AddStake { hotkey, netuid: 0, amount: Tao::whole(1) };
     assert_eq!(call(&mut state, 1, "//Eve", &stake(val)), Err(CallError::TooManyHotkeys));
-    call(&mut state, 1, "//Eve", &stake(hotkey(MAX_HOTKEYS))).expect("a hotkey that it has");
+    call(&mut state, 1, "//Eve", &stake(hotkey(MAX_HOTKEYS))).expect("already in its list");
 }
 
 fn set_children(hotkey: &str, netuid: u16, children: &[(u64, &str)]) -> Call {
@@ -229,7 +229,7 @@ fn errors_of_setting_children() {
             ("itself", with_hotkey, "//Eve", set_children("//hot", 1, &twice[..1]), CallError::InvalidChild),
             ("six", with_hotkey, "//Eve", set_children("//hot", 1, &six), CallError::TooManyChildren),
             (
-                "more than all",
+                "above 100%",
                 with_hotkey,
                 "//Eve",
                 set_children("//hot", 1, &six[..2]),

@@ -1,4 +1,4 @@
-//! Locks, root dividends, and the rule of paying out (`payout_rule`).
+//! Tests of locks, of root dividends, and of the parameter `payout_rule`, which is either `exact` (0) or `fair` (1).
 
 use super::*;
 use crate::{calls::create_subnet, genesis::ParamText, ledger::subnets::Subnet};
@@ -67,7 +67,7 @@ fn errors_of_locks() {
                 CallError::HotKeyAccountNotExists,
             ),
             ("move nothing", with_stake, "//Eve", move_lock("//val-a", 1), CallError::NoExistingLock),
-            ("no subnet to choose for", with_lock, "//Eve", perpetual, CallError::SubnetNotExists),
+            ("perpetual on no subnet", with_lock, "//Eve", perpetual, CallError::SubnetNotExists),
             (
                 "unstaking what is locked",
                 with_lock,
@@ -125,7 +125,7 @@ fn keep(subnets: impl IntoIterator<Item = u16>) -> RootClaimType {
     RootClaimType::KeepSubnets { subnets: subnets.into_iter().collect() }
 }
 
-/// A dev network with a second subnet like the first, and with 10 alpha of each for the root stakers of `//val-a`.
+/// A dev network with two similar subnets. On each subnet, the root stakers of `//val-a` are owed 10 alpha.
 fn with_dividends() -> MemoryState {
     let mut base = dev_state();
     let mut state = Overlay::new(&base);
@@ -162,7 +162,7 @@ fn errors_of_claims() {
             ("no subnet", |_| {}, "//Alice", claim([]), bad),
             ("six subnets", |_| {}, "//Alice", claim(1..=6), bad),
             ("keeps nothing", |_| {}, "//Alice", choose(keep([])), bad),
-            ("keeps more than there can be", |_| {}, "//Alice", choose(keep(0..=4_096)), bad),
+            ("keeps too many subnets", |_| {}, "//Alice", choose(keep(0..=4_096)), bad),
         ],
     );
 }
@@ -183,7 +183,7 @@ fn swapped_dividends_become_root_stake() {
         (subnets::state_of(&state, 1).expect("it exists"), subnets::state_of(&state, ROOT).expect("root"));
     let tao = before.pool.tao.saturating_sub(after.pool.tao);
     assert_eq!(events, Ok(vec![Event::RootClaimed { coldkey: account("//Alice"), tao, alpha: Alpha::ZERO }]));
-    // Ten alpha minus the rounding of the rate, at a price of 1.25 that hardly falls.
+    // Almost 10 alpha are sold, because the rate is rounded down. The price is 1.25, and the sale lowers it slightly.
     assert!((12_400_000_000..12_500_000_000).contains(&tao.units()), "{tao}");
     assert_eq!(after.alpha_out.units(), before.alpha_out.units() - owed);
     assert_eq!((after.last.root_sold, after.protocol_flow), (tao, -(tao.units() as i64)));
@@ -217,7 +217,8 @@ fn kept_dividends_become_stake() {
         for (index, netuid) in [1, 2].into_iter().enumerate() {
             let (staked, owed) = before[index];
             let (now, left) = alices(&state, netuid);
-            // A sale on the other subnet raised the watermarks; rounding them down changes the claim by one unit.
+            // A sale on the other subnet adds root stake. The dividends are then recomputed with rounding, which can
+            // change the claim by one unit.
             let expected = staked + if kept[index] { owed } else { 0 };
             assert!(now.abs_diff(expected) <= 1, "{choice:?} on {netuid}");
             assert!(left <= 1, "{choice:?} on {netuid}");
@@ -239,7 +240,7 @@ fn a_sale_that_fails_undoes_the_whole_claim() {
     assert_eq!(state.into_changes(), Default::default());
     let mut state = Overlay::new(&base);
     assert!(call(&mut state, 1, "//Alice", &claim([1])).is_ok(), "the other subnet pays");
-    // With fair payouts it always pays.
+    // If `payout_rule` is `fair`, subnet 1 pays even though the sale on subnet 2 fails.
     let mut state = Overlay::new(&base);
     let before = [1, 2].map(|netuid| alices(&state, netuid).1);
     with_network(&mut state, |network| network.payout_rule = 1);
@@ -282,7 +283,8 @@ fn claims_enter_the_list_and_only_an_empty_root_stake_leaves_it() {
     assert_eq!(claims::claimants(&state), count + 2);
 }
 
-/// Runs the block step with this parent hash and returns the coldkeys whose dividends it claimed.
+/// Runs the per-block logic (`step`) with this parent hash. Returns the coldkeys whose dividends were claimed
+/// automatically.
 fn claimed_for(state: &mut Overlay<'_>, parent: u8) -> BTreeSet<AccountId> {
     let events = step(state, &BlockContext { parent_hash: Hash([parent; 32]), ..block(1) });
     let coldkey = |event| match event {
@@ -320,7 +322,7 @@ fn a_failed_automatic_claim_is_dropped_silently() {
 
 const EXACT_AND_FAIR: [u8; 2] = [0, 1];
 
-/// A dev network without agreement and without automatic claims, at some block.
+/// The state of a dev network and its current block number. There is no consensus, and automatic claims are off.
 struct Net {
     state: MemoryState,
     now: u64,
@@ -375,12 +377,11 @@ fn tao_that_the_pool_rejects_stays_with_the_coldkey() {
     net.call("//Eve", Call::RegisterNetwork { hotkey: account("//hot") });
     net.call("//Eve", Call::StartCall { netuid: 2 });
     let before = net.tao("//Two");
-    // The pool has 100 TAO. Above a price of 10^6 nobody buys.
+    // The pool has only 100 TAO. The purchase stops at the default price limit, so most of the TAO is not spent.
     net.call("//Two", add("//hot", 2, Tao::whole(95_000)));
     assert!(before - net.tao("//Two") < 2_000);
     net.call("//Two", remove_all("//hot", 2));
     assert!(before - net.tao("//Two") < 3, "both fees are 0.05 %");
-    // The subnet of //Eve starts with 500 RAO more than she paid, which this test ignores.
     assert_eq!(violations(&net.state).len(), 0);
 }
 
@@ -455,7 +456,8 @@ fn accounts_without_root_stake_crowd_the_list_only_where_payouts_are_exact() {
         with_network(&mut state, |network| network.payout_rule = rule);
         call(&mut state, 1, "//Eve", &choose).expect("anybody may");
         assert_eq!(claims::claimants(&state), before + more);
-        // A drawn coldkey without stake always leaves the list.
+        // The block now selects //Eve for an automatic claim. With `fair` payouts that removes her from the list,
+        // because she has no root stake. With `exact` payouts she stays.
         claims::enter(&mut state, &account("//Eve"));
         with_network(&mut state, |network| network.num_root_claims = 50);
         step(&mut state, &BlockContext { parent_hash: Hash([7; 32]), ..block(1) });
@@ -481,7 +483,7 @@ fn the_last_buyer_shares_the_pot_of_a_genesis_subnet_only_with_exact_payouts() {
     assert_eq!(gains, [true, false]);
 }
 
-/// What //Two gets for all her stake with `//val-b`, if the author of the block sells first.
+/// Lets the block's author buy and sell first, and then makes the call of //Two. Returns the result of that call.
 fn sold_after_the_author(call: impl Fn(Tao) -> Call, min_received: Tao) -> Result<Vec<Event>, CallError> {
     let base = dev_state();
     let mut state = Overlay::new(&base);

@@ -1,4 +1,4 @@
-//! Neurons: their registration by burn, by work and on root, and the addresses and commitments that they publish.
+//! Tests of registering neurons (by burn, by proof of work, and on root), and of publishing addresses and commitments.
 
 use super::*;
 use crate::{
@@ -54,10 +54,11 @@ fn errors() {
                 CallError::NonAssociatedColdKey,
             ),
             (
-                "full of the owner's",
+                "full, and nobody can be replaced",
                 |state| {
                     with_params(state, |params| params.max_allowed_uids = 8);
-                    // Too few neurons are past their immunity, and the immune ones belong to the owner.
+                    // No neuron can be replaced, because the subnet has fewer non-immune neurons than
+                    // `min_non_immune_uids`.
                     with_params(state, |params| {
                         (params.immunity_period, params.min_non_immune_uids) = (0, 100);
                     });
@@ -84,7 +85,7 @@ fn a_registration_costs_the_price_and_raises_it() {
     let after = subnets::state_of(&state, 1).expect("subnet 1");
     assert_eq!(accounts::balance(&state, &account("//Eve")), balance.saturating_sub(before.burn));
     assert_eq!((before.burn, after.burn), (Tao::whole(1), Tao::new(1_260_000_000)));
-    // The alpha it bought is destroyed: out of the pool, and not in circulation.
+    // The price bought alpha, which was destroyed. That alpha left the pool, but was not added to `alpha_out`.
     assert_eq!(after.alpha_out, before.alpha_out);
     assert!(after.pool.alpha < before.pool.alpha);
     assert_eq!(after.totals.registrations_paid, before.burn);
@@ -93,7 +94,7 @@ fn a_registration_costs_the_price_and_raises_it() {
     assert_eq!(violations(&state), []);
 }
 
-/// The events of a hotkey that takes UID 1 from one with the score 0.
+/// The events when `new` takes UID 1 from `old`, whose pruning score is 0.
 fn replaced(netuid: u16, old: &str, new: &str) -> [Event; 2] {
     let (uid, score, hotkey) = (1, Alpha::ZERO, account(new));
     let removed =
@@ -109,8 +110,8 @@ fn in_a_full_subnet_the_least_earning_neuron_makes_room() {
         params.max_allowed_uids = 8;
         (params.immunity_period, params.min_non_immune_uids) = (0, 0);
     });
-    // The owner's validator also earned least, but is never replaced. Among the others the oldest goes first, then the
-    // lowest UID.
+    // All neurons have earned 0, but the owner's validator is never replaced. Among the others, the oldest neuron is
+    // replaced first. If their ages are equal too, the lowest UID is replaced.
     epochs::set_weights(&mut state, 1, 2, &vec![(1, 9), (3, 7)]);
     let events = call(&mut state, 5, "//Eve", &register(1, "//new")).expect("works");
     assert_eq!(events[..2], replaced(1, "//val-b", "//new"));
@@ -119,7 +120,7 @@ fn in_a_full_subnet_the_least_earning_neuron_makes_room() {
     assert_eq!(neurons::count(&state, 1), 8);
     assert!(!epochs::has_permit(&state, 1, 1));
     assert_eq!(epochs::weights(&state, 1, 2), [(1, 0), (3, 7)]);
-    // The former holder keeps its stake.
+    // The replaced hotkey keeps its stake.
     assert!(stakes::hotkey_total(&state, 1, &account("//val-b")) > Alpha::ZERO);
 }
 
@@ -187,7 +188,7 @@ fn limited(netuid: u16, limit: u64) -> Call {
     Call::RegisterLimit { netuid, hotkey: account("//new"), limit: Tao::new(limit) }
 }
 
-/// The earlier rule, with intervals of ten blocks, and work.
+/// Enables proof of work and the older `interval` rule for registrations, with intervals of ten blocks.
 fn historic(state: &mut Overlay<'_>) {
     with_network(state, |network| network.pow_registration = true);
     with_params(state, |params| {
@@ -207,13 +208,13 @@ fn enter(state: &mut Overlay<'_>, number: u64) {
     step(state, &BlockContext { parent_hash: hash(number - 1), ..block(number) });
 }
 
-/// The state in which block 5 executes its calls.
+/// Applies `historic`, and advances the state to block 5.
 fn at_five(state: &mut Overlay<'_>) {
     historic(state);
     (1..=5).for_each(|number| enter(state, number));
 }
 
-/// Work of a hotkey on a block, to be owned by `//Eve`.
+/// A `Register` call with a valid proof of work for `hotkey` on block `number`. It names `//Eve` as the owner.
 fn solved(hotkey: &str, number: u64) -> Call {
     let work = Work::new(&hash(number).0, &account(hotkey).0);
     let (nonce, seal) = work.solve(DIFFICULTY, 0..100_000).expect("one in 16 is found");
@@ -239,9 +240,9 @@ fn errors_of_work() {
     let rows: Vec<crate::testing::Row> = vec![
         ("root", |_| {}, "//new", forged(|n, _, _| *n = 0), CallError::RegistrationNotPermittedOnRootSubnet),
         ("no such subnet", |_| {}, "//new", forged(|n, _, _| *n = 9), CallError::SubnetNotExists),
-        ("work does not pay", |_| {}, "//new", solved("//new", 4), disabled),
+        ("proof of work is off", |_| {}, "//new", solved("//new", 4), disabled),
         (
-            "the price falls steadily",
+            "the subnet does not use the interval rule",
             |state| {
                 at_five(state);
                 with_params(state, |params| params.registration_rule = 0);
@@ -305,7 +306,7 @@ fn work_on_each_of_the_last_three_blocks_pays_once() {
         assert_eq!(events, Ok(vec![Event::NeuronRegistered { netuid: 1, uid, hotkey: account(&hotkey) }]));
         assert_eq!(stakes::owner(&state, &account(&hotkey)), Some(account("//Eve")));
     }
-    // Even a hotkey that has lost its slot cannot show the same work again.
+    // Even a hotkey that has lost its slot cannot reuse its proof of work.
     with_params(&mut state, |params| params.max_allowed_uids = 11);
     for number in 2..5 {
         registration::replace(&mut state, 1, 10, &account("//other"), 5);
@@ -434,7 +435,7 @@ fn publish(state: &mut Overlay<'_>, hotkey: &str) {
     call(state, 1, hotkey, &prometheus(4, LOOPBACK, 80)).expect("works");
 }
 
-/// How many of the three are known.
+/// How many of these are stored for the hotkey: its axon, its metrics address, and its certificate.
 fn published(state: &dyn StateRead, hotkey: &str) -> usize {
     let hotkey = account(hotkey);
     usize::from(neurons::axon(state, 1, &hotkey).is_some())
@@ -520,7 +521,7 @@ fn axon_and_prometheus_have_separate_rate_limits() {
     call(&mut state, 5, "//m1", &axon(4, 1, 80)).expect("the first is free");
     call(&mut state, 6, "//m1", &prometheus(4, 1, 80)).expect("the first is free");
     let early = call(&mut state, 54, "//m1", &axon_tls(80, &[1]));
-    assert_eq!(early, Err(CallError::ServingRateLimitExceeded), "an axon is an axon");
+    assert_eq!(early, Err(CallError::ServingRateLimitExceeded), "TLS shares the axon's limit");
     call(&mut state, 55, "//m1", &axon_tls(80, &[1])).expect("50 blocks later");
     let early = call(&mut state, 55, "//m1", &prometheus(4, 1, 80));
     assert_eq!(early, Err(CallError::ServingRateLimitExceeded));

@@ -109,10 +109,10 @@ fn a_subnet_from_its_lock_to_its_first_stake() {
     assert_eq!(neurons::uid(&state, 2, &account("//new")), Some(0));
     let info = query::subnet(&state, 2).expect("the new subnet");
     assert_eq!((info.owner, info.owner_hotkey), (Some(account("//Eve")), Some(account("//new"))));
-    // The pool starts with the lock, at the median of all prices.
+    // The pool starts with the lock cost as its TAO. Its price is the median price of all subnets.
     assert_eq!((info.pool.tao, info.pool.price.rao), (cost, 1_250_000_000));
     assert_eq!((info.burn, info.started, info.symbol.as_str()), (Tao::whole(1), false, "β"));
-    // The next subnet costs twice as much, minus the decay since then.
+    // The lock cost has doubled, and then falls over time.
     assert_eq!(query::network(&state, 9).lock_cost, Tao::whole(200));
     assert_eq!(query::network(&state, 509).lock_cost, Tao::whole(150));
 
@@ -131,7 +131,7 @@ fn a_new_subnet_starts_with_the_defaults_of_the_network() {
     let mut state = Overlay::new(&base);
     call(&mut state, 10, "//Eve", &create("//new")).expect("works");
     assert_eq!(params::subnet(&state, 2), params::new_subnet(&state));
-    // The netuid shifts its epochs within the tempo.
+    // A subnet's epochs are offset by its netuid, so that not all subnets run them in the same block.
     assert_eq!(subnets::state_of(&state, 2).expect("subnet 2").clock.last_epoch_block, 8);
 }
 
@@ -156,7 +156,7 @@ fn the_owner_hotkey_of_a_subnet_must_belong_to_the_owner() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let name = |hotkey| Call::SetOwnerHotkey { netuid: 1, hotkey: account(hotkey) };
-    // Else the owner could withhold what a competitor mines.
+    // An owner hotkey gets no incentive. So if this were allowed, the owner could cut off a competitor's miner.
     let refused = call(&mut state, 60_000, "//Alice", &name("//m2"));
     assert_eq!(refused, Err(CallError::NonAssociatedColdKey));
     call(&mut state, 60_000, "//Alice", &name("//new")).expect("nobody else's");
@@ -179,7 +179,7 @@ fn the_price_of_a_subnet_is_at_most_the_signed_one() {
     assert_eq!(results, [Ok(()), Err(CallError::LockCostHasRisen)]);
     let again = order(&chain, "//Ferdie", "//b");
     let (_, outcome) = chain.produce(vec![again]);
-    assert_eq!(outcome.receipts[0].result, Ok(()), "at the price of now");
+    assert_eq!(outcome.receipts[0].result, Ok(()), "signed at the current price");
 }
 
 const TRIGGER: Call = Call::TriggerEpoch { netuid: 1 };
@@ -265,7 +265,7 @@ fn a_triggered_epoch_runs_and_restarts_the_cycle() {
         outcome.events.iter().any(|event| matches!(event, Event::EpochRan { .. }))
     };
     let ran: Vec<u64> = (1..=25).filter(|&height| runs(height)).collect();
-    // A dev network has no freeze window, so the epoch runs in the next block. The next regular one follows 20 blocks
+    // A dev network has no freeze window, so the epoch runs in the next block. The next regular epoch follows 20 blocks
     // later.
     assert_eq!(ran, [4, 24]);
 }
@@ -274,7 +274,7 @@ fn trim(max_n: u16) -> Call {
     Call::TrimSubnet { netuid: 1, max_n }
 }
 
-/// Nobody is immune but the owner's hotkey.
+/// Ends the immunity period of all neurons. Only the owner's hotkey stays protected from trimming.
 fn exposed(state: &mut Overlay<'_>) {
     with_params(state, |params| (params.min_allowed_uids, params.immunity_period) = (2, 0));
 }
@@ -311,8 +311,8 @@ fn errors_of_trimming() {
                 trim(4),
                 CallError::AdminActionProhibitedDuringWeightsWindow,
             ),
-            ("below the least", exposed, "//Alice", trim(1), CallError::InvalidValue),
-            ("above the most", exposed, "//Alice", trim(257), CallError::InvalidValue),
+            ("below the minimum", exposed, "//Alice", trim(1), CallError::InvalidValue),
+            ("above the maximum", exposed, "//Alice", trim(257), CallError::InvalidValue),
             (
                 "too many immune",
                 |state| {
@@ -332,7 +332,7 @@ fn a_trim_removes_the_lowest_earners_and_renumbers_the_others() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     exposed(&mut state);
-    // UIDs 0 to 7: val-a, val-b, val-c, m1 to m5. The owner's val-a is immortal and earns nothing.
+    // UIDs 0 to 7: val-a, val-b, val-c, m1 to m5. val-a earns nothing, but it is the owner hotkey and is never removed.
     let emission = [0, 5, 0, 9, 0, 7, 0, 1];
     epochs::set_emission(&mut state, 1, &emission.to_vec());
     epochs::set_weights(&mut state, 1, 1, &vec![(3, 30), (4, 40), (5, 50)]);
@@ -403,7 +403,7 @@ fn errors_of_mechanisms() {
         50,
         vec![
             ("split of root", |_| {}, "//Alice", split(ROOT, &[65_535]), CallError::SubnetDoesNotExist),
-            ("split of nothing", |_| {}, "//Alice", split(9, &[65_535]), CallError::SubnetDoesNotExist),
+            ("no such subnet", |_| {}, "//Alice", split(9, &[65_535]), CallError::SubnetDoesNotExist),
             ("a stranger's split", |_| {}, "//Bob", split(1, &[65_535]), CallError::BadOrigin),
             (
                 "frozen",
@@ -414,7 +414,7 @@ fn errors_of_mechanisms() {
             ),
             ("no parts", two, "//Alice", split(1, &[]), CallError::InvalidValue),
             ("too many parts", two, "//Alice", split(1, &[65_535, 0, 0]), CallError::InvalidValue),
-            ("not the whole", two, "//Alice", split(1, &[65_535, 1]), CallError::InvalidValue),
+            ("a wrong sum", two, "//Alice", split(1, &[65_535, 1]), CallError::InvalidValue),
             ("no mechanism", |_| {}, "//Alice", count(0), CallError::InvalidValue),
             ("more than the network allows", two, "//Alice", count(3), CallError::InvalidValue),
             ("too many slots", |_| {}, "//Alice", count(2), CallError::InvalidValue),
@@ -451,7 +451,7 @@ fn the_epoch_pays_the_mechanisms_by_their_parts() {
     call(&mut state, 5, "//Alice", &split(1, &[16_384, 49_151])).expect("works");
     let earned = epochs::run(&mut state, 1, 20, Alpha::new(65_535_000));
     let incentive: Vec<u64> = earned.iter().map(|earned| earned.incentive.units()).collect();
-    // Miners get half of each part, rounded down.
+    // Miners get half of each mechanism's emission, rounded down.
     assert!((8_191_990..=8_192_000).contains(&incentive[3]), "{incentive:?}");
     assert!((24_575_490..=24_575_500).contains(&incentive[4]), "{incentive:?}");
     assert_eq!(epochs::incentive(&state, 1)[3..5], [65_535, 0]);

@@ -1,4 +1,4 @@
-//! Properties of random calls: nothing is created, lost or owed twice, and a failed call changes nothing.
+//! Properties of random calls: no tokens appear or vanish, no amount is owed twice, and a failed call changes nothing.
 
 use super::{
     draw::{CALLS, Rng, SIGNERS, draw_call, name},
@@ -16,7 +16,7 @@ use crate::{
 use proptest::prelude::*;
 use taonet_subnets::yuma::submission::{Commitment, WeightsPayload};
 
-/// Parameters of the network that let much happen in few blocks.
+/// Network parameters with short delays and low limits, so that a few blocks exercise many rules.
 const NETWORK: [(&str, u64); 14] = [
     ("safe_mode_duration", 3),
     ("guard_period", 5),
@@ -80,7 +80,7 @@ impl Bare {
         events
     }
 
-    /// Executes a call; one that fails has changed nothing.
+    /// Executes a call. If the call fails, checks that it changed nothing.
     pub(super) fn call(&mut self, signer: &str, call: &Call) -> Result<Vec<Event>, CallError> {
         let mut overlay = Overlay::new(&self.state);
         let result = dispatch(&mut overlay, &self.block, &account(signer), call);
@@ -93,21 +93,24 @@ impl Bare {
     }
 }
 
-/// The logarithm of the weighted product of a pool's reserves, each with a unit more than it holds.
+/// The logarithm of the weighted product of a pool's reserves. `spare` is added to each reserve first, to allow for
+/// rounding.
 fn log_product(subnet: &SubnetState, spare: f64) -> f64 {
     let weight = subnet.pool.quote_weight.quote() as f64 / 1e18;
     let (tao, alpha) = (subnet.pool.tao.units() as f64, subnet.pool.alpha.units() as f64);
     weight * (tao + spare).ln() + (1.0 - weight) * (alpha + spare).ln()
 }
 
-/// Pools of subnets that a call may trade with, but not create or remove.
+/// The state of every subnet except root, keyed by netuid and creation block. The creation block distinguishes subnets
+/// that reuse a netuid.
 fn pools(state: &dyn StateRead) -> BTreeMap<(u16, u64), SubnetState> {
     let born = |netuid| subnets::subnet(state, netuid).map_or(0, |subnet| subnet.registered_at);
     let traded = subnets::states(state).into_iter().filter(|(netuid, _)| *netuid != ROOT);
     traded.map(|(netuid, subnet)| ((netuid, born(netuid)), subnet)).collect()
 }
 
-/// No call lowers the product of a pool's reserves by more than rounding (economics.md section 5, invariant 5).
+/// Checks that the call has not lowered the product of a pool's reserves by more than rounding (economics.md section 5,
+/// invariant 5).
 fn check_products(call: &Call, before: &BTreeMap<(u16, u64), SubnetState>, state: &dyn StateRead) {
     for (key, now) in pools(state) {
         let Some(then) = before.get(&key).filter(|then| !then.pool.tao.is_zero()) else { continue };
@@ -124,7 +127,8 @@ fn check_events(events: &[Event]) {
     }
 }
 
-/// Every changed key is proven by the tree, present or absent, and nothing else is.
+/// Checks the state proof of each key, whether the key is present or absent. Also checks that the proof fails for a
+/// wrong value and for a wrong root.
 fn check_proofs(chain: &MemoryChain, keys: impl Iterator<Item = Vec<u8>>) {
     for raw in keys {
         let proof = chain.tree.prove(&raw);
@@ -204,7 +208,8 @@ proptest! {
     }
 }
 
-/// Random arguments do not reach these, or only after evidence or under the holders. Separate tests cover them.
+/// Calls that rarely or never succeed with random arguments. Some of them need a jailed authority, or governance by
+/// token holders. Separate tests cover these calls.
 const RARE: [&str; 13] = [
     "Propose",
     "Vote",
@@ -221,8 +226,8 @@ const RARE: [&str; 13] = [
     "UnjailAuthority",
 ];
 
-/// At least 24 runs of 120 blocks, because governance can stop a network permanently. More follow until every call has
-/// succeeded.
+/// Makes at least 24 runs of 120 blocks each. One long run would not do, because a random governance call can stop the
+/// network for good. More runs follow until every kind of call has succeeded once.
 #[test]
 fn random_histories_hold_every_invariant_and_use_every_call() {
     let mut missing: BTreeSet<&str> =
@@ -262,7 +267,8 @@ fn genesis() -> Genesis {
     Genesis::dev(DevOptions { tempo: 3, ..DevOptions::default() })
 }
 
-/// What a signer does; the rows are few, so that reveals find their commits.
+/// What a signer does. The actions use only a few different rows of weights, so that a random reveal often matches an
+/// earlier commit.
 #[derive(Clone, Debug)]
 enum Action {
     Set,
@@ -292,7 +298,7 @@ fn action() -> impl Strategy<Value = Action> {
     ]
 }
 
-/// One of the few rows.
+/// The row of weights with this number.
 fn row(number: u8) -> Reveal {
     let uids: Vec<u16> = (3..4 + u16::from(number)).collect();
     Reveal { values: uids.clone(), uids, salt: vec![1], version_key: 0 }
@@ -341,7 +347,8 @@ fn call(chain: &MemoryChain, signer: &str, action: &Action, (mechanism, number):
     }
 }
 
-/// The commits, their bytes and their index agree. None exceeds a limit or belongs to a removed mechanism.
+/// Checks that the three tables of timelocked commits (lists, sealed bytes, waiting set) agree. Also checks that no
+/// hotkey has too many commits, and that no commit belongs to a removed mechanism.
 fn check_commits(state: &dyn StateRead) {
     let existing: BTreeSet<u16> = epochs::indices(state, 1).collect();
     let waiting = commits::waiting(state);
@@ -368,7 +375,7 @@ fn check_commits(state: &dyn StateRead) {
     }
 }
 
-/// Rows name each neuron at most once, and only neurons that are there.
+/// Checks that each row of weights contains only existing UIDs, and no UID twice.
 fn check_rows(state: &dyn StateRead) {
     let n = neurons::count(state, 1) as u16;
     for (index, uid) in epochs::indices(state, 1).flat_map(|index| (0..n).map(move |uid| (index, uid))) {
@@ -402,7 +409,7 @@ proptest! {
             check_commits(&builder.state);
             check_rows(&builder.state);
         }
-        // After the last commit, all commits are revealed or dropped within the longest period plus one epoch.
+        // After the last commit, all commits are revealed or dropped within the longest reveal period plus one epoch.
         (0..3 * 5).for_each(|_| drop(builder.produce(Vec::new())));
         prop_assert!(commits::waiting(&builder.state).is_empty());
     }

@@ -1,4 +1,5 @@
-//! Handovers, proposals and votes, and what holds for them in random histories.
+//! Tests of governance by token holders: handovers, proposals, votes, and invariants under random calls. The *holders*
+//! are the coldkeys with locked root stake, and their voting power is called *voice*.
 
 use super::{
     draw::{Rng, SIGNERS, draw_call},
@@ -16,7 +17,7 @@ use crate::{
 };
 use CallError::*;
 
-/// The blocks of each of the two phases.
+/// The length in blocks of a proposal's voting period, and of its enactment period.
 const PHASE: u64 = 4;
 
 impl Bare {
@@ -79,7 +80,7 @@ fn locked() -> Bare {
     chain
 }
 
-/// The same with mature locks. The holders govern, and //Alice is the guardian.
+/// Like `locked`, but the locks have matured. The holders govern, and //Alice is the guardian.
 fn governed() -> Bare {
     let mut chain = locked();
     chain.block.number = 200;
@@ -133,7 +134,7 @@ fn the_holders_govern_when_their_voice_is_enough() {
     let mut chain = locked();
     chain.set(ParamId::era_length, 5);
     chain.ok("//Alice", Call::HandOver { to: HOLDERS });
-    // They need 15,000 TAO, and have 11,060 in block 5 and 19,673 in block 10.
+    // The holders need a voice of 15,000 TAO. They have 11,060 in block 5, and 19,673 in block 10.
     chain.run(9);
     chain.fails("//Dave", propose([set_kappa()]), HoldersDoNotGovern);
     chain.ok("//Alice", set_kappa());
@@ -469,7 +470,7 @@ fn a_block_in_which_no_phase_ends_reads_one_entry() {
     assert!(state.into_changes().is_empty());
 }
 
-/// Any call, but mostly one that votes or changes a lock on root.
+/// A random call. Most of these calls vote, or change a lock on root.
 fn draw_for_holders(rng: &mut Rng, last: u32) -> Call {
     let (hotkey, other) =
         (account(rng.pick(&["//val-a", "//val-b", "//val-c"])), account(rng.pick(&SIGNERS)));
@@ -498,7 +499,7 @@ fn draw_for_holders(rng: &mut Rng, last: u32) -> Call {
     }
 }
 
-/// The model copies all locks when a proposal is opened.
+/// Compares the chain with a simple model, which takes a snapshot of every holder's voice when a proposal is opened.
 #[test]
 fn in_random_histories_each_lock_counts_once_and_one_account_governs() {
     let (base, mut seen) = (governed(), BTreeSet::new());

@@ -1,4 +1,5 @@
-//! Safe mode, guards and freezing, and what a thief can take with any call.
+//! Tests of the protections against stolen keys: safe mode (an emergency pause), guards (daily spending limits), and
+//! freezing. Random calls check how much a thief can take despite them.
 
 use super::{
     draw::{CALLS, Rng},
@@ -27,7 +28,7 @@ fn freeze() -> Call {
     Call::FreezeColdkey { coldkey: account(OWNER) }
 }
 
-/// A chain with the default periods, on which 100 TAO can leave the owner in a day.
+/// A chain with default parameters. `OWNER` has a guard with a daily limit of 100 TAO, and //Dave can freeze `OWNER`.
 fn guarded() -> Bare {
     let mut chain = Bare { state: dev_state(), block: block(1) };
     chain.ok(OWNER, guard(Some(100), Some("//Dave")));
@@ -38,7 +39,8 @@ fn with_tip(chain: &MemoryChain, signer: &str, call: Call, tip: Tao) -> Transact
     Transaction::sign(&key(signer), Body { tip, ..body(chain, signer, call) })
 }
 
-/// The result of a transaction in the next block. The mempool must agree with the block.
+/// Sends a transaction in the next block, and returns its result. Checks that the block includes the transaction
+/// exactly if the mempool admits it.
 fn send(chain: &mut MemoryChain, signer: &str, call: Call, tip: Tao) -> Result<(), InvalidTransaction> {
     let transaction = with_tip(chain, signer, call, tip);
     let admitted = admit(&chain.state, chain.head.height + 1, &transaction);
@@ -221,7 +223,7 @@ fn tips_and_entries_count_and_the_owner_can_still_freeze() {
     assert_eq!(send(&mut chain, OWNER, guard(Some(100), None), Tao::ZERO), Ok(()));
     let before = accounts::balance(&chain.state, &account(OWNER));
     assert_eq!(send(&mut chain, OWNER, steal(0), Tao::whole(100)), refused);
-    // The rest is the fee of the call without its entries.
+    // This tip and the call's base fee use up the whole limit. Nothing is left for the extra cost of the 199 hotkeys.
     assert_eq!(send(&mut chain, OWNER, burn, Tao::new(99_999_900_000)), refused);
     assert_eq!(before.saturating_sub(accounts::balance(&chain.state, &account(OWNER))), Tao::whole(100));
     assert_eq!(send(&mut chain, OWNER, Call::DisputeColdkeySwap, Tao::ZERO), refused);
@@ -261,7 +263,8 @@ fn a_frozen_coldkey_with_too_many_stakes_for_a_block_is_swapped_in_parts() {
     }
 }
 
-/// What the owner has in `state`, at the prices of `then`. It reads all stakes, not only those that changed.
+/// The value of everything that `OWNER` has in `state`, at the prices in `then`. Unlike the guard, this function reads
+/// all stakes, not only the changed stakes.
 fn wealth(state: &dyn StateRead, then: &dyn StateRead) -> Tao {
     let info = query::account(state, &account(OWNER));
     let worth = |stake: &query::StakeInfo| {
@@ -270,8 +273,9 @@ fn wealth(state: &dyn StateRead, then: &dyn StateRead) -> Tao {
     info.stakes.iter().map(worth).fold(info.balance, Tao::saturating_add)
 }
 
-/// Executes random calls of every kind with the owner's key, each in a block on top of `base`; most would succeed
-/// without protection. `check` gets the call, the chain after an empty block, and the chain after the call's block.
+/// Signs random calls of every kind with the key of `OWNER`, and executes each call in its own block on top of `base`.
+/// Most of the calls would succeed on an unprotected chain. `check` gets the call, the chain after an empty block, and
+/// the chain after the block with the call.
 fn with_every_call(base: &MemoryChain, mut check: impl FnMut(&Call, &MemoryChain, &MemoryChain)) {
     let (mut idle, mut rng) = (base.clone(), Rng::new(7));
     idle.produce(Vec::new());
@@ -291,7 +295,7 @@ fn with_every_call(base: &MemoryChain, mut check: impl FnMut(&Call, &MemoryChain
 
 #[test]
 fn a_guard_counts_all_that_any_transaction_takes() {
-    // Without free TAO, stake pays the fees.
+    // In the second case `OWNER` has no free TAO, so its stake pays the fees.
     for (free, least_kinds) in [(50_000, 12), (0, 7)] {
         let (mut base, mut taking) = (fast_chain(), BTreeSet::new());
         change(&mut base, |state| {

@@ -27,7 +27,7 @@ fn errors_of_staking() {
         1,
         vec![
             (
-                "above 1,000 reserves",
+                "above 1,000 times the reserve",
                 |_| {},
                 "//Eve",
                 add("//val-b", 1, u64::MAX),
@@ -181,7 +181,7 @@ fn staking_and_unstaking_returns_all_but_the_fees() {
     assert_eq!(stakes::stake(&state, 1, &account("//val-b"), &eve), Alpha::ZERO);
     let lost = before.saturating_sub(accounts::balance(&state, &eve));
     assert_eq!(lost, Tao::whole(100).saturating_sub(tao_out));
-    // Two fees of 0.05 %, and no more than rounding besides.
+    // The loss consists of two fees of 0.05 % each, plus rounding.
     assert!(lost > Tao::ZERO && lost < Tao::new(101_000_000), "{lost}");
     assert_eq!(violations(&state), []);
 }
@@ -194,7 +194,7 @@ fn a_limit_order_is_filled_up_to_its_limit() {
     let price = subnets::state_of(&state, 1).expect("subnet 1").pool.price();
     let limit = 126 * (1u128 << 64) / 100;
     assert!(price.to_bits().abs_diff(limit) < 1 << 40, "{price:?}");
-    // The hotkey of somebody else becomes a delegate.
+    // //Eve staked to a hotkey that she does not own, so that hotkey became a delegate with the default take.
     assert_eq!(stakes::take(&state, &account("//val-b")), Some(11_796));
     call(&mut state, 2, "//Eve", &remove_limit(10 * TAO, 1_255_000_000, true)).expect("works");
     assert_eq!(violations(&state), []);
@@ -232,7 +232,7 @@ fn a_small_nomination_is_paid_out_whole() {
     let events = call(&mut state, 1, "//Eve", &remove("//val-b", 1, most)).expect("works");
     assert_eq!(events.len(), 2);
     assert_eq!(stakes::stake(&state, 1, &account("//val-b"), &account("//Eve")), Alpha::ZERO);
-    // The owner may keep as little as it likes.
+    // The minimum does not apply to the hotkey's owner.
     let own = stakes::stake(&state, 1, &account("//val-b"), &account("//Ferdie"));
     let events =
         call(&mut state, 1, "//Ferdie", &remove("//val-b", 1, own.units() - 100_000_000)).expect("works");
@@ -254,7 +254,8 @@ fn a_fee_too_small_for_a_new_author_fails_the_call() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let stranger = crate::BlockContext { author: Some(account("//nobody")), ..block(1) };
-    // The least a call may stake; its fee would be above 500 RAO, so make the pool nearly free.
+    // The fee must be below the existential deposit of 500 RAO. At the default fee rate even the minimum stake pays
+    // more, so the test lowers the rate.
     with_params(&mut state, |params| params.fee_rate = 1);
     let result = crate::dispatch(&mut state, &stranger, &account("//Eve"), &add("//val-b", 1, 3_000_000));
     assert_eq!(result, Err(CallError::BelowMinimum));
@@ -285,16 +286,16 @@ fn errors() {
             ("no such hotkey", |_| {}, "//Eve", all_alpha("//nobody"), CallError::HotKeyAccountNotExists),
             ("nothing to restake", |_| {}, "//Eve", all_alpha("//val-b"), CallError::AmountTooLow),
             (
-                "nothing that could leave",
+                "no stake can be sold",
                 |state| with_params(state, |params| params.subtoken_enabled = false),
                 "//Ferdie",
                 all_alpha("//val-b"),
                 CallError::AmountTooLow,
             ),
-            ("nothing to leave", |_| {}, "//Eve", full(1, None), CallError::AmountTooLow),
+            ("no stake to remove", |_| {}, "//Eve", full(1, None), CallError::AmountTooLow),
             ("no such subnet", |_| {}, "//Ferdie", full(9, None), CallError::SubtokenDisabled),
             ("no such subnet", |_| {}, "//Ferdie", full(9, Some(0)), CallError::SubnetNotExists),
-            ("not wholly", |_| {}, "//Ferdie", full(1, Some(1_240_000_000)), CallError::SlippageTooHigh),
+            ("a partial fill", |_| {}, "//Ferdie", full(1, Some(1_240_000_000)), CallError::SlippageTooHigh),
         ],
     );
 }
@@ -365,7 +366,7 @@ fn a_whole_stake_is_removed_with_and_without_a_limit() {
     }
 }
 
-/// The sudo account asks that nominations be worth `millionths` of 0.002 TAO.
+/// The call that sets the minimum nomination to `millionths / 1_000_000 * 0.002` TAO.
 fn minimum(millionths: i128) -> Call {
     let param = Param::by_name("nominator_min_required_stake").expect("a parameter").id;
     Call::SetParam { netuid: None, param, value: millionths }
@@ -377,7 +378,8 @@ fn a_higher_minimum_pays_out_small_nominations_at_once() {
     let mut state = Overlay::new(&base);
     let add = Call::AddStake { hotkey: account("//val-b"), netuid: ROOT, amount: Tao::new(100_000_000) };
     call(&mut state, 1, "//Eve", &add).expect("works");
-    // 0.1 TAO is just enough; owners and larger nominations stay in any case.
+    // The minimum is now exactly 0.1 TAO, so the nomination of //Eve stays. Larger nominations and owners' stakes are
+    // not affected either.
     let events = call(&mut state, 1, "//Alice", &minimum(50_000_000)).expect("works");
     assert_eq!((events.len(), stake(&state, ROOT, "//Eve")), (1, Alpha::new(100_000_000)));
     let events = call(&mut state, 1, "//Alice", &minimum(50_001_000)).expect("works");
@@ -387,7 +389,7 @@ fn a_higher_minimum_pays_out_small_nominations_at_once() {
     );
     assert_eq!(stake(&state, ROOT, "//Eve"), Alpha::ZERO);
     assert_eq!(stake(&state, 1, "//Two"), Alpha::whole(1_000));
-    // A lower one pays nobody out.
+    // Lowering the minimum unstakes no nominations.
     call(&mut state, 1, "//Eve", &add).expect("works");
     let events = call(&mut state, 1, "//Alice", &minimum(50_000_500)).expect("works");
     assert_eq!((events.len(), stake(&state, ROOT, "//Eve")), (1, Alpha::new(100_000_000)));
@@ -403,7 +405,7 @@ fn small_nominations_are_paid_out_by_hotkey_first() {
         let add = Call::AddStake { hotkey: account(hotkey), netuid, amount: Tao::new(100_000_000) };
         call(&mut state, 1, "//Eve", &add).expect("works");
     }
-    // Half a TAO is the least.
+    // The minimum becomes 0.5 TAO.
     let events = call(&mut state, 1, "//Alice", &minimum(250_000_000)).expect("works");
     let mut expected: Vec<_> = places.map(|(hotkey, netuid)| (account(hotkey), netuid)).into();
     expected.sort_unstable();

@@ -1,4 +1,4 @@
-//! Stake that moves to another hotkey, coldkey or subnet, and burning and recycling.
+//! Tests of moving stake to another hotkey, coldkey or subnet, and of burning and recycling stake.
 
 use super::*;
 
@@ -64,7 +64,7 @@ fn errors_of_moving() {
         1,
         vec![
             ("to itself", |_| {}, "//Ferdie", shift(same, (1, 1), 0), CallError::SameNetuid),
-            ("to itself where nothing is", |_| {}, "//Ferdie", swap((9, 9), 0), CallError::SameNetuid),
+            ("to itself on no subnet", |_| {}, "//Ferdie", swap((9, 9), 0), CallError::SameNetuid),
             ("no such origin", |_| {}, "//Ferdie", swap((9, 1), UNIT), CallError::SubnetNotExists),
             ("no such destination", |_| {}, "//Ferdie", swap((1, 9), u64::MAX), CallError::SubnetNotExists),
             (
@@ -130,7 +130,7 @@ fn errors_of_moving_with_a_limit() {
                 CallError::PriceLimitExceeded,
             ),
             (
-                "too dear where it goes",
+                "destination price above the limit",
                 |_| {},
                 "//Ferdie",
                 swap_limit((0, 1), UNIT, 900_000_000, true),
@@ -348,7 +348,7 @@ fn errors_of_moving_locked_stake() {
                 CallError::TransferDisallowed,
             ),
             (
-                "to who did not ask for it",
+                "to a coldkey that rejects locked stake",
                 locked,
                 "//Ferdie",
                 transfer("//Eve", (1, 1), too_much),
@@ -367,7 +367,7 @@ fn unlocked_stake_moves_and_within_a_subnet_the_lock_can_follow() {
     call(&mut state, 1, "//Ferdie", &swap((1, 0), 500 * UNIT)).expect("works");
     call(&mut state, 1, "//Ferdie", &transfer("//Eve", (1, 1), 500 * UNIT)).expect("works");
     assert_eq!((mass(&state, "//Ferdie"), mass(&state, "//Eve")), (Some(Alpha::whole(4_000)), None));
-    // Between hotkeys of the same coldkey everything moves.
+    // Even locked stake can move between hotkeys, as long as the coldkey and the subnet stay the same.
     let aside = shift(("//val-b", "//val-c"), (1, 1), 1_000 * UNIT);
     call(&mut state, 1, "//Ferdie", &aside).expect("works");
     call(&mut state, 1, "//Eve", &Call::SetRejectLockedAlpha { enabled: false }).expect("works");
@@ -442,7 +442,7 @@ fn errors_of_burning_and_recycling() {
                     CallError::HotKeyAccountNotExists,
                 ),
                 (
-                    "more than there is",
+                    "more than the subnet's alpha_out",
                     |state| subnets::update(state, 1, |subnet| subnet.alpha_out = Alpha::whole(4_999)),
                     "//Ferdie",
                     one("//val-b", 1, u64::MAX),
@@ -485,7 +485,7 @@ fn errors_of_staking_to_burn() {
                 CallError::InsufficientLiquidity,
             ),
             (
-                "not wholly",
+                "only a part fits the limit",
                 |_| {},
                 "//Eve",
                 stake_and_burn(1, 1_000 * UNIT, Some(1_260_000_000)),
@@ -528,7 +528,7 @@ fn add_stake_burn_burns_the_bought_alpha() {
             panic!("{events:?}")
         };
         assert_eq!((amount, alpha), (Tao::whole(10), alpha_out));
-        // All but rounding of the share.
+        // All bought alpha is burned, except for at most one unit that is lost to rounding.
         assert!(alpha.units() - burned.units() <= 1);
         assert_eq!(violations(&state), []);
     }

@@ -18,7 +18,7 @@ pub(super) fn swap_to(new: &str) -> Call {
     Call::SwapColdkeyAnnounced { new_coldkey: account(new) }
 }
 
-/// //Alice announced //fresh in block 0.
+/// Stores an announced swap from //Alice to //fresh, which is possible from block 100 on.
 fn announced(state: &mut Overlay<'_>) {
     let pending = Announcement {
         new_coldkey_hash: coldkey_hash(&account("//fresh")),
@@ -42,7 +42,7 @@ fn errors_of_hotkeys() {
                 CallError::NonAssociatedColdKey,
             ),
             (
-                "somebody's",
+                "the new hotkey has another owner",
                 |_| {},
                 "//Alice",
                 hotkey("//val-a", "//m1", None),
@@ -124,7 +124,7 @@ fn a_swap_on_one_subnet_moves_everything_there() {
         (stakes::stake(&state, 1, &old, &alice), stakes::stake(&state, 1, &new, &alice)),
         (Alpha::ZERO, stake)
     );
-    // Root is another subnet, and the old hotkey still exists there.
+    // The swap applied only to subnet 1, so the root stake stays with the old hotkey.
     assert_eq!(stakes::stake(&state, ROOT, &old, &alice), root);
     assert_eq!((stakes::owner(&state, &old), stakes::owner(&state, &new)), (Some(alice), Some(alice)));
     let cost = Tao::new(1_000_000);
@@ -309,7 +309,8 @@ fn an_announcement_can_be_replaced_disputed_and_ended() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     announced(&mut state);
-    // Possible from block 100 on; replaceable 7,200 blocks later, without another payment.
+    // The swap is possible from block 100 on. The announcement can be replaced 7,200 blocks after that, without another
+    // payment.
     let balance = accounts::balance(&state, &account("//Alice"));
     call(&mut state, 7_300, "//Alice", &announce("//other")).expect("works");
     assert_eq!(accounts::balance(&state, &account("//Alice")), balance);
@@ -319,7 +320,7 @@ fn an_announcement_can_be_replaced_disputed_and_ended() {
     announced(&mut state);
     let events = call(&mut state, 1, "//Alice", &Call::DisputeColdkeySwap).expect("works");
     assert_eq!(events, [Event::ColdkeySwapDisputed { coldkey: account("//Alice") }]);
-    // Alice is governance here, which can always end a dispute.
+    // //Alice is also the sudo account, which can always end a dispute.
     let reset = Call::ResetColdkeySwap { coldkey: account("//Alice") };
     let events = call(&mut state, 2, "//Alice", &reset).expect("works");
     assert_eq!(events, [Event::ColdkeySwapReset { who: account("//Alice") }]);
@@ -359,7 +360,7 @@ fn others_cannot_prevent_an_agreed_coldkey_swap() {
     let lock = |hotkey, amount| Call::LockStake { hotkey, netuid: 1, amount };
     call(&mut state, 1, "//Two", &lock(val, own)).expect("works");
     call(&mut state, 1, "//Two", &announce("//fresh")).expect("works");
-    // //Ferdie makes it a hotkey, and gives it stake.
+    // To block the swap, //Ferdie claims //fresh as a hotkey and transfers stake to //fresh.
     let give = Call::TransferStake {
         destination_coldkey: fresh,
         hotkey: val,
@@ -442,7 +443,7 @@ fn a_swap_never_raises_the_take_of_those_it_moves() {
         let raised = call(&mut state, 52, "//Ferdie", &raise);
         assert_eq!(raised, Err(CallError::DelegateTxRateLimitExceeded), "{netuid:?}");
     }
-    // It does not raise the take for the existing stakers of the new hotkey either.
+    // A swap does not raise the take for the existing stakers of the new hotkey either.
     let mut state = Overlay::new(&base);
     stakes::own(&mut state, &account("//new"), &account("//Ferdie"));
     stakes::set_take(&mut state, &account("//new"), 5, 9);
@@ -477,7 +478,7 @@ fn automatic_stakes_of_miners_follow_a_swapped_hotkey() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let (old, new) = (account("//val-b"), account("//new"));
-    // //Three mines there, //idle does not.
+    // //Three has a miner on subnet 1, and //idle does not.
     for coldkey in ["//Three", "//idle"] {
         stakes::set_auto_stake(&mut state, &account(coldkey), 1, &old);
     }

@@ -91,21 +91,21 @@ fn self_weights_and_owners_need_no_permit() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     with_params(&mut state, |params| params.min_allowed_weights = 3);
-    // A lone self weight; and at the edge of the rate limit.
+    // A miner without a permit can set a weight for itself alone. The rate limit still applies.
     call(&mut state, 50, "//m1", &set(1, &[3], &[1])).expect("a lone self weight");
     with_params(&mut state, |params| params.weights_set_rate_limit = 10);
     assert_eq!(call(&mut state, 59, "//m1", &set(1, &[3], &[1])), Err(CallError::SettingWeightsTooFast));
     call(&mut state, 60, "//m1", &set(1, &[3], &[1])).expect("waited");
-    // The owner's hotkey, whatever its stake and permit.
+    // The owner hotkey can set weights without stake and without a permit.
     with_network(&mut state, |network| network.stake_threshold = 1 << 60);
     epochs::set_permit(&mut state, 1, 0, false);
     call(&mut state, 60, "//val-a", &set(1, &[3, 4, 5], &[1, 1, 1])).expect("the owner");
 }
 
-/// The block in which these tests call; the subnet's last epoch was in block 1,000.
+/// The block in which these tests make their calls; the subnet's last epoch was in block 1,000.
 const NOW: u64 = 1_005;
 
-/// Puts the subnet into an epoch.
+/// Sets the epoch counter of subnet 1.
 fn at_epoch(state: &mut Overlay<'_>, epoch: u64) {
     subnets::update(state, 1, |subnet| {
         (subnet.clock.epoch_index, subnet.clock.last_epoch_block) = (epoch, 1_000);
@@ -261,7 +261,7 @@ fn a_commit_moves_the_last_update_and_makes_room_by_dropping_what_expired() {
     hidden(&mut state);
     (0..10).for_each(|salt| committed(&mut state, &row(&[3], &[1], salt)));
     assert_eq!(epochs::last_update(&state, 1)[1], NOW);
-    // They can be revealed one epoch later, but not two.
+    // The ten commits are still open one epoch later. Two epochs later they have expired.
     at_epoch(&mut state, 6);
     let eleventh = commit(0, Hash::ZERO);
     assert_eq!(call(&mut state, NOW, "//val-b", &eleventh), Err(CallError::TooManyUnrevealedCommits));
@@ -348,7 +348,7 @@ fn errors_of_reveals() {
                 CallError::ExpiredWeightCommit,
             ),
             (
-                "another row when all is too late",
+                "another row after all commits expired",
                 |state| legal_then(state, 7),
                 "//val-b",
                 reveal(0, row(&[3], &[1], 7)),
@@ -504,7 +504,8 @@ fn an_open_commit_masks_later_registrations() {
     assert_eq!(oldest(&state), None);
 }
 
-/// The hash names the hotkey that committed, and the swap cannot know what is behind it (peripherals.md section 3).
+/// The commit moves to the new hotkey, but can no longer be revealed. Its hash covers the old hotkey, and the swap
+/// cannot recompute the hash without knowing the weights (peripherals.md section 3).
 #[test]
 fn commits_move_with_a_swapped_hotkey() {
     let base = dev_state();

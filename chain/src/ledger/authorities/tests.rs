@@ -1,4 +1,4 @@
-//! Authorities on whole blocks, in stake mode and in authority mode: eras, elections, random histories, and jail.
+//! Tests of eras, elections and jail, in stake mode and in authority mode. The tests build and execute whole blocks.
 
 use crate::{
     AccountId, Authority, AuthoritySet, Block, Call, CallError, ConsensusMode, DevOptions, Draft, Event,
@@ -21,10 +21,10 @@ use crate::{
 use proptest::prelude::*;
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// The authorities of a dev network by rising root stake in stake mode: 10,000 TAO and 1,000 more for each.
+/// The authorities of a dev network. In stake mode they have 10,000, 11,000, 12,000 and 13,000 TAO staked on root.
 const URIS: [&str; 4] = ["//Bob", "//Charlie", "//Dave", "//Eve"];
 
-/// A dev network in a mode, with these parameters.
+/// A dev network with this consensus mode and these parameters.
 fn chain(consensus: ConsensusMode, params: &[(&str, u64)]) -> MemoryChain {
     MemoryChain::new(&genesis(consensus, params)).expect("the preset builds")
 }
@@ -43,7 +43,8 @@ fn make(chain: &mut MemoryChain, calls: &[(&str, Call)]) -> (Vec<Result<(), Call
     (outcome.receipts.iter().map(|receipt| receipt.result).collect(), outcome.events)
 }
 
-/// Builds the block of a draft and executes it: both agree, on the next authorities too, and every invariant holds.
+/// Builds a block from `draft` and executes it. Checks that both steps give the same result, including the next
+/// authorities, and that every invariant holds.
 fn take(chain: &mut MemoryChain, draft: Draft) -> (Block, Outcome) {
     let (block, outcome) = chain.build(draft);
     chain.apply(&block).expect("an honest block");
@@ -106,7 +107,7 @@ fn set(name: &str, value: i128) -> Call {
 #[test]
 fn a_network_can_start_in_stake_mode() {
     let mut chain = chain(STAKE, &[("era_length", 5)]);
-    // Most stake first.
+    // The set is ordered by stake, highest first.
     assert_eq!(ids(&chain.head.authorities), accounts_of(&["//Eve", "//Dave", "//Charlie", "//Bob"]));
     assert_eq!(chain.head.authorities.power(&account("//Bob")), Tao::whole(10_000).units());
     assert_eq!((era(&chain.state).mode, last_block(&chain)), (STAKE, 5));
@@ -138,7 +139,7 @@ fn stake_gives_power_after_a_whole_era() {
     run_to(&mut chain, 10);
     assert!(chain.head.authorities.power(&account("//Bob")) > Tao::whole(29_000).units());
     assert_eq!(ids(&chain.head.authorities)[0], account("//Bob"));
-    // Stake that leaves for one block does not count at the end of the era.
+    // The election counts the lowest stake during the era. So stake that was removed for even one block does not count.
     let amount = Alpha::whole(20_000);
     let unstake = Call::RemoveStake { hotkey: account("//Bob"), netuid: ROOT, amount };
     make(&mut chain, &[("//Bob", unstake)]);
@@ -154,7 +155,7 @@ fn stake_of_one_block_gives_no_power() {
     let borrow = Call::AddStake { hotkey, netuid: ROOT, amount: Tao::whole(500_000) };
     let give_back = Call::RemoveStake { hotkey, netuid: ROOT, amount: Alpha::MAX };
     run_to(&mut chain, 4);
-    // The eras end with blocks 8 and 16, which elect before they execute calls.
+    // The eras end with blocks 8 and 16. In these blocks, the election runs before the calls.
     for call in [Call::TryAssociateHotkey { hotkey }, borrow.clone(), join("//new"), give_back.clone()] {
         assert_eq!(make(&mut chain, &[("//Alice", call)]).0, [Ok(())]);
     }
@@ -197,11 +198,11 @@ fn the_best_candidates_are_elected_and_equal_ones_by_account() {
 #[test]
 fn a_hotkey_with_stake_is_not_elected_unless_it_joined() {
     let mut chain = chain(STAKE, &[("era_length", 3)]);
-    // The validators of the dev subnet have most of all root stake.
+    // //val-a has more root stake than any authority, but it is not a candidate.
     assert!(hotkey_total(&chain.state, ROOT, &account("//val-a")) > Alpha::whole(30_000));
     run_to(&mut chain, 3);
     assert_eq!(chain.head.authorities.power(&account("//val-a")), 0);
-    // Its coldkey signs for it.
+    // //Alice owns //val-a, so she can make it a candidate.
     assert_eq!(make(&mut chain, &[("//Alice", join("//val-a"))]).0, [Ok(())]);
     assert_eq!(chain.head.authorities.power(&account("//val-a")), 0);
     run_to(&mut chain, 6);
@@ -223,7 +224,7 @@ fn an_election_without_enough_candidates_keeps_the_set_and_the_mode() {
     make(&mut chain, &[("//Alice", join("//val-a"))]);
     let events = run_to(&mut chain, 8);
     assert!(events.contains(&Event::ElectionFailed { mode: STAKE, candidates: 1, needed: 2 }));
-    // The change of mode is still pending; it only needs candidates.
+    // The change of mode is still pending. It takes effect once there are enough candidates.
     make(&mut chain, &[("//Ferdie", join("//val-b"))]);
     run_to(&mut chain, 12);
     assert_eq!(ids(&chain.head.authorities), accounts_of(&["//val-a", "//val-b"]));
@@ -315,7 +316,7 @@ fn the_ranks_are_those_of_an_election() {
 /// The possible authorities: hotkeys that own themselves, and two hotkeys of validators.
 const ALL: [&str; 6] = ["//Bob", "//Charlie", "//Dave", "//Eve", "//val-a", "//val-b"];
 
-/// Who signs for each.
+/// The coldkey that signs for each hotkey in `ALL`.
 const SIGNERS: [&str; 6] = ["//Bob", "//Charlie", "//Dave", "//Eve", "//Alice", "//Ferdie"];
 
 /// What happens in a block.
@@ -390,7 +391,7 @@ fn draft(chain: &MemoryChain, action: &Action) -> Draft {
     draft
 }
 
-/// What the last block of an era must choose, from the state before it.
+/// The authorities that the last block of an era should choose, computed from the state before that block.
 fn expected(chain: &MemoryChain, evidence: Option<AccountId>) -> Option<Vec<Authority>> {
     let network = params::network(&chain.state);
     let is_free = |id: &AccountId| jail_term(&chain.state, id).is_none() && evidence != Some(*id);
@@ -444,7 +445,7 @@ proptest! {
             let quiet = draft.transactions.is_empty();
             let before = chain.head.authorities.clone();
             let probe = chain.clone();
-            // Builds, executes, compares, and checks every invariant, conservation among them.
+            // `take` also checks every invariant, including the conservation of TAO.
             let (block, outcome) = take(&mut chain, draft);
             check(&before, &chain)?;
             let jailed = outcome.events.iter().find_map(|event| match event {
@@ -514,7 +515,8 @@ fn one_jailing_settles_everything_up_to_its_block() {
     make(&mut chain, &[("//Dave", unjail("//Dave"))]);
     run_to(&mut chain, 7);
     assert_eq!(chain.head.authorities.len(), 4);
-    // The other double vote came before the jailing. Dave was not an authority at height 5, but was one at height 6.
+    // The double vote at height 2 came before the jailing, so it is already settled. Dave was not an authority at
+    // height 5, but was one at height 6.
     for (height, counts) in [(2, false), (5, false), (6, true)] {
         let evidence = double_vote(&chain, "//Dave", height);
         let (block, _) = chain.build(Draft { evidence: vec![evidence], ..chain.draft(Vec::new()) });
@@ -533,7 +535,7 @@ fn former_authorities_are_punished_as_well() {
     let join = Call::JoinAuthorities { hotkey: account("//Dave") };
     let evidence = vec![double_vote(&chain, "//Dave", 4), double_vote(&chain, "//Dave", 3)];
     let (block, _) = accuse(&mut chain, evidence.clone());
-    assert_eq!(block.evidence, evidence[1..], "of height 4 it says nothing");
+    assert_eq!(block.evidence, evidence[1..], "Dave was not an authority at height 4");
     assert_eq!(make(&mut chain, &[("//Dave", join)]).0, [Err(CallError::AuthorityIsJailed)]);
 }
 
@@ -562,7 +564,7 @@ fn the_only_authority_is_spared() {
     assert_eq!(outcome.events.first(), Some(&spared));
     assert_eq!((chain.head.authorities.len(), jail_term(&chain.state, &account("//Eve"))), (1, None));
     let (block, _) = chain.build(Draft { evidence: vec![evidence], ..chain.draft(Vec::new()) });
-    assert!(block.evidence.is_empty(), "and it is settled");
+    assert!(block.evidence.is_empty(), "the offense is settled");
 }
 
 #[test]
@@ -591,7 +593,7 @@ fn a_sentence_follows_the_stake_of_a_swapped_hotkey() {
 
 #[test]
 fn a_double_signer_pays_the_fine_of_the_genesis() {
-    // Mode, share of the root stake in 65,535ths, and what is burned of the 12,000 TAO that Dave staked.
+    // Columns: the mode, `jail_burn_share` in 65,535ths, and how many of Dave's 12,000 staked TAO are burned.
     for (mode, share, expected) in
         [(AUTHORITY, 65_535, 0), (STAKE, 0, 0), (STAKE, 6_553, 1_199), (STAKE, 65_535, 12_000)]
     {
@@ -611,7 +613,7 @@ fn a_double_signer_pays_the_fine_of_the_genesis() {
         };
         let of_stake = burned.saturating_sub(Tao::whole(7));
         assert!((expected..=expected + 1).contains(&(of_stake.units() / 1_000_000_000)), "{mode} {burned}");
-        // A block's own emission and claims touch the stake of others only.
+        // The block's emission and automatic claims do not affect Dave's stake, so the whole change is the slash.
         assert_eq!(stake(&chain), staked.saturating_sub(Alpha::new(of_stake.units())));
         assert_eq!(free(&chain), held.saturating_sub(Tao::whole(7)));
         let minted = issuance::issuance(&chain.state).block_emission;
@@ -629,7 +631,7 @@ fn slashable_stake_cannot_be_moved() {
     let (hotkey, elsewhere, amount) = (account("//Dave"), account("//val-a"), Alpha::whole(12_000));
     let held = |chain: &MemoryChain| stakes::stake(&chain.state, ROOT, &hotkey, &hotkey);
     let before = held(&chain);
-    // Its term ends with the era in block 4; a double vote in that block can be punished for five more blocks.
+    // Dave's term ends with the era, in block 4. A double vote in that block can be punished for five more blocks.
     make(&mut chain, &[("//Dave", Call::LeaveAuthorities { hotkey })]);
     let unstake = Call::RemoveStake { hotkey, netuid: ROOT, amount };
     let (origin_netuid, min_received) = (ROOT, Alpha::ZERO);
@@ -665,16 +667,16 @@ fn slashable_stake_cannot_be_moved() {
     let all = accounts::balance(&poor.state, &hotkey);
     crate::testing::change(&mut poor, |state| accounts::withdraw(state, &hotkey, all).expect("it has that"));
     let transaction = crate::testing::signed(&poor, "//Dave", unstake.clone());
-    assert!(poor.produce(vec![transaction]).0.transactions.is_empty(), "it pays no fees either");
+    assert!(poor.produce(vec![transaction]).0.transactions.is_empty(), "the stake cannot pay fees");
     let mut forged = chain.clone();
     let evidence = double_vote(&forged, "//Dave", 4);
     accuse(&mut forged, vec![evidence]);
-    assert_eq!(held(&forged), Alpha::ZERO, "it burns");
+    assert_eq!(held(&forged), Alpha::ZERO, "the stake is burned");
     assert_eq!(make(&mut chain, &[("//Dave", unstake.clone())]).0, [Err(CallError::StakeUnavailable)]);
     assert_eq!(make(&mut chain, &[("//Dave", unstake)]).0, [Ok(())]);
 }
 
-/// Makes blocks without `absent`; the proposer of the next round takes its slots.
+/// Makes blocks up to `height`. Whenever it is the turn of `absent`, the proposer of the next round builds the block.
 fn run_without(chain: &mut MemoryChain, absent: &str, height: u64) -> Vec<Event> {
     let mut events = Vec::new();
     while chain.head.height < height {
@@ -717,11 +719,11 @@ fn missed_slots_never_jail_a_third_of_the_power() {
     let mut chain = chain(AUTHORITY, &[("max_missed_slots", 1), ("era_length", 30)]);
     run_without(&mut chain, "//Dave", 10);
     assert_eq!(chain.head.authorities.len(), 3);
-    // Three of four remain; two of four would be half.
+    // Three of the four authorities remain. Jailing another would leave only half of the era's power, so Charlie stays.
     run_without(&mut chain, "//Charlie", 25);
     assert_eq!(chain.head.authorities.len(), 3);
     assert!(missed_slots(&chain.state, &account("//Charlie")) >= 4);
-    // The next era begins with three, of which two are not more than two thirds.
+    // The next era begins with three authorities. Jailing one would leave exactly two thirds, which is not enough.
     run_without(&mut chain, "//Charlie", 45);
     assert_eq!(chain.head.authorities.len(), 3);
 }

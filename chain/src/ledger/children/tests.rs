@@ -13,7 +13,7 @@ fn links(list: &[(u64, &str)]) -> Vec<Link> {
     list.iter().map(|(part, hotkey)| (*part, account(hotkey))).collect()
 }
 
-/// //a, //b and //c, ascending.
+/// The accounts of //a, //b and //c, sorted by their bytes.
 fn ascending() -> [AccountId; 3] {
     let mut keys = [account("//a"), account("//b"), account("//c")];
     keys.sort();
@@ -39,7 +39,7 @@ fn links_are_kept_at_both_ends() {
     assert_eq!(parents(&state, NETUID, &account("//a")), []);
     assert_eq!(parents(&state, NETUID, &account("//b")), links(&[(2, "//p")]));
     set(&mut state, NETUID, &account("//p"), Vec::new());
-    assert!(state.into_changes().is_empty(), "nothing is left of links that are gone");
+    assert!(state.into_changes().is_empty(), "removed links leave no state behind");
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn parents_cannot_prevent_a_swap() {
     set(&mut state, NETUID, &stranger, vec![(1, old)]);
     assert_eq!(rename(&mut state, NETUID, &old, &new), Ok(()));
     assert_eq!(parents(&state, NETUID, &new), vec![(1, stranger)]);
-    assert_eq!(grant_requests(&mut state, NETUID, u64::MAX), [], "what it asked for is dropped");
+    assert_eq!(grant_requests(&mut state, NETUID, u64::MAX), [], "the request is dropped");
 }
 
 #[test]
@@ -205,12 +205,12 @@ fn the_choice_about_new_subnets_moves_with_the_hotkey() {
     let (old, new) = (account("//old"), account("//new"));
     set_lends_to_new_subnets(&mut state, &old, false);
     assert_eq!(rename(&mut state, NETUID, &old, &new), Ok(()));
-    assert!(lends_to_new_subnets(&state, &new), "only root decides");
+    assert!(lends_to_new_subnets(&state, &new), "only a swap on root moves the setting");
     assert_eq!(rename(&mut state, ROOT, &old, &new), Ok(()));
     assert!(lends_to_new_subnets(&state, &old) && !lends_to_new_subnets(&state, &new));
 }
 
-/// Strangers' hotkeys, the `n`th with `n` alpha.
+/// Creates `count` hotkeys. The hotkey at index `n` has a stake of `n` base units of alpha.
 fn crowd(state: &mut Overlay<'_>, count: usize) -> Vec<AccountId> {
     let hotkeys: Vec<AccountId> = (0..count).map(|n| account(&format!("//crowd//{n}"))).collect();
     for (n, hotkey) in hotkeys.iter().enumerate() {

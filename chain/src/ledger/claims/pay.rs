@@ -3,17 +3,18 @@
 //! Rules:
 //! 1. A claim visits all hotkeys that a coldkey has staked to. For each hotkey, it visits the subnets in ascending
 //!    order.
-//! 2. An amount below the subnet's threshold, or below one base unit, is left for a later claim.
-//! 3. A sale has no fee, and its TAO joins the root stake. That raises the staker's watermarks (the dividends that it
-//!    cannot claim) on all subnets, so that the new stake gets nothing of earlier dividends.
-//! 4. If one sale or payment fails, the whole claim is reverted. So if the owner of one subnet allows claims that are
-//!    too small to sell, that can block the claims from all subnets. If `payout_rule` is `fair`, only the failing sale
-//!    is left for later.
-//! 5. An automatic claim may read only a limited number of entries, and skips the remaining hotkeys when it reaches
-//!    that limit. The coldkey can claim the rest with a call.
+//! 2. An amount below the subnet's `root_claim_threshold`, or below one base unit, is left for a later claim.
+//! 3. A staker is owed `root_stake * rate - watermark` on each subnet. Selling dividends costs no fee, and the TAO is
+//!    added to the root stake. The staker's watermarks on all subnets are then raised, so that the new stake gets no
+//!    earlier dividends.
+//! 4. If one sale or payment fails, the whole claim is reverted. This lets one subnet's owner block the claims from all
+//!    subnets, by setting a threshold so low that the sale fails. If `payout_rule` is `fair`, only the failing sale is
+//!    postponed, and the rest of the claim succeeds.
+//! 5. Each block claims automatically for a few coldkeys. Such a claim can read only a limited number of state entries.
+//!    When it reaches the limit, it skips the remaining hotkeys. The coldkey can claim the rest with a call.
 //!
-//! A sale changes the watermarks of every subnet that the hotkey earns from, and a claim may have a thousand sales.
-//! So the watermarks are read once, kept in memory, and written once.
+//! Each sale changes the staker's watermark on every subnet on which the hotkey earns dividends. One claim can contain
+//! a thousand sales. So the watermarks are read once, kept in memory, and written once.
 
 use super::{ROOT_CLAIMED, RootClaimType, claim_type, claimed, rates};
 use crate::{
@@ -59,9 +60,10 @@ impl Claimed {
     }
 }
 
-/// Claims the dividends of a coldkey, from all subnets or only from some. `room` is the number of entries that may be
-/// read. An entry is a hotkey, or the dividends of a hotkey on one subnet. The function subtracts the entries that it
-/// has read from `room`.
+/// Claims the dividends of a coldkey, from the subnets in `only`, or from all subnets if `only` is `None`.
+///
+/// `room` is the remaining budget of state reads, and this function decreases it. Each hotkey uses one read, plus one
+/// read for each subnet on which the hotkey earns dividends.
 pub(crate) fn claim(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
@@ -77,8 +79,8 @@ pub(crate) fn claim(
             }
             *room = room.saturating_sub(1);
             let root_stake = root_stake_of(state, &hotkey, coldkey);
-            // Without root stake nothing is owed, unless `payout_rule` is `fair`: then the dividends of stake that was
-            // removed can still be claimed.
+            // Normally nothing is owed without root stake. But if `payout_rule` is `fair`, a coldkey can still claim
+            // dividends after it has unstaked.
             if !root_stake.is_zero() || is_fair {
                 let claim = Claim::open(state, hotkey, *coldkey, root_stake);
                 *room = room.saturating_sub(claim.lines.len());
@@ -103,7 +105,7 @@ struct Claim {
     hotkey: AccountId,
     coldkey: AccountId,
     root_stake: Tao,
-    /// By subnet, ascending.
+    /// One line for each subnet, sorted by netuid.
     lines: Vec<Line>,
 }
 
@@ -159,7 +161,7 @@ impl Claim {
         claims::claimable(owed, threshold).map(|amount| (line.netuid, amount))
     }
 
-    /// Sells alpha for root stake; returns that stake.
+    /// Sells `amount` alpha and stakes the TAO on root. Returns the staked TAO.
     fn swap(&mut self, state: &mut Overlay<'_>, netuid: u16, amount: Alpha) -> Result<Tao, CallError> {
         let tao = pools::sell(state, netuid, amount, DEFAULT_SELL_LIMIT, 0)?.paid_out;
         accounts::transfer(state, &subnet_account(netuid), &subnet_account(ROOT), tao)?;

@@ -4,11 +4,11 @@
 //! 1. Decaying and perpetual locks are summed separately, because they change differently. The locks for the subnet's
 //!    owner hotkey have separate sums too. Those sums belong to the role of owner hotkey, not to a particular key.
 //! 2. A sum changes with time in the same way as a single lock that has the same mass (locked alpha) and conviction.
-//! 3. To *roll* a lock or a sum is to update it to the current block. When rolling lowers a lock, the lock's loss is
-//!    subtracted from its sum, and the sum is marked as up to date without being rolled. So the sum misses the
-//!    conviction that it would have gained since its last change, and the decay of its other locks (matches subtensor).
-//!    If `exact_lock_sums` is on, the sum is rolled instead. On root it is always rolled, because sums count as votes
-//!    there.
+//! 3. To *roll* a lock or a sum is to update it to the current block. When rolling lowers a lock, the decrease is
+//!    subtracted from the lock's sum. The sum is then marked as up to date, although it was not rolled. As a result,
+//!    the sum skips the time since its last change: it gains no conviction for that time, and its other locks do not
+//!    decay (matches subtensor). The sum is rolled properly if `exact_lock_sums` is on, and always on root, where sums
+//!    count as votes.
 
 use super::{
     Class, HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS, class, difference, empty, is_empty, owner_hotkey, sum,
@@ -21,8 +21,8 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_subnets::{amount::Tao, fixed::U64F64, locks::Lock};
 
-/// The conviction on a subnet is computed from at most this many sums of locks, the largest first. Every epoch reads
-/// these sums, and nobody pays for that. The neurons of a full subnet, with two sums each, need at most half of this
+/// [`convictions`] reads at most this many sums per subnet, starting with the largest. The limit is needed because
+/// epochs read the sums and no fee pays for that work. A full subnet with two sums per neuron uses at most half of the
 /// limit.
 const MAX_COUNTED_SUMS: usize = 1_024;
 
@@ -87,7 +87,7 @@ fn rolled(state: &dyn StateRead, class: &Class, now: u64) -> Lock {
     read(state, class).map_or(empty(now), |lock| lock.rolled(now, &class.terms))
 }
 
-/// Applies the change of a rolled lock to its sum (rule 3).
+/// Updates a sum after one of its locks was rolled from `before` to `after` (rule 3).
 pub(super) fn follow(state: &mut Overlay<'_>, class: &Class, before: &Lock, after: &Lock) {
     let now = after.last_update;
     // The difference saturates at zero, so a gain counts as no loss.
@@ -102,19 +102,19 @@ pub(super) fn follow(state: &mut Overlay<'_>, class: &Class, before: &Lock, afte
     write(state, class, total);
 }
 
-/// Adds a lock to its sum, at the block in which the lock last changed.
+/// Rolls a sum to the block `lock.last_update`, then adds the lock.
 pub(super) fn add(state: &mut Overlay<'_>, class: &Class, lock: &Lock) {
     let total = sum(rolled(state, class, lock.last_update), lock);
     write(state, class, total.settled(class.terms.owner));
 }
 
-/// Subtracts a lock from its sum, at the block in which the lock last changed.
+/// Rolls a sum to the block `lock.last_update`, then subtracts the lock.
 pub(super) fn subtract(state: &mut Overlay<'_>, class: &Class, lock: &Lock) {
     let total = difference(rolled(state, class, lock.last_update), lock);
     write(state, class, total);
 }
 
-/// The conviction in block `now` of the owner hotkey of a subnet, and of the hotkeys with the largest sums.
+/// The conviction of a subnet's hotkeys in block `now`. Covers the owner hotkey and the hotkeys with the largest sums.
 pub fn convictions(state: &dyn StateRead, netuid: u16, now: u64) -> BTreeMap<AccountId, U64F64> {
     let mut all = BTreeMap::<AccountId, U64F64>::new();
     let mut count = |hotkey: AccountId, conviction: U64F64| {
@@ -134,7 +134,7 @@ pub fn convictions(state: &dyn StateRead, netuid: u16, now: u64) -> BTreeMap<Acc
     all
 }
 
-/// The `most` hotkeys with the largest sums on root, each with its conviction in block `now`.
+/// Up to `most` hotkeys with the largest sums on root, each with its conviction in block `now`.
 pub(crate) fn largest_on_root(state: &dyn StateRead, most: usize, now: u64) -> BTreeMap<AccountId, Tao> {
     let mut largest = BTreeMap::new();
     for ((.., (hotkey, _)), ()) in LOCK_ORDER.iter_from(state, &ROOT) {
@@ -151,9 +151,9 @@ pub(crate) fn largest_on_root(state: &dyn StateRead, most: usize, now: u64) -> B
     largest
 }
 
-/// Moves the sums when `new` replaces `old` as the subnet's owner hotkey. The sums that were stored for the role of
-/// owner hotkey (rule 1) are now stored for `old`. The sums that were stored for `new` are now stored for the role.
-/// Each single lock gets its new terms when it is next rolled.
+/// Moves the sums when `new` replaces `old` as the subnet's owner hotkey. The sums of the owner role (rule 1) move to
+/// `old`, and the sums of `new` move to the owner role. The individual locks are not updated until they are next
+/// rolled.
 pub(crate) fn swap_roles(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     if netuid == ROOT {
         return;
@@ -180,14 +180,14 @@ pub(super) fn rename(state: &mut Overlay<'_>, old: &Class, new: &Class, now: u64
     }
 }
 
-/// Removes a sum and returns it, rolled.
+/// Removes a sum, and returns its value in block `now`.
 fn take(state: &mut Overlay<'_>, class: &Class, now: u64) -> Option<Lock> {
     let lock = read(state, class)?.rolled(now, &class.terms);
     write(state, class, empty(now));
     Some(lock)
 }
 
-/// Forgets the first `most` sums of a subnet; returns whether there may be more.
+/// Removes the first `most` sums of a subnet. Returns whether more may be left.
 pub(super) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     HOTKEY_LOCKS.clear_some(state, &netuid, most) | LOCK_ORDER.clear_some(state, &netuid, most)
 }

@@ -15,7 +15,8 @@ fn alpha(units: u64) -> Alpha {
     Alpha::new(units)
 }
 
-/// //Eve and //Ferdie have a million each with //val-b, whose owner is //Bob, and no locks.
+/// A state without locks in which `//Eve` and `//Ferdie` have each staked a million units of alpha with `//val-b`.
+/// `//Bob` owns that hotkey.
 fn with_stake(base: &MemoryState) -> Overlay<'_> {
     let mut state = Overlay::new(base);
     for coldkey in ["//Eve", "//Ferdie"] {
@@ -34,7 +35,7 @@ fn held(state: &Overlay<'_>, coldkey: &str) -> Option<(u64, u64)> {
     Some((lock.mass.units(), lock.conviction.to_u64()))
 }
 
-/// Mass, conviction and block of the sum for a hotkey.
+/// The sum of the locks for a hotkey, as `(mass, conviction, last_update)`.
 fn summed(state: &Overlay<'_>, hotkey: &str, perpetual: bool) -> Option<(u64, u64, u64)> {
     let lock = read(state, &class(state, NETUID, &account(hotkey), perpetual))?;
     Some((lock.mass.units(), lock.conviction.to_u64(), lock.last_update))
@@ -64,12 +65,13 @@ fn a_roll_lowers_the_sum_without_rolling_it() {
     add_lock(&mut state, "//Eve", "//val-b", 500_000, 1);
     add_lock(&mut state, "//Ferdie", "//val-b", 500_000, 1);
     roll(&mut state, NETUID, &account("//Eve"), 1 + TAU);
-    // e^-1 is left of the mass, and as much has become conviction; the sum only lost the mass.
+    // After one time constant, Eve's mass and conviction are both `500_000 / e`. The sum has lost only Eve's decayed
+    // mass, and has gained no conviction.
     assert_eq!(held(&state, "//Eve"), Some((183_939, 183_939)));
     assert_eq!(summed(&state, "//val-b", false), Some((683_939, 0, 1 + TAU)));
 }
 
-/// [`with_stake`], and whether sums of locks are exact.
+/// Like [`with_stake`], but also sets the parameter `exact_lock_sums`.
 fn with_sums(base: &MemoryState, exact: bool) -> Overlay<'_> {
     let mut state = with_stake(base);
     let network = params::network(&state);
@@ -101,7 +103,8 @@ fn the_same_alpha_gives_conviction_repeatedly_unless_sums_are_exact() {
         let mut state = with_sums(&base, exact);
         let (val, mut now) = (account("//val-b"), 1);
         add_lock(&mut state, "//Ferdie", "//val-b", 10_000, now);
-        // A million is passed on as it unlocks.
+        // Each holder locks the stake, waits until most of it has unlocked, and passes the unlocked part to the next
+        // holder.
         for (holder, next) in [("//Eve", "//a"), ("//a", "//b"), ("//b", "//c")] {
             let amount = stakes::stake(&state, NETUID, &val, &account(holder));
             add_lock(&mut state, holder, "//val-b", amount.units(), now);

@@ -1,4 +1,4 @@
-//! Stakes, checked by the vectors of share pools.
+//! Tests of stakes, including the golden vectors for share pools.
 
 use super::{
     STAKE_POOLS, STAKE_SHARES, decrease, distribute, final_claims, forget_subnet, hotkey_total, increase,
@@ -132,7 +132,7 @@ fn a_dissolution_pays_holders_and_deletes_entries() {
     increase(&mut state, 1, &full, &coldkey, Alpha::new(1_000));
     increase(&mut state, 1, &empty, &coldkey, Alpha::new(1_000));
     let share = share(&state, 1, &full, &coldkey);
-    // Stakers of a pool worth one unit: each share is worth nothing, so its own number is the claim.
+    // The pool is worth one unit, so the staker's shares round to a value of 0. The claim is then the number of shares.
     put(&mut state, (1, full, coldkey), &pool_of(Alpha::new(1), SafeFloat::from_u64(9_999)), share);
     let worthless = pool_of(Alpha::ZERO, share_pool(&state, 1, &empty).denominator);
     put(&mut state, (1, empty, coldkey), &worthless, share);
@@ -168,7 +168,7 @@ fn a_pool_that_differs_from_its_stakers_by_more_than_rounding_is_a_violation() {
         increase(&mut state, 1, &HOT, &staker, Alpha::new(1_000_000));
     }
     let pool = share_pool(&state, 1, &HOT);
-    // A unit for each staker, and a unit more than the floor of what a share is worth.
+    // The tolerance is 4 units: one per staker, plus the value of one share rounded down (1), plus one.
     for (shares, holds) in [(1_000_004, true), (1_000_005, false), (999_996, true), (999_995, false)] {
         put(&mut state, (1, HOT, A), &pool, SafeFloat::from_u64(shares));
         let is_of_shares =

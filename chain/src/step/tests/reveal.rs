@@ -22,7 +22,7 @@ fn set_param(netuid: Option<u16>, name: &str, value: i128) -> Call {
     Call::SetParam { netuid, param: Param::by_name(name).expect("a parameter").id, value }
 }
 
-/// A dev chain at block 1 whose subnet hides weights; its epochs run in blocks 20, 40, 60.
+/// A dev chain at block 1 whose subnet uses commit-reveal. The subnet's epochs run in blocks 20, 40, 60.
 fn hidden() -> MemoryChain {
     let mut chain = chain();
     let call = set_param(Some(DEV_NETUID), "commit_reveal_enabled", 1);
@@ -31,7 +31,7 @@ fn hidden() -> MemoryChain {
     chain
 }
 
-/// Makes empty blocks up to a height and returns what happened in the last one.
+/// Makes empty blocks up to a height and returns the events of the last block.
 fn go_to(chain: &mut MemoryChain, height: u64) -> Vec<Event> {
     let mut events = Vec::new();
     while chain.head.height < height {
@@ -45,7 +45,8 @@ fn commit_bytes(mechanism: u8, commit: Vec<u8>, round: u64) -> Call {
     Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version: COMMIT_REVEAL_VERSION }
 }
 
-/// A commit of a row in the name of a hotkey, sealed to a round.
+/// A timelocked commit of the weights `row` (UIDs and values), encrypted for `round`. The payload names `hotkey` as its
+/// author.
 fn commit(chain: &MemoryChain, hotkey: Option<AccountId>, row: (&[u16], &[u16]), round: u64) -> Call {
     let (uids, values) = (row.0.to_vec(), row.1.to_vec());
     let payload =
@@ -54,7 +55,7 @@ fn commit(chain: &MemoryChain, hotkey: Option<AccountId>, row: (&[u16], &[u16]),
     commit_bytes(0, sealed, round)
 }
 
-/// //val-b commits to a row, sealed to a round, in the next block.
+/// Produces a block in which `//val-b` makes this call. The call must succeed and be free.
 fn send(chain: &mut MemoryChain, call: Call) {
     let transaction = signed(chain, "//val-b", call);
     let (_, outcome) = chain.produce(vec![transaction]);
@@ -180,7 +181,7 @@ fn the_permit_counts_when_the_commit_opens() {
     let transaction = signed(&chain, "//m2", vote);
     chain.produce(vec![transaction]);
     let events = go_to(&mut chain, 20);
-    // A lone self weight needs no permit; scoring another does.
+    // UID 3 is `//m1`. A neuron needs no validator permit to weight only itself, but `//m2` needs one to weight `//m1`.
     assert_eq!(revealed(&events), [account("//m1")]);
 }
 
@@ -192,7 +193,8 @@ fn a_deferred_epoch_defers_its_reveals() {
     let transactions =
         [("//Alice", limit), ("//Eve", create)].map(|(signer, call)| signed(&chain, signer, call));
     chain.produce(transactions.to_vec());
-    // Subnet 2 was created in block 2, which counts as block 0; subnet 1 goes first.
+    // Subnet 2 was created in block 2, but its epoch clock starts at block 0. Both epochs are due in block 20, and
+    // subnet 1 goes first.
     for netuid in [1, 2] {
         let call = set_param(Some(netuid), "commit_reveal_enabled", 1);
         chain.produce(vec![signed(&chain, "//Alice", call)]);
@@ -264,7 +266,8 @@ fn a_free_commit_that_would_fail_does_not_enter() {
 
 const NETUID: u16 = 1;
 
-/// //Eve locks a million for //val-b perpetually in block 1; the conviction grows to almost that amount.
+/// In block 1, `//Eve` puts a perpetual lock on a million units for `//val-b`. Within a year, the conviction grows to
+/// almost that amount.
 fn with_conviction(state: &mut Overlay<'_>) {
     let (eve, val) = (account("//Eve"), account("//val-b"));
     let million = Alpha::new(1_000_000);
@@ -328,8 +331,9 @@ fn a_winner_without_a_slot_gets_one() {
     assert_eq!(events.len(), 2);
 }
 
-/// //parent of //Eve lends all its 3,000 to //child of `owner`, which has 1,000; the child earned 4,000. Returns the
-/// parent's part, the child's part, and the part that nobody gets.
+/// Shares a dividend of 4,000 that `//child` earned. `//child` belongs to `owner` and has a stake of 1,000. `//parent`
+/// belongs to `//Eve` and lends its whole stake of 3,000 to the child. Returns the parent's part, the child's part, and
+/// the recycled part.
 fn shared(owner: &str, change: impl FnOnce(&mut Overlay<'_>)) -> (u64, u64, u64) {
     let base = dev_state();
     let mut state = Overlay::new(&base);
@@ -345,7 +349,7 @@ fn shared(owner: &str, change: impl FnOnce(&mut Overlay<'_>)) -> (u64, u64, u64)
     (of("//parent"), of("//child"), recycled.units())
 }
 
-/// A tenth.
+/// Sets the child's take to 10 %.
 fn with_take(state: &mut Overlay<'_>) {
     children::set_take(state, NETUID, &account("//child"), 6_554);
 }

@@ -1,4 +1,4 @@
-//! One node and four nodes of a development network.
+//! Tests of the controls for development networks, first with one node and then with four.
 
 use super::*;
 use crate::{
@@ -17,7 +17,7 @@ use taonet_subnets::amount::Tao;
 const NOW: Time = 1_700_000_000_000;
 const SLOT_MS: Time = 250;
 
-/// A node, its genesis, and what its last step gave.
+/// A node, its genesis, and the outputs of its last step.
 struct SingleNode {
     genesis: Genesis,
     /// The URIs of the keys.
@@ -63,7 +63,7 @@ impl SingleNode {
         SingleNode { genesis, keys, replica, wall: NOW, out }
     }
 
-    /// The first of the given number of authorities. If it is the only one, it decides alone.
+    /// The first authority of a network with this many authorities. A sole authority decides blocks by itself.
     fn new(authorities: u16) -> SingleNode {
         SingleNode::of(Genesis::dev(DevOptions { authorities, ..DevOptions::default() }))
     }
@@ -246,7 +246,7 @@ fn mining_crosses_elections_as_long_as_its_keys_are_a_quorum() {
     }
     assert_eq!(era(&solo.replica.chain.store).number, 4);
 
-    // A stranger with most of the stake is elected: without its key nobody can go on.
+    // A new authority with most of the stake is elected. Without its key, mining cannot continue.
     for (nonce, call) in (0..).zip([
         Call::TryAssociateHotkey { hotkey: ferdie },
         stake(ferdie, 80_000),

@@ -70,14 +70,14 @@ fn a_double_vote_is_in_our_next_block() {
         assert_eq!(node.receive(3, Message::Vote(vote)), Acceptance::Accept);
     }
     assert_eq!(node.replica.evidence.len(), 1);
-    // Blocks 1 to 3 belong to others, who have not seen it; block 4 is ours.
+    // Blocks 1 and 2 come from authorities that have not seen the double vote. We propose block 3, in round 1.
     for height in 1..=4u64 {
         node.now += 300;
         node.step(Incoming::Wake(Timer::Start { height }));
         let proposer = (height % 4) as usize;
         let round = u32::from(proposer == 3);
         if round == 1 {
-            // The accused is silent in its turn, and the round after it is ours.
+            // The double voter is the proposer of round 0 and stays silent. We are the proposer of round 1.
             for step in [Step::Propose, Step::Prevote, Step::Precommit] {
                 node.step(Incoming::Wake(Timer::Timeout { height, round: 0, step }));
             }
@@ -122,7 +122,7 @@ fn evidence_is_limited_per_authority_and_removed_after_the_punishment() {
     let accused =
         |node: &TestReplica| node.replica.evidence.iter().map(Evidence::accused).collect::<Vec<_>>();
     assert_eq!(accused(&node), [(node.id(3), 200), (node.id(2), 200)]);
-    // Somebody else's block punishes for another height.
+    // Another proposer's block punishes authority 3, using evidence from a different height.
     node.replica.drop_evidence(&[old], 201);
     assert_eq!(accused(&node), [(node.id(2), 200)]);
 }
@@ -285,7 +285,7 @@ fn votes_far_ahead_are_logged_only_when_an_honest_authority_must_be_there() {
     let mut node = TestReplica::started(4, 0);
     let logged = node.replica.chain.store.log().len();
     for round in 1_000..=1_200 {
-        // One is verified per heartbeat.
+        // Only one such vote per authority is verified in each heartbeat.
         node.now += 1_000;
         for round in [round, round + 5_000] {
             let vote = node.vote(1, VoteKind::Prevote, round, None);
@@ -359,7 +359,8 @@ fn the_verdict_on_every_kind_of_proposal() {
 
 #[test]
 fn a_replica_repeats_its_messages_after_a_crash_at_any_log_entry() {
-    // Run one height and remember the store after each step; opening any of them must lead to the same messages.
+    // Run one height and remember the store after each step. A replica that is opened on any of these stores must
+    // repeat the messages sent up to that step.
     let mut node = TestReplica::started(4, 1);
     let said = |out: &[Outgoing]| -> Vec<Message> {
         let own = out.iter().filter_map(|outgoing| match outgoing {

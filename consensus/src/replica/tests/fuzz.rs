@@ -4,7 +4,7 @@
 //! 1. Nothing panics, and every message gets exactly one verdict.
 //! 2. The replica never accepts a forged message, and never penalizes an honest one.
 //! 3. The replica never signs conflicting messages, whatever the other three authorities do.
-//! 4. Memory is bounded: every table of the replica stays within its constant.
+//! 4. Memory is bounded: every collection in the replica stays within its limit.
 //! 5. The chain grows only by certified blocks, its invariants hold, and replaying the log gives the same state.
 
 #[path = "../../../../chain/tests/fuzz/engine.rs"]
@@ -29,7 +29,7 @@ const PEERS: u64 = 6;
 /// Steps of one case.
 const STEPS: u64 = 150;
 
-/// Messages that one step may send to one peer: votes and two proposals, or blocks, and a status.
+/// The maximum number of messages that one step may send to one peer (votes, proposals, blocks and a status).
 const ANSWERS: usize = 5;
 
 /// What the verdict about a message must be.
@@ -37,24 +37,24 @@ const ANSWERS: usize = 5;
 enum Due {
     /// A valid message: its sender must not be penalized.
     NoReject,
-    /// It is forged: it must not be passed on.
+    /// A forged message: the replica must not forward it.
     NoAccept,
-    /// It depends.
+    /// Any verdict is allowed.
     Any,
 }
 
-/// The attack, and what was seen of the victim.
+/// The attackers' state, including what they have observed of the replica under attack (the victim).
 struct Attack {
     node: TestReplica,
     strangers: Vec<Keypair>,
-    /// Encodings of messages sent so far, to be damaged.
+    /// The encoded messages sent so far. They serve as inputs for mutation.
     sent: Vec<Vec<u8>>,
     /// Timers the victim asked for.
     timers: Vec<(Time, Timer)>,
     /// What the victim signed: votes by height, round and kind; proposals by height and round.
     votes: BTreeMap<(u64, u32, VoteKind), Option<Hash>>,
     proposals: BTreeMap<(u64, u32), Hash>,
-    /// Blocks seen, and rounds gone through, at the present height.
+    /// The blocks seen at the current height. `rounds` holds the rounds that the victim has entered at that height.
     blocks: Vec<Block>,
     rounds: BTreeSet<u32>,
     /// The authorities of the current height.
@@ -120,7 +120,7 @@ impl Attack {
         self.node.replica.chain.head.authorities.power(&key.account()) > 0
     }
 
-    /// One step, and everything that must hold after it.
+    /// Runs one step of the victim, and checks the rules.
     fn step(&mut self, incoming: Incoming, due: Due) {
         if let Incoming::Received { message, .. } = &incoming
             && self.sent.len() < 64
@@ -197,7 +197,7 @@ impl Attack {
         assert!(per_peer.values().all(|count| *count <= ANSWERS), "{per_peer:?}");
     }
 
-    /// Rule 4.
+    /// Checks rule 4: memory is bounded.
     fn check_bounds(&self) {
         let replica = &self.node.replica;
         assert!(
@@ -417,7 +417,7 @@ impl Attack {
         }
     }
 
-    /// The three attackers agree on a block for once: without progress only one height would be attacked.
+    /// The three attackers honestly decide a block, so that the attack reaches more than one height.
     fn agree(&mut self, random: &mut Random) {
         let author = random.between(1, 3) as usize;
         let block = self.node.block(author, self.node.now);
@@ -459,7 +459,7 @@ impl Attack {
         CommittedBlock { block, certificate: Certificate { height, round, value, signatures } }
     }
 
-    /// Anything happens.
+    /// Performs one random action.
     fn attack_once(&mut self, random: &mut Random) {
         let from = self.peer(random.below(PEERS));
         match random.below(20) {
@@ -499,7 +499,7 @@ impl Attack {
         self.watch(out);
     }
 
-    /// Rule 5, at the end.
+    /// Checks rule 5 at the end of a run.
     fn check_end(&self) {
         let replica = &self.node.replica;
         assert_eq!(violations(&replica.chain.store), Vec::new());

@@ -7,10 +7,10 @@ use crate::{
 };
 use taonet_chain::{AuthoritySetChange, state::chunks::chunk_of};
 
-/// Long enough for the undo records of the last [`crate::snapshot::INTERVAL`] blocks.
+/// How many blocks each node keeps: enough to take a snapshot at height 100 when the head is at height 130.
 const HISTORY: u64 = 60;
 
-/// A chain of 130 blocks that changes its authorities at 40 and at 90; its blocks up to 70 are forgotten.
+/// A chain of 130 blocks whose authorities change at heights 40 and 90. The blocks up to height 70 are pruned.
 fn long_chain() -> Chain {
     let mut chain = Chain::new(4, HISTORY);
     chain.extend(39);
@@ -97,7 +97,7 @@ fn joining(trust: Option<(u64, Hash)>) -> Joining {
         server.receive(1, message);
         server.sent().pop().expect("an answer").1
     };
-    let Message::Snapshot(manifest) = ask(Message::Fetch(1)) else { panic!("an manifest") };
+    let Message::Snapshot(manifest) = ask(Message::Fetch(1)) else { panic!("a manifest") };
     let Message::AuthoritySetChanges(set_changes) = ask(Message::FetchAuthoritySetChanges(1)) else {
         panic!("changes")
     };
@@ -137,7 +137,7 @@ impl Joining {
         Message::Chunks { height: 100, from: Position::default(), chunks, unfinished: false }
     }
 
-    /// A rejection, and the same request to the other peer.
+    /// Asserts that the response was rejected, and that the node then asks peer 2 for the blocks.
     fn refused(&mut self, name: &str, verdict: Acceptance) {
         assert_eq!(verdict, Acceptance::Reject(Misbehavior::Snapshot), "{name}");
         assert_eq!(self.node.replica.head().height, 0, "{name}");
@@ -145,7 +145,7 @@ impl Joining {
         assert_eq!(self.node.sent(), [(self.node.id(2), Message::Fetch(1))], "{name}");
     }
 
-    /// The other peer is honest.
+    /// Lets peer 2 serve the snapshot honestly, and asserts that the node installs it.
     fn rescued(&mut self, name: &str) {
         self.offered(2);
         self.turned(2);
@@ -192,7 +192,7 @@ fn a_wrong_header_is_rejected_before_anything_is_stored() {
         let mut manifest = joining.manifest.clone();
         spoil(&joining.chain, &mut manifest);
         let mut verdict = joining.node.receive(1, Message::Snapshot(Box::new(manifest)));
-        // The real changes of authorities do not lead to it, and asking for more does not help.
+        // The real changes of authorities never lead to the forged header, however often the node asks for more.
         while verdict == Acceptance::Accept {
             let [(_, Message::FetchAuthoritySetChanges(from))] = joining.node.sent()[..] else {
                 panic!("{name}")
@@ -335,7 +335,7 @@ fn a_silent_server_is_abandoned_and_nothing_is_fetched_twice() {
         joining.node.sent(),
         [(joining.node.id(2), Message::FetchChunks { height: 100, first: rest, from: Position::default() })]
     );
-    // A restart in between changes nothing about that.
+    // The stored chunks also survive a restart.
     let store = joining.node.replica.store().clone();
     joining.node = TestReplica::with(4, 4, store, None);
     joining.node.step(Incoming::Connected(joining.node.id(2)));
@@ -383,7 +383,7 @@ fn the_chain_before_a_trusted_block_does_not_matter() {
     assert_eq!(joining.node.replica.head(), &joining.manifest.head());
     let kept = joining.node.replica.store().authority_set_changes(0, 9);
     assert_eq!(kept.iter().map(AuthoritySetChange::height).collect::<Vec<_>>(), [95, 100]);
-    // It does not know the changes of authorities since the genesis, so it does not respond.
+    // The node lacks the changes of authorities before the trusted block, so it does not answer this request.
     joining.node.receive(2, Message::FetchAuthoritySetChanges(1));
     assert_eq!(joining.node.sent(), []);
 }
@@ -422,7 +422,7 @@ fn offered_by(chain: &mut Chain) -> u64 {
         Outgoing::Send { message: Message::Snapshot(manifest), .. } => Some(manifest.height()),
         _ => None,
     };
-    out.iter().find_map(offered).expect("an manifest")
+    out.iter().find_map(offered).expect("a manifest")
 }
 
 #[test]
@@ -499,7 +499,7 @@ fn the_limit_of_a_chunk_doubles_when_over_a_third_of_the_authorities_exceed_it()
     assert_eq!(download.newcomer.replica.head(), &chain.store.head());
 }
 
-/// A newcomer, and the honest node whose answers it gets, perhaps with changes.
+/// A new node that downloads a snapshot from an honest server. A test may alter the responses in transit.
 struct Download {
     newcomer: TestReplica,
     server: TestReplica,
@@ -520,7 +520,7 @@ impl Download {
         Download { newcomer, server, pieces: Vec::new() }
     }
 
-    /// Answers the newcomer's questions to `peer` until it has none, or rejects an answer.
+    /// Answers the newcomer's requests to `peer`, until the newcomer stops asking or rejects a response.
     fn serve(&mut self, peer: usize, change: impl Fn(&[Message], &mut Message)) -> Acceptance {
         let mut verdict = Acceptance::Accept;
         while let (Acceptance::Accept, Some((to, question))) = (verdict, self.newcomer.sent().pop()) {

@@ -51,7 +51,7 @@ fn responses_to_one_peer_are_limited() {
 #[test]
 fn early_messages_are_used_when_their_height_comes() {
     let (node, blocks) = decided_chain(4);
-    // A twin of the node, one block behind, hears of height 4 before it has decided height 3.
+    // A second node with the same key lags behind. It receives the messages of height 4 before it has decided height 3.
     let mut late = behind(4);
     let votes: Vec<Vote> = blocks[3].certificate.votes().collect();
     let proposal = Proposal::sign(&node.keys[0], &node.network, (4, 0), blocks[3].block.id(), None);
@@ -103,7 +103,7 @@ fn early_proposals_do_not_displace_each_other() {
     let mut late = behind(4);
     late.receive(1, Message::Blocks(blocks[..2].to_vec()));
     work(&mut late);
-    // Height 4 is the turn of authority 0; all others speak first.
+    // Authority 0 is the proposer of height 4, but proposals from all other authorities arrive first.
     for proposer in [1, 2, 3, 0] {
         let block = blocks[3].block.clone();
         let proposal = Proposal::sign(&node.keys[proposer], &node.network, (4, 0), block.id(), None);
@@ -122,7 +122,7 @@ fn early_proposals_do_not_displace_each_other() {
 
 #[test]
 fn an_early_proposal_of_another_authority_set_is_ignored() {
-    // We are at height 1. Height 2 may have other authorities, three of which are a quorum.
+    // We are at height 1. Height 2 may have a smaller authority set, in which three prevotes are a quorum.
     let mut node = TestReplica::started(7, 0);
     let mut block = node.block(2, NOW + 250);
     block.header.height = 2;
@@ -178,8 +178,8 @@ fn blocks_that_were_not_asked_for_are_ignored() {
 /// Changes an honest answer.
 type Corrupt = fn(&Chain, &mut Vec<CommittedBlock>);
 
-/// Everything that can be wrong with an answer and is the fault of its sender. Block 4 changes the authorities: 0 to 3
-/// decide it, 4 to 7 the next.
+/// All the errors in a response for which the sender is to blame. Authorities 0 to 3 decide blocks 1 to 4, and
+/// authorities 4 to 7 decide the later blocks.
 const WRONG_RESPONSES: [(&str, Corrupt); 12] = [
     ("a changed header", |_, blocks| blocks[1].block.header.timestamp_ms += 1),
     ("another state root", |_, blocks| blocks[1].block.header.state_root = Hash::ZERO),
@@ -206,7 +206,7 @@ fn recertify(chain: &Chain, committed: &mut CommittedBlock, signers: &[u16]) {
     committed.certificate = chain.certify(&committed.block, &signers);
 }
 
-/// Six blocks; after the fourth other authorities decide.
+/// A chain of six blocks. Block 4 replaces the authorities.
 fn changing_chain() -> (Chain, Vec<CommittedBlock>) {
     let mut chain = Chain::new(4, 100);
     let mut blocks = chain.extend(3);
@@ -248,7 +248,7 @@ fn every_wrong_response_is_penalized_and_another_peer_is_asked() {
     }
 }
 
-/// Blocks that the authorities did decide, although they break a rule of this node.
+/// Blocks that have a valid certificate, although this node considers them invalid.
 const DISPUTED: [(&str, Corrupt, BlockError); 3] = [
     ("another beacon", |_, blocks| blocks[1].block.header.beacon = [9; 32], BlockError::Beacon),
     ("another parent", |_, blocks| blocks[1].block.header.parent = Hash::ZERO, BlockError::NotNext),
@@ -358,7 +358,7 @@ fn a_node_one_block_behind_waits_a_heartbeat_before_it_asks() {
 fn in_the_middle_of_a_round_a_decided_block_ends_the_height() {
     let (source, blocks) = decided_chain(2);
     let mut node = TestReplica::started(4, 0);
-    // It has prevoted nil in round 0 and is on its way to round 1 when it hears that the others are two ahead.
+    // The node prevotes nil in round 0. Before it reaches round 1, it learns that a peer is two heights ahead.
     node.step(Incoming::Wake(Timer::Timeout { height: 1, round: 0, step: Step::Propose }));
     assert_eq!(node.own_votes(), [(VoteKind::Prevote, None)]);
     node.report(1, 3);

@@ -1,10 +1,12 @@
-//! A miner's own model: any server with the chat-completions interface, such as Ollama or vLLM.
+//! Lets a miner answer with a language model. The model can run on any server with the chat-completions interface, such
+//! as Ollama or vLLM.
 //!
 //! Rules:
-//! 1. Each question is one request, with only the fields that all these servers know.
-//! 2. The miner answers with a *belief*: guesses with their shares. If the model's reply contains a JSON object of
-//!    shares, that object is the belief. Otherwise the answer is the first of the question's options that the reply
-//!    mentions. For a question without options, the whole reply is the answer.
+//! 1. Each question is sent as one request. The request uses only fields that all such servers support.
+//! 2. The miner answers with a *belief*, which maps guesses to their probabilities. If the model's reply contains such
+//!    a map as a JSON object, that object is the belief. Otherwise the belief has a single guess. For a multiple-choice
+//!    question, the guess is the first option that appears in the reply. For an open question, the guess is the whole
+//!    reply.
 //! 3. A reply that is late, too long or unreadable becomes an empty belief. The other questions still get their
 //!    answers.
 
@@ -22,9 +24,10 @@ use taonet_subnets::{
 };
 use tokio::time::Instant;
 
-/// The maximum number of requests in progress for one challenge. Local servers work on about this many at once.
+/// The maximum number of requests in progress for one challenge. Local model servers process about this many requests
+/// in parallel.
 const MAX_IN_PROGRESS: usize = 4;
-/// The maximum length of a response: many times what the token limits allow.
+/// The maximum length of a response. A response that respects `max_tokens` is far shorter.
 const MAX_RESPONSE_BYTES: usize = 64 * 1024;
 /// An answer is cut to this many characters.
 const MAX_ANSWER_CHARS: usize = 2_000;
@@ -37,7 +40,8 @@ pub(crate) struct Endpoint {
     pub(crate) base: String,
     pub(crate) model: String,
     pub(crate) api_key: Option<String>,
-    /// The built-in subnet, whose standard question begins each prompt. On other subnets the input is the whole prompt.
+    /// The built-in subnet that the miner serves. Each prompt begins with that subnet's standard question. For any
+    /// other subnet this is `None`, and no standard question is added.
     pub(crate) subnet: Option<&'static BuiltIn>,
 }
 
@@ -103,7 +107,7 @@ impl Endpoint {
     }
 }
 
-/// The belief in the reply of a model.
+/// Extracts the belief from a model's reply (rule 2).
 fn belief(reply: &str, question: &Question) -> Belief {
     // Reasoning models write their thoughts first.
     let reply = reply.rsplit("</think>").next().unwrap_or_default().trim();

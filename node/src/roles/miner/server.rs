@@ -1,15 +1,17 @@
 //! The HTTP server of a miner: `POST /forward` for validators and customers, `GET /health` for monitors.
 //!
 //! Rules:
-//! 1. A request with the headers of [`crate::btauth`] comes from a validator. The server checks, in this order and with
-//!    these HTTP statuses: the signature (401), the permit (403), the rate limit (429), whether the policy skips it
-//!    (503), the task (400), a free worker (503).
-//! 2. Every other request comes from a customer, and needs a payment (402). The miner accepts the payment after all
-//!    checks. It keeps the payment if its model or a supplier fails afterwards.
-//! 3. Customers have their own workers, and are answered by a copy of the miner's method. So customers take no worker
-//!    from validators, and cannot change what the method has learned.
-//! 4. Customers and validators share the model server and the *suppliers* (other miners from which this miner buys). So
-//!    only one customer at a time may use these.
+//! 1. A request with the headers of [`crate::btauth`] comes from a validator. The server checks the signature (HTTP
+//!    status 401 on failure), the validator permit (403) and the rate limit (429), in this order. Then it checks that
+//!    the miner's policy does not skip the question (503), that the task is right (400), and that a worker is free
+//!    (503).
+//! 2. Every other request comes from a customer, and needs a payment (402). The miner accepts the payment only after
+//!    all checks have passed. It keeps the payment even if it then fails to produce an answer.
+//! 3. Customers have a separate pool of workers, so they cannot crowd out validators. The miner's *method* (its
+//!    algorithm) may learn from questions. Customers are answered by a copy of the method, so they cannot influence
+//!    what it learns.
+//! 4. Customers and validators share the model server and the *suppliers* (other miners from which this miner buys). To
+//!    leave capacity for validators, only one customer at a time may use the model server or the suppliers.
 //! 5. Answers from the model server or from suppliers cost the miner something, while a validator permit can cost
 //!    almost nothing. So these answers are free only for validators with at least 1 % of all validators' stake. Each
 //!    such validator gets at most twice as many free answers as an honest validator needs.
@@ -64,10 +66,11 @@ use tokio::{
 /// The maximum number of validators' questions that are being answered or wait for their turn. Further questions are
 /// refused, because their answers would be too late.
 const MAX_VALIDATORS: usize = 16;
-/// Questions of customers that are answered at the same time, each on its own thread.
+/// The maximum number of customers' questions that are answered concurrently, each on its own thread.
 const MAX_CUSTOMERS: usize = 8;
 /// The maximum number of payment channels that are read from the node at once. Anybody can cause such a read without
-/// paying. Further reads wait instead of failing, because a refusal would also hit paying customers.
+/// paying. Reads beyond the limit wait instead of failing, so that a flood of unpaid requests cannot make paid requests
+/// fail.
 const MAX_READS: usize = 16;
 /// How long a miner waits for the block with a customer's deposit, if the miner's node is behind the customer's node.
 const CATCH_UP_TIME: Duration = Duration::from_secs(2);
@@ -80,7 +83,8 @@ pub(crate) enum Source {
 }
 
 impl Source {
-    /// A source with those methods of a task that the policy uses. The error is the name of an unknown method.
+    /// Creates a source with the methods that `policy` uses. If `task` lacks one of these methods, returns the name of
+    /// that method as the error.
     pub(crate) fn methods(task: &AnyTask, policy: &MinerPolicy) -> Result<Source, String> {
         let method = |name: &str| task.miner(name).map(|one| (name.to_owned(), one)).ok_or(name.to_owned());
         Ok(Source::Methods(task.name(), Mutex::new(policy.methods().map(method).collect::<Result<_, _>>()?)))
@@ -106,7 +110,7 @@ pub(crate) struct Server {
     validators: Arc<Semaphore>,
     customers: Arc<Semaphore>,
     reads: Semaphore,
-    /// Locked while a method answers a validator, because each answer may change its state.
+    /// Locked while a method answers a validator, because each answer may change the method's state.
     learning: tokio::sync::Mutex<()>,
     /// Locked while a customer uses the model server or the suppliers.
     sharing: tokio::sync::Mutex<()>,
@@ -117,15 +121,15 @@ struct State {
     verifier: Verifier,
     role: MinerRole,
     neurons: BTreeMap<AccountId, Caller>,
-    /// The number of questions from each neuron. They are counted separately, so that one sender cannot influence which
-    /// questions of other senders the policy skips.
+    /// The number of questions from each neuron. The policy may skip every n-th question. Counting per sender keeps one
+    /// sender from influencing which questions of other senders are skipped.
     questions: BTreeMap<AccountId, u64>,
     /// How many free answers each validator has left (rule 5), by UID.
     quotas: BTreeMap<u16, u64>,
 }
 
 impl Server {
-    /// The server of a miner that others reach at `published`.
+    /// Creates the server of a miner. `published` is the address that the miner publishes on chain.
     pub(crate) fn new(
         key: Keypair,
         netuid: u16,
@@ -169,7 +173,8 @@ impl Server {
         role.committed(&subnet.miner_view(&self.key.account()))
     }
 
-    /// Renews the free answers of the validators: two for each of the next five rounds of an honest validator (rule 5).
+    /// Renews the validators' quotas of free answers (rule 5). An honest validator asks five questions until the next
+    /// renewal, and the quota is twice that number.
     pub(crate) fn renew_quotas(&self, validators: &[PublishedWeights]) {
         const QUOTA: u64 = 10;
         let total: u128 = validators.iter().map(|one| u128::from(one.stake)).sum();
@@ -216,7 +221,7 @@ impl Server {
         }
     }
 
-    /// Authenticates the request of a validator, and counts it.
+    /// Authenticates a validator's request, and counts the request for the rate limit and the policy.
     fn admit(&self, request: &HttpRequest) -> Result<AccountId, ErrorReply> {
         let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
         let signed = Request { method: request.method().as_str(), target, body: request.body() };
@@ -262,7 +267,8 @@ impl Server {
         Ok(question)
     }
 
-    /// Answers a customer with an offer, or takes its payment and answers its question.
+    /// Serves a customer. A request without a valid payment gets a price offer. Otherwise the miner takes the payment
+    /// and answers the question.
     async fn sell<C: Chain>(
         &self,
         buyer: &Customer<'_, C>,
@@ -301,8 +307,8 @@ impl Server {
         chain.channel(self.channel(payer)).await.map_err(|_| busy("this miner cannot reach its node"))
     }
 
-    /// Computes an answer. `paid` is the price that a customer paid, or `None` for a validator. The method keeps what
-    /// it has learned only from the question of a validator.
+    /// Computes an answer. `paid` is the price that a customer paid, or `None` for a validator. Changes to the method's
+    /// state are kept only if the question came from a validator.
     async fn answer<C: Chain>(
         &self,
         buyer: &Customer<'_, C>,
@@ -328,12 +334,12 @@ impl Server {
             let bought =
                 join_all(orders.iter().map(|order| buyer.supply(self.key.account(), order, budget, time)))
                     .await;
-            // The customer may be a validator. An answer without the supplier's part would get a low score, whereas
-            // after an error the validator asks again.
+            // Fail instead of giving an incomplete answer. The customer may be a validator in disguise, which would
+            // give that answer a low score. After an error, the validator asks again instead.
             if !learns && bought.contains(&None) {
                 return Err(busy("a supplier did not answer"));
             }
-            // The thread keeps the permit even if the sender disconnects.
+            // Move the permit into the thread, because the thread keeps running even if the sender disconnects.
             let work = move || (miner.answer(&challenge, &bought), miner, permit);
             let (answer, miner, _) = tokio::task::spawn_blocking(work).await.map_err(broken)?;
             if learns {

@@ -1,4 +1,4 @@
-//! Customers, models and tasks of authors, against a real node and servers that cheat or fail.
+//! Tests of paid answers, language models and custom tasks, including miners and model servers that cheat or fail.
 
 use super::super::{
     BuyerArgs, Market,
@@ -29,7 +29,7 @@ async fn listener() -> (TcpListener, SocketAddr) {
     crate::connections::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
 }
 
-/// The task of an author, in which the answer repeats the challenge.
+/// A custom task, in which the answer repeats the challenge.
 #[derive(Clone)]
 struct Echo;
 
@@ -89,7 +89,7 @@ async fn a_cheating_miner_gets_at_most_one_price_and_the_next_miner_answers() {
             let total = DEFAULT_PRICE.saturating_mul(count);
             assert_eq!(seen, [(None, None), (Some(DEFAULT_PRICE), None), (Some(total), Some(json!(42)))]);
         }
-        // Free requests of strangers do not make the miner refuse others.
+        // A flood of unpaid requests does not overload the miner: each request gets a price offer.
         let miner = Neuron { axon: Some(honest.1), ..Neuron::default() };
         let blank = json!({ "task": AnyJson::NAME, "netuid": NETUID }).to_string();
         for offer in
@@ -323,7 +323,7 @@ async fn neurons_that_publish_the_address_of_a_competitor_do_not_take_its_connec
     let answer = async |_| {
         open.set(open.get() + 1);
         most.set(most.get().max(open.get()));
-        // All requests that are on their way arrive meanwhile.
+        // Yield for a while, so that all requests in flight arrive before this one is answered.
         for _ in 0..100 {
             tokio::task::yield_now().await;
         }

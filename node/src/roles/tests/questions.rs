@@ -1,4 +1,4 @@
-//! Questions of validators to miners: from challenges to weights, and every error.
+//! Tests of validators that query miners: the whole path from a challenge to weights, and every error response.
 
 use super::{
     super::{
@@ -34,8 +34,8 @@ fn server(key: &Keypair, address: SocketAddr, policy: &str) -> Server {
     Server::new(key.clone(), NETUID, address, policy, source)
 }
 
-/// Starts a miner of each method on a world with one validator (uid 0) and runs `scenario` beside them. One more
-/// neuron, uid 6, claims an address at which nobody answers.
+/// Runs `scenario` in a world with one validator (uid 0) and one running miner for each method (uids 1 to 5). Another
+/// neuron (uid 6) has published an address at which nobody answers.
 async fn with_miners(
     scenario: impl AsyncFnOnce(&Arc<World>, &Keypair, &mut mpsc::UnboundedReceiver<(AccountId, Call)>),
 ) {
@@ -128,7 +128,7 @@ async fn weights_are_encrypted_where_the_subnet_uses_commit_reveal() {
         else {
             panic!("not sealed: {call:?}")
         };
-        // The epoch after the next one, which is in block 20.
+        // The next epoch is in block 20. The weights are revealed one epoch later, in block 40.
         assert_eq!(round, 40);
         let open = |height| LocalBeacon { genesis: GENESIS, height }.open(round, &commit);
         assert_eq!(open(39), Opened::NotYet);
@@ -174,7 +174,8 @@ async fn on_a_public_network_only_global_addresses_are_asked() {
         let page: serde_json::Value = serde_json::from_str(&shown.borrow()).expect("JSON");
         let miners = page["miners"].as_array().expect("rows");
         assert!(!miners.is_empty() && miners.iter().all(|miner| miner["earned"] == 0), "{page}");
-        // Each miner has its own response, so that none gets the score of the next.
+        // Even a skipped miner must get an entry in the responses. Otherwise the scores would shift to the wrong
+        // miners.
         assert!(miners.iter().all(|miner| miner["why"] == "its address is not public"), "{page}");
     })
     .await;
@@ -206,12 +207,12 @@ struct Bench {
 }
 
 impl Bench {
-    /// Runs `scenario` beside the miner.
+    /// Runs `scenario` while the miner serves requests.
     async fn run(scenario: impl AsyncFnOnce(&Bench)) {
         Bench::with("two-opt", scenario).await;
     }
 
-    /// Runs `scenario` beside a miner that works by a policy.
+    /// Like [`Bench::run`], but the miner follows `policy`.
     async fn with(policy: &str, scenario: impl AsyncFnOnce(&Bench)) {
         let (miner, validator, ordinary) = (key(1), key(2), key(3));
         let neurons =
@@ -298,7 +299,7 @@ async fn silent_connections_do_not_block_a_miner() {
             silent.push(TcpStream::connect(bench.address).await.expect("connected"));
         }
         assert_eq!(bench.ask(&bench.validator, bench.question()).await.0, 200);
-        // The question did not wait until the silent connections were closed.
+        // The last silent connection is still open, so the question was answered without waiting for timeouts.
         let last = silent.pop().expect("the last");
         assert!(last.try_read(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock));
     })

@@ -1,5 +1,6 @@
-//! The built-in subnets that ask for beliefs, and their miners: classic methods of machine learning in integers, and
-//! miners that buy answers. `subnets/data/README.md` describes the data of these subnets.
+//! The built-in subnets whose answers are *beliefs*, and their miners. A belief is a set of guesses, each with a
+//! probability. Most miners use a classic machine learning method in integer arithmetic. Some miners buy answers from
+//! other miners instead. `subnets/data/README.md` describes the data of these subnets.
 //!
 //! | subnet | methods: share of right answers / skill |
 //! |---|---|
@@ -8,8 +9,8 @@
 //! | `see` | `centroid` .89 / 0, `perceptron` .96 / .60, `nearest` .98 / .84 |
 //! | `health` | `centroid` .94 / 0, `perceptron` .98 / .53, `nearest` .97 / .42 |
 //!
-//! The *baseline* is the first method of a subnet. The skill of a method is the part of the baseline's loss that it
-//! avoids. A test checks the table.
+//! The *baseline* is the first method of a subnet. The *skill* of a method is `1 - loss / baseline_loss`, where the
+//! loss measures the error of the method's beliefs. A test checks the table.
 
 use super::{Belief, Beliefs, Example, GAP, Judge, MAX_QUESTIONS, Model, Question, WHOLE, words};
 use crate::{
@@ -31,10 +32,12 @@ const HEAR: &str = include_str!("../../../data/hear.txt");
 const SEE: &str = include_str!("../../../data/see.txt");
 const HEALTH: &str = include_str!("../../../data/health.txt");
 
-/// The number of questions in a round about texts. It is small, so that language models can answer in time.
+/// The number of questions per round in the `text` subnet and in custom subnets. It is small, so that language models
+/// can answer in time.
 const TEXT_QUESTIONS: usize = 16;
 
-/// The most bytes of a line in a validator's own questions, so that a round fits into one HTTP body.
+/// The maximum length, in bytes, of a line in a validator's own question file. The limit ensures that the questions of
+/// a round fit into one HTTP body.
 const MAX_LINE_BYTES: usize = 900;
 
 /// A built-in subnet.
@@ -95,8 +98,9 @@ pub const BUILT_IN: &[BuiltIn] = &[
 ];
 
 impl AnyTask {
-    /// The task of the subnet with this name: a [`BuiltIn`] one, or else `tour`. `questions` replaces the test set of a
-    /// built-in subnet, and makes any other subnet ask for [beliefs](super) about these questions.
+    /// Returns the task of the subnet with this name: a [`BuiltIn`] task if the name matches one, otherwise `tour`. If
+    /// `questions` is given, it replaces the test set of a built-in subnet. Any other subnet then asks for
+    /// [beliefs](super) about these questions instead of running `tour`.
     ///
     /// # Errors
     /// The questions are invalid.
@@ -118,7 +122,7 @@ impl AnyTask {
 }
 
 impl BuiltIn {
-    /// The built-in subnet with a name.
+    /// Looks up a built-in subnet by name.
     pub fn named(name: &str) -> Option<&'static BuiltIn> {
         BUILT_IN.iter().find(|subnet| subnet.name == name)
     }
@@ -188,7 +192,8 @@ impl BuiltIn {
 
     fn read(&self, questions: &str) -> Result<Vec<Example>, ParseError> {
         if let Data::Sentences = self.data {
-            // The seed is derived from the questions, because miners that knew it could recognize the wrong options.
+            // The seed chooses the wrong options, so a miner that knew the seed could recognize them. The seed is
+            // therefore derived from the questions, which miners do not have.
             let seed = questions.bytes().fold(0, |seed, byte| SplitMix64(seed ^ u64::from(byte)).next());
             return Ok(gaps(lines(&questions.to_lowercase())?, &bigrams(), seed));
         }
@@ -211,7 +216,7 @@ fn custom(questions: &str) -> Result<AnyTask, ParseError> {
     Ok(TaskRegistry::<Beliefs>::new(judge).into())
 }
 
-/// The lines that are not empty.
+/// Returns the non-empty lines. Fails if a line is longer than [`MAX_LINE_BYTES`].
 fn lines(text: &str) -> Result<impl Iterator<Item = &str>, ParseError> {
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).filter(|line| !line.is_empty());
     let are_short = lines.clone().all(|line| line.len() <= MAX_LINE_BYTES);
@@ -255,7 +260,8 @@ fn bigrams() -> Arc<Bigrams> {
 }
 
 /// Makes a question for each common word inside the sentences, by replacing the word with a gap. The wrong options are
-/// drawn from random places of the built-in text, so that a word's frequency does not reveal the answer.
+/// taken from random positions in the built-in text. They are thus about as frequent as right answers, so a word's
+/// frequency does not reveal the answer.
 fn gaps<'s>(sentences: impl Iterator<Item = &'s str>, counts: &Bigrams, seed: u64) -> Vec<Example> {
     const OPTIONS: usize = 8;
     let is_common = |word: &str| counts.count(word) >= 3;
@@ -291,7 +297,7 @@ fn measurements(input: &str, width: usize) -> Option<Vec<i32>> {
 #[derive(Clone)]
 struct TrainingSet {
     labels: Vec<String>,
-    /// The position of the label, and the measurements.
+    /// For each sample: the index of its label in `labels`, and its measurements.
     samples: Vec<(usize, Vec<i32>)>,
     width: usize,
 }
@@ -313,7 +319,7 @@ impl TrainingSet {
         self.samples.extend(label.zip(measurements(&question.input, self.width)));
     }
 
-    /// A model from a function that gives each label a weight.
+    /// Builds a model from a function that gives each label a weight.
     fn model(&self, weights: impl Fn(Vec<i32>) -> Vec<u64> + Send + Sync + 'static) -> Model {
         let (labels, width) = (self.labels.clone(), self.width);
         Model::new(move |question| {
@@ -341,8 +347,8 @@ impl TrainingSet {
         })
     }
 
-    /// The averaged perceptron: corrects its weights after each mistake, and answers with the sum of the weights over
-    /// all training steps.
+    /// The averaged perceptron: training corrects the weights after each mistake. The final model uses the sum of the
+    /// weights over all training steps.
     fn perceptron(&self) -> Model {
         const PASSES: usize = 10;
         /// The measurements, and a constant for the bias.
@@ -392,19 +398,19 @@ impl TrainingSet {
 
 /// The squared Euclidean distance, plus 1 so that it is never 0 as a divisor.
 fn distance(left: &[i32], right: &[i32]) -> u64 {
-    // Values are below 2^8 and a sample has fewer than 2^7 values, so nothing wraps. Overflow checks would prevent
-    // SIMD.
+    // Values are below 2^8 and a sample has fewer than 2^7 values, so nothing wraps. The wrapping operations only avoid
+    // overflow checks, which would prevent SIMD.
     let squares = left.iter().zip(right).map(|(left, right)| left.wrapping_sub(*right).wrapping_pow(2));
     squares.fold(1, i32::wrapping_add).unsigned_abs().into()
 }
 
-/// (part / whole)^exponent in 65,535ths, for an exponent that is a power of two.
+/// Returns `(part / whole)^exponent`, scaled so that 65,535 means 1. `exponent` must be a power of two.
 fn power(part: u64, whole: u64, exponent: u32) -> u64 {
     let ratio = part.saturating_mul(WHOLE) / whole.max(1);
     (0..exponent.ilog2()).fold(ratio, |ratio, _| ratio * ratio / WHOLE)
 }
 
-/// How often words occur, alone and in pairs. The empty word stands before and after each sentence.
+/// How often words occur, alone and in pairs. An empty string marks the start and the end of each sentence.
 #[derive(Default)]
 struct Bigrams {
     words: BTreeMap<&'static str, u64>,
@@ -427,10 +433,11 @@ impl Bigrams {
         self.words.get(word).copied().unwrap_or_default()
     }
 
-    /// A model that fills the gap. `weight` gets three counts of a word: alone, after the word on the left of the gap,
-    /// and before the word on its right.
+    /// A model that fills the gap. For each candidate word, `weight` receives three counts: how often the word occurs
+    /// at all, how often it follows the word left of the gap, and how often it precedes the word right of the gap.
     fn model(self: &Arc<Self>, weight: fn(u64, u64, u64) -> u64) -> Model {
-        /// A pair counts this many times as much as a single word. So single words matter only if no pair is known.
+        /// The factor by which a pair's count outweighs a single word's count. It is large, so that single words matter
+        /// only if no pair is known.
         const PAIR: u64 = 256;
         let counts = Arc::clone(self);
         Model::new(move |question| {
@@ -464,8 +471,8 @@ fn beliefs(answer: Option<&String>) -> Vec<Belief> {
     answer.and_then(|json| Beliefs::read_answer(json).ok()).unwrap_or_default()
 }
 
-/// A miner without a model: it buys the answer to each [part](Question::part) of a question from one of the listed
-/// subnets, and multiplies the beliefs.
+/// A miner without a model. It splits each question into [parts](Question::part), one for each listed subnet. It buys a
+/// belief about each part from that subnet and multiplies the beliefs.
 #[derive(Clone)]
 struct Reseller(Vec<&'static str>);
 

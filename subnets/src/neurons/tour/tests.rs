@@ -13,7 +13,7 @@ fn mean_lengths(seeds: std::ops::Range<u64>) -> [u64; 5] {
     })
 }
 
-/// The lengths in the table of [`Method`], in percent of those of the best method.
+/// Checks the tour lengths in the table of [`Method`]. The best method counts as 100 %.
 #[test]
 fn the_methods_rank_as_documented() {
     let means = mean_lengths(0..300);
@@ -23,7 +23,7 @@ fn the_methods_rank_as_documented() {
     assert_eq!(percent, [161, 122, 117, 105, 100], "mean lengths {means:?}");
 }
 
-/// The mean scores in the table of [`Method`].
+/// Checks the mean scores in the table of [`Method`].
 #[test]
 fn mean_scores_are_as_documented() {
     let rounds = 100;
@@ -107,7 +107,7 @@ fn longer_tours_earn_clearly_less() {
         (1_100, 30_569), // 10 % longer: less than half
         (1_250, 10_994), // 25 % longer: a sixth
         (2_000, 255),    // twice as long: next to nothing
-        (0, 65_535),     // shorter than the best: cannot be, and stays in range
+        (0, 65_535),     // shorter than the best: impossible, but the score stays in range
     ];
     for (length, expected) in table {
         assert_eq!(score(1_000, length), Score(expected), "length {length}");
@@ -116,13 +116,13 @@ fn longer_tours_earn_clearly_less() {
 
 #[test]
 fn no_length_overflows() {
-    // The longest tour there can be: the longest leg, as often as there are points.
+    // An upper bound on a tour's length: the longest possible leg times the maximum number of points.
     let longest = 92_680 * MAX_POINTS as u64;
     assert_eq!(score(longest, longest), Score::MAX);
     assert_eq!(score(0, longest), Score::ZERO);
 }
 
-/// The first numbers of seed 1234567, as published with the generator.
+/// Compares the first outputs for the seed 1234567 with the generator's published test vector.
 #[test]
 fn the_generator_is_splitmix64() {
     let mut numbers = SplitMix64(1_234_567);

@@ -1,4 +1,4 @@
-//! The behavior of a validator, block by block, with a simple task: the answer is the score.
+//! The behavior of a validator, block by block, with a trivial task in which each answer is used directly as its score.
 
 use super::*;
 use crate::neurons::task::SerdeTask;
@@ -25,15 +25,15 @@ impl Validator<Number> for Trusting {
 
 const ME: Uid = 0;
 
-/// A network of one validator and two miners with the dev preset's tempo of 20, seen by that validator.
+/// One validator's view of a subnet with two miners and a tempo of 20.
 struct Bench {
     role: ValidatorRole<Number, Trusting>,
     view: ValidatorView,
-    /// Answers that uids 1 and 2 give.
+    /// The answers of UIDs 1 and 2.
     answers: Vec<Option<u16>>,
-    /// Whether the chain takes weights.
+    /// Whether the chain accepts weights.
     accepts: bool,
-    /// Heights at which a round began and weights went out.
+    /// The heights at which a round began.
     asked: Vec<u64>,
     set: Vec<(u64, Vec<(Uid, u16)>)>,
 }
@@ -47,7 +47,7 @@ impl Bench {
         Bench::of("honest")
     }
 
-    /// A validator of this policy.
+    /// A validator with this policy.
     fn of(policy: &str) -> Bench {
         let policy: Policy<String> = policy.parse().expect("a policy");
         let policy = policy.try_map(|name| name.parse().map(|uid: u8| [uid; 32])).expect("uids");
@@ -322,8 +322,8 @@ fn the_average_is_a_mean_first_and_moves_later() {
     );
 }
 
-/// The weights that a validator sets on a subnet of validator 0, owner 1, and miners 2 and 3, whose average scores
-/// are 100 and 300, and whose last ones are 200 and 0.
+/// The weights that a validator with `policy` sets. The validator has UID 0 and the subnet owner has UID 1. Miners 2
+/// and 3 have the average scores 100 and 300, and the latest scores 200 and 0.
 fn weights_of(policy: &Policy) -> Vec<(Uid, u16)> {
     let neuron = |uid: Uid| Neuron { uid, hotkey: [uid as u8; 32], registered_at: 0, serves: uid > 1 };
     let row = |uid, stake, weights| PublishedWeights { uid, stake, weights };
@@ -355,7 +355,8 @@ fn each_policy_sets_its_weights() {
     let table: [(&str, &[(Uid, u16)]); 7] = [
         ("honest", &[(2, 100), (3, 300)]),
         ("noisy", &[(2, 200), (3, 0)]),
-        // Rows by stake: (1 * 1 + 3 * 1/2) for 2, 3 * 1/2 for 3; its own row does not count.
+        // Weighted by stake, miner 2 gets 1 * 1 + 3 * 1/2 and miner 3 gets 3 * 1/2. The copier's own row does not
+        // count.
         ("copier", &[(2, 65_535), (3, 39_320)]),
         ("cabal:3,9", &[(2, 0), (3, 65_535)]),
         ("cabal:1", &[(1, 65_535), (2, 0), (3, 0)]),

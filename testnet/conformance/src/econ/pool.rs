@@ -1,5 +1,5 @@
-//! Checks the vectors of swap pools (pools.md, and the price limits of staking.md sections 3 to 5), and of share pools
-//! and their decimal arithmetic (staking.md section 2).
+//! Checks the vectors of two kinds of pools. Swap pools are specified in pools.md, and their price limits in staking.md
+//! sections 3 to 5. Share pools and their decimal arithmetic are specified in staking.md section 2.
 
 use crate::{
     Cases, Outcome,
@@ -15,7 +15,7 @@ use taonet_subnets::{
 /// The fee rate with which the cases of the list `limits` were recorded.
 const LIMITS_FEE_RATE: u16 = 33;
 
-/// Checks the steps of a sequence, one case each.
+/// Checks each step of a sequence as a separate case.
 fn steps(
     cases: &mut Cases<'_>,
     name: &str,
@@ -117,7 +117,7 @@ pub(super) fn limits(item: &Fields<'_>) -> Outcome<Results> {
     let add = origin.max_buy(item.get("buy_limit_rao")?, LIMITS_FEE_RATE).map(|amount| amount.write());
     let remove = origin.max_sell(item.get("sell_limit_rao")?, LIMITS_FEE_RATE).map(|amount| amount.write());
     let transfer = pool::max_move(&origin, &destination, item.get("move_limit")?, LIMITS_FEE_RATE);
-    // An amount, or the name of the error.
+    // Each result is written as an amount, or as the name of the error.
     let results =
         [("max_add", add), ("max_remove", remove), ("max_move", transfer.map(|amount| amount.write()))];
     let written =
@@ -125,7 +125,7 @@ pub(super) fn limits(item: &Fields<'_>) -> Outcome<Results> {
     Ok(written.into())
 }
 
-/// Buys, sales and injections on one pool.
+/// Checks a sequence of buys, sales and liquidity injections on one swap pool.
 pub(super) fn sequence(cases: &mut Cases<'_>, name: &str, sequence: &Fields<'_>) -> Outcome {
     let (mut pool, fee_rate) = (pool(sequence)?, sequence.get("fee_rate")?);
     steps(cases, name, sequence, |step| {
@@ -167,7 +167,7 @@ pub(super) fn safe_float(item: &Fields<'_>) -> Outcome<Results> {
     })
 }
 
-/// Deposits, withdrawals, dividends and slashes on one pool of shares.
+/// Checks a sequence of deposits, withdrawals, dividends and slashes on one share pool.
 pub(super) fn share_pool_sequence(cases: &mut Cases<'_>, name: &str, sequence: &Fields<'_>) -> Outcome {
     let (mut pool, mut shares) = (SharePool::default(), BTreeMap::<u64, SafeFloat>::new());
     steps(cases, name, sequence, |step| {

@@ -1,15 +1,15 @@
-//! Replays runs that were recorded from the public network's code, with this chain's block step and calls.
+//! Replays block sequences (*runs*) that were recorded from subtensor, and compares the results with this chain.
 //!
 //! A run starts from an empty network. In each of its blocks, in this order:
-//! 1. the chain's block step is executed. If an epoch runs, its outcome is taken from the record. Only the height of
-//!    the epoch and the alpha that was set aside for it are compared (block 0 has no step);
-//! 2. the users' calls are executed through `dispatch`, and the result of each is compared; where the recorder wrote to
-//!    the state directly, [`taonet_chain::conformance`] does the same;
-//! 3. all state is compared, where the run recorded it;
-//! 4. the invariants of economics.md section 5 are checked after every block, except for the TAO and alpha totals of a
-//!    subnet whose pool the recorder wrote directly.
+//! 1. the block step (the chain's `on_initialize`) runs, except in block 0. An epoch's outcome is taken from the
+//!    recording; only the epoch's height and the alpha that it distributes are compared;
+//! 2. the users' calls are executed through `dispatch`, and each result is compared. If the recording tool wrote to the
+//!    state directly, [`taonet_chain::conformance`] repeats that write;
+//! 3. the state is compared, if the run recorded it for this block;
+//! 4. the invariants of economics.md section 5 are checked. If a subnet's pool was written directly, the TAO and alpha
+//!    totals of that subnet are exempt.
 //!
-//! One block is one case. A run ends with its first block that differs: later blocks would only repeat the difference.
+//! One block is one case. A run stops at the first block that differs, because later blocks would only repeat it.
 
 use crate::{
     Case, Cases, Outcome,
@@ -98,8 +98,8 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
 struct History {
     /// How often each netuid was created.
     created: BTreeMap<u16, u64>,
-    /// The subnets whose reserves were written directly, so that the subnet's account does not hold the TAO of its
-    /// reserve.
+    /// The subnets whose reserves were written directly. The account of such a subnet does not hold the TAO that the
+    /// reserve claims.
     unbacked: BTreeSet<u16>,
 }
 
@@ -186,8 +186,9 @@ impl History {
         Ok(())
     }
 
-    /// Whether a violation is expected in a run. Direct writes cause some. Also, the public network gives no shares for
-    /// a deposit into an empty share pool that still has a denominator, so stakes may sum to less than the pool.
+    /// Whether a violation is expected in a run. Direct writes to a pool cause some. Stakes may also sum to less than
+    /// their share pool, because subtensor gives no shares for a deposit into an empty pool with a non-zero
+    /// denominator.
     fn is_expected(&self, violation: &Violation) -> bool {
         match violation {
             Violation::Backing { netuid, .. } | Violation::AlphaOut { netuid, .. } => {
@@ -314,7 +315,7 @@ fn claim_type(op: &Fields<'_>) -> Outcome<RootClaimType> {
     })
 }
 
-/// Other names of parameters, from the public network's calls, storage and documents.
+/// Maps parameter names in subtensor's calls, storage and documents to the names in this chain.
 const ALIASES: &[(&str, &str)] = &[
     ("activity_cutoff_factor_milli", "activity_cutoff_factor"),
     ("bonds_reset_on", "bonds_reset_enabled"),
@@ -385,7 +386,7 @@ fn param(op: &Fields<'_>, name: &str, written: &Value) -> Outcome<Write> {
     Ok(Write::Param { netuid, param: param.id, value })
 }
 
-/// The parameter with this name, which may end with `_bits` for a raw value.
+/// Finds a parameter by name. The suffix `_bits`, which marks a raw fixed-point value, is ignored.
 fn find_param(name: &str) -> Option<&'static Param> {
     let plain = name.strip_suffix("_bits").unwrap_or(name);
     let alias = ALIASES.iter().find(|(alias, _)| *alias == plain);
@@ -426,7 +427,7 @@ const TABLES: &[(&str, usize, Rows)] = &[
     }),
 ];
 
-/// The tables in which a row with 0 after its key means the same as no row.
+/// The tables in which a row with the value 0 is equivalent to a missing row.
 const ZERO_IS_NONE: [&str; 2] = ["balances", "hotkey_totals"];
 
 /// Compares a recorded state with the state of the chain. A recorded table is a complete list of rows whose first
@@ -546,7 +547,7 @@ fn subnet_fields(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Re
     }
 }
 
-/// The fields that a run records of a subnet right after its creation; `created` counts how often its netuid was used.
+/// The fields that a run records for a newly created subnet. `created` counts how often the netuid has been used.
 fn new_subnet(state: &dyn StateRead, netuid: u16, created: u64) -> Results {
     let (Some(subnet), Some(changing)) = (subnets::subnet(state, netuid), subnets::state_of(state, netuid))
     else {

@@ -1,12 +1,13 @@
 //! Where the TAO and the alpha of a block went, subnet by subnet (emission.md sections 4 to 6).
 //!
 //! Rules:
-//! 1. All TAO that was minted became liquidity, bought alpha, stayed on the account of a subnet whose pool refused it,
-//!    or was destroyed. These four amounts add up to the minted amount.
-//! 2. A subnet's new alpha is set aside for its owner, its miners, its validators and the stakers on root, or is
-//!    recycled. The remainder of rounding counts as issued, but nobody gets it.
-//! 3. Root dividends that the block claims automatically were set aside earlier, so they are not part of the emission.
-//!    The explanation lists them because the block step claims them along with the emission.
+//! 1. Minted TAO has four destinations, whose amounts add up to the minted amount. It becomes pool liquidity, buys
+//!    alpha, stays on a subnet's account because the pool refused it, or is destroyed.
+//! 2. A subnet's new alpha is set aside for its owner, its miners, its validators and the stakers on root. In some
+//!    blocks, root's part is recycled instead. The rounding remainder counts as issued, but nobody gets it.
+//! 3. Each block also claims root dividends for some randomly drawn coldkeys. These dividends were set aside in earlier
+//!    blocks, so they are not part of this block's emission. They are listed because the same per-block code (the
+//!    *block step*) pays them.
 
 use super::{BlockTrace, ExplainError, Names, long_decimal, short, trace::adds_up, wide_decimal};
 use serde::Serialize;
@@ -35,13 +36,13 @@ pub struct Emission {
     pub tao_in: u64,
     /// TAO that bought alpha.
     pub spent: u64,
-    /// TAO that stayed on accounts of subnets.
+    /// TAO that stayed on the accounts of subnets whose pools refused it.
     pub refused: u64,
     /// TAO that was destroyed.
     pub destroyed: u64,
-    /// The rule that divides the TAO among the subnets, in words.
+    /// A description of the rule that divides the TAO among the subnets.
     pub share_rule: &'static str,
-    /// The rule that limits the alpha that is added to a pool together with the TAO, in words.
+    /// A description of the rule that limits how much alpha is added to a pool along with the TAO.
     pub injection_rule: &'static str,
     /// The sum of all moving prices. Stakers on root get dividends only if it is above 1.
     pub price_sum: f64,
@@ -49,9 +50,9 @@ pub struct Emission {
     pub root_sells: bool,
     /// The subnets that emit, by netuid.
     pub subnets: Vec<SubnetEmission>,
-    /// Root dividends that the step claimed for randomly drawn coldkeys, in order.
+    /// Root dividends that the block step claimed for randomly drawn coldkeys, in order.
     pub claims: Vec<AutomaticClaim>,
-    /// The number of state entries that were compared with the chain's.
+    /// The number of state entries that were verified against the chain's state.
     pub entries_checked: usize,
 }
 
@@ -65,14 +66,14 @@ impl Emission {
     }
 }
 
-/// Root dividends that the step claimed for a coldkey.
+/// Root dividends that the block step claimed for a coldkey.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct AutomaticClaim {
     /// The address of the coldkey.
     pub coldkey: String,
     /// The name of the coldkey.
     pub name: String,
-    /// The TAO that selling the claimed alpha added to the coldkey's root stake, in rao.
+    /// The proceeds from selling the claimed alpha, in rao. They were added to the coldkey's root stake.
     pub sold_for: u64,
     /// The dividends; empty if none was large enough to claim.
     pub paid: Vec<ClaimedDividend>,
@@ -114,7 +115,7 @@ pub struct SubnetEmission {
     pub offered: f64,
     /// The root proportion: the part of the subnet's stake weight that is TAO on root.
     pub root_proportion: f64,
-    /// The alpha that has the value of the offered TAO at the current price.
+    /// The offered TAO, converted to alpha at the current price.
     pub wanted_alpha: f64,
     /// The alpha that the injection rule allows the chain to add to the pool.
     pub alpha_allowed: f64,
@@ -128,7 +129,7 @@ pub struct SubnetEmission {
     pub bought: u64,
     /// TAO that stayed on the subnet's account because the pool refused the trade.
     pub refused: u64,
-    /// The alpha of this block for the participants of the subnet.
+    /// The alpha that this block emitted for the subnet's participants.
     pub alpha_out: u64,
     /// The recipients of this alpha.
     pub set_aside: SetAside,
@@ -145,8 +146,7 @@ pub struct SetAside {
     pub validators: u64,
     /// Stakers on root.
     pub root: u64,
-    /// The part that stakers on root would have got, in a block in which they get no dividends. This alpha is recycled,
-    /// so it can be emitted again.
+    /// Root's part in a block that pays no root dividends. This alpha is recycled, so it can be emitted again.
     pub recycled: u64,
     /// The remainder of rounding.
     pub dust: u64,
@@ -176,10 +176,10 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, E
     emission.injection_rule = match rules.1 {
         InjectionRule::RootProportion => "at most the root proportion of the alpha emission",
         InjectionRule::AlphaEmission => {
-            "at most the alpha emission, and no more α than the block mints τ (winter 2025/26)"
+            "at most the alpha emission, and at most one α for each τ minted (winter 2025/26)"
         }
         InjectionRule::BlockEmission => {
-            "as much α as the block mints τ, where the price is low (before November 2025)"
+            "one α for each τ that the block mints, if the price is low (before November 2025)"
         }
     };
     let all_shares = shares(rules.0, &candidates).into_iter().zip(price_shares(&candidates));
@@ -202,7 +202,7 @@ pub struct Halving {
     pub issuance: u64,
     /// The issuance at which the halving happens.
     pub threshold: u64,
-    /// The blocks until then, if no TAO is destroyed.
+    /// The number of blocks until the halving, if no TAO is destroyed.
     pub blocks: u64,
     /// The emission of the next block.
     pub now: Emission,
@@ -210,8 +210,8 @@ pub struct Halving {
     pub after: Emission,
 }
 
-/// Explains the next halving, by running the step of the block after `height` twice: as it is, and as if the halving
-/// had happened.
+/// Explains the next halving. Runs the block step of block `height + 1` twice: once on the real state, and once as if
+/// the halving had already happened.
 ///
 /// # Errors
 /// The parts of an emission do not add up.
@@ -257,7 +257,8 @@ fn add(event: &StepEvent, emission: &mut Emission, subnets: &mut BTreeMap<u16, S
         StepEvent::SetAside { netuid, emission, accrual } => {
             let parts = [accrual.owner, accrual.server, accrual.validator, accrual.root, accrual.recycled];
             let [owner, miners, validators, root, recycled] = parts.map(Alpha::units);
-            // Four parts are rounded down. A larger rest is not dust, and fails the check of the sum.
+            // Four parts are rounded down, so the dust is at most 3 units. Capping it makes `check` fail if more is
+            // missing.
             let dust = emission.units().saturating_sub(owner + miners + validators + root + recycled).min(3);
             let subnet = entry(subnets, *netuid);
             subnet.alpha_out = emission.units();

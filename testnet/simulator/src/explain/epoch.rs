@@ -15,13 +15,13 @@ pub struct Epoch {
     pub netuid: u16,
     /// The name of the subnet.
     pub name: String,
-    /// The number of the epoch, from 1.
+    /// The number of the epoch, starting at 1.
     pub index: u64,
-    /// The first block whose alpha the epoch paid, which is the block after the previous epoch.
+    /// The block after the previous epoch. This epoch pays the alpha that was emitted from that block on.
     pub since: u64,
     /// The alpha that was set aside for the epoch.
     pub pending: PendingAlpha,
-    /// The mechanism that is explained, from 0. The payments include all mechanisms.
+    /// The index of the mechanism that is explained, starting at 0. The payments include all mechanisms.
     pub mechanism: usize,
     /// The alpha that each mechanism distributed.
     pub mechanisms: Vec<u64>,
@@ -29,11 +29,11 @@ pub struct Epoch {
     pub rules: Rules,
     /// The neurons, by UID.
     pub neurons: Vec<Neuron>,
-    /// The share of the voting stake that belongs to validators who set no weight that counted.
+    /// The share of the voting stake that is held by validators without any valid weight.
     pub silent_stake: f64,
     /// How child keys shared their dividends.
     pub shared: Vec<ChildDividends>,
-    /// The earnings of each hotkey from validating, after sharing with hotkeys that lent it stake.
+    /// The earnings of each hotkey from validating, after child keys have shared dividends with their parent keys.
     pub earned: Vec<EarnedBy>,
     /// The payments, in order.
     pub payments: Vec<Paid>,
@@ -41,14 +41,14 @@ pub struct Epoch {
     pub sums: Sums,
     /// Alpha that nobody could earn.
     pub unearned: Vec<Unearned>,
-    /// The number of state entries that were compared with the chain's.
+    /// The number of state entries that were verified against the chain.
     pub entries_checked: usize,
-    /// The number of events and receipts that were compared with the chain's.
+    /// The number of events and receipts that were verified against the chain.
     pub events_checked: usize,
 }
 
 impl Epoch {
-    /// Whether the incentive of a neuron was withheld, because it belongs to the subnet's owner.
+    /// Whether the incentive of a neuron was withheld because the neuron belongs to the subnet's owner.
     pub fn is_withheld(&self, uid: usize) -> bool {
         self.payments.iter().any(|paid| paid.uid == Some(uid) && paid.reason.starts_with("withheld"))
     }
@@ -76,9 +76,10 @@ impl PendingAlpha {
 pub struct Rules {
     /// The share of stake that must support a weight.
     pub kappa: f64,
-    /// The bond formula: 2 for Yuma 3, whose bonds follow weights regardless of stake, and 1 for the original formula.
+    /// The bond formula: 1 for the original formula, and 2 for Yuma 3. In Yuma 3, bonds follow weights regardless of
+    /// stake.
     pub bond_formula: u8,
-    /// The part of a bond that comes from this epoch.
+    /// The weight of this epoch in the moving average of a bond.
     pub bond_rate: f64,
     /// Whether liquid alpha gives each pair of neurons its own bond rate.
     pub liquid: bool,
@@ -105,13 +106,13 @@ pub struct Neuron {
     pub alpha_stake: u64,
     /// The TAO staked with the neuron on root, inherited stake included.
     pub tao_stake: u64,
-    /// The weight of both stakes together, in alpha.
+    /// The stake weight, in alpha: `alpha_stake + tao_weight * tao_stake`.
     pub stake: u64,
     /// The neuron's share of all stake.
     pub stake_share: f64,
     /// The neuron's share of the stake that votes; 0 if it is inactive or has no permit.
     pub vote: f64,
-    /// Whether the neuron's weights are recent enough.
+    /// Whether the neuron has set weights within the activity cutoff.
     pub active: bool,
     /// Whether the neuron had a validator permit in this epoch.
     pub permit: bool,
@@ -125,7 +126,8 @@ pub struct Neuron {
     pub consensus: f64,
     /// The share of the voting stake that gives the neuron any weight.
     pub support: f64,
-    /// The sum, over all validators, of the validator's `vote` times its clipped weight for this neuron.
+    /// The sum of `vote * clipped` over all validators, where `clipped` is the validator's clipped weight for this
+    /// neuron.
     pub rank: f64,
     /// The part of the neuron's weights that the consensus supports.
     pub validator_trust: f64,
@@ -139,7 +141,7 @@ pub struct Neuron {
     pub validated: u64,
     /// The parts of `mined`, by mechanism.
     pub mined_by_mechanism: Vec<u64>,
-    /// The name of the neuron's coldkey, which gets the incentive and the takes as stake.
+    /// The name of the neuron's coldkey. The neuron's incentive and takes are added to this coldkey's stake.
     pub owner: String,
     /// The block in which the neuron registered.
     pub registered_at: u64,
@@ -197,7 +199,7 @@ pub struct ChildDividends {
     pub parents: Vec<(String, u64)>,
     /// The part that the child key keeps for its own stake and as its childkey take.
     pub kept: u64,
-    /// The part that `ck_burn` recycled.
+    /// The part that was recycled, as set by the parameter `ck_burn` (child key burn).
     pub recycled: u64,
 }
 
@@ -206,7 +208,7 @@ pub struct ChildDividends {
 pub struct Weight {
     /// The neuron.
     pub uid: usize,
-    /// The weight, as a share of 1.
+    /// The weight, normalized so that the validator's weights sum to 1.
     pub weight: f64,
     /// The weight, clipped at the consensus.
     pub clipped: f64,
@@ -216,7 +218,7 @@ pub struct Weight {
     pub bond_target: f64,
     /// The fraction of the distance to the target by which the bond moved.
     pub bond_rate: f64,
-    /// The validator's part of the neuron's bonds after the epoch.
+    /// The validator's share of all bonds with this neuron, after the epoch.
     pub bond: f64,
 }
 
@@ -237,9 +239,9 @@ pub struct EarnedBy {
     pub alpha_stake: u64,
     /// The TAO staked with the hotkey on root.
     pub root_stake: u64,
-    /// The alpha that the hotkey is paid for the stake in alpha.
+    /// The dividends for `alpha_stake`, in alpha.
     pub for_alpha: f64,
-    /// The alpha that the hotkey is paid for the stake on root.
+    /// The dividends for `root_stake`, in alpha.
     pub for_root: f64,
 }
 
@@ -277,8 +279,8 @@ pub struct Sums {
     pub unearned: u64,
     /// The remainder of rounding.
     pub dust: u64,
-    /// Alpha that was recycled when hotkeys of different owners shared dividends. It comes on top of the alpha that was
-    /// set aside for the epoch, so it is not part of that total.
+    /// Alpha that was recycled when hotkeys of different owners shared dividends. This amount is not part of the alpha
+    /// that was set aside for the epoch.
     pub recycled_beside: u64,
 }
 

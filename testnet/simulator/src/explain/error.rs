@@ -1,7 +1,7 @@
 //! Explains errors of calls: the cause, what to do about it, and the calls that raise it.
 //!
-//! Cause and remedy come from [`CallError`]. Which calls raise an error is read from the chain's source code when this
-//! crate is built.
+//! Cause and remedy come from [`CallError`]. The build script scans the chain's source code to find the calls that
+//! raise each error.
 
 use super::{amount, grouped};
 use serde::Serialize;
@@ -15,7 +15,7 @@ use taonet_chain::{
     state::{Overlay, StateRead},
 };
 
-/// The topic of each source file of the chain's calls and ledger, and the names of the errors in it.
+/// The *families* of calls. Each family is a source file of the chain, given by its title and the names of its errors.
 const FAMILIES: &[(&str, &[&str])] = include!(concat!(env!("OUT_DIR"), "/families.rs"));
 
 /// An explained error.
@@ -62,14 +62,15 @@ fn explained(error: CallError) -> Explained {
     }
 }
 
-/// How many blocks ahead the search for the end of a wait looks.
+/// The longest wait that [`advice`] can detect, in blocks.
 const LONGEST_WAIT: u64 = 1 << 32;
 
 /// Tells `origin` what to do about its failed call: how long to wait, or which values are allowed. `state` is the state
 /// after block `height`.
 ///
-/// This function finds the time to wait by trying the call in later blocks, so it needs no copy of the rate limits'
-/// rules. Every parameter that the advice names is followed by its current value.
+/// To find out how long to wait, this function tries the call at later block numbers. It therefore does not need to
+/// duplicate the rate limit rules. In the returned text, each parameter name is followed by the parameter's current
+/// value.
 pub fn advice(
     state: &dyn StateRead,
     height: u64,
@@ -168,8 +169,8 @@ impl FailedCall<'_> {
             return None;
         }
         let (block, limit) = match self.error {
-            // These three errors go away only when the block step changes the state. `first_block` tries later block
-            // numbers on the same state, so it cannot find out when that happens.
+            // The next three errors go away only when the chain's per-block logic changes the state. `first_block`
+            // varies the block number but not the state, so it cannot predict when that happens.
             CallError::TooManyRegistrationsThisBlock => (self.next, "max_registrations_per_block".into()),
             CallError::TooManyRegistrationsThisInterval => {
                 let rules = params::subnet(self.state, self.netuid?);

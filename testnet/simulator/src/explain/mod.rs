@@ -2,15 +2,15 @@
 //! does no I/O.
 //!
 //! Rules:
-//! 1. An explanation does not reimplement the chain's rules. The chain's own code executes a block again on the state
-//!    before it, and reports each step ([`trace()`]). Epochs also run again, and report their intermediate results.
-//! 2. All results are compared with what the chain has: receipts, events, and every state entry that the block changed.
-//!    If a result differs, the caller gets an [`ExplainError`] instead of an explanation.
+//! 1. An explanation does not reimplement the chain's rules. The chain's own code re-executes a block on its parent
+//!    state, and reports each step ([`trace()`]). Epochs also run again, and report their intermediate results.
+//! 2. All results are compared with what the chain has stored: receipts, events, and every state entry that the block
+//!    changed. If a result differs, the caller gets an [`ExplainError`] instead of an explanation.
 //! 3. The parts of an amount add up to that amount exactly. The remainder of rounding has its own line.
 //! 4. In the data, amounts are integers in base units, and ratios are floating-point numbers.
 //!
-//! Reading order: [`mod@trace`] executes a block again, [`emission`], [`epoch`] and [`price`] collect what happened,
-//! [`screen`] formats it as text; [`stake`] and [`removal`] read past events; [`error`] explains errors.
+//! Reading order: [`mod@trace`] re-executes a block. [`emission`], [`epoch`] and [`price`] collect what happened, and
+//! [`screen`] formats the result as text. [`stake`] and [`removal`] read past events, and [`error`] explains errors.
 
 pub mod emission;
 pub mod epoch;
@@ -127,7 +127,7 @@ mod tests {
     };
     use taonet_subnets::amount::Tao;
 
-    /// A block with the states around it.
+    /// A block with the states before and after it.
     struct Seen {
         chain: MemoryChain,
         before: MemoryState,
@@ -157,7 +157,8 @@ mod tests {
         Transaction::sign(&key, body)
     }
 
-    /// Weights of a validator: two agree on miners 3 to 6, the third gives weight only to miner 7.
+    /// The transaction with a validator's weights. Validators 0 and 1 agree on miners 3 to 6. Validator 2 gives weight
+    /// only to miner 7.
     fn weights(chain: &MemoryChain, validator: usize) -> Transaction {
         let (uids, values) = match validator {
             2 => (vec![7], vec![u16::MAX]),
@@ -179,13 +180,13 @@ mod tests {
         }
     }
 
-    /// Makes blocks up to a height, and shows each to `look` with the states around it.
+    /// Makes blocks up to a height, and calls `look` for each block.
     fn run(until: u64, look: impl FnMut(&Seen)) -> Seen {
         run_on(dev_chain(), until, look)
     }
 
-    /// The same without automatic claims: the coldkeys that they draw depend on hashes, which change with every table
-    /// of the state.
+    /// Like `run`, but without automatic claims of root dividends. The block hash decides which coldkeys claim, so any
+    /// change to the state layout would change the snapshots.
     fn run_without_draws(until: u64) -> Seen {
         let mut genesis = Genesis::dev(DevOptions::default());
         genesis.params.insert("num_root_claims".to_owned(), 0.into());
@@ -244,10 +245,9 @@ mod tests {
         subnets::state_of(state, subnets::ROOT).map_or(0, |root| root.pool.tao.units())
     }
 
-    /// The alpha that the epoch reports as paid exists: as stake with the hotkeys, or as root dividends that can be
-    /// claimed.
+    /// Checks that the alpha that the epoch reports as paid really exists, as stake or as claimable root dividends.
     fn balances_agree(seen: &Seen, explained: &Epoch) {
-        // A user staked with val-b in the same block, by the pool's own trade.
+        // A user may have bought alpha in the same block. That stake does not come from the epoch, so it is subtracted.
         let traded = seen.record.events.iter().find_map(|event| match event {
             taonet_chain::Event::StakeAdded { alpha_out, .. } => Some(alpha_out.units()),
             _ => None,
@@ -339,7 +339,7 @@ mod tests {
         let hotkey = Keypair::from_uri("//val-b").expect("a URI").account();
         let call = Call::AddStake { hotkey, netuid: DEV_NETUID, amount };
         let transaction = signed(&seen.chain, "//Alice", call);
-        // The block step comes before the trade, so the trade is compared on the state after it.
+        // The block step comes before the trade, so the explanation must use the state after the block step.
         let mut after_step = seen.chain.clone();
         after_step.produce(Vec::new());
         let told_then = price(&after_step.state, height + 1, DEV_NETUID, Order::Buy(amount.units()), None);

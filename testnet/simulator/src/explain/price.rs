@@ -1,7 +1,7 @@
 //! Explains the effect of a trade on a pool (pools.md sections 2 to 7).
 //!
-//! Rule: the pool's own code makes the trade on a copy of the pool. The explanation also says whether the chain would
-//! allow the trade.
+//! The explanation simulates the trade by running the pool's own code on a copy of the pool. The explanation also says
+//! whether the chain would allow the trade.
 
 use super::{long_decimal, ratio};
 use serde::Serialize;
@@ -50,14 +50,14 @@ pub struct Price {
     pub fixed: bool,
     /// The price before the trade.
     pub price: f64,
-    /// The part of the amount that the author of the block gets as a fee.
+    /// The fee, as a fraction of the amount. The fee goes to the block's author.
     pub fee_rate: f64,
     /// The price at which the trade stops.
     pub limit: f64,
     /// The largest amount, fee included, that can be traded before the price reaches the limit; `None` if the pool
     /// rejects such a trade.
     pub most: Option<u64>,
-    /// The largest amount that the pool accepts in one trade: 1,000 times its reserve of the token that is paid in.
+    /// The largest amount that the pool accepts in one trade: 1,000 times the reserve of the input token.
     pub largest: u64,
     /// The minimum stake, in rao.
     pub min_stake: u64,
@@ -82,7 +82,7 @@ pub struct Trade {
     pub at_old_price: u64,
     /// The part of `at_old_price` that is lost because the trade moves the price.
     pub slippage: f64,
-    /// The input as a part of the reserve.
+    /// `paid_in` as a fraction of the input token's reserve.
     pub input_share: f64,
     /// The TAO reserve after the trade, in rao.
     pub tao_after: u64,

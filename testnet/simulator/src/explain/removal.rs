@@ -1,8 +1,8 @@
 //! Explains which neuron and which subnet will be deregistered next, and why earlier ones were deregistered
 //! (registration.md sections 4, 6 and 9).
 //!
-//! Rule: the order comes from running the chain's own selection repeatedly, each time without the slots that it has
-//! already chosen. Newcomers and later epochs change the order, so only the first place is certain.
+//! The order is found by running the chain's own selection repeatedly. Each run leaves out the candidates that were
+//! already chosen. New registrations and later epochs can change the order, so only the first place is certain.
 
 use super::Names;
 use serde::Serialize;
@@ -21,14 +21,14 @@ use taonet_subnets::{
     registration::{NeuronSlot, PruneRule, SubnetSlot, neuron_to_prune, subnet_to_prune},
 };
 
-/// The numbers of the events that [`removal`] reads.
+/// The variant indices of the events that [`removal`] reads.
 pub const EVENTS: [u8; 3] = [
     32, // NetworkRemoved
     37, // NetworkPruned
     42, // NeuronRemoved
 ];
 
-/// The coming and the past removals.
+/// The upcoming and the past removals.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Removal {
     /// The subnet whose neurons are ranked.
@@ -62,7 +62,8 @@ pub struct Candidate {
     pub name: String,
     /// The hotkey of a neuron.
     pub hotkey: Option<AccountId>,
-    /// The last emission of a neuron, the stake of a member of root, or the moving price of a subnet.
+    /// The value that decides the order. For a neuron this is its last emission, or its stake on the root subnet. For a
+    /// subnet it is the moving price.
     pub score: u64,
     /// The block in which the candidate registered.
     pub registered_at: u64,
@@ -85,7 +86,8 @@ pub struct Removed {
     pub hotkey: Option<AccountId>,
     /// The score at the time of the removal. See [`Candidate::score`].
     pub score: u64,
-    /// The name of the new neuron, or of the new subnet's owner; `None` after a trim or a call of governance.
+    /// The name of the neuron, or of the subnet's owner, that took over the slot. `None` if the subnet's UIDs were
+    /// trimmed, or if governance dissolved the subnet.
     pub replaced_by: Option<String>,
 }
 
@@ -107,8 +109,8 @@ pub fn removal(
     }
 }
 
-/// Orders slots: first those that `choose` picks, one after another, then the rest. Each slot is paired with whether it
-/// was picked.
+/// Calls `choose` repeatedly on the remaining slots. Yields the chosen slots in that order, paired with `true`, and
+/// then the other slots, paired with `false`.
 fn in_order<T>(mut rest: Vec<T>, choose: impl Fn(&[T]) -> Option<usize>) -> impl Iterator<Item = (T, bool)> {
     let mut chosen = Vec::new();
     while let Some(index) = choose(&rest) {
@@ -125,11 +127,12 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
         min_non_immune: rules.min_non_immune_uids.into(),
     };
     if all.len() < rules.max_allowed_uids.into() {
-        // The subnet is not full yet, so it is unknown how many neurons will be immune when it is full.
+        // Pruning starts only when the subnet is full. The number of immune neurons at that time is unknown, so this
+        // limit is ignored.
         rule.min_non_immune = 0;
     }
     if netuid == ROOT {
-        // Root compares stake and UID only.
+        // The root subnet has no immunity, and ranks its members only by stake and UID.
         rule = PruneRule { immunity_period: 0, min_non_immune: 0 };
         for (slot, neuron) in slots.iter_mut().zip(&all) {
             (slot.emission, slot.registered) = (stakes::root_stake(state, &neuron.hotkey).units(), 0);
@@ -183,7 +186,7 @@ fn order_of_subnets(state: &dyn StateRead, now: u64) -> Ranking {
 }
 
 fn removed(of: u16, events: &[(u64, Event)], names: &Names) -> Vec<Removed> {
-    // A pruned subnet has a second event when its dissolution ends.
+    // A pruned subnet emits `NetworkPruned` and later `NetworkRemoved`. This set keeps it from being listed twice.
     let mut pruned = std::collections::BTreeSet::new();
     let one = |(block, event): &(u64, Event)| {
         let (number, name, hotkey, score, by) = match event.clone() {

@@ -1,11 +1,12 @@
-//! Explains the stake of a coldkey: what it paid, what a sale would bring, and what made the difference.
+//! Explains the stake of a coldkey: what the coldkey paid, what a sale would yield, and where the gain or loss comes
+//! from.
 //!
 //! Rules:
 //! 1. The chain does not store what a coldkey paid, so the explanation adds up the events that the node keeps. Stake
-//!    from the genesis counts at the price of the genesis.
-//! 2. To value the stake on a subnet, the pool's own code sells all of it at once on a copy of the pool.
-//! 3. The gain is split into four causes, which add up to it:
-//!    rewards + price − destroyed − selling = sale + received − paid.
+//!    that existed at genesis counts as bought at the genesis price.
+//! 2. The value of a stake is found by simulating the sale of the whole stake on a copy of the pool.
+//! 3. The gain is `sale + received - paid`. It is split into four parts by cause: `from_rewards`, `from_price`,
+//!    `from_destroyed` and `from_selling` (see [`Position`]).
 
 use super::Names;
 use serde::Serialize;
@@ -21,7 +22,7 @@ use taonet_subnets::{
     pool::{DEFAULT_SELL_LIMIT, Pool},
 };
 
-/// The numbers of the events that [`stake`] reads.
+/// The variant indices of the events that [`stake`] reads.
 pub const EVENTS: [u8; 9] = [
     10,  // StakeAdded
     11,  // StakeRemoved
@@ -60,23 +61,23 @@ pub struct Position {
     pub name: String,
     /// The name of each hotkey, and the alpha that is staked with it.
     pub hotkeys: Vec<(String, u64)>,
-    /// The trades of the coldkey, oldest first. Stake from the genesis is [`Kind::Received`] in block 0.
+    /// The trades of the coldkey, oldest first. Stake that existed at genesis appears as [`Kind::Received`] in block 0.
     pub trades: Vec<StakeChange>,
-    /// The TAO of all purchases.
+    /// The TAO that the coldkey spent on all purchases.
     pub paid: u64,
-    /// The TAO of all sales.
+    /// The TAO that the coldkey received from all sales.
     pub received: u64,
     /// The current price, in rao for one alpha.
     pub price: u64,
-    /// What a sale of everything would bring now.
+    /// The TAO that selling the whole stake would yield now.
     pub sale: u64,
-    /// What a sale of everything would bring if all other stakers sold first.
+    /// The TAO that selling the whole stake would yield if all other stakers sold first.
     pub sale_as_last: u64,
     /// `sale + received - paid`.
     pub gain: i64,
     /// Alpha that the coldkey did not buy: emission, and payments of customers.
     pub rewards_alpha: i64,
-    /// The gain from this alpha, at the current price.
+    /// The value of `rewards_alpha` at the current price.
     pub from_rewards: i64,
     /// The gain from the difference between the prices of the coldkey's trades and the current price.
     pub from_price: i64,
@@ -86,9 +87,9 @@ pub struct Position {
     pub from_selling: i64,
     /// The TAO that other coldkeys have spent on alpha since this coldkey's first trade.
     pub others_bought: u64,
-    /// The TAO that other coldkeys have received for alpha since then.
+    /// The TAO that other coldkeys have received for alpha since this coldkey's first trade.
     pub others_sold: u64,
-    /// The largest of these trades.
+    /// The largest trades of other coldkeys in that period.
     pub largest: Vec<StakeChange>,
 }
 
@@ -107,7 +108,7 @@ pub struct StakeChange {
     pub kind: Kind,
     /// The alpha, fee included.
     pub alpha: u64,
-    /// The TAO, fee included. For alpha that was not traded, its value at that time.
+    /// The TAO, fee included. If the alpha was transferred instead of traded, this is the alpha's value at that time.
     pub tao: u64,
 }
 
@@ -124,8 +125,8 @@ pub enum Kind {
     Destroyed,
 }
 
-/// Explains the stake of a coldkey in `state`. `genesis` is the state of block 0 if `events` are complete, and
-/// otherwise `None`.
+/// Explains the stake of a coldkey in `state`. If `events` reach back to block 0, pass the state of block 0 as
+/// `genesis`. Otherwise pass `None`.
 pub fn stake(
     state: &dyn StateRead,
     genesis: Option<&dyn StateRead>,
@@ -145,8 +146,8 @@ pub fn stake(
     let mut events = events.iter();
     while let Some((block, event)) = events.next() {
         if matches!(event, Event::PaymentCollected { alpha, .. } if !alpha.is_zero()) {
-            // The next event is a purchase of alpha that a customer paid for. It is skipped, so that this alpha counts
-            // as a reward.
+            // A miner has collected a customer's payment, and the next event converts that payment to alpha. Skip that
+            // event, so that the alpha counts as a reward instead of a purchase.
             events.next();
         }
         if let Event::NetworkRemoved { netuid } = event {
@@ -191,7 +192,8 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
         | Event::AlphaRecycled { coldkey, amount, netuid, .. } => {
             trades.push(trade(block, netuid, coldkey, Kind::Destroyed, amount, 0));
         }
-        // A move or a transfer first emits a sale and a purchase. Within one subnet, these did not touch the pool.
+        // Before `StakeMoved` or `StakeTransferred`, the chain emits a sale event and a purchase event. If the stake
+        // stays within one subnet, these two events are not real trades.
         Event::StakeMoved { origin_netuid, destination_netuid, .. }
             if origin_netuid == destination_netuid =>
         {
@@ -213,7 +215,7 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
     }
 }
 
-/// The alpha and the TAO of the trades of some kinds.
+/// The total alpha and the total TAO of the trades that have one of these kinds.
 fn sum<'t>(trades: impl IntoIterator<Item = &'t StakeChange>, kinds: &[Kind]) -> (u64, u64) {
     let trades = trades.into_iter().filter(|trade| kinds.contains(&trade.kind));
     trades.fold((0, 0), |(alpha, tao), trade| {

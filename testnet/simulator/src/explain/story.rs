@@ -1,7 +1,7 @@
-//! Explains to a newcomer in five steps why one miner earned more than another in an epoch. The live page and `taonet
-//! top` show this story.
+//! The *story* of an epoch: a beginner's explanation, in five steps, of why one miner earned more than another. The
+//! network's web page (the *live page*) and `taonet top` show the story.
 //!
-//! Rule: each step explains the words that it introduces, and then gives the numbers of this epoch.
+//! Each step first explains its new terms, and then gives the numbers of this epoch.
 
 use super::{
     amount,
@@ -9,7 +9,7 @@ use super::{
 };
 use serde::Serialize;
 
-/// Smaller differences do not show in three decimals.
+/// The smallest difference that is visible in a number with three decimals.
 const VISIBLE: f64 = 0.001;
 
 /// The story of an epoch. Its last step ends with a quiz question.
@@ -49,8 +49,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     let silent = (epoch.silent_stake >= VISIBLE)
         .then(|| format!(" The other {} rated nobody.", percent(epoch.silent_stake)));
     let staked = vec![
-        "Anybody can deposit tokens with a validator. They are its stake. Its share of all stake is its vote: how \
-         much its weights count.".to_owned(),
+        "Anybody can deposit tokens with a validator. These tokens are its stake. A validator’s share of all stake is \
+         its vote, which decides how much its weights count.".to_owned(),
         format!("{votes}.{}", silent.unwrap_or_default()),
     ];
     let ranks: f64 = epoch.neurons.iter().map(|neuron| neuron.rank).sum();
@@ -61,8 +61,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
         format!("{}: {terms} = {:.3}, a share of {share}.", miner.name, miner.rank)
     };
     let sum = format!(
-        "The chain multiplies what counts of each weight by the validator’s vote, and adds the results. All miners \
-         together have {ranks:.3}, and a share is a miner’s sum divided by that."
+        "The chain multiplies each clipped weight by the validator’s vote, and adds up the results for each miner. \
+         The total of all miners is {ranks:.3}. A miner’s share is its own sum divided by this total."
     );
     let [all, first, second] = [epoch.sums.miners, best.mined, other.mined].map(amount);
     let paid = vec![

@@ -1,8 +1,8 @@
-//! Executes a decided block again, and compares the result with what the chain has.
+//! Re-executes a committed block, and compares the result with what the chain has stored.
 //!
 //! Rules:
 //! 1. Receipts and events must equal the recorded receipts and events, in the same order.
-//! 2. Every state entry that the block changes must have the value that the chain has after the block.
+//! 2. Every state entry that the block changes must match the chain's state after the block.
 //! 3. The input of each epoch is kept, so that the epoch can run again with a trace.
 
 use std::cell::RefCell;
@@ -18,14 +18,14 @@ use taonet_subnets::{
     yuma::{Ballot, Subnet},
 };
 
-/// A block with its results, as the chain has them.
+/// A block with its results, as stored by the chain.
 #[derive(Clone, Debug)]
 pub struct Record {
     /// The block.
     pub block: Block,
     /// One receipt for each transaction, in order.
     pub receipts: Vec<Receipt>,
-    /// All events. The events of the block step come before the events of transactions.
+    /// All events. The events of the block step (the chain's `on_initialize`) come before the events of transactions.
     pub events: Vec<Event>,
 }
 
@@ -65,7 +65,8 @@ pub struct BlockTrace {
     pub receipts: usize,
 }
 
-/// Why there is no explanation. All variants but the first two mean that this program and the chain disagree.
+/// Why there is no explanation. `NoEpoch` and `NoMechanism` mean that the request was invalid. All other variants mean
+/// that the re-execution disagrees with the chain.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ExplainError {

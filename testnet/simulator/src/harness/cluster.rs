@@ -1,15 +1,15 @@
 //! [`Cluster`]: the same network as in [`Sim`](super::Sim), run by many nodes over simulated links in virtual time.
 //!
 //! Rules:
-//! 1. Every node is a replica with its own mempool and store ([`crate::sim`]), and they agree by votes. Nodes are
-//!    called `n0`, `n1` and so on: first the authorities, then observers, then twins. A twin is a second node with the
-//!    key of an authority.
-//! 2. Each participant uses one node. The participant sees the blocks of that node and submits its transactions there.
-//!    Participants are distributed over the authorities in turn, except where [`ClusterBuilder::node_of`] says
-//!    otherwise. While its node is down, a participant does nothing.
-//! 3. As long as there are no faults and links are faster than the slot, a cluster makes the same blocks, with the same
-//!    state roots, as a [`Sim`](super::Sim) with the same description and seed.
-//! 4. A cluster has no checkpoints. To return to a moment, run the same description again up to that moment.
+//! 1. Every node is a replica with its own mempool and store ([`crate::sim`]), and the nodes run the consensus
+//!    protocol. Nodes are called `n0`, `n1` and so on: first the authorities, then observers, then twins. A twin is a
+//!    second node with the key of an authority.
+//! 2. Each participant (a validator, miner or trader) uses one node. The participant sees the blocks of that node and
+//!    submits its transactions there. Participants are assigned to the authorities round-robin, unless
+//!    [`ClusterBuilder::node_of`] assigns a node. While its node is down, a participant does nothing.
+//! 3. A cluster makes the same blocks and state roots as a [`Sim`](super::Sim) with the same description and seed. This
+//!    holds as long as there are no faults and link delays are shorter than a slot (the block time).
+//! 4. A cluster has no checkpoints. To return to an earlier point, build the cluster again and run it up to that point.
 //! 5. A run ends at the first violation of the protocol ([`crate::sim::Violation`]).
 
 use super::{
@@ -31,7 +31,7 @@ use taonet_subnets::amount::Tao;
 /// The longest time that [`Cluster::until`] waits, in slots. This is long enough for any recovery from a fault.
 const MAX_SLOTS: Time = 2_000;
 
-/// A network of many nodes in the process of a test.
+/// A network of many nodes that runs inside the test's process.
 pub struct Cluster {
     directory: Directory,
     world: World,
@@ -64,7 +64,7 @@ pub struct NodeReport {
     pub name: String,
     /// Whether the node is running.
     pub up: bool,
-    /// Whether the node follows the protocol, and no other node has its key.
+    /// Whether the node follows the protocol and is the only node with its key.
     pub honest: bool,
     /// The height that the node has decided.
     pub finalized: u64,
@@ -113,7 +113,7 @@ impl Cluster {
     }
 
     /// Advances the time until `goal` holds, or until `ms` have passed. Returns whether `goal` holds. Participants see
-    /// each block at the moment at which their node commits it.
+    /// each block as soon as their node commits it.
     fn advance(&mut self, ms: Time, mut goal: impl FnMut(&Cluster) -> bool) -> Result<bool, HarnessError> {
         let deadline = self.world.now().saturating_add(ms);
         while !goal(self) {
@@ -132,7 +132,8 @@ impl Cluster {
         Ok(true)
     }
 
-    /// Shows the last block of a node to its participants, with the results of their calls, and submits new calls.
+    /// Passes a node's last block to the participants that use the node, along with the results of their calls. Then
+    /// submits their new calls.
     fn act(&mut self, node: usize) -> Result<(), HarnessError> {
         let Some(replica) = self.world.replica(node) else { return Ok(()) };
         let (height, state) = (replica.head().height, replica.store());
@@ -176,7 +177,8 @@ impl Cluster {
         Ok((self.world.refused(node).len() == refused).then_some(id))
     }
 
-    /// Submits a call to a node, signed with the key from which the chain expects it ([`super::keys`]).
+    /// Submits a call to a node. The kind of call determines whether the hotkey or the coldkey of `who` signs
+    /// ([`super::keys`]).
     ///
     /// # Errors
     /// The node does not exist or is down, the name is invalid, or the node refuses the transaction.
@@ -200,7 +202,7 @@ impl Cluster {
         })
     }
 
-    /// Submits a call to a node, and advances the time until that node has committed the block that executes it.
+    /// Submits a call to a node, and advances the time until that node has committed a block with the call.
     ///
     /// # Errors
     /// The node refuses the transaction, the call fails, or no block executes it in time.
@@ -287,7 +289,7 @@ impl Cluster {
         (0..world.len()).map(report).collect()
     }
 
-    /// The network after the last block of a node.
+    /// A view of the chain's state at a node's last block.
     ///
     /// # Errors
     /// The node does not exist or is down.
@@ -326,8 +328,8 @@ impl Cluster {
 
 /// Faults of nodes and links.
 impl Cluster {
-    /// Partitions the network: nodes receive messages only from their own side. A node that no side lists is cut off
-    /// from all others.
+    /// Partitions the network: nodes receive messages only from their own side. A node that is not listed in `sides` is
+    /// cut off from all other nodes.
     ///
     /// # Errors
     /// A node does not exist, or a node violated the protocol.
@@ -343,7 +345,7 @@ impl Cluster {
         Ok(Cut { finalized })
     }
 
-    /// Removes all cuts.
+    /// Reconnects all nodes after a partition.
     ///
     /// # Errors
     /// A node violated the protocol.
@@ -414,7 +416,7 @@ impl Builder {
 #[derive(Clone)]
 pub struct ClusterBuilder {
     network: Builder,
-    /// The nodes and links. The genesis follows from the description.
+    /// The nodes and links. The genesis in these options is replaced by the genesis of `network`.
     options: Options,
     node_of: BTreeMap<String, String>,
 }

@@ -1,15 +1,15 @@
-//! Names of participants, the keys that follow from them, and the calls that they sign.
+//! Names of participants, the keys derived from these names, and the signing of calls.
 //!
 //! Rules:
-//! 1. The coldkey of `alice` is the key of the URI `//alice`, its hotkey that of `//alice//hot`.
-//! 2. The names of the public development accounts (Alice, Bob, …) stand for their well-known keys. The case of these
-//!    names does not matter.
+//! 1. A participant named `carol` has the coldkey `//carol` and the hotkey `//carol//hot`.
+//! 2. The names of the public development accounts (Alice, Bob, …) stand for their well-known keys. These names are
+//!    case-insensitive.
 //! 3. A participant signs with its hotkey where the chain expects a hotkey, and otherwise with its coldkey. The names
 //!    `alice.hot` and `alice.cold` choose the key explicitly.
 //! 4. `n0`, `n1` and so on are the nodes, unless a participant has that name. A node has a single key, which serves as
 //!    its consensus key, its hotkey and its coldkey.
-//! 5. The hotkey of a program of the official SDK is the sr25519 key of its URI. Only networks of processes run such
-//!    programs, and they put that key into their genesis.
+//! 5. A neuron that runs a program written with the official Bittensor SDK gets an sr25519 hotkey, derived from the
+//!    same URI. Such programs run only on networks of real processes, where the genesis contains that key.
 
 use super::HarnessError;
 use taonet_chain::{
@@ -17,10 +17,10 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::Tao;
 
-/// The most characters of a name.
+/// The maximum length of a name.
 const MAX_NAME: usize = 64;
 
-/// The number of blocks in which a transaction may be executed, as on the command line.
+/// The number of blocks for which a transaction is valid. The command line uses the same number.
 pub(super) const VALIDITY_BLOCKS: u64 = 512;
 
 /// The participant whose coldkey is the sudo key of every network under test.

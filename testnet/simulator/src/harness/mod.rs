@@ -8,15 +8,16 @@
 //!
 //! How to use it:
 //! 1. Describe a network, step by step with [`Sim::builder`], or as plain data with [`Setup`], which can be read from a
-//!    TOML file. Participants have names, and the keys follow from the names ([`keys`]).
-//! 2. Miners and validators work on a built-in task or on a task of yours: a [`TaskRegistry`] holds the code with which
-//!    validators score answers (the judge) and the ways in which miners answer (the methods). A policy such as `late:1`
-//!    or `two-opt+offline:100..200` changes the behavior of a participant; [`taonet_subnets::neurons::policy`] lists
-//!    all policies.
+//!    TOML file. Participants have names, and their keys are derived from the names ([`keys`]).
+//! 2. Miners and validators work on a built-in task or on your own task. A [`TaskRegistry`] holds the code of a task: a
+//!    *judge*, which validators use to score answers, and *methods*, which miners use to answer. A policy such as
+//!    `late:1` or `two-opt+offline:100..200` changes the behavior of a participant; [`taonet_subnets::neurons::policy`]
+//!    lists all policies.
 //! 3. Make blocks and look at the result with [`Sim::run_epochs`], [`Sim::metagraph`], [`Sim::explain_epoch`]. Act with
 //!    [`Sim::submit`], [`Sim::set_param`] and [`Sim::set_network_param`]. Go back with [`Sim::checkpoint`] and
 //!    [`Sim::revert`]. A [`Cluster`] offers these queries and calls at each of its nodes, but has no checkpoints.
-//! 4. The same description and the same seed give the same blocks on `Sim` and, without faults, on `Cluster`.
+//! 4. The same description and seed always give the same blocks. A `Cluster` without faults makes the same blocks as a
+//!    `Sim`.
 //!
 //! ```
 //! use taonet_simulator::harness::{Sim, SubnetSetup};
@@ -74,12 +75,12 @@ pub enum HarnessError {
     #[error("invalid name `{0}`: use 1 to 64 letters, digits, dashes and underscores")]
     Name(String),
     /// Two subnets, two accounts, or two neurons of a subnet have the same name.
-    #[error("the name `{0}` is used twice; give each subnet, account and neuron of a subnet its own")]
+    #[error("the name `{0}` is used twice; subnets, accounts and a subnet's neurons need unique names")]
     Twice(String),
     /// Nothing has this name.
     #[error("unknown name `{name}`; there are {known}")]
     Unknown { name: String, known: String },
-    /// A text is not a policy.
+    /// A policy cannot be parsed.
     #[error(transparent)]
     Policy(#[from] ParseError),
     /// The questions of a subnet cannot be read.
@@ -88,13 +89,13 @@ pub enum HarnessError {
     /// A neuron has a shell command, which a simulated network cannot run.
     #[error("{0} runs a command, which needs a network of processes; give it a policy instead")]
     Program(String),
-    /// A neuron or an owner comes before the first subnet.
-    #[error("{0} belongs to a subnet; name the subnet before it")]
+    /// A neuron, an owner or a task was added to the builder before any subnet.
+    #[error("{0} belongs to a subnet; add a subnet first")]
     NoSubnet(&'static str),
     /// The number of authorities is not allowed.
     #[error("{0} authorities cannot make blocks; use 1 to 128")]
     Authorities(u16),
-    /// The genesis that follows from the description is invalid.
+    /// The genesis derived from the description is invalid.
     #[error(transparent)]
     Genesis(#[from] GenesisError),
     /// The mempool refused a transaction.
@@ -105,7 +106,7 @@ pub enum HarnessError {
     Failed { who: String, height: u64, error: CallError, receipt: Receipt },
     /// A transaction was not executed in time.
     #[error(
-        "the transaction of {who} was not executed by block {height}; is its nonce or its money used elsewhere?"
+        "the transaction of {who} was not executed by block {height}; was its nonce or its balance already spent?"
     )]
     NotExecuted { who: String, height: u64 },
     /// A parameter does not exist, or does not allow a value.
@@ -137,7 +138,7 @@ pub enum HarnessError {
     /// An epoch cannot be explained.
     #[error(transparent)]
     Explain(#[from] ExplainError),
-    /// A node does not exist, or it is down when it must be up, or up when it must be down.
+    /// A node does not exist, or is in the wrong state (up or down) for the operation.
     #[error("node `{0}` is not {1}; nodes are called n0, n1 and so on, authorities first")]
     Node(String, &'static str),
     /// The nodes of a cluster violated a rule of the protocol.
@@ -154,7 +155,7 @@ impl HarnessError {
         HarnessError::Backend(error.to_string())
     }
 
-    /// The error for an unknown name. Its message lists the known names.
+    /// The error for an unknown name. The message lists the known names.
     fn unknown<'n>(name: &str, kind: &str, known: impl IntoIterator<Item = &'n str>) -> HarnessError {
         let known = known.into_iter().collect::<Vec<_>>().join(", ");
         HarnessError::Unknown { name: name.to_owned(), known: format!("{kind} {known}") }

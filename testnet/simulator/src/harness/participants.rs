@@ -3,17 +3,18 @@
 //! Rules:
 //! 1. After each block, a participant's state machine gets the same view of the chain as in a real process. The code
 //!    that turns its actions into calls is also the same as in a real process ([`taonet_chain::roles`]).
-//! 2. Validators ask miners, and get their answers, within a block. Answers are missing if a miner is offline or takes
-//!    longer than validators wait. Like real miners, simulated miners answer only validators with a permit.
-//! 3. Nothing depends on the order in which participants see a block: a miner counts the questions of each validator
-//!    separately, and answers each validator according to the last block that this validator has seen. So the answers
-//!    are the same even if nodes get a block at different times. The only exception is a miner that buys answers from
-//!    other miners and learns from them.
+//! 2. A validator asks the miners and gets their answers within the same block. An answer is missing if the miner is
+//!    offline or exceeds the subnet's timeout. Like real miners, simulated miners answer only validators with a permit.
+//! 3. The answers do not depend on the order in which participants see a block, even if their nodes get the block at
+//!    different times. To ensure this, a miner counts each validator's questions separately. It also answers according
+//!    to the last block that the asking validator has seen. The only exception is a miner that buys answers from other
+//!    miners and learns from them.
 //! 4. Each random value is a hash of the participant, the network and the height.
 //!
-//! Payments use real channels and vouchers ([`taonet_chain::roles::payments`]). One thing differs from real processes:
-//! a question takes no time here, so a customer cannot wait for its deposit. A validator therefore fills its channels
-//! before the rounds in which it pays. A miner that buys answers gets none while its channel is still empty.
+//! Customers pay miners through the real payment channels, with signed vouchers ([`taonet_chain::roles::payments`]).
+//! Unlike in a real process, a question takes no time here, so a customer cannot pause until its deposit into a channel
+//! is confirmed. A validator therefore funds its channels before the rounds in which it pays. A miner that buys answers
+//! gets no answer until its channel is funded.
 
 use super::{
     HarnessError,
@@ -49,14 +50,14 @@ use taonet_subnets::{
 /// The first port that miners publish. Nothing listens there: questions do not leave the process.
 const FIRST_PORT: u16 = 9_000;
 
-/// A participant that sends calls. A neuron is identified by its netuid and its position in the description, and a
-/// trader by its position.
+/// A participant that sends calls. A neuron is identified by its netuid and its index in the [`SubnetSetup`]. A trader
+/// is identified by its index alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Actor {
     Validator(u16, usize),
     Miner(u16, usize),
     Trader(usize),
-    /// Any neuron that fills a payment channel.
+    /// Any neuron that deposits into a payment channel.
     Customer,
 }
 
@@ -97,7 +98,8 @@ pub(super) struct BlockView<'a> {
 pub(super) struct Participants {
     subnets: Vec<Neurons>,
     traders: Vec<Trader>,
-    /// Submitted transactions that are in no block yet, with the last height that may execute them.
+    /// Submitted transactions that are not in a block yet, each with its sender and the last height at which it is
+    /// valid.
     awaited: BTreeMap<Hash, (Actor, u64)>,
 }
 
@@ -122,7 +124,8 @@ struct Validator {
 #[derive(Clone)]
 struct Miner {
     key: Keypair,
-    /// For a miner that registers late: the key that pays, the hotkey, and the block after which the miner registers.
+    /// For a miner that registers late: the coldkey that pays for the registration, the hotkey, and the block after
+    /// which the miner registers.
     joins: Option<(Keypair, AccountId, u64)>,
     role: MinerRole,
     seller: Seller,
@@ -299,14 +302,14 @@ impl Trader {
     }
 }
 
-/// The neurons of all subnets while they handle one block. They ask, pay and answer each other.
+/// Gives access to the neurons of all subnets during one block, so that they can ask, pay and answer each other.
 struct Market<'a> {
     subnets: &'a mut [Neurons],
     view: BlockView<'a>,
     /// Collects the calls of neurons, including deposits into payment channels.
     requests: &'a mut Vec<Request>,
-    /// The miners that are buying answers from other miners at this moment. They sell nothing meanwhile, so purchases
-    /// cannot form a cycle.
+    /// The miners that are buying answers from other miners at this moment. A miner sells nothing while it is buying,
+    /// which prevents cycles of purchases.
     buying: Vec<AccountId>,
 }
 
@@ -348,7 +351,8 @@ impl Market<'_> {
         }
     }
 
-    /// Shows the block to a validator, which may ask miners, and may have weights to set.
+    /// Shows the block to a validator, and runs its round of questions if one is due. Returns the call that sets the
+    /// validator's weights, if any.
     fn validate(
         &mut self,
         (index, at): (usize, usize),
@@ -451,7 +455,7 @@ impl Market<'_> {
     }
 
     /// Makes the voucher that pays `payee` for one question. Returns `None` if that miner cannot sell now or is too
-    /// expensive. If the channel lacks money, requests a deposit and returns `None` as well.
+    /// expensive. If the channel's balance is too low, this queues a deposit and also returns `None`.
     fn pay(&mut self, payer: &Keypair, netuid: u16, payee: AccountId, challenge: &str) -> Option<Payment> {
         let channel = Channel { payer: payer.account(), payee, netuid };
         let view = ChannelView::read(self.view.state, self.view.height, 0, channel);
@@ -466,8 +470,8 @@ impl Market<'_> {
         None
     }
 
-    /// The answer of a miner to a paying customer. A copy of the miner's method answers, so the method's state does not
-    /// change.
+    /// The answer of a miner to a paying customer. The answer is computed on a copy of the miner's method, so the
+    /// method's state does not change.
     fn sell(&mut self, (view, voucher, price): Payment, challenge: &str) -> Option<String> {
         let (miner, timeout_ms) = self.miner(view.channel.netuid, view.channel.payee)?;
         miner.seller.accept(&view, voucher, challenge.as_bytes()).ok()?;
@@ -516,8 +520,8 @@ impl RemoteChain {
         self.directory.signer(who, call)
     }
 
-    /// Returns the trades and late registrations of miners that are due after this block. The caller must submit them,
-    /// because no neuron process does.
+    /// Returns the calls that are due after this block: trades, and registrations of miners that join late. No neuron
+    /// process submits these calls, so the caller must submit them.
     pub fn due_calls(&self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
         let view = BlockView { genesis: self.directory.id, height, block: Hash::ZERO, state };
         let Participants { subnets, traders, .. } = &self.participants;

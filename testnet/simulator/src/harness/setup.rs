@@ -1,10 +1,11 @@
-//! The description of a network under test: plain data from which the genesis follows. Simulations and real processes
-//! use the same description.
+//! The description of a network under test: plain data from which the genesis is derived. Simulations and real
+//! processes use the same description.
 //!
 //! Rules:
-//! 1. A description is complete: with its seed it gives the same genesis, keys and blocks everywhere.
-//! 2. Participants have names, and the keys follow from the names ([`super::keys`]).
-//! 3. Omitted fields have the values of a development network whose subnets trade and emit from the first block on.
+//! 1. A description includes its seed, so it gives the same genesis, keys and blocks everywhere.
+//! 2. Participants have names, and their keys are derived from the names ([`super::keys`]).
+//! 3. Omitted fields get the defaults of a development network. By default, subnets trade and emit from the first block
+//!    on.
 //!
 //! [`crate::scenario::read_setup`] reads a description from a network file. Policies are strings;
 //! [`taonet_subnets::neurons::policy`] lists them.
@@ -42,19 +43,19 @@ pub enum Preset {
     /// A development network: four blocks a second, short tempos, and weights without commit-reveal or rate limits.
     #[default]
     Dev,
-    /// The public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. It is still marked as
-    /// a development network, so that miners may listen on loopback.
+    /// The settings of the public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. The
+    /// genesis still has the `dev` flag, so that miners may publish loopback addresses.
     Mainnet,
     /// A development network that is slow enough for programs that use the official SDK ([`SDK_SLOT_MS`],
     /// [`SDK_TEMPO`]).
     Sdk,
 }
 
-/// The milliseconds between two blocks for programs of the official SDK, which look for a new block only every few
-/// seconds.
+/// The block time of [`Preset::Sdk`], in milliseconds. Programs that use the official Bittensor SDK poll for a new
+/// block only every few seconds.
 pub const SDK_SLOT_MS: u64 = 1_000;
 
-/// The tempo for programs of the official SDK, which set weights every hundred blocks.
+/// The tempo of [`Preset::Sdk`]. Programs that use the official SDK set weights every hundred blocks.
 pub const SDK_TEMPO: u16 = 100;
 
 /// A network under test.
@@ -62,17 +63,17 @@ pub const SDK_TEMPO: u16 = 100;
 pub struct Setup {
     /// The default parameters and timing.
     pub preset: Preset,
-    /// The seed. With another seed, validators ask other questions.
+    /// The seed. It determines which questions validators ask.
     pub seed: u64,
     /// The number of authorities, 1 to 128.
     pub authorities: u16,
-    /// The least time between two blocks, in milliseconds.
+    /// The minimum time between two blocks, in milliseconds.
     pub slot_ms: Option<u64>,
     /// Parameters of the network, by name.
     pub params: ParamTexts,
     /// Parameters with which all subnets start, by name.
     pub new_subnet: ParamTexts,
-    /// Funded accounts, in addition to those of neurons and to the development accounts such as Alice.
+    /// Additional funded accounts. Neurons and the development accounts, such as Alice, are funded automatically.
     pub accounts: Vec<AccountSetup>,
     /// The subnets; the first has netuid 1, the next 2, and so on.
     pub subnets: Vec<SubnetSetup>,
@@ -109,7 +110,8 @@ pub struct TradeSetup {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SubnetSetup {
-    /// The subnet's name, which chooses its built-in task: `text`, `hear`, `see`, `health`, `see-hear`, or else `tour`.
+    /// The subnet's name. The names `text`, `hear`, `see`, `health` and `see-hear` select the built-in task of that
+    /// name. Any other name selects the task `tour`.
     pub name: String,
     /// The questions that validators ask instead of the built-in test set. Each line is one question.
     pub questions: Option<String>,
@@ -136,10 +138,10 @@ pub struct SubnetSetup {
     /// How long validators wait for an answer, in milliseconds.
     #[serde(default = "default_timeout")]
     pub timeout_ms: u64,
-    /// The subnet's validators, which have the first uids.
+    /// The subnet's validators. They get the lowest UIDs.
     #[serde(default)]
     pub validators: Vec<ValidatorSetup>,
-    /// The subnet's miners, which have the next uids.
+    /// The subnet's miners. Their UIDs follow the validators' UIDs.
     #[serde(default)]
     pub miners: Vec<MinerSetup>,
 }
@@ -177,8 +179,8 @@ pub struct MinerSetup {
     /// The alpha that the miner's own coldkey has staked to its hotkey.
     #[serde(default, with = "as_text")]
     pub stake: Alpha,
-    /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name. Sybils are
-    /// miners with the same coldkey.
+    /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name. To create
+    /// sybils, give several miners the same coldkey.
     pub coldkey: Option<String>,
     /// The miner's method, and how the miner deviates from the standard behavior.
     #[serde(default, with = "as_text")]
@@ -230,7 +232,7 @@ impl Setup {
         key.map_or_else(|| hot(name), |key| Ok(key.account()))
     }
 
-    /// The position of a subnet; its netuid is one more.
+    /// The index of the subnet with this name in `subnets`. The subnet's netuid is this index plus 1.
     pub fn subnet(&self, name: &str) -> Option<usize> {
         self.subnets.iter().position(|subnet| subnet.name == name)
     }
@@ -286,7 +288,7 @@ impl SubnetSetup {
         self
     }
 
-    /// Sets the whole TAO and the whole alpha in the pool.
+    /// Sets the pool's reserves, in whole TAO and whole alpha.
     pub fn pool(mut self, tao: u64, alpha: u64) -> SubnetSetup {
         (self.tao, self.alpha) = (Tao::whole(tao), Alpha::whole(alpha));
         self
@@ -310,7 +312,8 @@ impl SubnetSetup {
         self
     }
 
-    /// Adds `count` miners with the coldkey of `name` and the same policy: `name-1`, `name-2`, …
+    /// Adds `count` miners that share the coldkey of `name` and have the same policy. They are named `name-1`,
+    /// `name-2`, …
     pub fn sybils(mut self, name: &str, count: u16, policy: &MinerPolicy) -> SubnetSetup {
         self.miners.extend((1..=count).map(|number| MinerSetup {
             coldkey: Some(name.to_owned()),
@@ -365,7 +368,7 @@ impl MinerSetup {
     /// Sets the policy.
     ///
     /// # Errors
-    /// The text is not a policy.
+    /// The policy cannot be parsed.
     pub fn policy(mut self, policy: &str) -> Result<MinerSetup, ParseError> {
         self.policy = policy.parse()?;
         Ok(self)
@@ -379,8 +382,8 @@ impl Setup {
     ///    staked the amount `stake` on the subnet, and the amount `root` on root.
     /// 2. Every participant has some TAO. A participant that is also listed as an account has the balance given there.
     /// 3. The seed is part of the network's name, and block 0 has a fixed time.
-    /// 4. If a subnet has a built-in task other than `tour`, or a validator pays for answers, every neuron also has a
-    ///    funded account from which it can buy answers.
+    /// 4. Every neuron also gets a funded account for buying answers, but only if purchases can occur. That is the case
+    ///    if a subnet has a built-in task other than `tour`, or if a validator pays for answers.
     ///
     /// # Errors
     /// The description is invalid.
@@ -442,8 +445,8 @@ impl Setup {
         names
     }
 
-    /// The balances at genesis. An account that the description or the preset lists has the balance given there. Every
-    /// other participant has the default balance.
+    /// The balances at genesis. If the description or the preset lists an account, the account gets the listed balance.
+    /// Every other participant has the default balance.
     fn balances(&self, genesis: &Genesis) -> Result<Vec<GenesisAccount>, HarnessError> {
         unique(self.accounts.iter().map(|account| account.name.as_str()))?;
         let mut balances = BTreeMap::new();
@@ -514,7 +517,7 @@ fn unique<'n>(names: impl IntoIterator<Item = &'n str>) -> Result<(), HarnessErr
     twice.map_or(Ok(()), |name| Err(HarnessError::Twice(name.to_owned())))
 }
 
-/// The free balance of an account for which the description gives none.
+/// The default free balance of an account.
 fn default_balance() -> Tao {
     Tao::whole(1_000)
 }

@@ -2,10 +2,11 @@
 //! network.
 //!
 //! Rules:
-//! 1. Each block is the block that the next authority would build from the same mempool, one slot after its parent. The
-//!    chain's own code executes it, but nobody votes on it. A [`Cluster`](super::Cluster) with the same description
-//!    votes, and makes the same blocks.
-//! 2. The participants see each new block. Their calls wait in the mempool for the next block.
+//! 1. Each block is built exactly as the next authority would build it from the mempool, one slot after its parent. The
+//!    chain's own code executes the block, but there is no voting. A [`Cluster`](super::Cluster) with the same
+//!    description runs the full consensus and makes the same blocks.
+//! 2. The participants (validators, miners and traders) see each new block. Their calls wait in the mempool for the
+//!    next block.
 //! 3. A checkpoint holds everything on which later blocks depend: state, clock, mempool, nonces and participants. A
 //!    test can revert to a checkpoint any number of times.
 
@@ -30,7 +31,7 @@ use taonet_subnets::{
 /// The most blocks that [`Sim::until`] makes.
 const MAX_BLOCKS: u64 = 10_000;
 
-/// A network in the process of a test. Copies are independent of each other.
+/// A network that runs inside the test's process. Clones are independent of each other.
 #[derive(Clone)]
 pub struct Sim {
     directory: Arc<Directory>,
@@ -46,7 +47,7 @@ struct SimState {
     history: History,
 }
 
-/// A moment to which [`Sim::revert`] can go back.
+/// A saved state of a [`Sim`], which [`Sim::revert`] can restore.
 #[derive(Clone)]
 pub struct Checkpoint {
     name: String,
@@ -103,7 +104,7 @@ impl Sim {
         (0..blocks).for_each(|_| self.now.make_block());
     }
 
-    /// Makes blocks until every subnet that runs epochs has run `epochs` more.
+    /// Makes blocks until every subnet has run `epochs` more epochs. Subnets that never run epochs are ignored.
     ///
     /// # Errors
     /// No subnet runs epochs.
@@ -127,7 +128,7 @@ impl Sim {
         }
     }
 
-    /// Makes blocks until a condition holds, but no more than 10,000. Returns the height.
+    /// Makes blocks until a condition holds, but no more than 10,000 blocks. Returns the height.
     ///
     /// # Errors
     /// The condition did not become true.
@@ -197,7 +198,7 @@ impl Sim {
         self.submit(keys::SUDO, keys::set_param(None, name, &value.to_string())?)
     }
 
-    /// Makes a checkpoint of this moment.
+    /// Saves the current state as a checkpoint.
     pub fn checkpoint(&self, name: impl Into<String>) -> Checkpoint {
         Checkpoint { name: name.into(), saved: self.now.clone() }
     }
@@ -355,7 +356,7 @@ impl Builder {
         self
     }
 
-    /// Sets the least time between two blocks, in milliseconds.
+    /// Sets the minimum time between two blocks, in milliseconds.
     pub fn slot_ms(mut self, slot_ms: u64) -> Builder {
         self.setup.slot_ms = Some(slot_ms);
         self
@@ -391,7 +392,7 @@ impl Builder {
         self
     }
 
-    /// Sets the owner of the last subnet: one of its neurons, or another participant.
+    /// Sets the owner of the last subnet. The owner may be one of the subnet's neurons or any other participant.
     pub fn owned_by(self, owner: &str) -> Builder {
         self.last_subnet("an owner", |subnet| owner.clone_into(&mut subnet.owner))
     }
@@ -412,7 +413,8 @@ impl Builder {
         })
     }
 
-    /// Adds a miner to the last subnet. Its policy begins with the name of a method of the task.
+    /// Adds a miner to the last subnet. `policy` begins with the name of the method that the miner answers with, as in
+    /// `two-opt+slow:900`.
     pub fn miner(mut self, name: &str, policy: &str) -> Builder {
         let Some(policy) = self.policy(policy) else { return self };
         self.last_subnet("a miner", |subnet| {
@@ -420,7 +422,7 @@ impl Builder {
         })
     }
 
-    /// Adds `count` miners to the last subnet, with one coldkey and the same policy: `name-1`, `name-2`, …
+    /// Adds `count` miners with the same coldkey and policy to the last subnet. They are named `name-1`, `name-2`, …
     pub fn sybils(mut self, name: &str, count: u16, policy: &str) -> Builder {
         let Some(policy) = self.policy(policy) else { return self };
         self.last_subnet("a miner", |subnet| *subnet = subnet.clone().sybils(name, count, &policy))

@@ -1,4 +1,4 @@
-//! Networks under test: descriptions, policies, one chain with checkpoints, and clusters with faults.
+//! Tests of the harness: network descriptions, policies, one chain with checkpoints, and clusters with faults.
 
 use super::{
     AccountSetup, Builder, Cluster, ClusterBuilder, HarnessError, Metagraph, MinerSetup, Preset, Setup, Sim,
@@ -72,7 +72,7 @@ fn invalid_descriptions_are_refused() {
     }
 }
 
-/// A subnet of this task without neurons.
+/// A subnet without neurons, with the task `quality`.
 fn subnet() -> Builder {
     Sim::builder().subnet(SubnetSetup::named("s").tempo(10)).work(quality())
 }
@@ -162,7 +162,7 @@ fn a_cabal_is_clipped_below_kappa_and_not_above_it() {
     };
     let (small, large) = (with(8_000), with(40_000));
     assert!(small < 0.02, "8 of 19 thousand are not a majority: {small}");
-    assert!(large > 0.5, "40 of 51 thousand are one: {large}");
+    assert!(large > 0.5, "40 of 51 thousand are a majority: {large}");
 }
 
 #[test]
@@ -174,8 +174,8 @@ fn a_validator_that_votes_for_itself_earns_nothing() {
 #[test]
 fn a_lazy_validator_repeats_old_weights() {
     let neurons = after(5, honest().validator("lazy", 5_000, "lazy:20").miner("new", "bad+drift:5=good"));
-    assert!(neurons["lazy"].trust < 0.8 * neurons["b"].trust, "it still believes in block 1: {neurons}");
-    assert!(neurons["lazy"].info.last_update + 10 > neurons.height, "but it speaks every epoch");
+    assert!(neurons["lazy"].trust < 0.8 * neurons["b"].trust, "its scores are from block 1: {neurons}");
+    assert!(neurons["lazy"].info.last_update + 10 > neurons.height, "but it sets weights every epoch");
 }
 
 #[test]
@@ -189,7 +189,7 @@ fn a_noisy_validator_trusts_its_last_round() {
 fn a_large_stake_without_weights_clips_all_miners() {
     let builder = subnet().validator("boss", 50_000, "offline").validator("a", 6_000, "honest");
     let neurons = after(3, builder.miner("good", "good"));
-    assert_eq!(neurons["good"].incentive, 0.0, "89 % of the stake said nothing: {neurons}");
+    assert_eq!(neurons["good"].incentive, 0.0, "89 % of the stake set no weights: {neurons}");
 }
 
 #[test]
@@ -209,7 +209,7 @@ fn incentive_of_the_owner_is_withheld() {
 fn each_sybil_earns_what_its_method_is_worth() {
     let neurons = after(3, honest().sybils("mallory", 3, "fair"));
     let together: f64 = (1..=3).map(|number| neurons[format!("mallory-{number}").as_str()].incentive).sum();
-    assert!(near(together, 0.5), "three places of 30 in 180: {neurons}");
+    assert!(near(together, 0.5), "three scores of 30 in a total of 180: {neurons}");
 }
 
 fn tour_network() -> Builder {
@@ -309,10 +309,7 @@ fn waiting_ends_when_the_condition_holds() {
 #[test]
 fn errors_of_the_steps_are_returned_by_build() {
     let error = |builder: Builder| builder.build().err().map(|error| error.to_string()).unwrap_or_default();
-    assert_eq!(
-        error(Sim::builder().miner("m", "sweep")),
-        "a miner belongs to a subnet; name the subnet before it"
-    );
+    assert_eq!(error(Sim::builder().miner("m", "sweep")), "a miner belongs to a subnet; add a subnet first");
     assert!(
         error(tour_network().miner("m", "swep"))
             .contains("unknown name `swep`; there are the methods greedy,")
@@ -323,7 +320,8 @@ fn errors_of_the_steps_are_returned_by_build() {
 
 #[test]
 fn an_epoch_is_explained_with_the_names_of_the_test() {
-    // A task whose answers do not depend on block hashes, so that the table changes only when the economy does.
+    // The answers of this task do not depend on block hashes, so the snapshot changes only if the economic rules
+    // change.
     let builder = Sim::builder().subnet(SubnetSetup::named("tour").tempo(10)).work(quality());
     let builder = builder.validator("val-a", 6_000, "honest").validator("val-b", 4_000, "late:1");
     let mut sim =
@@ -336,7 +334,7 @@ fn an_epoch_is_explained_with_the_names_of_the_test() {
     assert_eq!(sim.epoch("tour").expect("it is kept").index, 2);
 }
 
-/// The values that are equal if two histories are the same.
+/// A summary of a simulation's state, for comparing two runs.
 fn fingerprint(sim: &Sim) -> (u64, Hash, Time, usize) {
     (sim.height(), sim.root(), sim.time(), sim.waiting())
 }
@@ -403,7 +401,8 @@ fn cluster(builder: ClusterBuilder) -> Cluster {
 
 #[test]
 fn same_description_same_blocks_on_sim_and_cluster() {
-    // Long enough for two epochs, sealed weights, an offline period and a trade; then a shorter run over slower links.
+    // The first run is long enough for two epochs, commit-reveal weights, an offline period and a trade. The second run
+    // is shorter and uses slower links.
     for (link, blocks) in [(Link::CALM, 24), (Link::delay(20, 20), 12)] {
         let mut sim = network().build().expect("it makes sense");
         let mut net = cluster(network().cluster().link_default(link).observers(1));
@@ -451,7 +450,7 @@ fn participants_are_silent_while_their_node_is_down() {
     assert_eq!(updated(&net), before, "its validator is silent");
     assert!(net.send("n3", "val-a", Call::DisputeColdkeySwap).is_err());
     net.restart("n3").expect("it is down");
-    net.until(|net| updated(net) > before).expect("it speaks again");
+    net.until(|net| updated(net) > before).expect("it sets weights again");
     let error = net.crash("n9").expect_err("no such node").to_string();
     assert!(error.starts_with("node `n9` is not part of this network"), "{error}");
 }
@@ -484,7 +483,8 @@ fn an_epoch_is_explained_at_any_node_as_on_one_chain() {
 
 #[test]
 fn incentive_follows_skill_on_every_built_in_subnet() {
-    // The methods by ascending skill. On `health`, the two better ones are too close to rank in every run.
+    // Each subnet's methods are listed from worst to best. On `health`, the two best methods are so close that their
+    // order varies between runs.
     let classifiers = ["centroid", "perceptron", "nearest"];
     let table = [
         ("text", ["frequency", "left", "sides"]),

@@ -1,8 +1,8 @@
 //! [`View`]: reads the state of a network after a block, with names in place of keys and netuids. The numbers come from
 //! [`taonet_chain::query`]; the view also gives them as floating-point numbers, which are easier to compare in tests.
 //!
-//! Rule: the last [`KEPT`] blocks are kept. The state after an earlier block is computed when it is needed, by undoing
-//! the changes of all later blocks on top of the current state.
+//! The harness keeps the last [`KEPT`] blocks, but only the current state. To get the state after an earlier block, it
+//! starts from the current state and undoes the changes of all later blocks.
 
 use super::{
     HarnessError,
@@ -64,7 +64,7 @@ impl<'a> View<'a> {
         self.directory.account(who)
     }
 
-    /// The name of the participant with this key, or its shortened address.
+    /// The name of the participant with this key. An unknown key is shown as a shortened address.
     pub fn name_of(&self, account: &AccountId) -> String {
         self.directory.names.of(account)
     }
@@ -233,7 +233,7 @@ pub struct Pool {
     pub info: PoolInfo,
 }
 
-/// The number of blocks that are kept: as many as a node keeps by default.
+/// The number of blocks that are kept. This matches a node's default.
 const KEPT: usize = 1_000;
 
 /// A call that was executed and succeeded.
@@ -276,7 +276,7 @@ impl History {
         self.0.iter().flat_map(|(height, past)| past.record.events.iter().map(|event| (*height, event)))
     }
 
-    /// The result of a transaction; `None` if no kept block up to `height` executed it.
+    /// The result of a transaction; `None` if the transaction is not in any stored block up to `height`.
     pub(super) fn outcome(&self, who: &str, id: &Hash, height: u64) -> Result<Option<Done>, HarnessError> {
         let found = self.0.range(..=height).rev().find_map(|(height, past)| {
             let receipt = past.record.receipts.iter().find(|receipt| receipt.transaction == *id)?;
@@ -289,7 +289,7 @@ impl History {
         }
     }
 
-    /// Explains the last epoch that a subnet ran up to the block of `view`.
+    /// Explains a subnet's most recent epoch, as of the block of `view`.
     pub(super) fn last_epoch(&self, view: &View<'_>, subnet: &str) -> Result<Epoch, HarnessError> {
         let netuid = view.netuid(subnet)?;
         let height = subnets::state_of(view.state, netuid).unwrap_or_default().clock.last_step_block;
@@ -319,8 +319,8 @@ impl History {
 }
 
 impl View<'_> {
-    /// Explains the epoch that a subnet ran in the block of this view. The caller passes that block as `block`, and the
-    /// state before it as `before`.
+    /// Explains the epoch that a subnet ran in the block of this view. `block` must be that block, and `before` its
+    /// parent state.
     ///
     /// # Errors
     /// The subnet does not exist, or it had no epoch in this block.

@@ -1,4 +1,4 @@
-//! Backends, which run the network of a scenario and apply its actions.
+//! A backend runs the network of a scenario and applies the scenario's actions.
 //!
 //! This file has the two simulated backends. The third backend runs real processes and belongs to the crate
 //! `taonet-testnet`.
@@ -54,7 +54,7 @@ pub trait Backend {
     /// The state root after the last block.
     fn root(&self) -> Hash;
 
-    /// Seconds since the start, by the clock of the network.
+    /// The seconds since the start, measured by the network's own clock, which may be virtual.
     fn seconds(&self) -> f64;
 
     /// The last block of each node, by name.
@@ -279,7 +279,8 @@ fn link_of(link: &Link) -> Link {
     if *link == Link::default() { Link::CALM } else { *link }
 }
 
-/// `Request::LockOnRoot` stakes this much more than it locks, because a share pool rounds a stake down.
+/// The extra amount that `Request::LockOnRoot` stakes. A share pool rounds a stake down, so without this margin the
+/// stake could be smaller than the amount to lock.
 const ROUNDING: Tao = Tao::new(1_000);
 
 /// The name of a sender, its call, and its tip.
@@ -288,7 +289,8 @@ type Submission = (String, Call, Tao);
 /// Converts actions to calls, and replaces the names in an action with keys. An error describes the first invalid name
 /// or value.
 ///
-/// The name `sudo` stands for the key that governs when the network starts, and `holders` for governance by vote.
+/// Two names are special. `sudo` is the network's initial governance key. `holders` stands for governance by a vote of
+/// token holders.
 pub(super) struct CallBuilder<'a> {
     setup: &'a Setup,
     names: Names<'a>,

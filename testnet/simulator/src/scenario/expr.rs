@@ -1,15 +1,16 @@
-//! The language of assertions. A fact is a function that reads a value from the network, such as `stake('val')`.
+//! The expression language for the assertions of a scenario. A fact is a function that reads a value from the network,
+//! such as `stake('val')`.
 //!
 //! ```text
 //! dividends('copier') < 0.9 * dividends('honest') && supply_conserved()
 //! ```
 //!
 //! Rules:
-//! 1. Values are numbers, quoted strings and booleans. A call returns a fact of the network at the time of the
-//!    evaluation.
+//! 1. Values are numbers, quoted strings and booleans. A fact is read at the time of the evaluation.
 //! 2. Precedence, lowest first: `||`, `&&`, `!`, comparisons (`<` `<=` `>` `>=` `==` `!=`, which do not chain), `+`
 //!    `-`, `*` `/`, unary `-`. `min`, `max` and `abs` are functions of numbers.
-//! 3. Both sides of `&&` and `||` are always evaluated, so that a failure is reported with all its facts.
+//! 3. Both sides of `&&` and `||` are always evaluated, so that a failed assertion can report the values of all its
+//!    facts.
 //! 4. A division by zero is an error.
 //! 5. Every error has its position in the text.
 //!
@@ -17,10 +18,11 @@
 
 use std::{fmt, mem::discriminant};
 
-/// The largest length of an assertion, in bytes.
+/// The maximum length of an assertion, in bytes.
 pub const MAX_LENGTH: usize = 1_000;
 
-/// The deepest nesting of parentheses, unary operators and calls. The limit protects the stack of the recursive parser.
+/// The maximum nesting depth of parentheses, unary operators and calls. The limit protects the stack of the recursive
+/// parser.
 pub const MAX_DEPTH: usize = 32;
 
 /// An assertion, or a part of one. `at` is the byte offset of its operator in the assertion's text.
@@ -97,14 +99,14 @@ pub enum Value {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{sentence}")]
 pub struct ExprError {
-    /// The first byte of the error in the text.
+    /// The byte offset of the error in the text.
     pub at: usize,
     /// The problem and a remedy.
     pub sentence: String,
 }
 
 impl ExprError {
-    /// An error at a byte of the text.
+    /// An error at the byte offset `at`.
     pub fn new(at: usize, sentence: impl Into<String>) -> ExprError {
         ExprError { at, sentence: sentence.into() }
     }
@@ -287,7 +289,7 @@ pub fn parse(text: &str) -> Result<Expr, ExprError> {
     if parser.peek().is_some() { Err(parser.error("expected an operator")) } else { Ok(expr) }
 }
 
-/// The tokens of a text, each with its first byte: numbers, quoted strings, names and symbols.
+/// Splits a text into tokens: numbers, quoted strings, names and symbols. Each token comes with its byte offset.
 fn tokens(text: &str) -> Result<Vec<(usize, &str)>, ExprError> {
     let in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '.' || letter == '_';
     let (mut found, mut at) = (Vec::new(), 0);
@@ -325,7 +327,7 @@ const LEVELS: [&[Binary]; 5] = [
     &[Binary::Times, Binary::Over],
 ];
 
-/// The level of comparisons; `!` has a lower precedence.
+/// The index of the comparisons in [`LEVELS`]. `!` binds just below this level, so `!a < b` means `!(a < b)`.
 const COMPARISONS: usize = 2;
 
 struct Parser<'t> {
@@ -340,7 +342,7 @@ impl<'t> Parser<'t> {
         self.tokens.get(self.next).map(|(_, token)| *token)
     }
 
-    /// The first byte of the next token, or the end of the text.
+    /// The byte offset of the next token, or of the end of the text.
     fn at(&self) -> usize {
         self.tokens.get(self.next).map_or(self.end, |(at, _)| *at)
     }
@@ -453,7 +455,7 @@ mod tests {
     use super::{Expr, Facts, Value, parse};
     use proptest::prelude::*;
 
-    /// Two participants and a boolean.
+    /// Fixed facts for tests: the `pay` of two participants, and the boolean `calm`.
     struct FixedFacts;
 
     impl Facts for FixedFacts {

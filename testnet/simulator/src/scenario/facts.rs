@@ -1,8 +1,9 @@
-//! The facts of a network that assertions can use, and how each is read from the chain's state.
+//! The *facts* that the assertions of a scenario can use. A fact is a function, such as `incentive('good')`, that reads
+//! a value from the network.
 //!
 //! Rules:
-//! 1. A fact of a neuron takes the neuron's name. An optional first argument names the subnet; the default is the first
-//!    subnet.
+//! 1. A fact about a neuron takes the neuron's name. An optional first argument names the subnet; the default is the
+//!    first subnet.
 //! 2. A numeric fact is 0 if its neuron is not registered or its subnet does not exist. The facts `registered` and
 //!    `exists` detect these cases.
 //! 3. Amounts are in TAO or alpha; shares and scores are from 0 to 1.
@@ -68,7 +69,8 @@ const FACTS: &[Fact] = &[
     Fact("dividends", Read::Neuron(|neuron, _| share_of_u16(neuron.dividends))),
     Fact("consensus", Read::Neuron(|neuron, _| share_of_u16(neuron.consensus))),
     Fact("validator_trust", Read::Neuron(|neuron, _| share_of_u16(neuron.validator_trust))),
-    // The alpha that the last epoch paid to the neuron, its staked alpha, and its share of all staked alpha.
+    // `emission` is the alpha that the last epoch paid to the neuron. `stake` is the neuron's staked alpha, and
+    // `stake_share` is its share of all staked alpha.
     Fact("emission", Read::Neuron(|neuron, _| whole(neuron.emission.units()))),
     Fact("stake", Read::Neuron(|neuron, _| whole(neuron.alpha_stake.units()))),
     Fact("stake_share", Read::Neuron(stake_share)),
@@ -105,7 +107,8 @@ const FACTS: &[Fact] = &[
     Fact("supply_conserved", Read::State(|view| Value::Truth(violations(view.state()).is_empty()))),
     Fact("height", Read::Network(|current| Some(current.view.height() as f64))),
     Fact("at_block", Read::AtBlock),
-    // The last block of a node, and the distance in blocks between the highest and the lowest node.
+    // `finalized` is the height of a node. `finalized_spread` is the difference between the highest and the lowest
+    // height of all nodes.
     Fact(
         "finalized",
         Read::Node(|current, name| {
@@ -272,7 +275,7 @@ fn stake_share(neuron: &NeuronInfo, all: &[NeuronInfo]) -> f64 {
     if sum > 0.0 { stake(neuron) / sum } else { 0.0 }
 }
 
-/// The root dividends that the owner of a hotkey has earned with that hotkey and has not claimed yet.
+/// The unclaimed root dividends that a hotkey's owner has earned through that hotkey.
 fn unclaimed(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
     let owner = stakes::owner(view.state(), hotkey);
     owner.map_or(0, |owner| claims::owed(view.state(), netuid, hotkey, &owner).units())

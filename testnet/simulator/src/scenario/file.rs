@@ -20,14 +20,15 @@
 //! ```
 //!
 //! Rules:
-//! 1. Omitted values are those of a development network whose subnets trade and emit from the first block on.
-//! 2. An unknown key, name or fact is an error. The error gives the position and the most similar known name
-//!    ([`mod@super::read`]).
+//! 1. Omitted values get the defaults of a development network. By default, subnets trade and emit from the first block
+//!    on.
+//! 2. An unknown key or name is an error, also inside an assertion. The error gives the position and the most similar
+//!    known name ([`mod@super::read`]).
 //! 3. Nodes are called `n0`, `n1`, …; the authorities come first.
-//! 4. Under `fails_if`, a scenario may name one change to its own file. The changed scenario must fail, which shows
-//!    that the assertions can fail.
-//! 5. A network file has only the keys that describe the network. With `setup = "FILE"`, a scenario takes its network
-//!    from such a file.
+//! 4. The optional table `fails_if` describes one edit to the scenario file. With that edit, the scenario must fail.
+//!    This proves that the assertions are not trivially true.
+//! 5. A *network file* is a TOML file with only the keys that describe the network. With `setup = "FILE"`, a scenario
+//!    takes its network from such a file.
 
 use super::expr::Expr;
 use crate::{
@@ -52,7 +53,7 @@ pub const SCHEMA: u32 = 1;
 pub struct Scenario {
     /// The version of the format: 1.
     pub schema: u32,
-    /// The name of the scenario. The files of its results are named after it.
+    /// The name of the scenario. The result files are named after the scenario.
     pub name: Spanned<String>,
     /// A short description.
     #[serde(default)]
@@ -69,7 +70,7 @@ pub struct Scenario {
     pub network: NetworkSettings,
     /// The duration.
     pub time: Duration,
-    /// Funded accounts besides neurons.
+    /// Additional funded accounts. Neurons are funded automatically.
     #[serde(default, rename = "account")]
     pub accounts: Vec<AccountSetup>,
     /// The subnets; the first has netuid 1.
@@ -128,7 +129,7 @@ pub struct NetworkSettings {
     pub preset: Preset,
     /// Number of nodes that make blocks.
     pub authorities: u16,
-    /// The milliseconds between two blocks; by default those of the preset.
+    /// The time between two blocks, in milliseconds. The default comes from the preset.
     pub slot_ms: Option<u64>,
     /// Parameters of the whole network, by name.
     pub params: ParamTexts,
@@ -186,7 +187,7 @@ pub struct ScheduledAction {
 pub enum Action {
     /// Only nodes of the same group stay connected. A node in no group is isolated.
     Partition(Vec<Vec<String>>),
-    /// All links get their initial settings back.
+    /// Ends any partition, and restores the initial settings of all links.
     Heal,
     /// A node stops as if by power loss.
     Crash(String),
@@ -213,11 +214,11 @@ pub enum Action {
     Stand(BTreeMap<String, Tao>),
     /// The sudo account switches to authorities elected by stake, from the next era on.
     StakeMode,
-    /// These participants claim their root dividends of the first subnet.
+    /// These participants claim their root dividends from the first subnet.
     Claim(Vec<String>),
     /// A validator removes its own stake from root.
     LeaveRoot(String),
-    /// A neuron of the first subnet lends all its stake weight to another one.
+    /// A neuron of the first subnet lends all its stake weight to another neuron, as its child key.
     #[allow(missing_docs)]
     SetChild { parent: String, child: String },
     /// A neuron lowers its delegate take to 0.
@@ -226,7 +227,7 @@ pub enum Action {
     Lock(AlphaAction),
     /// A neuron transfers alpha from its own stake to another participant.
     TransferStake(AlphaAction),
-    /// Participants send calls. If the mempool refuses one, the run ends with an error.
+    /// Participants send calls. If the mempool refuses a call, the run ends with an error.
     Send(Requests),
     /// Like `Send`, but the run continues if the mempool refuses a call. Scenarios use this for the calls of a thief,
     /// for example.
@@ -288,14 +289,14 @@ pub struct Change {
     /// The path of the value to change. A path joins keys and indices (from 0) with dots, such as
     /// `subnet.0.validators.1.policy`.
     pub path: String,
-    /// The new value; if omitted, the old one is removed.
+    /// The new value; if omitted, the old value is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<toml::Value>,
     /// Why the scenario must fail with this change.
     pub about: String,
 }
 
-/// Amounts of TAO by name, each a whole number or a string.
+/// Deserializes a table of TAO amounts by name. Each amount is written as a whole number or a string.
 fn amounts<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, Tao>, D::Error> {
     let read = |(name, text): (String, taonet_chain::genesis::ParamText)| {
         Ok((name, text.0.parse().map_err(de::Error::custom)?))
@@ -367,7 +368,8 @@ impl fmt::Display for BackendKind {
 /// The requests of each sender, in the order in which it sends them.
 pub type Requests = BTreeMap<String, Vec<Request>>;
 
-/// What a participant asks the chain for. The book's chapter on scenarios describes each request.
+/// A call that a participant sends, in the notation of scenario files. The book's chapter on scenarios describes each
+/// request.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[allow(missing_docs)]
@@ -524,7 +526,7 @@ pub(super) fn known<'n>(
     Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
 }
 
-/// A name counts as a misspelling of another name if their Jaro-Winkler similarity is at least this.
+/// The minimum Jaro-Winkler similarity at which a name counts as a misspelling of another name.
 const SIMILAR: f64 = 0.6;
 
 /// The most similar name, if any is similar enough.

@@ -1,7 +1,7 @@
 //! Scenarios: a network, events, and expected results, in one file.
 //!
-//! Reading order: [`file`](mod@file) is the format; [`mod@read`] reads a file and finds its errors; [`expr`] and
-//! `facts` are the language of assertions; [`mod@run`] runs a scenario on a [`backend`]; [`record`] collects the
+//! Reading order: [`file`](mod@file) defines the format, and [`mod@read`] reads and validates a file. [`expr`] and
+//! `facts` define the language of assertions. [`mod@run`] runs a scenario on a [`backend`]. [`record`] collects the
 //! numbers of a run, and [`report`] writes them as HTML, CSV and XML.
 
 pub mod backend;
@@ -18,8 +18,8 @@ pub use file::{BackendKind, Checked, Scenario, ScenarioError};
 pub use read::{broken, read, read_setup};
 pub use run::{Report, run, start};
 
-/// The bundled scenarios, in reading order. Under `fails_if`, each scenario names a change to its own file that must
-/// make it fail. The tests run each scenario with and without that change.
+/// The bundled scenarios, in reading order. Each scenario has a `fails_if` table, which describes an edit that must
+/// make the scenario fail. The tests run each scenario with and without that edit.
 pub const LIBRARY: [(&str, &str); 39] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
@@ -443,7 +443,8 @@ do = { crash = "n0" }
         }
     }
 
-    /// Two epochs of a validator with a hostile name and two miners, one of which earns nothing.
+    /// A recording of two epochs with a validator and two miners. The validator's name needs escaping in HTML and CSV.
+    /// One miner earns nothing.
     fn recording() -> Recording {
         let mut recording = Recording::default();
         let subnet = recording.subnets.entry(1).or_default();

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. All names must exist. An unknown name is reported with the most similar known name.
 //! 2. The network must have a valid genesis.
-//! 3. A scenario has an end, and all its actions and assertions come before it.
+//! 3. A scenario must end, and no action or assertion may be scheduled after the end.
 //! 4. A backend refuses what it cannot do ([`check_backend`]):
 //!
 //! | backend | refuses |
@@ -42,15 +42,16 @@ const MAX_PROCESSES: u16 = 32;
 /// The longest slot, in milliseconds: an hour.
 const MAX_SLOT_MS: u64 = 3_600_000;
 
-/// The hint for a miner whose method the built-in task does not have.
+/// The hint that is shown if a miner names a method that the built-in task lacks.
 const OR_COMMAND: &str = "; use `command` to run a program of your own";
 
 /// The names of all plots, separated by spaces.
 const PLOTS: &str = "miners earnings weights alpha_price validators bonds payments subnets dividends validator_trust \
     incentive consensus emission_by_uid height lag";
 
-/// Takes an error that arose after the `fails_if` change was applied, and reports it at the `fails_if` entry of the
-/// original `text`. The author never sees the changed text, so a position in that text would not help.
+/// Reports an error in the edited scenario at the `fails_if` entry of the original `text`. (`fails_if` describes an
+/// edit that must make the scenario fail.) The author never sees the edited text, so a position in that text would not
+/// help.
 pub fn of_change(text: &str, error: &ScenarioError) -> ScenarioError {
     let sentence = format!("this change makes the scenario invalid: {}", error.sentence);
     ScenarioError::at_value(text, "fails_if.to", sentence)
@@ -59,7 +60,7 @@ pub fn of_change(text: &str, error: &ScenarioError) -> ScenarioError {
 /// Reads a scenario.
 ///
 /// # Errors
-/// The first error in the scenario, or in the change that must make it fail.
+/// The first error in the scenario, or in its `fails_if` edit.
 pub fn read(text: &str) -> Result<Checked, ScenarioError> {
     let checked = read_unchanged(text)?;
     broken(&checked).transpose()?;
@@ -184,7 +185,7 @@ fn parse<T: DeserializeOwned>(text: &str) -> Result<T, ScenarioError> {
     })
 }
 
-/// Adds a suggestion to a message of the TOML parser about an unknown name: the most similar of the expected names.
+/// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.
 fn with_nearest(message: &str) -> String {
     let message = message.trim_end_matches('.').replace('\n', "; ");
     let names: Vec<&str> = message.split('`').skip(1).step_by(2).collect();
@@ -220,7 +221,8 @@ fn located<T>(text: &str, result: Valid<T>) -> Result<T, ScenarioError> {
         let byte = match at {
             At::Value(path) => position(text, &path).1,
             At::Key(path) => position(text, &path).0,
-            // The column is too small if the string has an escape sequence before this byte, which is rare.
+            // An escape sequence earlier in the string makes the reported column too small. That is rare enough to
+            // accept.
             At::Byte(path, byte) => position(text, &path).1 + 1 + byte,
             At::Name(name) => text.rfind(&format!("\"{name}\"")).unwrap_or(0),
         };
@@ -383,7 +385,7 @@ fn check_references(setup: &Setup) -> Valid {
     Ok(())
 }
 
-/// Checks that each built-in miner uses only methods that its subnet's task has. `hint` is appended to the error.
+/// Checks that every method of a built-in miner exists in the subnet's task. `hint` is appended to the error.
 fn check_methods(setup: &Setup, hint: &str) -> Valid {
     for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
         if subnet.questions.is_some() {
@@ -402,7 +404,7 @@ fn check_methods(setup: &Setup, hint: &str) -> Valid {
     Ok(())
 }
 
-/// Checks that the nodes are few enough to run as processes. `hint` is appended to the error.
+/// Checks that the number of nodes is at most [`MAX_PROCESSES`]. `hint` is appended to the error.
 fn check_nodes(setup: &Setup, hint: &str) -> Valid {
     if setup.authorities <= MAX_PROCESSES {
         return Ok(());

@@ -1,10 +1,9 @@
-//! The numbers of a run, for the plots and tables of its report. A mark is a label on the time axis of a plot. The live
-//! page of a running network uses the same types for epochs and marks.
+//! Records the data of a scenario run, for the plots and tables of its report. A *mark* is a label on the time axis of
+//! a plot. The web page of a running network uses the same types for epochs and marks.
 //!
 //! Rules:
 //! 1. The numbers of an epoch come from its explanation ([`Epoch`]). Amounts are in whole TAO and alpha.
-//! 2. Memory is bounded: when a series is full, it drops every second point, and from then on records new points half
-//!    as often as before.
+//! 2. Memory use is bounded. When a series is full, it drops every second point and halves its sampling rate.
 
 use super::file::{Action, AlphaAction};
 use crate::{
@@ -32,8 +31,8 @@ const MAX_MARKS: usize = 1_000;
 /// A report explains only this many of a subnet's last epochs.
 const MAX_EXPLAINED_EPOCHS: usize = 30;
 
-/// The size limit, in bytes, of each of two groups of a subnet's explanations: the texts about epochs and neurons, and
-/// the texts about weights, bonds and payments.
+/// The size limit for a subnet's explanation texts, in bytes. It applies separately to the texts about epochs and
+/// neurons, and to the texts about weights, bonds and payments.
 const MAX_EXPLAINED_BYTES: usize = 150_000;
 
 /// The smallest trade that gets a mark, in rao. Every payment to a miner causes a tiny trade, which should not be
@@ -55,7 +54,7 @@ pub struct Recording {
     pub faults: Vec<Faults>,
 }
 
-/// Something that happened, for the time axis.
+/// An event that is shown on the time axis.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Mark {
     /// The block of the event.
@@ -70,7 +69,7 @@ pub struct Mark {
     pub command: Option<String>,
 }
 
-/// The faults of a network from a block on.
+/// The faults that are active from `block` on.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Faults {
     block: u64,
@@ -79,7 +78,7 @@ pub struct Faults {
     stopped: Vec<String>,
 }
 
-/// The role and the method of a neuron, which the chain does not record.
+/// The role of a neuron and its method of answering. The chain records neither.
 #[derive(Clone, Debug, Serialize)]
 pub struct Participant {
     /// `validator` or `miner`.
@@ -106,7 +105,7 @@ pub struct SubnetRecord {
     pub price: Series,
     /// The new TAO that the subnet got, by block.
     pub emission: Series,
-    /// The last block after which the subnet existed.
+    /// The last block at whose end the subnet still existed.
     pub last_block: u64,
     /// The subnet's epochs, oldest first.
     pub epochs: Vec<EpochRecord>,
@@ -163,10 +162,10 @@ pub struct NeuronRecord {
 pub struct Series {
     /// Horizontal position and value of each point.
     pub points: Vec<(f64, f64)>,
-    /// The series keeps one in this many new points; 0 means that it keeps all.
+    /// If this is `n`, the series keeps every `n`-th new point; 0 means that it keeps all points.
     #[serde(skip)]
     every: usize,
-    /// New points since the last one that was kept.
+    /// The number of points pushed since the last stored point.
     #[serde(skip)]
     since: usize,
 }
@@ -232,7 +231,7 @@ impl Recording {
         self.add_marks([Mark { block, netuid: None, kind: "event", text, command: None }]);
     }
 
-    /// Adds a mark for each neuron that, by its policy, goes offline, comes back or changes its method at `block`.
+    /// Adds a mark for each neuron whose policy makes it go offline, come back or change its method at `block`.
     pub(super) fn policies(&mut self, block: u64, setup: &Setup) {
         let blocks = [block.saturating_sub(1), block];
         let presence = |name: &str, [was_offline, is_offline]: [bool; 2]| {
@@ -269,7 +268,7 @@ impl Recording {
         self.faults.push(faults);
     }
 
-    /// Records the height of a node after this many seconds, and how many blocks it is behind the highest node.
+    /// Records a node's height at the time `seconds`, and how many blocks the node is behind the highest node.
     pub fn node(&mut self, name: &str, seconds: f64, height: u64, behind: u64) {
         let node = self.nodes.entry(name.to_owned()).or_default();
         node.height.push(seconds, height as f64);
@@ -403,7 +402,7 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
     marks
 }
 
-/// Describes an event of governance, of safe mode or of a coldkey's protection in a few words.
+/// Briefly describes an event that concerns governance, safe mode or the protection of a coldkey.
 fn of_governance(event: &Event, name_of: &dyn Fn(&AccountId) -> String) -> Option<String> {
     Some(match event {
         Event::GovernanceChanged { to: HOLDERS, .. } => "the holders govern".to_owned(),

@@ -1,9 +1,9 @@
 //! Reports of runs: an HTML page, CSV tables, and JUnit XML for continuous integration.
 //!
 //! Rules:
-//! 1. The page is one file that needs only a browser: no script, font or image from elsewhere.
-//! 2. The page uses the code of the live page of a running network (`testnet/page`), but shows recorded data. The CSV
-//!    tables hold the same data.
+//! 1. The page is a single self-contained file. It loads no external script, font or image.
+//! 2. The page shares its code (`testnet/page`) with the dashboard of a running network, but shows recorded data. The
+//!    CSV tables hold the same data.
 //! 3. Names come from scenario files and may be hostile: they are escaped in each format.
 
 use super::{
@@ -76,7 +76,8 @@ impl<'a> Page<'a> {
 
 /// The HTML file for a [`Page`] that the caller has encoded as JSON.
 pub fn html(json: &str) -> String {
-    // In JSON, `<` occurs only in strings. Escaping it keeps a name from closing the `script` element.
+    // In JSON, `<` occurs only in strings. Escaping it prevents a name such as `</script>` from closing the `script`
+    // element.
     let (json, report) = (json.replace('<', "\\u003c"), include_str!("../../../page/report.js"));
     let data = format!(r#"<script id="recording" type="application/json">{json}</script>"#);
     styled().replace(r#"<script src="page.js">"#, &format!("{data}\n<script>{SCRIPT}{report}"))
@@ -87,8 +88,8 @@ fn styled() -> String {
 }
 
 /// A page that links to `NAME/report.html` for each run. Each run is a name, a description and a result. The result is
-/// `Ok` with whether the assertions held, or `Err` with the reason why the scenario could not run. Runs that held come
-/// last.
+/// `Ok` with whether the assertions held, or `Err` with the reason why the scenario could not run. Successful runs are
+/// listed last.
 pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
     runs.sort_by_key(|run| run.2 == Ok(true));
     let (held, all) = (runs.iter().filter(|run| run.2 == Ok(true)).count(), runs.len());

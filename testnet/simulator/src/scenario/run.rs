@@ -3,10 +3,10 @@
 //! Rules:
 //! 1. After each block, in this order: the state is recorded; the assertions for this block are checked; the actions
 //!    for this block are applied.
-//! 2. If an assertion fails after a block, the run ends there. The assertions that are due at the end of the run are
-//!    all checked, even if some of them fail.
-//! 3. If the run ends before the block of an assertion or an action, that counts as a failure. This failure is not
-//!    reported if an assertion has failed already.
+//! 2. If an assertion fails after a block, the run ends there. If the run reaches its regular end, all final assertions
+//!    are checked, even if some of them fail.
+//! 3. An assertion or action that is scheduled after the run's last block counts as a failure. Such failures are not
+//!    reported if an assertion has already failed.
 //! 4. An error that stops the run is not a failed assertion: it is reported as [`HarnessError`].
 
 use super::{
@@ -37,7 +37,7 @@ pub struct CheckResult {
     pub asked: u64,
     /// The block of the last check.
     pub block: u64,
-    /// The facts that the last check used.
+    /// The values that the last check read from the network (*facts*), such as `stake('val')`.
     pub facts: Vec<(String, String)>,
     /// If the run ended before the assertion was due, a sentence that says so.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -267,7 +267,7 @@ fn check_one(
     Ok(evaluation.holds)
 }
 
-/// Checks that the names of scenarios differ, because the files of their results are named after them.
+/// Checks that no two scenarios have the same name. Result files are named after the scenario, so they would collide.
 ///
 /// # Errors
 /// A name that is used twice.

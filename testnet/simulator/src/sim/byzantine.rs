@@ -1,8 +1,8 @@
 //! Byzantine nodes: authorities that break the protocol on purpose.
 //!
 //! A Byzantine node runs an honest replica, and a [`MessageFilter`] changes what it sends: each peer may get a
-//! different message, several, or none. Because the replica follows the protocol, the changed messages belong to the
-//! current height and round, so other nodes do not ignore them.
+//! different message, several messages, or no message. The honest replica keeps track of the current height and round.
+//! The changed messages are therefore current too, and other nodes do not discard them as stale.
 
 use super::random::Random;
 use std::{collections::VecDeque, fmt};
@@ -17,7 +17,7 @@ use taonet_consensus::{
 
 /// A kind of Byzantine behavior.
 pub trait MessageFilter: fmt::Debug + Send {
-    /// The name under which failed tests show the filter.
+    /// The filter's name in the output of failed tests.
     fn name(&self) -> String {
         format!("{self:?}")
     }
@@ -25,7 +25,7 @@ pub trait MessageFilter: fmt::Debug + Send {
     /// The messages that peer `to` gets instead of `message`.
     fn filter(&mut self, message: &Message, to: usize, context: &mut Context<'_>) -> Vec<Message>;
 
-    /// Is called with each message that the node receives.
+    /// Called with each message that the node receives.
     fn observe(&mut self, _message: &Message) {}
 }
 
@@ -48,8 +48,9 @@ impl Context<'_> {
         Message::Proposal(Box::new(ProposedBlock { proposal, block }))
     }
 
-    /// Whether `proposal` is this node's own, and offers a new block rather than one from an earlier round. A repeated
-    /// proposal carries the votes for its block, so peers would notice if the filter replaced that block.
+    /// Whether `proposal` is this node's own, and offers a new block rather than one from an earlier round. Filters
+    /// change only such proposals. A re-proposed block comes with its prevotes, so peers would notice if a filter
+    /// replaced the block.
     fn is_own_new(&self, proposal: &Proposal) -> bool {
         proposal.proposer == self.key.account() && proposal.valid_round.is_none()
     }
@@ -58,7 +59,7 @@ impl Context<'_> {
 /// The number of behaviors.
 pub const BEHAVIORS: u64 = 5;
 
-/// The behavior with a number below [`BEHAVIORS`].
+/// The filter with this number; `None` unless `number` is below [`BEHAVIORS`].
 pub fn by_number(number: u64) -> Option<Box<dyn MessageFilter>> {
     Some(match number {
         0 => Box::new(Equivocator),
@@ -70,7 +71,7 @@ pub fn by_number(number: u64) -> Option<Box<dyn MessageFilter>> {
     })
 }
 
-/// Equivocates: peers with an odd number get the opposite vote and a different proposed block.
+/// Equivocates: peers with an odd index get the opposite vote and a different proposed block.
 #[derive(Debug)]
 pub struct Equivocator;
 
@@ -93,8 +94,8 @@ impl MessageFilter for Equivocator {
     }
 }
 
-/// Withholds messages. Votes go only to peers with an even number, and each proposal goes to a single peer. Statuses
-/// and requests are all sent, and half of the other messages are dropped.
+/// Withholds messages. Votes go only to peers with an even index, and each proposal goes to a single peer. Statuses and
+/// requests are all sent, and half of the other messages are dropped.
 #[derive(Debug)]
 pub struct Withholder;
 
@@ -159,7 +160,7 @@ const REPLAY_MEMORY: usize = 256;
 /// The largest number of old messages that a [`Replayer`] sends along with one of its votes.
 const MAX_REPLAYED: u64 = 3;
 
-/// Repeats old votes and proposals of others, in any order, to anyone.
+/// Resends old votes and proposals of other nodes, chosen at random, to any peer.
 #[derive(Debug, Default)]
 pub struct Replayer {
     received: VecDeque<Message>,
@@ -186,16 +187,16 @@ impl MessageFilter for Replayer {
     }
 }
 
-/// Deceives nodes that catch up: it claims a larger height than it has, and it answers their requests with forged
-/// blocks and snapshots, or does not answer.
+/// Deceives nodes that are catching up. It claims a greater height than it has. It answers their requests with forged
+/// blocks and snapshots, or not at all.
 #[derive(Debug)]
 pub struct SyncForger;
 
-/// The largest number of heights that a [`SyncForger`] adds to its own.
+/// The limit on how far a [`SyncForger`] overstates its height.
 const MAX_HEIGHTS_CLAIMED: u64 = 1_000;
 
-/// The percentage of answers about snapshots that are forged. The other answers are correct, so that a node that
-/// restores a snapshot gets far enough to meet forgeries in the later steps too.
+/// The percentage of snapshot responses that are forged. If all were forged, a restoring node would always fail at the
+/// first step, and the later steps would never be tested.
 const FORGED_PERCENT: u64 = 60;
 
 impl MessageFilter for SyncForger {

@@ -5,7 +5,8 @@
 //! - [`Accountability`]: honest nodes report only Byzantine peers, and never sign conflicting messages.
 //! - [`Conservation`]: the invariants of the ledger hold after every height.
 //!
-//! [`super::storm`] checks liveness, because only a storm knows when the faults have ended.
+//! Liveness is checked in [`super::storm`] instead. That module injects the random faults, so only it knows when they
+//! have ended.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -36,7 +37,7 @@ pub enum Violation {
     Punished { height: u64 },
     /// An honest node signed two statements that contradict each other.
     Contradiction { node: usize, height: u64, round: u32 },
-    /// A node sent a signature before its log was synced.
+    /// A node sent a signed vote or proposal before it synced its write-ahead log.
     NotDurable { node: usize },
     /// A node cannot execute a block that was decided.
     Halted { node: usize, height: u64, reason: BlockError },
@@ -240,7 +241,7 @@ impl Validity {
     }
 }
 
-/// Votes and proposals are remembered for this many past heights.
+/// The number of past heights for which votes and proposals are remembered.
 const HEIGHTS: u64 = 16;
 
 /// The largest number of pieces of evidence that are kept.
@@ -253,7 +254,7 @@ const MAX_EVIDENCE: usize = 64;
 /// after crashes; contradictions of Byzantine nodes are kept as evidence.
 #[derive(Clone, Debug, Default)]
 pub struct Accountability {
-    /// The accounts of Byzantine nodes and of nodes with a twin.
+    /// The accounts of Byzantine nodes and of nodes with a twin (a second node with the same key).
     pub(super) faulty: BTreeSet<AccountId>,
     votes: BTreeMap<(u64, AccountId, u32, VoteKind), Vote>,
     proposals: BTreeMap<(u64, AccountId, u32), Proposal>,
@@ -323,12 +324,12 @@ impl Accountability {
 /// heights in one step, the check sees only the last of them.
 #[derive(Clone, Debug, Default)]
 pub struct Conservation {
-    /// The lowest height whose ledger was not read yet.
+    /// The lowest height that has not been checked yet.
     due: u64,
 }
 
 impl Conservation {
-    /// Checks the ledger of a node at `height`, unless another node has reached that height before.
+    /// Checks a node's ledger at `height`. Does nothing if this height or a later one has already been checked.
     ///
     /// # Errors
     /// The first invariant that does not hold.

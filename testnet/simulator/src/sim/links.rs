@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_consensus::Time;
 
-/// A message that is held back for reordering waits for up to this many times the link's longest delay.
+/// The maximum extra delay of a reordered message, as a multiple of `latency_ms + jitter_ms`.
 const MAX_HOLD: Time = 10;
 
-/// How messages travel from one node to another. A scenario file can set the first three fields.
+/// How messages travel from one node to another. A scenario file can set the latency, the jitter and the loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Link {

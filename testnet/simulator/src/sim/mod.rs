@@ -5,9 +5,9 @@
 //! 1. Nodes are [`taonet_consensus::Replica`]s on a [`Disk`] in memory. Their actions become events in one queue.
 //! 2. Events with the same time happen in the order in which they were added, and every random choice comes from the
 //!    seed. Two runs with the same seed therefore have the same [`World::digest`], on every machine and in every build.
-//! 3. [`checks`] run after every step of a node. A run ends at the first [`Violation`].
-//! 4. Links can be slow, lossy or cut ([`Link`]), disks can fail at any call ([`Disk`]), and authorities can be
-//!    Byzantine ([`byzantine`]) or have a twin, which is a second node with the same key ([`Options::twin`]).
+//! 3. The [`checks`] run after every step of a node. A run ends at the first [`Violation`].
+//! 4. Links can be slow, lossy or cut ([`Link`]). Disks can fail at any write ([`Disk`]). Authorities can be Byzantine
+//!    ([`byzantine`]) or have a twin, which is a second node with the same key ([`Options::twin`]).
 //!
 //! ```
 //! use taonet_simulator::sim::{Options, World};

@@ -3,9 +3,10 @@
 //! A disk can fail at any write, and then loses operations that were not synced.
 //!
 //! Rules:
-//! 1. A disk counts every call of a [`Store`] method that writes. A crash at call `n` means that call `n` and all later
-//!    ones did not happen.
-//! 2. Of the operations since the last sync, only the oldest survive a crash. The [`CrashPoint`] sets how many.
+//! 1. A disk counts its writes, which are the calls of mutating [`Store`] methods. If the disk fails at write `n`, that
+//!    write and all later writes are lost.
+//! 2. A crash can also lose earlier operations that were not synced. The oldest unsynced operations survive, and the
+//!    [`CrashPoint`] sets their number.
 //! 3. A replica on a failed disk finishes its step as if nothing had happened; the simulation then drops that step's
 //!    messages and crashes the node.
 
@@ -136,7 +137,7 @@ pub(super) struct Node {
     pub(super) key: Keypair,
     pub(super) id: AccountId,
     pub(super) state: State,
-    /// Whether the node's key has certainly never signed anything. This becomes false when the node starts for the
+    /// Whether the node's key is known to have signed nothing so far. This becomes false when the node starts for the
     /// first time, or when it loses its disk.
     pub(super) never_signed: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
@@ -154,7 +155,7 @@ pub(super) struct Node {
     pub(super) misbehavior: BTreeSet<Misbehavior>,
     /// The last block that the node committed.
     pub(super) last: Option<Arc<Committed>>,
-    /// The numbers of the gossip messages that the node has sent or received.
+    /// The IDs of the gossip messages that the node has sent or received.
     pub(super) seen: BTreeSet<u64>,
     /// The number of store operations that the node lost in its last crash.
     pub(super) lost: u64,
@@ -195,7 +196,8 @@ impl Node {
         }
     }
 
-    /// Remembers a gossip message, and returns whether it is new. The oldest ones are forgotten.
+    /// Remembers a gossip message, and returns whether it is new. When the memory is full, the oldest message is
+    /// forgotten.
     pub(super) fn sees(&mut self, gossip: u64) -> bool {
         if self.seen.len() >= GOSSIP_MEMORY {
             self.seen.pop_first();
@@ -231,8 +233,8 @@ fn key(uri: &str) -> Keypair {
     Keypair::from_uri(uri).unwrap_or_else(|_| Keypair::from_seed([0; 32]))
 }
 
-/// The planned failure of a disk. The node owns the plan, so a plan that is made while the node is down applies after
-/// it starts.
+/// The planned failure of a disk. The plan is stored in the `Node` and shared with its [`Disk`]. So a failure can be
+/// planned while the node is down, and happens after the node starts.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CrashPoint {
     /// Counts down the writes until the disk fails: 1 means that the next write fails, and 0 that no write fails.
@@ -241,7 +243,8 @@ pub(super) struct CrashPoint {
 }
 
 impl CrashPoint {
-    /// Plans the failure. The oldest `survive` unsynced operations will survive it.
+    /// Makes the disk fail at its `call`-th write from now. The oldest `survive` unsynced operations will survive the
+    /// failure.
     pub(super) fn set(&self, call: u64, survive: u64) {
         self.survive.store(survive, Relaxed);
         self.call.store(call, Relaxed);
@@ -320,7 +323,7 @@ impl StateRead for Disk {
     }
 }
 
-/// Implements [`Store`] by forwarding to the memory, and counts the calls that write.
+/// Implements [`Store`] by forwarding to the [`MemoryStore`], and counts the calls that write.
 macro_rules! forward {
     (
         read { $(fn $read:ident(&self $(, $in:ident: $In:ty)*) -> $Out:ty;)* }

@@ -20,7 +20,7 @@ impl Random {
 
     /// A number below `bound`; 0 when `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
-        // The bias of the remainder is below one in 2^32 for every bound used in simulations.
+        // The modulo bias is negligible: it is below 2^-32 for every bound used in simulations.
         self.bits().checked_rem(bound).unwrap_or(0)
     }
 

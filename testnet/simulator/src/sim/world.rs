@@ -42,7 +42,7 @@ enum Event {
     },
 }
 
-/// A message in transit. A gossip message has a number, by which nodes recognize duplicates.
+/// A message in transit. A gossip message has a unique number, which nodes use to recognize duplicates.
 #[derive(Clone, Debug)]
 struct Packet {
     message: Arc<Message>,
@@ -55,7 +55,7 @@ pub struct World {
     options: Options,
     network: Network,
     now: Time,
-    /// Events with their nodes, by time and then by order of addition.
+    /// The pending events, each with its node. They are sorted by time, and then by insertion order.
     queue: BTreeMap<(Time, u64), (usize, Event)>,
     added: u64,
     nodes: Vec<Node>,
@@ -168,8 +168,8 @@ impl World {
         self.step(node, Incoming::Wake(timer)).map(drop)
     }
 
-    /// Passes an input to a node and carries out the node's actions, unless its disk failed. Returns whether the input
-    /// was a message that the node accepted, and may therefore forward.
+    /// Passes an input to a node and carries out the node's actions, unless its disk failed. Returns `true` if the
+    /// input was a message and the node accepted it. The node may then forward the message.
     fn step(&mut self, node: usize, incoming: Incoming) -> Result<bool, Violation> {
         let now = self.nodes[node].clock(self.now);
         let State::Up(replica) = &mut self.nodes[node].state else { return Ok(false) };
@@ -187,8 +187,8 @@ impl World {
     /// Starts a node on a store.
     fn open(&mut self, node: usize, store: MemoryStore) -> Result<(), Violation> {
         let head = store.head();
-        // A node that crashed between committing a block and reporting it restarts with a block that the checks have
-        // not seen yet.
+        // The node may have crashed after it committed a block but before it reported the commit. In that case the
+        // checks have not seen the block yet, so check it now.
         if head.height > self.checks.agreement.highest()
             && let Some(block) = store.block(head.height)
         {
@@ -253,7 +253,7 @@ impl World {
         self.nodes.get(node).is_some_and(|node| node.replica().is_some())
     }
 
-    /// Whether a node has never been Byzantine, and no other node has its key.
+    /// Whether a node has never been Byzantine and is the only node with its key.
     pub fn is_honest(&self, node: usize) -> bool {
         let Node { id, filter, is_twin, .. } = &self.nodes[node];
         filter.is_none() && !is_twin && !self.checks.accountability.faulty.contains(id)
@@ -299,7 +299,7 @@ impl World {
         self.nodes[node].last.as_ref()
     }
 
-    /// The number of store operations that a node's last crash lost.
+    /// The number of store operations that a node lost in its last crash.
     pub fn lost(&self, node: usize) -> u64 {
         self.nodes[node].lost
     }
@@ -426,9 +426,9 @@ impl World {
         Ok(())
     }
 
-    /// Records that `node` reported a misbehaving peer. An honest node may report only Byzantine peers. Reports that a
-    /// twin makes are ignored: a twin also receives the answers that the other node with its key asked for, and may
-    /// take them for misbehavior.
+    /// Records that `node` reported a misbehaving peer. An honest node may report only Byzantine peers. Reports from
+    /// twins (two nodes with the same key) are ignored. Each twin also receives the responses to the other twin's
+    /// requests, and may mistake these unrequested responses for misbehavior.
     fn accused(
         &mut self,
         node: usize,
@@ -506,8 +506,8 @@ impl World {
 
 /// Nodes that start and crash.
 impl World {
-    /// Stops a node as if it lost power. Only the oldest of its unsynced store operations survive. Their number is
-    /// random, unless the crash was planned with [`World::crash_at_call`].
+    /// Stops a node as if it lost power. Its newest unsynced store operations may be lost. The number of surviving
+    /// operations is random, unless the crash was planned with [`World::crash_at_call`].
     pub fn crash(&mut self, node: usize) {
         if !self.is_up(node) {
             return;
@@ -554,7 +554,8 @@ impl World {
         Ok(())
     }
 
-    /// Tells the peers of a crashed node that it is disconnected, unless they still reach its twin.
+    /// Tells the peers of a crashed node about the disconnection. A peer is not told if it is still connected to
+    /// another node with the same key.
     fn disconnect(&mut self, node: usize) {
         let id = self.nodes[node].id;
         for other in (0..self.nodes.len()).filter(|other| *other != node) {

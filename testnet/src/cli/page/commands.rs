@@ -1,10 +1,11 @@
-//! The commands behind the buttons of the page and the keys of `taonet top`.
+//! Runs the commands that the user triggers with a button on the live page, or with a key in `taonet top`.
 //!
 //! Rules:
-//! 1. Each command runs as a new `taonet` process, without a shell. So a button does exactly what its command does.
-//! 2. A command must match a pattern in [`READS`] or [`CHANGES`]. In a pattern, `_` stands for a word that is neither
-//!    an option nor a path, and `//_` for a development key. So a request cannot choose a file, another node, or a
-//!    stored key.
+//! 1. Each command runs as a new `taonet` process, without a shell. A button therefore has the same effect as typing
+//!    the command.
+//! 2. A command must match a pattern in [`READS`] or [`CHANGES`]. In a pattern, `_` matches any word that is neither an
+//!    option nor a path, and `//_` matches a development key. These patterns prevent a request from choosing a file,
+//!    another node, or a stored key.
 //! 3. The commands in [`CHANGES`] run only on a development network.
 
 use super::read::Live;
@@ -61,7 +62,8 @@ const CHANGES: [&str; 17] = [
     "dev impersonate //_ -- remove-stake -H _ -u _ --amount _",
 ];
 
-/// A command that runs longer than this gets SIGINT. After twice this time it is killed.
+/// A command that runs longer than this gets SIGINT. If the command is still running after twice this time, it is
+/// killed.
 const COMMAND_TIME: Duration = Duration::from_secs(50);
 
 /// The result of a command.
@@ -82,7 +84,7 @@ pub(super) fn for_network<'c>(command: &'c mut Command, record: &Record) -> &'c 
     command.args(["--network", &record.id])
 }
 
-/// Runs a command line, given without the name of the program.
+/// Runs a command line such as `dev mine 1`, which omits the leading `taonet`.
 pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
     check(line, live.is_dev())?;
     let (record, failed) = (live.record(), |error| system("the command did not run to its end", &error));

@@ -3,9 +3,9 @@
 //! Rules:
 //! 1. The layout is designed for 80 columns and 24 rows. Content that does not fit can be scrolled.
 //! 2. Control characters are removed from every line, because anybody can put a name on the chain.
-//! 3. The story explains one epoch in five steps. While the user reads the story or looks at a past epoch, new epochs
-//!    are not added to the view.
-//! 4. A row that the user can select carries the command that Enter runs.
+//! 3. The "story" is a guided tour that explains one epoch in five steps. While the story or a past epoch is on the
+//!    screen, new epochs are not added to the view.
+//! 4. Each selectable row stores a command. Pressing Enter runs that command.
 //! 5. Color is never the only signal: each state also has a symbol or a word.
 
 use super::read::{Network, Proposal, Subnet};
@@ -29,7 +29,7 @@ i            who earns, and why: one epoch in five steps
 [ ]          show the previous or the next subnet
 , . l        show the previous or the next epoch; return to the live one
 arrows       choose a row or a cell; scroll
-Enter        explain it; in Nodes: kill, restart, cut or heal it
+Enter        explain the selection; in Nodes: kill, restart, cut or heal it
 x, w         explain the whole epoch, or the scores behind the weights
 g            show the guard of a coldkey
 q            quit
@@ -43,7 +43,7 @@ t, T         buy or sell alpha
 s            set a parameter
 b, g, p, s, t and T show their command first. Edit it, and run it with Enter.";
 
-/// The indentation of a wrapped line. It aligns the line with the text of an explanation.
+/// The indentation of continuation lines. It matches the column at which the text starts in `taonet explain`.
 const INDENT: usize = 14;
 
 /// What is on the screen.
@@ -53,9 +53,9 @@ pub(super) struct View {
     pub(super) tab: usize,
     /// The selected column of a matrix, and the selected row. The row number counts only the rows that have a command.
     pub(super) cursor: (usize, usize),
-    /// A text that is shown in place of the tab, and the first visible column and row of that text.
+    /// A text that temporarily replaces the tab, and its scroll position as `(column, row)`.
     pub(super) pager: Option<(String, (usize, usize))>,
-    /// The current step of the story, and the answer that the user chose for its final question.
+    /// The current step of the story, and the user's answer to the quiz in the last step.
     pub(super) step: Option<(usize, Option<usize>)>,
     pub(super) prompt: Option<String>,
     result: String,
@@ -247,7 +247,7 @@ fn wrapped(line: &str, width: usize, indent: usize) -> Vec<String> {
     parts
 }
 
-/// The name of a tab, and the function that renders its lines for a selected column.
+/// The name of a tab, and the function that renders the tab. The function's second argument is the selected column.
 pub(super) type Tab = (&'static str, fn(&Overview, usize) -> Vec<Line>);
 
 pub(super) const TABS: [Tab; 8] = [
@@ -272,7 +272,7 @@ pub(super) struct Overview {
     pub(super) epochs: Vec<EpochRecord>,
     pub(super) prices: Vec<(u64, f64)>,
     pub(super) marks: Vec<Mark>,
-    /// The position of the shown epoch in `epochs`. With `None`, the screen always shows the newest epoch.
+    /// The index in `epochs` of the epoch on the screen. If this is `None`, the screen always shows the newest epoch.
     #[serde(skip)]
     pub(super) chosen: Option<usize>,
 }
@@ -517,8 +517,8 @@ fn governance(seen: &Overview) -> Vec<Line> {
 pub(super) mod tests {
     use super::{super::read::Node, *};
 
-    /// A subnet with escape codes in its name, one validator, and 255 miners. Each miner earns an amount equal to its
-    /// UID.
+    /// A view of a subnet that has one validator and 255 miners. The subnet's name contains escape codes. Each miner
+    /// earns an amount equal to its UID.
     pub(in crate::cli::page) fn view() -> View {
         let neuron =
             |uid| NeuronRecord { uid, name: format!("m{uid}"), mined: uid as f64, ..Default::default() };

@@ -1,9 +1,9 @@
-//! Reads the data for the live page and for `taonet top` through the public API of the nodes.
+//! Reads the data that the live page and `taonet top` show. The data comes from the public API of the nodes.
 //!
 //! Rules:
 //! 1. The chain is read from the node with the highest block.
-//! 2. The work for one answer is bounded, whatever the request says.
-//! 3. Amounts are in whole TAO and alpha, as in reports.
+//! 2. No request can cause an unbounded amount of work.
+//! 3. Amounts are in TAO and alpha, not in base units. Scenario reports use the same units.
 
 use crate::{
     cli::{explain::execute, names, ui::system},
@@ -64,7 +64,8 @@ pub(super) struct Network {
     pub(super) links: Vec<Link>,
     pub(super) subnets: Vec<Subnet>,
     pub(super) participants: BTreeMap<String, Participant>,
-    /// The URI of a funded account's key, which signs the trades that the user makes with buttons or keys.
+    /// The secret URI of a funded account. This account signs the trades that the user makes on the page or in
+    /// `taonet top`.
     pub(super) trader: String,
 }
 
@@ -130,7 +131,8 @@ struct Reached {
 
 impl Live {
     pub(super) fn new(mut record: Record) -> Result<Live, ApiError> {
-        // Store the path now: once a rebuild replaces the binary, the system no longer reports a usable path.
+        // Read the path of this program now. If a rebuild replaces the binary later, `current_exe` returns an unusable
+        // path.
         record.binary =
             std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
         Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new() })
@@ -196,7 +198,7 @@ impl Live {
         highest(self.record().nodes.iter().map(reach).collect())
     }
 
-    /// The blocks from `from` to `to`, without those that the node no longer has.
+    /// Reads the blocks `from..=to`. Skips blocks that the node no longer has.
     pub(super) fn blocks(&self, netuid: u16, from: u64, to: u64) -> Result<Blocks, ApiError> {
         if to.checked_sub(from).is_none_or(|more| more >= MAX_BLOCKS) {
             let remedy = format!("Ask for 1 to {MAX_BLOCKS} blocks.");
@@ -290,7 +292,8 @@ fn reach(node: &NodeRecord) -> Option<Reached> {
         timeout(ANSWER_TIME, async { tokio::join!(client.status(), client.links()) }).await
     };
     let (status, faults) = client.ask(ask).ok()?;
-    // Only the nodes of development networks can simulate link faults, so other nodes refuse that request.
+    // The request for `links` fails outside development networks, because only development nodes can simulate link
+    // faults.
     Some(Reached { client, status: status.ok()?, faults: faults.unwrap_or_default() })
 }
 

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. Reading keys, polling the nodes and running commands happen on separate threads, so a node that hangs never
 //!    blocks the keyboard.
-//! 2. If a key stands for a command that is destructive or needs a value, pressing the key only writes the command into
-//!    the prompt. Enter then runs the command.
+//! 2. Some keys trigger a command that is destructive or needs a value. Such a key only writes its command into the
+//!    prompt, and the user confirms with Enter.
 //! 3. Without a terminal, or with `--json`, the command prints the current state once and exits.
 
 use super::{
@@ -53,7 +53,7 @@ enum Update {
     End,
 }
 
-/// What a key press requests, apart from changes to the view.
+/// An action that a key press triggers. Keys that only change the view have no action.
 #[derive(Debug, PartialEq, Eq)]
 enum KeyAction {
     Run(String),
@@ -82,7 +82,7 @@ impl Top {
     }
 }
 
-/// Adds new blocks and epochs to `seen`, and drops those that are old or were reverted.
+/// Adds new blocks and epochs to `seen`, and drops old or reverted entries.
 fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
     let before = std::mem::replace(&mut seen.network, live.network());
     let Some(subnet) = seen.subnet().or(seen.network.subnets.first()).cloned() else { return Ok(()) };
@@ -159,7 +159,7 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
             Update::Key(key) => match press(&mut view, key) {
                 Some(KeyAction::Quit) => break,
                 Some(KeyAction::Show(netuid)) => drop(choose.send(netuid)),
-                // Do not start a command that is still running, because a key that is held down repeats.
+                // Holding a key down repeats the key press, so ignore a command that is already running.
                 Some(KeyAction::Run(command)) if !running.contains(&command) => {
                     if !commands::only_reads(&command) {
                         view.follow();

@@ -1,4 +1,5 @@
-//! Formats events. Accounts appear by name, and amounts in τ and α. Events that move money or UIDs become sentences.
+//! Formats events. Accounts are shown by name, and amounts in τ (TAO) and α (alpha). Events that move money or reassign
+//! UIDs are written as sentences.
 
 use crate::cli::{
     names,
@@ -11,8 +12,8 @@ use taonet_node::{Client, proto};
 
 const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
 
-/// The sentence for each event, with its fields in braces. An event is shown as a list of fields if it has no sentence,
-/// or if a field that its sentence needs is missing or null.
+/// The sentence template for each event, with field names in braces. If an event has no template, or a required field
+/// is missing or null, the event is shown as a list of fields instead.
 const SENTENCES: [(&str, &str); 13] = [
     ("Transfer", "{from} sent {amount} to {to}"),
     (
@@ -42,7 +43,7 @@ pub(in crate::cli) fn fields(event: &proto::Event) -> Map<String, Value> {
     serde_json::from_str(&event.fields_json).unwrap_or_default()
 }
 
-/// The TAO and the alpha of a purchase or a sale.
+/// Returns the amounts of TAO and alpha in a purchase or a sale.
 pub(in crate::cli) fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> {
     let amount = |names: [&str; 2]| names.iter().find_map(|name| fields.get(*name)?.as_u64());
     amount(["tao_in", "tao_out"]).zip(amount(["alpha_out", "alpha_in"]))
@@ -53,7 +54,8 @@ pub(in crate::cli) fn is_empty_claim(event: &proto::Event) -> bool {
     event.name == "RootClaimed" && fields(event).values().filter_map(Value::as_u64).all(|amount| amount == 0)
 }
 
-/// Replaces each account in a transaction's events with its Ethereum address, if one of the events names that address.
+/// Rewrites the events of a transaction to show Ethereum addresses instead of accounts. An account is replaced only if
+/// its Ethereum address appears in one of the events.
 pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
     let values = events.iter().flat_map(|event| fields(event).into_values());
     let addresses = values.filter_map(|value| Address::from_hex(value.as_str()?));
@@ -67,9 +69,9 @@ pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
     events
 }
 
-/// Adds hotkeys to the events that name neurons only by UID, unless the output is JSON. `height` is `None` for the
-/// events of a dry run. No hotkey is added for a UID whose hotkey changed in the block, or if the node no longer keeps
-/// that block's state.
+/// Adds hotkeys to events that identify neurons only by UID. Does nothing if the output is JSON. `height` is the block
+/// of the events, or `None` for a dry run. A UID is skipped if its hotkey changed in that block. All UIDs are skipped
+/// if the node no longer has the block's state.
 pub(in crate::cli) async fn add_hotkeys(
     client: &Client,
     output: Output,
@@ -93,7 +95,7 @@ pub(in crate::cli) async fn add_hotkeys(
     }
 }
 
-/// The hotkeys by UID, for each UID whose hotkey did not change in the block.
+/// Maps UIDs to hotkeys. Omits any UID whose hotkey changed in the block at `height`.
 async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BTreeMap<u64, String>> {
     let neurons = async |height: Option<u64>| {
         let client = height.map_or_else(|| client.clone(), |height| client.at(height));
@@ -104,7 +106,7 @@ async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BT
     Some(kept.map(|(neuron, _)| (neuron.uid.into(), neuron.hotkey)).collect())
 }
 
-/// The miners that earned something in an epoch, each with its amount.
+/// Lists the miners that earned something in an epoch, and how much each earned.
 fn earnings(fields: &Map<String, Value>) -> Option<String> {
     let paid = fields.get("amounts")?.as_array()?.iter().enumerate().filter(|(_, amount)| **amount != 0);
     let paid = paid.map(|(uid, amount)| {
@@ -146,11 +148,11 @@ fn unit(event: &str, field: &str) -> Option<char> {
     }
 }
 
-/// Stands for a space at which a line must not wrap, such as between a number and its unit. Printable text never
+/// A placeholder for a non-breaking space, such as the space between a number and its unit. Printable text never
 /// contains this character.
 const JOINER: &str = "\0";
 
-/// Formats the value of a field. Shares become decimals from 0 to 1.
+/// Formats the value of a field. Proportions, such as a take, are shown as decimals from 0 to 1.
 fn text(event: &str, field: &str, value: &Value) -> String {
     match (value, value.as_u64()) {
         (_, Some(number)) => match (field, unit(event, field)) {

@@ -8,7 +8,7 @@ use crate::cli::{
 use serde_json::Value;
 use taonet_node::proto;
 
-/// Formats the height of a future block, and how many blocks after `height` it comes.
+/// Formats a future block and its distance from the current `height`: `block 1,240 (in 6)`.
 fn later(block: u64, height: u64) -> String {
     format!("block {} (in {})", grouped(block), grouped(block.saturating_sub(height)))
 }
@@ -148,7 +148,8 @@ pub(in crate::cli) fn guard(coldkey: &proto::Coldkey) -> String {
     }
 }
 
-/// Adds the guard of a coldkey, if it has one.
+/// Adds lines for the coldkey's guard, if there is one. A guard is a daily spending limit, plus a rescuer key that can
+/// freeze the coldkey.
 pub(super) fn with_guard(lines: Fields, coldkey: &proto::Coldkey) -> Fields {
     let Some(guard) = &coldkey.guard else { return lines };
     let limit =

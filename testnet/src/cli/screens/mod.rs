@@ -1,4 +1,4 @@
-//! Formats the answers of nodes as text. With `--json`, commands print the answers unformatted instead.
+//! Formats the answers of nodes as text. With `--json`, commands print JSON and do not use this module's formats.
 
 mod accounts;
 mod events;
@@ -106,7 +106,7 @@ pub(super) fn forecast(call: &str, forecast: &proto::Forecast) -> String {
         + &forecast.preview.as_ref().map(governance::preview).unwrap_or_default()
 }
 
-/// The price that a transaction paid in addition to its fee, according to its events.
+/// Adds up the `PricePaid` events of a transaction. These are charges in addition to the transaction fee.
 pub(super) fn price_paid(events: &[proto::Event]) -> Option<u64> {
     let paid = events.iter().filter(|event| event.name == "PricePaid");
     paid.filter_map(|event| fields(event).get("amount")?.as_u64()).reduce(u64::saturating_add)

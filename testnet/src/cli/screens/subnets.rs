@@ -32,8 +32,9 @@ pub(in crate::cli) fn subnets(answer: &proto::Subnets) -> String {
     format!("{table}{}", note.unwrap_or_default())
 }
 
-/// Whether a subnet gets little of the TAO emission because its moving price is below half of its price. The moving
-/// price never rises above 1 TAO, so the comparison also caps the price at 1 TAO.
+/// Whether a subnet's moving price is below half of its current price. Such a subnet gets little TAO emission, because
+/// emission follows the moving price. The moving price is capped at 1 TAO, so this check applies the same cap to the
+/// current price.
 fn gets_little_tao(subnet: &proto::Subnet) -> bool {
     let pool = pool(subnet);
     subnet.emits && subnet.emission_enabled && pool.moving_price < pool.price.min(1_000_000_000) / 2
@@ -90,7 +91,7 @@ fn epochs(subnet: &proto::Subnet) -> String {
     format!("{} run, tempo {}, {next}, which has {pending} α to pay so far", subnet.epochs, subnet.tempo)
 }
 
-/// Lists the reasons why a subnet does not emit, each with the command that removes the reason.
+/// Lists the reasons why a subnet does not emit. Each reason includes the command that fixes the problem.
 fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
     let netuid = subnet.netuid;
     let sudo = |name| format!("sudo can run `taonet hparams set {name} true --netuid {netuid}`");
@@ -124,13 +125,13 @@ pub(in crate::cli) fn metagraph(metagraph: &proto::Metagraph) -> String {
         .number("EMISSION(α)", |neuron| compact(neuron.emission))
         .number("UPDATED", |neuron| height.saturating_sub(neuron.last_update))
         .address("AXON", |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default());
-    let note = "INCENTIVE is their weighted mean. EMISSION is less than what was paid: as on the public network, each \
-                mechanism's pay is scaled by its share a second time. `taonet explain epoch` shows the pay.";
+    let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the real pay, because it \
+                applies each share twice, as the public network does. See `taonet explain epoch` for the real pay.";
     let note = (split.len() > 1).then(|| wrap(&format!("{} mechanisms: ", split.len()), 14, note));
     format!("{table}{}", note.unwrap_or_default())
 }
 
-/// A neuron's share of the miners' pay over all mechanisms, where 65,535 means 1.
+/// A neuron's share of the miners' pay, combined across all mechanisms. 65,535 means 100 %.
 pub(in crate::cli) fn incentive(neuron: &proto::Neuron, split: &[u32]) -> u32 {
     let parts = neuron.mechanism_incentives.iter().zip(split);
     let parts = parts.map(|(incentive, part)| incentive.saturating_mul(*part)).reduce(u32::saturating_add);
@@ -157,8 +158,8 @@ pub(in crate::cli) fn weights((weights, neurons): &(proto::Weights, Vec<proto::N
     }
 }
 
-/// Explains a miner's score, given the validators' scores of all miners. Returns `None` if no validator has queried the
-/// miner.
+/// Explains the score of the miner `uid`, and compares it with the best score in `scores`. Returns `None` if no
+/// validator has queried the miner.
 pub(in crate::cli) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String> {
     let of = |uid| scores.iter().map(|(_, miner)| miner).filter(move |miner| miner.uid == uid);
     let mean = |uid| of(uid).map(|miner| miner.score).sum::<f64>() / of(uid).count() as f64;
@@ -192,8 +193,8 @@ pub(in crate::cli) fn scores(scores: &[(String, MinerScore)]) -> String {
         .text("LAST ANSWER", |(_, miner)| printable(&miner.why));
     let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains("baseline"));
     let baseline = if has_baseline {
-        "Loss is the error of the answers: 0 if they are sure and right, 1 if empty, 2 if sure and wrong.\n\
-         Baseline is the loss of the subnet's simplest method. A miner scores only with a lower loss."
+        "Loss is 0 for a confident right answer, 1 for an empty answer, and 2 for a confident wrong answer.\n\
+         Baseline is the loss of the subnet's simplest method. A miner must beat the baseline to score."
     } else {
         ""
     };

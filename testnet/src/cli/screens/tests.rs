@@ -1,4 +1,4 @@
-//! Tests the text of the screens, and that no screen is wider than a terminal.
+//! Tests the text output of the commands. Also checks that no line is wider than a terminal.
 
 use super::*;
 use crate::screen::WIDTH;

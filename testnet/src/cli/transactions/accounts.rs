@@ -1,4 +1,5 @@
-//! Transactions that publish data about an account, swap keys (peripherals.md), or use payment channels.
+//! Transactions that publish data about an account, swap keys, or use payment channels. The specification
+//! peripherals.md describes key swaps.
 
 use super::arguments::Subnet;
 use crate::cli::{
@@ -14,7 +15,7 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::Tao;
 
-/// Axons, commitments, identities and the ownership of hotkeys.
+/// The commands for axons, commitments, identities and hotkey ownership.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx("serve-axon|serve-axon-tls", |Axon { endpoint, protocol, certificate }, _| {
@@ -164,7 +165,7 @@ struct OneHotkey {
     hotkey: String,
 }
 
-/// The replacement of hotkeys and coldkeys.
+/// The commands that replace hotkeys and coldkeys.
 pub(super) fn swaps() -> Vec<ChainCommand> {
     vec![
         tx("swap-hotkey|swap-hotkey-v2", |SwapHotkey { hotkey, new_hotkey, netuid, keep_stake }, _| {
@@ -184,7 +185,7 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         tx("accept-coldkey-swap", |Coldkey { coldkey }, _| {
             Ok(Call::AcceptColdkeySwap { old_coldkey: account(&coldkey)? })
         })
-        .about("Accept the announced swap of a coldkey; its successor signs")
+        .about("Accept the announced swap of a coldkey; the new coldkey signs")
         .also("wallet swap-coldkey accept"),
         tx("swap-coldkey-announced", |NewColdkey { new_coldkey }, _| {
             Ok(Call::SwapColdkeyAnnounced { new_coldkey: account(&new_coldkey)? })
@@ -197,12 +198,12 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         tx("clear-coldkey-swap|clear-coldkey-swap-announcement", |(), _| {
             Ok(Call::ClearColdkeySwapAnnouncement)
         })
-        .about("Withdraw the signer's announcement")
+        .about("Withdraw the signer's announcement of a coldkey swap")
         .also("wallet swap-coldkey clear"),
         tx("reset-coldkey-swap", |Coldkey { coldkey }, _| {
             Ok(Call::ResetColdkeySwap { coldkey: account(&coldkey)? })
         })
-        .about("Remove the announcement of a coldkey, even if disputed; the sudo account signs")
+        .about("Cancel an announced coldkey swap, even if it is disputed; the sudo account signs")
         .also("wallet swap-coldkey reset"),
         tx("swap-coldkey", |SwapColdkey { old_coldkey, new_coldkey }, _| {
             let (old_coldkey, new_coldkey) = (account(&old_coldkey)?, account(&new_coldkey)?);
@@ -252,7 +253,7 @@ struct SwapColdkey {
     new_coldkey: String,
 }
 
-/// Payment channels.
+/// The commands for payment channels.
 pub(super) fn channels() -> Vec<ChainCommand> {
     vec![
         tx("collect-payment", |Collect { netuid, payer, voucher, limit_price }, _| {
@@ -264,7 +265,7 @@ pub(super) fn channels() -> Vec<ChainCommand> {
         tx("close-channel", |Close { subnet, hotkey }, _| {
             Ok(Call::CloseChannel { payee: account(&hotkey)?, netuid: subnet.netuid() })
         })
-        .about("Start to close a channel; repeat it after two tempos to get the rest back")
+        .about("Start closing a channel; run this again after two tempos to get the unspent deposit back")
         .also("channel close"),
     ]
 }
@@ -279,7 +280,7 @@ struct Collect {
     /// The customer's last voucher, as JSON
     #[arg(value_parser = |text: &str| serde_json::from_str::<Voucher>(text))]
     voucher: Voucher,
-    /// The highest price of alpha
+    /// The highest acceptable price, in TAO per alpha
     #[arg(long, value_name = "TAO")]
     limit_price: Tao,
 }

@@ -62,13 +62,13 @@ pub(super) enum Switch {
 pub(super) struct Fraction(pub(super) u64);
 
 impl Fraction {
-    /// This fraction of `whole`, rounded down.
+    /// Multiplies `whole` by this fraction, and rounds down.
     pub(super) fn of(self, whole: u64) -> u64 {
         // A fraction is at most 1, so the result is at most `whole`.
         (u128::from(whole) * u128::from(self.0) / u128::from(RAO_PER_TAO)) as u64
     }
 
-    /// This fraction of 65,535, rounded down.
+    /// Converts the fraction to a `u16` in which 65,535 means 1. Rounds down.
     pub(super) fn of_u16(self) -> u16 {
         self.of(u16::MAX.into()) as u16
     }
@@ -85,8 +85,8 @@ impl FromStr for Fraction {
     }
 }
 
-/// Splits `whole` in the proportions of `parts`, so that the shares add up to exactly `whole`. The rounding remainder
-/// goes to the first parts that are not 0. Returns `None` if all parts are 0.
+/// Splits `whole` in the proportions of `parts`, so that the shares add up to exactly `whole`. Shares are rounded down,
+/// and the leftover units go to the first non-zero parts, one unit each. Returns `None` if all parts are 0.
 pub(super) fn divide(parts: &[Fraction], whole: u16) -> Option<Vec<u16>> {
     let sum = parts.iter().fold(0u64, |sum, part| sum.saturating_add(part.0));
     // Each share is at most `whole`, because no part is larger than the sum.

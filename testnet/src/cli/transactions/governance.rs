@@ -29,21 +29,21 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("sudo-set-alpha-values", |AlphaValues { netuid, low, high }, _| {
             Ok(Call::SetAlphaValues { netuid, low, high })
         })
-        .about("Set both bond rates of liquid alpha; the subnet's owner or the sudo account signs"),
+        .about("Set alpha_low and alpha_high for liquid alpha; the subnet's owner or the sudo account signs"),
         tx("join-authorities", |hotkey: Hotkey, signer| {
             Ok(Call::JoinAuthorities { hotkey: hotkey.or(signer)? })
         })
-        .about("Make a hotkey a candidate for authority; it or its coldkey signs")
+        .about("Make a hotkey a candidate for authority; the hotkey or its coldkey signs")
         .also("authorities join"),
         tx("leave-authorities", |hotkey: Hotkey, signer| {
             Ok(Call::LeaveAuthorities { hotkey: hotkey.or(signer)? })
         })
-        .about("Withdraw a hotkey's candidacy; it or its coldkey signs")
+        .about("Withdraw a hotkey's candidacy; the hotkey or its coldkey signs")
         .also("authorities leave"),
         tx("unjail-authority", |hotkey: Hotkey, signer| {
             Ok(Call::UnjailAuthority { authority: hotkey.or(signer)? })
         })
-        .about("Free a jailed authority; it or its coldkey signs")
+        .about("Free a jailed authority; the authority or its coldkey signs")
         .also("authorities unjail"),
         tx("set-authorities", |SetAuthorities { authorities }, _| {
             let authorities = authorities.iter().map(|text| authority(text)).collect::<Result<_, _>>()?;
@@ -76,7 +76,7 @@ struct SetParam {
     /// The new value
     #[arg(allow_hyphen_values = true)]
     value: String,
-    /// The subnet, for a parameter of a subnet
+    /// The subnet, if the parameter belongs to a subnet
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
 }
@@ -134,7 +134,7 @@ fn authority(text: &str) -> Result<Authority, ApiError> {
 
 #[derive(Args)]
 struct SetMode {
-    /// `authority` for a list, `stake` for elections by root stake
+    /// `authority` (governance names the authorities) or `stake` (they are elected by root stake)
     #[arg(value_name = "MODE")]
     mode: ConsensusMode,
 }
@@ -176,7 +176,7 @@ fn dev_set_param(DevSetParam { setting, third }: DevSetParam, _: AccountId) -> R
 pub(super) struct Impersonate {
     /// The account to act as; its key is not needed
     account: String,
-    /// The transaction, written as it would be after `taonet tx`
+    /// The transaction, in the syntax of `taonet tx`
     #[arg(last = true, required = true, value_name = "TRANSACTION")]
     words: Vec<String>,
 }
@@ -191,7 +191,7 @@ async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Res
     Ok(PlannedCall { call: Call::DevImpersonate { account, call }, ..plan })
 }
 
-/// Parses the words of a transaction, and makes its call as if `account` were the signer.
+/// Parses the command line of a wrapped transaction, and builds its call as if `account` were the signer.
 pub(super) async fn inner_plan(
     session: &Session,
     words: &[String],
@@ -203,15 +203,15 @@ pub(super) async fn inner_plan(
     command.plan(session, matches, account).await
 }
 
-/// Parses the words of a transaction. Refuses signing options such as `--key`, because they belong to the outer
-/// command, which wraps this transaction.
+/// Parses the command line of a transaction that is wrapped in `propose` or `impersonate`. Refuses signing options such
+/// as `--key`, because they belong to the outer command.
 pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<clap::ArgMatches, ApiError> {
     let line = commands::add_to(clap::Command::new("taonet"), commands);
     let words = ["taonet", "tx"].into_iter().chain(words.iter().map(String::as_str));
     let line = line.try_get_matches_from(words).map_err(|error| {
         let text = error.to_string();
         let sentence = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
-        ApiError::invalid(sentence, "Write a transaction as after `taonet tx`; see `taonet tx --help`.")
+        ApiError::invalid(sentence, "Use the same syntax as in `taonet tx`; see `taonet tx --help`.")
     })?;
     let given = |id: &str| {
         let matches = typed(commands, &line).map(|(_, matches)| matches);
@@ -233,7 +233,7 @@ const AND: &str = "and";
 pub(super) fn proposal_commands() -> Vec<ChainCommand> {
     vec![
         plan_tx("propose", propose)
-            .about("Open a vote of holders about transactions; --dry-run shows what they would change")
+            .about("Propose transactions for the holders to vote on; --dry-run shows their effect")
             .also("governance propose"),
         tx("vote|vote-as-hotkey", |Vote { proposal, side, hotkey }, _| {
             let aye = side == Choice::Aye;
@@ -256,7 +256,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
         .about("Offer governance to another key or to the holders; governance signs")
         .also("governance hand-over"),
         tx("accept-governance", |(), _| Ok(Call::AcceptGovernance))
-            .about("Take governance that was offered to the signer")
+            .about("Accept an offer to take over governance")
             .also("governance accept"),
         tx("set-guardian", |Guardian { guardian, .. }, _| {
             Ok(Call::SetGuardian { guardian: guardian.as_deref().map(account).transpose()? })
@@ -266,7 +266,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
     ]
 }
 
-/// Safe mode and guards.
+/// The commands for safe mode and for guards. A guard protects a coldkey with a daily spending limit and a rescuer key.
 pub(super) fn protection() -> Vec<ChainCommand> {
     vec![
         tx("enter-safe-mode", |(), _| Ok(Call::EnterSafeMode))
@@ -277,14 +277,14 @@ pub(super) fn protection() -> Vec<ChainCommand> {
             .also("safe-mode leave"),
         plan_tx("set-guard", set_guard)
             .about(
-                "Limit what leaves the signer in a day, or name a rescuer; looser terms hold after a delay",
+                "Set a daily spending limit or a rescuer key; weaker protection applies only after a delay",
             )
             .also("guard set"),
         tx("remove-guard", |(), _| Ok(Call::SetGuard { daily: None, rescuer: None }))
             .about("Remove the signer's limit and rescuer, after a delay")
             .also("guard remove"),
         tx("freeze-coldkey", |Freeze { coldkey }, _| Ok(Call::FreezeColdkey { coldkey: account(&coldkey)? }))
-            .about("Freeze a stolen coldkey until governance resets or swaps it; it or its rescuer signs")
+            .about("Freeze a stolen coldkey until governance steps in; the coldkey or its rescuer signs")
             .also("guard freeze"),
     ]
 }
@@ -294,7 +294,7 @@ struct Propose {
     /// A note for the voters; it is added as a remark and has no effect
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
-    /// The transactions, written as they would be after `taonet tx`, with `and` between them
+    /// The transactions in the syntax of `taonet tx`, separated by the word `and`
     #[arg(last = true, required = true, value_name = "TRANSACTION")]
     words: Vec<String>,
 }
@@ -358,10 +358,10 @@ struct Guardian {
 #[derive(Args)]
 #[group(required = true)]
 struct SetGuard {
-    /// The most that can leave the account in a day, including trades, fees and tips [default: unchanged]
+    /// The maximum amount that the account can spend in a day, including trades, fees and tips [default: unchanged]
     #[arg(long, value_name = "TAO")]
     daily: Option<Tao>,
-    /// A second key that can only freeze the signer [default: unchanged]
+    /// A second key whose only power is to freeze the signer's account [default: unchanged]
     #[arg(long, value_name = "ACCOUNT")]
     rescuer: Option<String>,
     /// Remove the limit

@@ -1,4 +1,4 @@
-//! Declares the transaction commands: their arguments, and the calls that they make.
+//! Declares the transaction commands: their arguments, and the chain calls that they build.
 //!
 //! Every call of the chain has a command that is named after the call, such as `tx add-stake`. Calls that differ only
 //! by an option, such as a price limit, share one command.
@@ -18,7 +18,7 @@ use clap::Args;
 use taonet_chain::Call;
 use taonet_subnets::amount::Tao;
 
-/// The commands of all transactions.
+/// Returns all transaction commands.
 pub(super) fn commands() -> Vec<ChainCommand> {
     let topics = [
         transfers(),

@@ -51,12 +51,12 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("unstake-all", |UnstakeAll { hotkey, min_received }, signer| {
             Ok(Call::UnstakeAll { hotkey: hotkey.or(signer)?, min_received })
         })
-        .about("Unstake everything with a hotkey from all subnets and receive TAO")
+        .about("Unstake from a hotkey on all subnets and receive TAO")
         .also("stake unstake-all"),
         tx("unstake-all-alpha", |UnstakeAll { hotkey, min_received }, signer| {
             Ok(Call::UnstakeAllAlpha { hotkey: hotkey.or(signer)?, min_received })
         })
-        .about("Unstake everything with a hotkey from all subnets except root, and stake the TAO on root")
+        .about("Unstake from a hotkey on all subnets except root, and stake the TAO on root")
         .also("stake unstake-all-alpha"),
     ]
 }
@@ -103,7 +103,7 @@ pub(super) fn moves() -> Vec<ChainCommand> {
                 },
             })
         })
-        .about("Move stake with a hotkey to another subnet")
+        .about("Move stake to another subnet, keeping the same hotkey")
         .also("stake swap"),
         tx("add-stake-burn", |AddStakeBurn { netuid, hotkey, amount, limit }, signer| {
             let (hotkey, limit) = (hotkey.or(signer)?, limit.map(Tao::units));
@@ -192,7 +192,7 @@ struct RemoveStakeFull {
     netuid: u16,
     #[command(flatten)]
     hotkey: Hotkey,
-    /// The lowest price, in TAO per alpha; nothing is sold unless the whole stake can be sold above it
+    /// The lowest price, in TAO per alpha; the call fails if the whole stake cannot be sold within this limit
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -216,7 +216,7 @@ struct AddStakeBurn {
     /// The amount, in TAO
     #[arg(long, value_name = "TAO")]
     amount: Tao,
-    /// The highest price, in TAO per alpha; nothing is bought unless the whole amount can be spent below it
+    /// The highest price, in TAO per alpha; the call fails if the whole amount cannot be spent within this limit
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -235,7 +235,7 @@ struct Route {
     /// Move nothing if the move would yield less than this amount of the destination's alpha
     #[arg(long, value_name = "ALPHA", default_value = "0", hide_default_value = true)]
     min_received: Alpha,
-    /// The lowest average price of the origin's alpha, in alpha of the destination, fee included
+    /// The lowest acceptable rate, in destination alpha per origin alpha, averaged over the trade and after fees
     #[arg(long = "limit-price", alias = "limit", value_name = "RATIO", conflicts_with = "min_received")]
     limit: Option<Tao>,
 }
@@ -289,7 +289,7 @@ struct SwapStake {
     /// The amount, in alpha of the origin subnet
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
-    /// The lowest price of the origin's alpha, in alpha of the destination
+    /// The lowest acceptable rate, in destination alpha per origin alpha
     #[arg(long = "limit-price", alias = "limit", value_name = "RATIO")]
     limit: Option<Tao>,
     /// Execute the part of the order that fits the limit instead of failing
@@ -303,7 +303,7 @@ pub(super) fn locks() -> Vec<ChainCommand> {
         tx("lock-stake", |LockStake { on, amount }, signer| {
             Ok(Call::LockStake { hotkey: on.hotkey.or(signer)?, netuid: on.subnet.netuid(), amount })
         })
-        .about("Lock stake on a subnet for the conviction of a hotkey")
+        .about("Lock stake on a subnet to build up conviction for a hotkey")
         .also("lock add"),
         tx("move-lock", |to: MoveLock, _| {
             let destination_hotkey = account(&to.destination_hotkey)?;
@@ -501,7 +501,7 @@ struct ClaimType {
     /// What happens to dividends that are claimed
     #[arg(value_name = "TYPE")]
     choice: ClaimChoice,
-    /// Keep the dividends only on these subnets, and sell them on the others
+    /// Keep only the dividends from these subnets, and sell the rest
     #[arg(long, short = 'u', value_delimiter = ',')]
     netuids: Vec<u16>,
 }

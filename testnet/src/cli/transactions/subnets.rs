@@ -1,6 +1,7 @@
 //! Transactions that create and manage subnets, and register neurons (registration.md).
 //!
-//! To register by proof of work (section 5), all cores search for a nonce whose seal meets the difficulty:
+//! To register by proof of work (registration.md section 5), all cores search for a nonce whose hash, called the
+//! *seal*, meets the difficulty:
 //! 1. The chain accepts only solutions for its latest blocks, so all threads switch to each new block immediately.
 //!    Switching loses no work, because every nonce has the same chance.
 //! 2. A node knows the final hash of a block only once the next block is decided. So the command waits for the next
@@ -27,7 +28,7 @@ use taonet_node::ApiError;
 use taonet_subnets::{amount::Tao, registration::historic::Work, yuma::mechanisms::WHOLE};
 use tokio::sync::mpsc;
 
-/// New subnets and registrations.
+/// The commands that create subnets and register neurons.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx(
@@ -44,7 +45,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         .about("Create a subnet at its current lock cost")
         .also("subnets create"),
         tx("start-call", |subnet: Subnet, _| Ok(Call::StartCall { netuid: subnet.netuid() }))
-            .about("Start a subnet: its alpha can be traded, and it emits")
+            .about("Start a subnet, which enables its emission and the trading of its alpha")
             .also("subnets start"),
         plan_tx("burned-register|register-limit", register)
             .about("Register a hotkey on a subnet at the current price")
@@ -58,7 +59,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
     ]
 }
 
-/// The administration of a subnet.
+/// The commands that administer a subnet.
 pub(super) fn administration() -> Vec<ChainCommand> {
     vec![
         tx("set-subnet-identity", |NamedSubnet { subnet, identity }, _| {
@@ -207,7 +208,7 @@ struct MechanismCount {
 struct MechanismSplit {
     #[command(flatten)]
     subnet: Subnet,
-    /// A part for each mechanism, separated by commas; only their proportions count
+    /// The share of each mechanism, separated by commas; the shares are scaled to add up to 1
     #[arg(long, visible_alias = "split", value_name = "PART")]
     #[arg(value_delimiter = ',', required_unless_present = "even")]
     parts: Vec<Fraction>,
@@ -226,7 +227,7 @@ pub(super) struct Register {
 }
 
 impl Register {
-    /// Makes the call. If the user gave no price limit, the limit is `price`, the current price of a registration. A
+    /// Builds the call. `price` is the current registration price, which serves as the limit if the user gave none. A
     /// limit is needed because other registrations can raise the price a hundredfold within the same block.
     pub(super) fn at(&self, signer: AccountId, price: Tao) -> Result<Call, ApiError> {
         let (netuid, hotkey) = (self.on.subnet.netuid(), self.on.hotkey.or(signer)?);
@@ -300,14 +301,15 @@ async fn register_pow(
     Ok(on.with(signer, &solution)?.into())
 }
 
-/// How many nonces a thread tries before it checks for a new block. This takes a few milliseconds.
+/// How many nonces a thread tries before it checks for a new block. Trying that many takes a few milliseconds.
 const NONCES: u64 = 4_096;
 /// How often progress is shown.
 const PROGRESS: Duration = Duration::from_secs(1);
-/// The capacity of the channel for solutions. Further solutions are dropped, because only one is needed.
+/// The capacity of the channel for solutions. If the channel is full, further solutions are dropped, because only one
+/// is needed.
 const WAITING: usize = 16;
 
-/// What the threads work on.
+/// The proof-of-work problem for one block.
 #[derive(Clone, Copy)]
 struct Puzzle {
     block_number: u64,
@@ -323,7 +325,7 @@ pub(super) struct Solution {
     pub(super) seal: [u8; 32],
 }
 
-/// What the threads share.
+/// The state that all search threads share.
 struct Shared {
     puzzle: RwLock<Puzzle>,
     next_nonce: AtomicU64,

@@ -37,13 +37,13 @@ fn matches(words: &str) -> clap::ArgMatches {
     line.try_get_matches_from(words).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// The arguments of a transaction.
+/// Parses the command line of a transaction into the argument type `T`.
 fn arguments<T: Args>(words: &str) -> T {
     let (commands, matches) = (chain_commands(), matches(words));
     read(typed(&commands, &matches).expect("a transaction").1).expect(words)
 }
 
-/// The call of a transaction that needs no node.
+/// Builds the call for a command line. Works only for commands that need no node.
 fn call(words: &str) -> Result<Call, ApiError> {
     if words.starts_with("set-weights") {
         return arguments::<Weights>(words).into_call();

@@ -1,12 +1,14 @@
-//! Transactions that set weights openly, commit and reveal them, or commit them with a time lock (yuma.md section 10).
+//! Transactions for weights (yuma.md section 10). Weights can be set directly, committed and later revealed, or
+//! committed with a time lock.
 //!
 //! The weights and the salt of a commit are together called its *secret*. A file stores the secret until the reveal:
-//! 1. The file is written before the commit is submitted, so the secret cannot be lost. It is removed if the commit
-//!    fails.
+//! 1. The file is written before the commit is submitted, so the secret cannot be lost. The file is removed if the
+//!    commit fails.
 //! 2. The file is named after the committed hash, because the node lists open commits by their hashes.
 //! 3. Only the user can read the file.
 //!
-//! The chain checks hidden weights only when they are revealed, which is too late to correct them. So:
+//! The chain checks committed weights only when they are revealed, and by then it is too late to correct them. The
+//! commands therefore follow these rules:
 //! 4. Weights are checked before they are committed.
 //! 5. `weights reveal` reveals the newest commit that is due and valid, and the chain then drops the older commits.
 //!    Invalid commits are skipped.
@@ -37,14 +39,14 @@ use taonet_subnets::yuma::{
     submission::{Commitment, WeightsPayload},
 };
 
-/// The length of a random salt, in 16-bit numbers.
+/// The number of `u16` values in a random salt.
 const SALT_NUMBERS: usize = 8;
 
 /// The commands that set, commit and reveal weights.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         plan_tx("set-weights|set-mechanism-weights", set)
-            .about("Set a validator's weights, time-locked where the subnet hides them; its hotkey signs")
+            .about("Set a validator's weights, time-locked if commit-reveal is on; the hotkey signs")
             .also("weights set"),
         plan_tx("commit-weights|commit-mechanism-weights", commit)
             .about("Commit weights by their hash and reveal them later; the hotkey signs")
@@ -53,7 +55,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Reveal the newest commit that is due; the hotkey signs")
             .also("weights reveal"),
         plan_tx("reveal-batch|batch-reveal-weights", reveal_all)
-            .about("Reveal all commits that are due in one transaction; the hotkey signs")
+            .about("Reveal all due commits with a single transaction; the hotkey signs")
             .also("weights reveal-batch|batch-reveal"),
         plan_tx(
             "commit-timelocked|commit-timelocked-weights|commit-timelocked-mechanism-weights",
@@ -71,10 +73,10 @@ pub(super) struct Weights {
     /// The mechanism, if the subnet has several
     #[arg(long, visible_alias = "mechid", alias = "mecid")]
     mechanism: Option<u8>,
-    /// The scored neurons by their names or UIDs, separated by commas
+    /// The names or UIDs of the neurons to score, separated by commas
     #[arg(long, value_delimiter = ',', required = true, value_name = "NEURON")]
     uids: Vec<String>,
-    /// A score for each UID; only their proportions count
+    /// A score for each UID; only the ratios between the scores matter
     #[arg(long, value_delimiter = ',', required = true, value_name = "W", value_parser = score)]
     weights: Vec<f64>,
     /// The version of the validator's rules
@@ -112,7 +114,7 @@ impl Weights {
     async fn prepare_commit(&mut self, session: &Session, signer: AccountId) -> Result<(), ApiError> {
         check_enabled(session, self.subnet.netuid()).await?;
         self.prepare(session).await?;
-        // These errors cause only a warning, because their causes can disappear before the reveal.
+        // Only warn about these errors, because the problem may go away before the reveal.
         let may_pass = [
             CallError::UidVecContainInvalidOne,
             CallError::NeuronNoValidatorPermit,
@@ -161,7 +163,7 @@ pub(super) fn score(text: &str) -> Result<f64, &'static str> {
     score.ok_or("expected a non-negative score, such as 0.5")
 }
 
-/// Committed weights with their salt, as they are stored.
+/// The contents of a secret's file: the committed weights and their salt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Secret {
     /// The committed hash.
@@ -211,7 +213,7 @@ impl Secret {
         Ok(Some((secret, file)))
     }
 
-    /// Returns the error with which the chain would refuse these weights now, if any.
+    /// Checks whether the chain would accept these weights now. If not, returns the chain's error.
     async fn refusal(&self, session: &Session, signer: AccountId) -> Result<Option<ApiError>, ApiError> {
         let (mechanism, reveal) =
             (Mechanism { netuid: self.netuid, number: self.mechanism }, self.clone().into_reveal());
@@ -255,7 +257,7 @@ async fn is_hidden(session: &Session, netuid: u16) -> Result<bool, ApiError> {
     Ok(session.parameter(Some(netuid), "commit_reveal_enabled").await? == "true")
 }
 
-/// Rejects commits on a subnet where weights are set openly.
+/// Fails if the subnet does not use commit-reveal.
 async fn check_enabled(session: &Session, netuid: u16) -> Result<(), ApiError> {
     if is_hidden(session, netuid).await? {
         return Ok(());
@@ -284,7 +286,7 @@ pub(super) struct RevealArgs {
     /// The mechanism, if the subnet has several
     #[arg(long, visible_alias = "mechid", alias = "mecid", default_value_t = 0)]
     mechanism: u8,
-    /// The scored UIDs, if the commit was made elsewhere [default: those of the commit that is due]
+    /// The scored UIDs, if the commit was made on another computer [default: the stored UIDs of the due commit]
     #[arg(long, value_delimiter = ',', requires_all = ["weights", "salt"])]
     uids: Vec<String>,
     /// A score for each UID, as committed
@@ -336,8 +338,8 @@ async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Res
     Ok(PlannedCall { revealed, ..Call::BatchRevealWeights { netuid, reveals }.into() })
 }
 
-/// Returns the secrets whose weights the chain would accept. If the chain would accept none, returns the error with
-/// which it would refuse the newest.
+/// Returns the secrets whose weights the chain would accept. If there are no such secrets, returns the chain's error
+/// for the newest secret.
 async fn valid(
     session: &Session,
     all: &[(Secret, PathBuf)],
@@ -414,8 +416,8 @@ pub(super) struct Timelocked {
 }
 
 impl Timelocked {
-    /// Makes the call with the encrypted weights. The chain can decrypt them from the height `round` on, unless
-    /// `--round` gives another height.
+    /// Builds the call with the encrypted weights. `round` is the default height at which the chain can decrypt them;
+    /// the option `--round` overrides it.
     pub(super) fn encrypt(
         self,
         signer: AccountId,

@@ -7,7 +7,8 @@
 //!    Rounding may lose one unit for each neuron and each payment, plus about a millionth of the total. A larger
 //!    difference is an error.
 //! 3. The trace of the epoch shows which weights counted. This file only finds out why the others did not count.
-//! 4. The epoch never sees weights that are still hidden or were not revealed. A note on the validator reports them.
+//! 4. Committed weights that have not been revealed are not part of the epoch's input. The explanation mentions them in
+//!    the validator's `notes`.
 
 use super::{
     ChildDividends, EarnedBy, Epoch, Ignored, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned, Weight,
@@ -34,8 +35,8 @@ use taonet_subnets::{
     },
 };
 
-/// A neuron without weights is still explained as a validator if it has a permit, no axon, and at least this share of
-/// the stake.
+/// The minimum share of the stake at which a neuron without weights is still described as a validator. The neuron must
+/// also have a permit and no axon.
 const VALIDATOR_STAKE: f64 = 0.1;
 
 /// Explains one mechanism of the epoch that a subnet ran in a block. `before` is the state before that block.
@@ -252,8 +253,8 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
     .collect()
 }
 
-/// Finds what nobody earned, and what was left by rounding. `idle` is the alpha of mechanisms in which no miner earned
-/// anything.
+/// Computes the alpha that nobody earned, and the rounding remainder. `idle` is the alpha of mechanisms in which no
+/// miner earned anything.
 fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), ExplainError> {
     epoch.unearned = unearned(epoch, idle);
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
@@ -338,7 +339,7 @@ fn entry(row: &[(usize, f64)], uid: usize) -> f64 {
     row.iter().find(|(other, _)| *other == uid).map_or(0.0, |(_, value)| *value)
 }
 
-/// Adds the reasons to the neurons of an epoch whose payments are known.
+/// Fills in each neuron's `ignored`, `notes` and `summary`. The epoch's payments must already be known.
 fn add_reasons(epoch: &mut Epoch, ran: &EpochRun, trace: &BlockTrace, before: &dyn StateRead) {
     let mechanism =
         Mechanism { netuid: epoch.netuid, number: u8::try_from(epoch.mechanism).unwrap_or(u8::MAX) };
@@ -374,8 +375,8 @@ fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
         let Neuron { uid, registered_at, name, .. } = epoch.neurons.get(usize::from(uid))?;
         let is_older = ballot.last_update <= *registered_at;
         let counted = voter.vote > 0.0 && voter.weight_for(*uid).weight > 0.0;
-        // A zero is reported only if its target registered later, because the chain sets the weights for a replaced
-        // neuron to 0. The validator has set all other zeros itself.
+        // The chain sets weights to 0 when their target is replaced. So a zero is reported only if its target
+        // registered after the weights were set. Any other zero was the validator's own choice.
         if counted || value == 0 && !is_older {
             return None;
         }
@@ -392,8 +393,8 @@ fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
     ballot.weights.iter().filter_map(one).collect()
 }
 
-/// Notes on the weight commits that a hotkey had open before the epoch's block and that are still hidden, expired or
-/// were dropped.
+/// Describes each weight commit of a hotkey that did not take effect: it is still hidden, has expired, or was dropped.
+/// Only commits that were open before the epoch's block are considered.
 fn commit_notes(
     commits: &CommitsInfo,
     hotkey: AccountId,

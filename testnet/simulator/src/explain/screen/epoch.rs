@@ -1,17 +1,18 @@
-//! The text about an epoch in eight steps from stake to payment, and the text about one of its neurons.
+//! Formats the explanation of an epoch, in eight steps from stake to payment. Also formats the explanation of a single
+//! neuron.
 
 use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, percent, share};
 use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Weight, no_vote};
 use std::cmp::Reverse;
 
-/// Smaller weights are left out.
+/// Weights and shares below this value are not shown.
 pub(super) const VISIBLE: f64 = 0.000_05;
 
 /// In the text about a neuron, a validator with less than this share of the voting stake is listed only if it has set
 /// weights.
 const NOTABLE: f64 = 0.01;
 
-/// The most lines of the table of payments.
+/// The maximum number of rows in the table of payments.
 const MAX_PAYMENTS: usize = 40;
 
 /// The text about an epoch.
@@ -125,7 +126,8 @@ fn first_names(names: &[&str]) -> String {
     }
 }
 
-/// Groups pairs of name and reason by reason, in the order in which the reasons first occur.
+/// Takes `(name, reason)` pairs and groups the names that have the same reason. The groups keep the order of first
+/// occurrence.
 fn by_reason<'e>(pairs: impl Iterator<Item = (&'e String, &'e String)>) -> Vec<(String, &'e String)> {
     let mut groups: Vec<(Vec<&str>, &String)> = Vec::new();
     for (name, reason) in pairs {
@@ -264,7 +266,7 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     }
     epoch.shared.iter().take(MAX_ENTRIES).for_each(|one| step!(page, "", "← {}", shared(one)));
     if sums.recycled_beside > 0 {
-        step!(page, "", "beside that {} α were recycled by sharing", exact(sums.recycled_beside));
+        step!(page, "", "in addition, sharing dividends recycled {} α", exact(sums.recycled_beside));
     }
     page.formula(
         "a validator keeps its take; the rest raises all stake with it, root's part can be claimed by root's \
@@ -363,7 +365,7 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     step!(page, "", "{votes}{next}");
 }
 
-/// Shows how a miner's consensus follows from the weights for it. Lists these weights, highest first, each with the
+/// Shows how a miner's consensus is derived. Lists the weights that the miner received, highest first, each with the
 /// stake that supports it.
 pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neuron) {
     let voters = voters(epoch).filter(|voter| voter.vote >= NOTABLE || voter.rates_anybody());

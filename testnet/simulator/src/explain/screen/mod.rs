@@ -1,5 +1,5 @@
-//! Formats explanations as text for a terminal. A text has numbered steps, and shows each result next to the numbers
-//! from which it follows.
+//! Formats explanations as text for a terminal. A text has numbered steps, and shows each result next to the inputs
+//! that produce it.
 //!
 //! Rules:
 //! 1. No line is wider than [`WIDTH`] columns. Long lists continue on the next line, and very long ones are cut.
@@ -13,7 +13,7 @@ use super::{
     price::{Price, Trade},
 };
 
-/// Adds a step to a page: a label, and a text as for `format!`.
+/// Adds a step to a page. Takes the page, a label, and the arguments of `format!`.
 macro_rules! step {
     ($page:expr, $label:expr, $($text:tt)+) => {
         $page.step($label, &format!($($text)+))
@@ -28,11 +28,11 @@ pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 pub use risks::{halving, removal, stake};
 
-/// The most columns of a line.
+/// The maximum width of a line, in columns.
 pub const WIDTH: usize = 100;
 /// The column in which the text of a step begins.
 const INDENT: usize = 14;
-/// The most entries of a list.
+/// The maximum number of entries that a list shows.
 const MAX_ENTRIES: usize = 24;
 
 /// A text that is being built.

@@ -1,6 +1,6 @@
-//! The texts about one number of an epoch: a weight, a bond, or one kind of payment.
+//! Formats the explanation of a single number of an epoch: a weight, a bond, or one kind of payment.
 //!
-//! Rule: each text gives its answer in one sentence, and then the steps that lead to it.
+//! Each text first states the result in one sentence, and then shows the steps that lead to the result.
 
 use super::{
     INDENT, MAX_ENTRIES, Page, amount,
@@ -27,14 +27,14 @@ pub struct PaymentKind {
     rule: &'static str,
 }
 
-/// All kinds of payments. Together with the remainder of rounding, they add up to the alpha of an epoch.
+/// All kinds of payments. Their amounts, plus the rounding remainder, add up to the alpha of an epoch.
 pub const PAYMENT_KINDS: [PaymentKind; 7] = [
     PaymentKind {
         word: "miners",
         title: "Miners",
         sum: |sums| sums.miners,
         reason: "incentive",
-        rule: "miners get half of what the owner's cut leaves, and share it by their incentives",
+        rule: "after the owner's cut, miners get half of the alpha, in proportion to their incentives",
     },
     PaymentKind {
         word: "takes",
@@ -48,16 +48,16 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Stakers of alpha",
         sum: |sums| sums.stakers,
         reason: "dividends",
-        rule: "validators share their alpha by the dividends that stake in alpha earned; what the take leaves \
-               raises every stake with that validator in proportion",
+        rule: "each validator earns dividends for the alpha that is staked with it. The validator keeps its take, and \
+               the rest goes to its stakers in proportion to their stakes",
     },
     PaymentKind {
         word: "root",
         title: "Stakers on root",
         sum: |sums| sums.root,
         reason: "root",
-        rule: "TAO on root adds to a validator's vote, so it earns dividends too; the validator's stakers on root \
-               can claim what its take leaves",
+        rule: "TAO on root adds to a validator's vote, so it earns dividends too. The validator keeps its take, and \
+               its stakers on root can claim the rest",
     },
     PaymentKind {
         word: "owner",
@@ -145,7 +145,8 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
     page.finish()
 }
 
-/// A bond after the epoch, before it is divided by the sum of all bonds with its miner.
+/// The raw value of a bond after the epoch. `cell.bond` is this value divided by the sum of all bonds with the same
+/// miner.
 fn moved(cell: &Weight) -> f64 {
     cell.bond_rate * cell.bond_target + (1.0 - cell.bond_rate) * cell.bond_before
 }

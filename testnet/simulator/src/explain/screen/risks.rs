@@ -1,5 +1,5 @@
-//! The texts about three risks: a stake loses value, a neuron or subnet loses its slot, and a halving lowers the
-//! emission.
+//! Formats the explanations of three risks: a stake loses value, a neuron or subnet loses its slot, and a halving
+//! lowers the emission.
 
 use super::{INDENT, MAX_ENTRIES, Page, amount, exact, grouped};
 use crate::explain::{
@@ -9,7 +9,7 @@ use crate::explain::{
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
-/// A text lists at most this many past trades of a coldkey, and this many past removals.
+/// The maximum number of past trades, or past removals, that a text lists.
 const MAX_PAST: usize = 8;
 
 /// The text about a stake. `blocks` are the first and the last block whose events are known.
@@ -53,8 +53,8 @@ fn trade(trade: &StakeChange) -> String {
     format!("block {}: {} {what}", grouped(trade.block), trade.name)
 }
 
-/// Adds the stake on one subnet. If the node has dropped old events, `known_from` is the first block whose events it
-/// still has.
+/// Adds the stake on one subnet. If the node has pruned old events, `known_from` is the oldest block whose events are
+/// still available.
 fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     page.line(&format!("Subnet {} {}", one.netuid, one.name));
     let unit = if one.netuid == ROOT { "τ" } else { "α" };
@@ -62,8 +62,7 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     page.list_or(" holds", hotkeys, "nothing");
     let back =
         if one.received > 0 { format!(", and got {} τ back", amount(one.received)) } else { String::new() };
-    let since =
-        known_from.map(|block| format!(" since block {}; the node keeps no older ones", grouped(block)));
+    let since = known_from.map(|block| format!(" since block {}; older blocks are pruned", grouped(block)));
     step!(page, " paid", "{} τ{back}{}", amount(one.paid), since.unwrap_or_default());
     let older = if known_from.is_some() { ", and all older stake" } else { "" };
     if one.netuid == ROOT {
@@ -130,15 +129,15 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
     if let Some(all) = &removal.neurons {
         page.line(&format!("Neurons of subnet {netuid} after block {}", grouped(blocks.1)));
         let rule = format!(
-            "in a full subnet, a newcomer replaces the neuron with the lowest emission in the last epoch, or the \
-             oldest of equal ones. Immune neurons are skipped. But if all except {} or fewer neurons of the full \
-             subnet are immune (min_non_immune_uids), an immune one is replaced.",
+            "in a full subnet, a newcomer replaces the neuron with the lowest emission in the last epoch. In a \
+             tie, the oldest is replaced. Immune neurons are skipped. But if the full subnet has at most {} \
+             non-immune neurons (min_non_immune_uids), an immune neuron is replaced.",
             removal.min_non_immune
         );
         match netuid {
             ROOT => {
                 let rule =
-                    "when root is full, a newcomer replaces the member with the lowest stake, if it has more";
+                    "when root is full, a newcomer with more stake replaces the member with the lowest stake";
                 order(&mut page, all, ["UID", "STAKE(τ)"], rule);
             }
             _ => order(&mut page, all, ["UID", "EMISSION(α)"], &rule),
@@ -149,8 +148,8 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
     }
     page.line("");
     page.line("Subnets: when one is removed, all its neurons lose their UIDs");
-    let rule = "in a full network, a new subnet replaces the one with the lowest moving price, or the oldest of equal \
-                ones. New subnets are immune.";
+    let rule = "in a full network, a new subnet replaces the one with the lowest moving price. In a tie, the oldest \
+                is replaced. New subnets are immune.";
     order(&mut page, &removal.subnets, ["NETUID", "MOVING PRICE(τ)"], rule);
     past(&mut page, subnets);
     page.finish()
@@ -199,12 +198,12 @@ fn removed(one: &Removed, netuid: u16) -> String {
     match (one.hotkey, &one.replaced_by) {
         (Some(_), Some(by)) => format!(
             "{name} lost UID {number} to {by} in block {block}: the subnet was full, and its {own} was the lowest of \
-             those that could go"
+             all unprotected neurons"
         ),
         (Some(_), None) => format!("{name} lost UID {number} by a trim in block {block}, with its {own}"),
         (None, Some(by)) => format!(
             "subnet {number} ({name}) was removed when {by} created a subnet in block {block}: \
-             its moving price of {score} τ was the lowest of those that could go"
+             its moving price of {score} τ was the lowest of all subnets without immunity"
         ),
         (None, None) => format!("subnet {number} was dissolved by governance in block {block}"),
     }
@@ -249,7 +248,7 @@ pub fn halving(halving: &Halving) -> String {
     let Halving { issuance, threshold, blocks, now, after } = halving;
     page.line("The next halving: a block mints half as much TAO");
     let (issuance, threshold, blocks) = (amount(*issuance), amount(*threshold), grouped(*blocks));
-    step!(page, " when", "once {threshold} τ exist, in about {blocks} blocks; now {issuance} τ do");
+    step!(page, " when", "once {threshold} τ exist, in about {blocks} blocks; now {issuance} τ exist");
     page.step(" effect", "the next block, executed as it is and as if the halving had come:");
     let alpha =
         |emission: &Emission, part: fn(&SubnetEmission) -> u64| emission.subnets.iter().map(part).sum();

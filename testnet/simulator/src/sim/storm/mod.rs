@@ -4,13 +4,16 @@
 //! Rules:
 //! 1. The seed and the number of nodes determine everything: the nodes (`Plan`), the faults, and the
 //!    transactions of clients. A failed storm can therefore be repeated with one command (`taonet sim replay`).
-//! 2. Byzantine nodes, twins (two nodes with one key) and nodes that lost their disk always have less than a third of
-//!    the power together. All others are honest, but may crash, be cut off and be slow at any time.
+//! 2. Faulty nodes always hold less than a third of the voting power in total. These are Byzantine nodes, twins (two
+//!    nodes with one key) and nodes that lost their disk. All other nodes are honest, but may crash, be cut off or be
+//!    slow at any time.
 //! 3. After each period of faults all honest nodes are up and connected, and must decide within a few rounds.
-//! 4. At the end only a random quorum stays connected, all other honest nodes stay broken, and the quorum must decide.
-//! 5. In authority mode, governance sometimes replaces the authorities. In stake mode, eras are short and stakes change
-//!    all the time, so elections keep changing the authorities. Byzantine nodes are jailed, lose stake, are released
-//!    and are elected again. A storm in stake mode may begin with an authority that starts late while other nodes fail.
+//! 4. After the last period of faults, only a random quorum recovers. All other honest nodes stay down or cut off. The
+//!    quorum must still decide blocks.
+//! 5. In authority mode, governance appoints the authorities and sometimes replaces them. In stake mode, the
+//!    authorities are elected by stake once per era. Eras are short and stakes change constantly, so the authorities
+//!    keep changing. Byzantine nodes are jailed, lose stake, are released and are elected again. A storm in stake mode
+//!    may begin with an authority that starts late while other nodes fail.
 
 mod run;
 
@@ -59,7 +62,7 @@ impl Storm {
         Storm { consensus: ConsensusMode::Stake, ..self }
     }
 
-    /// A storm of a few periods of faults, with the block times of a development network.
+    /// A short storm with only a few periods of faults. It uses the block times of a development network.
     pub fn short(seed: u64, nodes: u16) -> Storm {
         Storm { duration_ms: 16_000, timing: Timing::DEV, ..Storm::hours(seed, nodes, 0) }
     }
@@ -95,7 +98,7 @@ pub struct Report {
     pub crashes_at_calls: u64,
     /// Lost disks.
     pub wiped: u64,
-    /// Partitions of the network in two.
+    /// The number of times that the network was split in two.
     pub partitions: u64,
     /// The number of times that links were cut in one direction only.
     pub one_way: u64,
@@ -183,7 +186,7 @@ impl fmt::Display for Failed {
 
 impl std::error::Error for Failed {}
 
-/// A node's clock is wrong by at most `max_drift_ms` divided by this number.
+/// A node's clock is off by at most `max_drift_ms / SKEW_PART`.
 const SKEW_PART: Time = 10;
 
 /// The shortest and the longest era in stake mode, in blocks.
@@ -203,7 +206,7 @@ struct Plan {
     powers: Vec<u64>,
     /// The authorities with a twin.
     twins: Vec<usize>,
-    /// The Byzantine authorities with the numbers of their behaviors.
+    /// The Byzantine authorities, each with the number that selects its behavior in [`byzantine::by_number`].
     byzantine: Vec<(usize, u64)>,
     /// How far the clock of each node is ahead.
     skews_ms: Vec<i64>,
@@ -217,10 +220,10 @@ struct Plan {
     by_stake: bool,
     /// In stake mode: the length of an era, in blocks.
     era_length: u64,
-    /// In stake mode: an authority that may withdraw its candidacy. Without it, Byzantine nodes still have less than a
-    /// third of the power.
+    /// In stake mode: an authority that may withdraw its candidacy. It is chosen so that Byzantine nodes still have
+    /// less than a third of the power after it leaves.
     may_leave: Option<usize>,
-    /// In stake mode: an authority that starts late. The other honest authorities are a quorum without it.
+    /// In stake mode: an authority that starts late. It is chosen so that the other honest authorities form a quorum.
     late: Option<usize>,
     /// The number of blocks that each node keeps.
     history: u64,
@@ -316,7 +319,7 @@ const LOAD_VALIDITY: u64 = 20;
 /// stakes, and sometimes invalid transactions.
 ///
 /// A client reads its nonce from the node that it submits to. If that node is behind, the client uses a nonce twice,
-/// and may replace its own transaction by paying a higher tip. None of this may fail a check.
+/// and may replace its own transaction by paying a higher tip. The simulation's checks must still pass.
 #[derive(Debug)]
 struct Load {
     clients: Vec<Keypair>,

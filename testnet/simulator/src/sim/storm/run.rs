@@ -1,16 +1,16 @@
-//! Runs a storm. It injects crashes, lost disks, partitions, one-way cuts, bad links, and calls that change the
-//! authorities, and checks that the network makes progress afterwards.
+//! Runs a storm, which is a simulation with random faults. A storm injects crashes, lost disks, partitions, one-way
+//! cuts, bad links, and calls that change the authorities. It then checks that the network makes progress.
 //!
-//! Safety needs Byzantine nodes to have less than a third of the power in every set of authorities, whichever calls are
-//! executed. In stake mode the stake of Byzantine nodes therefore never grows, no honest stake falls below its amount
-//! at genesis, and at most one authority of the genesis withdraws its candidacy. Each call is computed from one node's
-//! ledger, and carries the sender's nonce in that ledger. So the call cannot be executed after its sender has changed
-//! the stake again.
+//! Safety requires that Byzantine nodes have less than a third of the power in every authority set, whichever of the
+//! submitted calls are executed. When authorities are elected by stake (*stake mode*), three rules ensure this.
+//! Byzantine stake never grows. No honest stake falls below its genesis amount. At most one genesis authority withdraws
+//! its candidacy. A call might be computed from an outdated ledger, but it carries the sender's nonce from that same
+//! ledger. So if the sender has changed its stake since then, the call is rejected.
 //!
 //! Liveness is required of honest nodes that are connected, have their disks, and hold more than two thirds of the
-//! power. After [`GRACE_ROUNDS`] rounds, they must decide the current height by the time each of them has proposed
-//! once. The limit counts proposers instead of rounds, because locked nodes may accept only the proposal of the node
-//! with the latest lock.
+//! power. These nodes first get [`GRACE_ROUNDS`] rounds to catch up. Then each of them gets one turn as proposer, and
+//! the current height must be decided within those turns. A fixed number of rounds would not work: locked nodes may
+//! accept only the proposal of the node with the latest lock, so they must wait for its turn.
 
 use super::{Failed, Load, Plan, Report, Storm, replace_authorities, submit};
 use crate::sim::{
@@ -38,10 +38,10 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// The length of a period of faults, in slots.
 const FAULTY_SLOTS: Time = 16;
 
-/// A planned crash happens within this number of writes to the store, which is a few heights.
+/// The maximum number of store writes before a planned crash happens. This corresponds to a few heights.
 const MAX_CALL: u64 = 24;
 
-/// The number of unsynced operations that survive a planned crash is below this limit.
+/// The exclusive upper bound on the number of unsynced operations that survive a planned crash.
 const MAX_SURVIVING: u64 = 4;
 
 impl Storm {
@@ -154,14 +154,14 @@ impl Run {
 struct Faults {
     /// The nodes on one side of a partition.
     side: BTreeSet<usize>,
-    /// Directions that are cut besides the partition.
+    /// Links that are cut in one direction, as `(from, to)`, in addition to the partition.
     one_way: BTreeSet<(usize, usize)>,
-    /// Pairs of nodes that are disconnected from each other. The first node of each pair is one of two nodes that share
-    /// a key.
+    /// Pairs of nodes that are disconnected from each other. The first node of each pair shares its key with another
+    /// node.
     hidden_twins: BTreeSet<(usize, usize)>,
     /// Nodes that lost their disk and do not vote yet.
     wiped: BTreeSet<usize>,
-    /// Each twin with the node that has the same key.
+    /// Pairs `(twin, original)` of nodes that share a key.
     twins: Vec<(usize, usize)>,
 }
 
@@ -186,8 +186,7 @@ impl Faults {
         })
     }
 
-    /// For each two nodes that share a key, chooses at random whether each other node reaches the first of them, the
-    /// second, or both.
+    /// Randomly hides twins from their peers. Each peer stays connected to the twin, to the original, or to both.
     fn hide_twins(&mut self, world: &mut World, random: &mut Random) -> Result<(), Violation> {
         self.hidden_twins.clear();
         for &(twin, original) in &self.twins {
@@ -301,9 +300,9 @@ fn change_authorities(run: &mut Run) -> Result<(), Violation> {
     }
 }
 
-/// Submits a governance call that replaces the authorities with a random set. That set leaves out the authority that
-/// would otherwise propose first at the height at which the set can take effect. Does nothing if this set would be too
-/// small or Byzantine nodes would have a third of its power.
+/// Submits a governance call that replaces the authorities with a random set. The new set leaves out the authority that
+/// would be the first proposer at the earliest height of the change. Does nothing if the set would be too small, or if
+/// Byzantine nodes would have a third of its power.
 fn replace(run: &mut Run) -> Result<(), Violation> {
     let Run { world, plan, random, report, .. } = run;
     let node = random.below(world.len() as u64) as usize;
@@ -331,7 +330,7 @@ fn replace(run: &mut Run) -> Result<(), Violation> {
     replace_authorities(world, node, authorities, VALIDITY)
 }
 
-/// Changes a genesis to stake mode: its authorities are elected by stakes in proportion to their powers.
+/// Changes a genesis to stake mode. Each authority gets a stake in proportion to its power.
 fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
     genesis.consensus = ConsensusMode::Stake;
     let stakes = genesis.authorities.iter().map(|authority| GenesisRootStake {
@@ -357,8 +356,8 @@ fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
     genesis.params.extend(params.map(|(name, value)| (name.to_owned(), ParamText::from(value))));
 }
 
-/// Submits a call by which a node changes its stake or its candidacy, or by which governance changes the consensus
-/// mode.
+/// Submits a call that changes a node's stake or candidacy. Occasionally submits a governance call that switches the
+/// consensus mode instead.
 fn change_stakes(run: &mut Run) -> Result<(), Violation> {
     let Run { world, plan, random, report, .. } = run;
     let through = random.below(world.len() as u64) as usize;
@@ -422,11 +421,11 @@ const GRACE_ROUNDS: u32 = 2;
 /// The number of heights that must be decided: the current height and the next.
 const HEIGHTS: u64 = 2;
 
-/// A recovery takes at most this many times the longest timeout.
+/// The time limit for a recovery, as a multiple of the longest consensus timeout.
 const MAX_TIMEOUTS: Time = 60;
 
-/// Starts the late authority, if the plan has one. Only a quorum that includes it stays up, and this quorum must
-/// decide.
+/// Starts the late authority, if the plan has one. Then picks a quorum that includes this authority, crashes all other
+/// nodes, and checks that the quorum decides.
 fn start_late_authority(run: &mut Run) -> Result<(), Violation> {
     let Some(late) = run.plan.late else { return Ok(()) };
     let (height, at_most_ms) = (run.random.between(1, 4), MAX_TIMEOUTS * run.timing.max_timeout_ms);
@@ -456,7 +455,7 @@ fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
 }
 
 /// Ends the faults of a random quorum of honest authorities, and checks that the quorum decides. All other honest nodes
-/// stay broken.
+/// are stopped or cut off.
 fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
     let wiped = run.faults.wiped(&run.world);
     let quorum = draw_quorum(&run.world, Vec::new(), wiped, &mut run.random);
@@ -478,8 +477,8 @@ fn start(world: &mut World, node: usize) -> Result<(), Violation> {
     if world.is_up(node) { Ok(()) } else { world.start(node) }
 }
 
-/// Extends `quorum` by random honest authorities that can vote, until it is a quorum in both the current and the next
-/// era.
+/// Adds random honest authorities that can vote to `quorum`, until the group is a quorum in both the current and the
+/// next era.
 fn draw_quorum(
     world: &World,
     mut quorum: Vec<usize>,
@@ -525,7 +524,7 @@ fn isolate(world: &mut World, node: usize, quorum: &[usize], random: &mut Random
     Ok(())
 }
 
-/// Runs until `nodes` have decided [`HEIGHTS`] heights, and checks the round in which they decided the first.
+/// Runs until `nodes` have decided [`HEIGHTS`] heights, and checks that the first height did not take too many rounds.
 fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     let world = &mut run.world;
     let began = world.now();

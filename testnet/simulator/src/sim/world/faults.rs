@@ -14,9 +14,10 @@ use std::mem;
 use taonet_consensus::Incoming;
 
 impl World {
-    /// Plans a crash of a node at a future write to its store. If `call` is 1, the next write fails; if it is 2, the
-    /// write after that, and so on. 0 cancels the plan. If the node is down, the count begins when it starts. Any crash
-    /// of the node ends the plan. The oldest `survive` unsynced operations survive the crash.
+    /// Schedules a crash of a node at a future write to its store. `call` says which write fails: 1 is the next write,
+    /// 2 is the write after that, and so on. A `call` of 0 cancels the scheduled crash, and so does any other crash of
+    /// the node. If the node is down, writes are counted from its next start. `survive` is the number of unsynced
+    /// operations that still reach the disk, oldest first.
     pub fn crash_at_call(&mut self, node: usize, call: u64, survive: u64) {
         self.nodes[node].crash_point.set(call, survive);
     }
@@ -39,12 +40,12 @@ impl World {
         self.nodes[node].filter = None;
     }
 
-    /// Sets how many milliseconds the clock of a node is ahead. A negative number sets the clock back.
+    /// Sets how far the clock of a node is ahead, in milliseconds. If `skew_ms` is negative, the clock is behind.
     pub fn set_skew(&mut self, node: usize, skew_ms: i64) {
         self.nodes[node].skew_ms = skew_ms;
     }
 
-    /// Changes all links. Directions that are cut stay cut.
+    /// Gives all links the properties of `link`. Existing cuts remain.
     pub fn set_links(&mut self, link: Link) {
         self.links = Links { cut: mem::take(&mut self.links.cut), ..Links::new(link) };
     }
@@ -54,7 +55,8 @@ impl World {
         self.links.own.insert((from, to), link);
     }
 
-    /// Cuts the direction from one node to another. The nodes notice a cut only if the other direction is cut as well.
+    /// Blocks all messages from node `from` to node `to`. The two nodes see a disconnection only if the opposite
+    /// direction is cut as well.
     pub fn cut(&mut self, from: usize, to: usize) -> Result<(), Violation> {
         self.rewire([(from, to, true)])
     }
@@ -78,7 +80,8 @@ impl World {
         self.rewire(pairs.map(|(from, to)| (from, to, is_cut(from, to))))
     }
 
-    /// Changes cuts, then tells both ends of every connection that was lost or established.
+    /// Applies `changes`, each of which is `(from, to, is_cut)`. Then notifies both ends of every connection that was
+    /// lost or established.
     fn rewire(&mut self, changes: impl IntoIterator<Item = (usize, usize, bool)>) -> Result<(), Violation> {
         let before = self.links.clone();
         for (from, to, cut) in changes.into_iter().filter(|(from, to, _)| from != to) {
