@@ -1,4 +1,5 @@
-//! The errors of calls: the public network's names with stable numbers (events-errors.md section 2).
+//! The errors of calls (events-errors.md section 2). Each error has the same name as on the public network, and a
+//! stable number.
 //!
 //! Rules:
 //! 1. A name has the same meaning as on the public network; tools and test vectors rely on that.
@@ -9,7 +10,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{fmt, io};
 
-/// Declares an error type: each variant with its message, which is its documentation as well.
+/// Declares an error enum. Each variant has a message, which also serves as its documentation.
 macro_rules! errors {
     ($(#[$doc:meta])* $name:ident { $(
         $variant:ident $(($($item:ident: $item_type:ty),+))? $({ $($field:ident: $field_type:ty),+ })?
@@ -38,8 +39,8 @@ pub(crate) use errors;
 
 macro_rules! codes {
     ($($name:ident = $text:literal),* $(,)?) => {
-        /// The kind of an error. Calls, transactions and tools share these eighteen codes, on which programs can
-        /// branch.
+        /// The kind of an error. Errors of calls, of transactions and of tools all use these eighteen codes. Programs
+        /// can match on the code.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Code {
             $(#[doc = concat!("`", $text, "`")] $name),*

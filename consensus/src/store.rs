@@ -88,7 +88,7 @@ pub trait Store: StateRead {
     /// The developer's settings for block production and the clock; the default if none were stored.
     fn control(&self) -> Control;
 
-    /// Keeps the developer's settings.
+    /// Stores the developer's settings.
     fn keep_control(&mut self, control: &Control);
 
     /// Makes the log durable, and with it all other writes so far.
@@ -113,8 +113,9 @@ pub trait Store: StateRead {
     /// The entries of a chunk of the snapshot from a key on, in ascending order; empty if the chunk is missing.
     fn chunk(&self, index: u16, from: &[u8]) -> Box<dyn Iterator<Item = Entry> + '_>;
 
-    /// Replaces the snapshot by a copy of the current state with `differences` applied. `manifest` describes the
-    /// result. This may continue in the background; [`Store::snapshot`] returns the copy once it is complete.
+    /// Takes a new snapshot, which replaces the stored snapshot. The new snapshot is a copy of the current state with
+    /// `differences` applied. `manifest` describes the result. The copying may continue in the background;
+    /// [`Store::snapshot`] returns the copy once it is complete.
     fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes);
 
     /// Whether a snapshot is being taken.
@@ -122,7 +123,7 @@ pub trait Store: StateRead {
         false
     }
 
-    /// Whether a snapshot from a peer may be installed, which deletes all stored blocks.
+    /// Whether a snapshot from a peer may be installed. Installing a snapshot deletes all stored blocks.
     fn accepts_snapshot(&self) -> bool {
         true
     }
@@ -138,19 +139,20 @@ pub trait Store: StateRead {
     fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[WalEntry]);
 }
 
-/// Whether new nodes need the header of this block. They do if the block changes the authorities, or if it is the first
-/// block of the network.
+/// Whether this block changes the authorities or is the first block of the network. New nodes need the headers of these
+/// blocks.
 pub fn changes_authorities(header: &Header) -> bool {
     is_first(header) || header.authorities != header.next_authorities
 }
 
-/// Whether this is the first block of its network: its parent is the genesis. Its height is not 1 if the network
-/// continues another one.
+/// Whether this is the first block of its network, that is, whether its parent is the genesis. The height is not a
+/// reliable test, because a network that continues another network starts above height 1.
 pub(crate) fn is_first(header: &Header) -> bool {
     header.parent == header.genesis
 }
 
-/// How many blocks are kept by default: enough for a node that was offline for minutes, and small enough for memory.
+/// The number of blocks that are kept by default. This is enough to serve a node that was offline for minutes, and few
+/// enough to fit in memory.
 pub const HISTORY: u64 = 1_000;
 
 /// A store in memory for tests, simulations and benchmarks. It can revert blocks and simulate power failures.
@@ -206,7 +208,7 @@ impl MemoryStore {
         }
     }
 
-    /// Reverts the last block. Returns `false` if it is not kept.
+    /// Reverts the last block. Returns `false` if that block is no longer stored.
     pub fn revert(&mut self) -> bool {
         let Some(kept) = self.blocks.remove(&self.head.height) else { return false };
         self.set_changes.remove(&self.head.height);
@@ -221,7 +223,7 @@ impl MemoryStore {
         self.unsynced.len()
     }
 
-    /// Simulates a power failure: of the operations since the last sync, only the first `survive` remain.
+    /// Simulates a power failure. The first `survive` operations since the last sync remain, and the rest are lost.
     pub fn lose_power(&mut self, survive: usize) {
         while self.unsynced.len() > survive {
             match self.unsynced.pop_back() {

@@ -1,4 +1,4 @@
-//! Errors that end a process. Each says what is wrong, what to try, and the exit code.
+//! Errors that end a process. Each error has a message, a suggestion of what to try, and an exit code.
 
 use crate::api_error::ApiError;
 use std::{
@@ -91,7 +91,7 @@ pub enum Error {
     /// Another call to the operating system failed.
     #[error("cannot {doing}: {source}")]
     System { doing: &'static str, source: io::Error },
-    /// An invariant of the economy is violated after a block. Only checked on request.
+    /// An invariant of the economy is violated after a block. Invariants are checked only with `--check-invariants`.
     #[error("after block {height} an invariant does not hold: {violation}")]
     Invariant { height: u64, violation: taonet_chain::Error },
     /// The authorities decided a block that is invalid here: this node's state or program differs from theirs.

@@ -44,12 +44,12 @@ pub(crate) struct Names {
     pub(crate) direct: StreamProtocol,
     /// The topic of votes and proposals.
     pub(crate) agreement: IdentTopic,
-    /// The topic of transactions; it is separate, so that they never delay a vote.
+    /// The topic of transactions. They have their own topic so that they never delay a vote.
     pub(crate) transactions: IdentTopic,
 }
 
 impl Names {
-    /// The names of `network`. The leading number is the version of the wire format.
+    /// The names of `network`. The number after `/taonet/` is the version of the wire format.
     pub(crate) fn of(network: &taonet_chain::Network) -> Result<Names, Error> {
         let base = format!("/taonet/3/{}/{}", network.genesis, network.branch);
         let direct = StreamProtocol::try_from_owned(format!("{base}/direct"))
@@ -63,7 +63,7 @@ impl Names {
         })
     }
 
-    /// The topic of a message; `None` if it is for one peer.
+    /// The topic of a message; `None` if the message is not gossiped but sent to a single peer.
     pub(crate) fn topic(&self, message: &Message) -> Option<TopicHash> {
         let topic = if message.lane() == Lane::Transactions { &self.transactions } else { &self.agreement };
         message.is_gossip().then(|| topic.hash())
@@ -340,8 +340,8 @@ mod tests {
         }
     }
 
-    /// Damaged payloads and frames are rejected, or decode to a value with the same encoding. Nothing is read beyond
-    /// the limit.
+    /// A damaged payload or frame is either rejected, or decodes to a value that encodes to the same bytes again.
+    /// Nothing is read beyond the limit.
     #[test]
     fn fuzzed_payloads_and_frames_are_read_or_refused() {
         let message = vote(7).encode();
@@ -378,7 +378,7 @@ mod tests {
         });
     }
 
-    /// Addresses come from files and from peers.
+    /// Addresses are untrusted input, because they come from files and from peers.
     #[test]
     fn fuzzed_addresses_are_read_or_refused() {
         let peer = "12D3KooWEyoppNCUx8Yx66oV9fJnriXwCcXwDDUA2kj6vnc6iDEp";

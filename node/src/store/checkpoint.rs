@@ -6,10 +6,11 @@
 //! | `NAME/about` | [`CheckpointInfo`]                                                             |
 //!
 //! Rules:
-//! 1. A checkpoint is made under another name and then renamed, so it is always complete.
-//! 2. A revert does not change the checkpoint. It makes a new database from it, on a new branch and without the log of
-//!    the height in progress, whose votes belong to the old branch. Then it exchanges the two databases in one step, so
-//!    that the node has one of them even if the power fails.
+//! 1. A checkpoint is written under a temporary name and then renamed, so an incomplete checkpoint is never visible.
+//! 2. A revert does not change the checkpoint. The revert copies the checkpoint's database and starts a new *branch* of
+//!    the chain in the copy. It clears the copy's consensus log, because the votes in that log belong to the old
+//!    branch. Then it swaps the copy with the node's database atomically, so that a power failure leaves one of the two
+//!    intact.
 
 use super::{
     columns::{Column, Database, classify, encode, meta},
@@ -56,7 +57,7 @@ pub(crate) struct Revert {
     pub(crate) name: String,
     /// The number of the new branch.
     pub(crate) branch: u32,
-    /// The offset of the clock from then on.
+    /// The offset of the node's clock from real time after the revert.
     pub(crate) offset_ms: i64,
 }
 
@@ -64,7 +65,7 @@ pub(crate) struct Revert {
 #[derive(Clone, Debug)]
 pub(crate) struct Checkpoints(PathBuf);
 
-/// Whether a checkpoint may have this name. Every file system accepts such a name for a folder.
+/// Whether a checkpoint may have this name. A valid name is safe as a folder name on every file system.
 pub(crate) fn is_valid_name(name: &str) -> bool {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     (1..=MAX_NAME).contains(&name.len()) && name.chars().all(plain)

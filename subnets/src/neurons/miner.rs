@@ -1,8 +1,9 @@
 //! A miner: when it publishes its address, and whose requests it answers.
 //!
 //! Rules:
-//! 1. A miner publishes its address if the chain has no address or a different address for it. The miner tries again
-//!    after [`SERVE_INTERVAL`] blocks at the earliest, because the chain limits how often a neuron may do this.
+//! 1. A miner publishes its address if the chain has no address or a different address for it. The miner waits at least
+//!    [`SERVE_INTERVAL`] blocks before it tries again, because the chain limits how often a neuron may publish its
+//!    address.
 //! 2. A miner answers only hotkeys with a validator permit on the subnet (keys-and-axons.md section 2).
 //! 3. A miner answers at most [`MAX_REQUESTS_PER_BLOCK`] requests per caller and block.
 //! 4. A development chain can return to an earlier height. A miner treats that as a new block, and publishes its
@@ -15,8 +16,8 @@ use std::{collections::BTreeMap, net::SocketAddr};
 /// Blocks between two attempts to publish an address.
 const SERVE_INTERVAL: u64 = 10;
 
-/// The maximum number of requests of one caller that are answered per block. A validator needs one request, and the
-/// rest allows for retries.
+/// The maximum number of requests per block that a miner answers for one caller. A validator needs only one request;
+/// the limit is higher to allow retries.
 pub const MAX_REQUESTS_PER_BLOCK: u32 = 4;
 
 /// A miner's view of its subnet after a block.
@@ -30,7 +31,7 @@ pub struct MinerView {
     pub published: Option<SocketAddr>,
 }
 
-/// A neuron of the subnet that sends a request.
+/// The neuron that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Caller {
     /// The caller's UID.

@@ -16,7 +16,8 @@
 //! 3. Make blocks and look at the result with [`Sim::run_epochs`], [`Sim::metagraph`], [`Sim::explain_epoch`]. Act with
 //!    [`Sim::submit`], [`Sim::set_param`] and [`Sim::set_network_param`]. Go back with [`Sim::checkpoint`] and
 //!    [`Sim::revert`]. A [`Cluster`] offers these queries and calls at each of its nodes, but has no checkpoints.
-//! 4. The same description and the same seed give the same blocks on `Sim` and, without faults, on `Cluster`.
+//! 4. The same description and seed always give the same blocks. A `Cluster` without faults makes the same blocks as a
+//!    `Sim`.
 //!
 //! ```
 //! use taonet_simulator::harness::{Sim, SubnetSpec};

@@ -1,10 +1,11 @@
-//! The description of a network under test: plain data from which the genesis follows. Simulations and real processes
-//! use the same description.
+//! The description of a network under test: plain data from which the genesis is derived. Simulations and real
+//! processes use the same description.
 //!
 //! Rules:
-//! 1. A description is complete: with its seed it gives the same genesis, keys and blocks everywhere.
-//! 2. Participants have names, and the keys follow from the names ([`super::keys`]).
-//! 3. Omitted fields have the values of a development network whose subnets trade and emit from the first block on.
+//! 1. A description includes its seed, so it gives the same genesis, keys and blocks everywhere.
+//! 2. Participants have names, and their keys are derived from the names ([`super::keys`]).
+//! 3. Omitted fields get the defaults of a development network. By default, subnets trade and emit from the first block
+//!    on.
 //!
 //! [`crate::scenario::read_setup`] reads a description from a network file. Policies are strings;
 //! [`taonet_subnets::neurons::policy`] lists them.
@@ -41,19 +42,19 @@ pub enum Preset {
     /// A development network: four blocks a second, short tempos, and weights without commit-reveal or rate limits.
     #[default]
     Dev,
-    /// The public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. It is still marked as
-    /// a development network, so that miners may listen on loopback.
+    /// The settings of the public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. The
+    /// genesis still has the `dev` flag, so that miners may publish loopback addresses.
     Mainnet,
     /// A development network that is slow enough for programs that use the official SDK ([`SDK_SLOT_MS`],
     /// [`SDK_TEMPO`]).
     Sdk,
 }
 
-/// The milliseconds between two blocks for programs of the official SDK, which look for a new block only every few
-/// seconds.
+/// The block time of [`Preset::Sdk`], in milliseconds. Programs that use the official Bittensor SDK poll for a new
+/// block only every few seconds.
 pub const SDK_SLOT_MS: u64 = 1_000;
 
-/// The tempo for programs of the official SDK, which set weights every hundred blocks.
+/// The tempo of [`Preset::Sdk`]. Programs that use the official SDK set weights every hundred blocks.
 pub const SDK_TEMPO: u16 = 100;
 
 /// A network under test. It has the keys of a network file.
@@ -80,7 +81,7 @@ pub struct NetworkSettings {
     pub preset: Preset,
     /// The number of authorities, 1 to 128.
     pub authorities: u16,
-    /// The least time between two blocks, in milliseconds.
+    /// The minimum time between two blocks, in milliseconds.
     pub slot_ms: Option<u64>,
     /// Parameters of the network, by name.
     pub params: ParamTexts,
@@ -148,7 +149,7 @@ pub struct SubnetSpec {
     /// How long validators wait for an answer, in milliseconds.
     #[serde(default = "default_timeout")]
     pub timeout_ms: u64,
-    /// The subnet's validators, which have the first uids.
+    /// The subnet's validators. They get the lowest UIDs.
     #[serde(default)]
     pub validators: Vec<ValidatorSpec>,
     /// The subnet's miners, which have the next uids.
@@ -189,8 +190,8 @@ pub struct MinerSpec {
     /// The alpha that the miner's own coldkey has staked to its hotkey.
     #[serde(default, with = "as_text")]
     pub stake: Alpha,
-    /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name. Sybils are
-    /// miners with the same coldkey.
+    /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name. To create
+    /// sybils, give several miners the same coldkey.
     pub coldkey: Option<String>,
     /// The miner's method, and how the miner deviates from the standard behavior.
     #[serde(default, with = "as_text")]
@@ -240,7 +241,7 @@ impl NetworkSpec {
         key.map_or_else(|| hot(name), |key| Ok(key.account()))
     }
 
-    /// The position of a subnet; its netuid is one more.
+    /// The index of the subnet with this name in `subnets`. The subnet's netuid is this index plus 1.
     pub fn subnet(&self, name: &str) -> Option<usize> {
         self.subnets.iter().position(|subnet| subnet.name == name)
     }
@@ -389,8 +390,8 @@ impl NetworkSpec {
     ///    staked the amount `stake` on the subnet, and the amount `root` on root.
     /// 2. Every participant has some TAO. A participant that is also listed as an account has the balance given there.
     /// 3. The seed is part of the network's name, and block 0 has a fixed time.
-    /// 4. If a subnet has a built-in task other than `tour`, or a validator pays for answers, every neuron also has a
-    ///    funded account from which it can buy answers.
+    /// 4. Every neuron also gets a funded account for buying answers, but only if purchases can occur. That is the case
+    ///    if a subnet has a built-in task other than `tour`, or if a validator pays for answers.
     ///
     /// # Errors
     /// The description is invalid.
@@ -453,8 +454,8 @@ impl NetworkSpec {
         names
     }
 
-    /// The balances at genesis. An account that the description or the preset lists has the balance given there. Every
-    /// other participant has the default balance.
+    /// The balances at genesis. If the description or the preset lists an account, the account gets the listed balance.
+    /// Every other participant has the default balance.
     fn balances(&self, genesis: &Genesis) -> Result<Vec<GenesisAccount>, HarnessError> {
         unique(self.accounts.iter().map(|account| account.name.as_str()))?;
         let mut balances = BTreeMap::new();
@@ -525,7 +526,7 @@ fn unique<'n>(names: impl IntoIterator<Item = &'n str>) -> Result<(), HarnessErr
     twice.map_or(Ok(()), |name| Err(HarnessError::Twice(name.to_owned())))
 }
 
-/// The free balance of an account for which the description gives none.
+/// The default free balance of an account.
 fn default_balance() -> Tao {
     Tao::whole(1_000)
 }

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. All names must exist. An unknown name is reported with the most similar known name.
 //! 2. The network must have a valid genesis.
-//! 3. A scenario has an end, and all its actions and assertions come before it.
+//! 3. A scenario must end, and no action or assertion may be scheduled after the end.
 //! 4. A backend refuses what it cannot do ([`check_backend`]):
 //!
 //! | backend | refuses |
@@ -42,7 +42,7 @@ const MAX_PROCESSES: u16 = 32;
 /// The longest slot, in milliseconds: an hour.
 const MAX_SLOT_MS: u64 = 3_600_000;
 
-/// The hint for a miner whose method the built-in task does not have.
+/// The hint that is shown if a miner names a method that the built-in task lacks.
 const OR_COMMAND: &str = "; use `command` to run a program of your own";
 
 /// The names of all plots, separated by spaces.
@@ -184,7 +184,7 @@ fn parse<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
     })
 }
 
-/// Adds a suggestion to a message of the TOML parser about an unknown name: the most similar of the expected names.
+/// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.
 fn with_nearest(message: &str) -> String {
     let message = message.trim_end_matches('.').replace('\n', "; ");
     let names: Vec<&str> = message.split('`').skip(1).step_by(2).collect();
@@ -220,7 +220,8 @@ fn located<T>(text: &str, result: Valid<T>) -> Result<T, HarnessError> {
         let byte = match at {
             At::Value(path) => position(text, &path).1,
             At::Key(path) => position(text, &path).0,
-            // The column is too small if the string has an escape sequence before this byte, which is rare.
+            // An escape sequence earlier in the string makes the reported column too small. That is rare enough to
+            // accept.
             At::Byte(path, byte) => position(text, &path).1 + 1 + byte,
             At::Name(name) => text.rfind(&format!("\"{name}\"")).unwrap_or(0),
         };
